@@ -35,7 +35,7 @@ export const BY_HAND: readonly Scenario[] = [
 
 export const CATALOGUE: readonly Scenario[] = [...SCENARIOS, ...BY_HAND];
 
-/** For names in our own code. A name in an address may be unknown: see `address.ts`. */
+/** Looks up a hard-coded scenario name. Names from a URL may be unknown: see `address.ts`. */
 export function scenarioNamed(wanted: string): Scenario {
   const scenario = CATALOGUE.find(({ name }) => name === wanted);
   assert(scenario !== undefined, `there is a scenario ${wanted}`);

@@ -8,14 +8,14 @@ export interface Lab {
   readonly number: 1 | 2 | 3 | 4 | 5;
   readonly file: string;
   readonly role: Role;
-  /** The scenario of the course that helps with it. */
+  /** Name of the course scenario that helps with this lab. */
   readonly scenario: string;
   readonly title: Bilingual;
   readonly task: Bilingual;
   readonly hint: Bilingual;
 }
 
-/** Holds the reader's copies. Git, the build and the tests ignore it. */
+/** Folder for the reader's copies of the exercises. Git, the build and the tests ignore it. */
 export const LABS_FOLDER = 'examples/labs';
 
 export const LABS: readonly Lab[] = [

@@ -1,4 +1,4 @@
-/** Runs before the browser paints, so that nobody who chose a theme sees the other one first. */
+/** Applies the language and theme before the first paint, to avoid a flash of the wrong theme. */
 import { showLanguage, showTheme, wantedLanguage, wantedTheme } from './app/reader.ts';
 
 showLanguage(wantedLanguage());

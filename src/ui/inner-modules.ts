@@ -1,9 +1,9 @@
 /**
- * The one-file course has its modules inside, as text. This lets them import each other by their
- * names, so that each runs only when it is needed, as in the web UI of a replica.
+ * Builds an import map for the modules embedded as text in the single-file course. They can then
+ * import each other by name and load lazily, as they do when a replica serves them.
  */
 
-/** Nothing can be relative to the URL of a blob. */
+/** Matches the `./` to strip from imports, since relative paths do not resolve from a blob URL. */
 const RELATIVE = /(?<=["'`])\.\/(?=[\w-]+-[\w-]{8}\.js["'`])/g;
 
 const imports: Record<string, string> = {};
@@ -15,5 +15,5 @@ const map = document.createElement('script');
 map.type = 'importmap';
 map.text = JSON.stringify({ imports });
 document.head.append(map);
-// It stays in effect. A copy of the document must not have it, because its URLs end with this tab.
+// The import map stays active. Keep it out of saved copies: its blob URLs expire with this tab.
 map.remove();

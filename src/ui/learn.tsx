@@ -1,4 +1,4 @@
-/** The course, the labs and recorded runs, for a file that needs no cluster and no network. */
+/** Entry point of the offline HTML file, which has the course, the labs and recorded runs. */
 import { render } from 'preact';
 import { Shell } from './app/shell.tsx';
 import { STUDY_VIEWS } from './app/study-views.ts';

@@ -1,6 +1,6 @@
 /**
- * The rules that a reader can break. Each is a small change around the real code: what a machine is
- * told, or what it finds in its memory. The machine itself is the one of the server.
+ * The Paxos rules that a reader can break. Each is a small wrapper that alters a state machine's
+ * input or memory. The state machine itself is the server's own code.
  *
  * `remember` needs no code here: the acceptor's writes do not reach its disk.
  */
@@ -22,8 +22,8 @@ import type { Reason } from './why.ts';
 type Broken = ReadonlySet<Rule>;
 
 /**
- * `promise`: while it accepts, the acceptor believes that it promised no higher ballot. `bind`:
- * after it has accepted, it finds the promise that it had before.
+ * Steps an acceptor. With the `promise` rule broken, it accepts despite a higher promise. With
+ * `bind` broken, accepting does not raise its promise.
  */
 export function tellAcceptor(
   broken: Broken,
@@ -41,8 +41,8 @@ export function tellAcceptor(
 }
 
 /**
- * `inherit`: the proposer does not read what a promise reports. `majority`: it believes that the
- * acceptor which answers is the only one.
+ * Steps a proposer. With the `inherit` rule broken, it ignores the votes that promises report. With
+ * `majority` broken, it treats the sender as the only acceptor.
  */
 export function tellProposer(
   broken: Broken,
@@ -58,7 +58,7 @@ export function tellProposer(
   return { proposer: { ...told, acceptors }, effects };
 }
 
-/** `majority`: the learner believes that the acceptor which tells it of a vote is the only one. */
+/** Steps a learner. With the `majority` rule broken, it treats the sender as the only acceptor. */
 export function tellLearner(
   broken: Broken,
   learner: Learner,
@@ -71,7 +71,7 @@ export function tellLearner(
   return { learner: { ...told, acceptors }, effects };
 }
 
-/** The same rules for a replica of the log, which is proposer, acceptor and learner at once. */
+/** Steps a Multi-Paxos replica, applying the broken rules to all three of its roles. */
 export function tellReplica(
   broken: Broken,
   core: CoreState,
@@ -106,7 +106,7 @@ const BY_A_MAJORITY: ReadonlySet<Reason['name']> = new Set([
   'logInherits',
 ]);
 
-/** The reason, unless it appeals to a rule that is broken. */
+/** Replaces a step's explanation if it relies on a rule that is currently broken. */
 export function whyBroken(broken: Broken, reason: Reason): Reason {
   const { name } = reason;
   if (broken.has('inherit') && (name === 'isFree' || name === 'logLeads')) {

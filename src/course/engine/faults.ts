@@ -8,7 +8,7 @@ export interface Link {
 
 export class Faults {
   readonly down = new Set<string>();
-  /** These do nothing, and messages to them wait. */
+  /** Paused processes take no steps, and messages to them stay in flight. */
   readonly paused = new Set<string>();
   readonly broken = new Set<Rule>();
   readonly #cuts = new Map<string, Link>();

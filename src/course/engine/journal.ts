@@ -1,4 +1,4 @@
-/** Writes down the moments of a run. */
+/** Records the events of a run, each as a `Moment`. */
 import type { Moment } from './run.ts';
 import type { Reaction, Typed } from './processes.ts';
 import { explain, type Reason } from './why.ts';

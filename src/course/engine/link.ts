@@ -54,7 +54,7 @@ function problem(english: string, chinese: string): Decoded {
   return { type: 'problem', reason: { en: english, 'zh-CN': chinese } };
 }
 
-/** FNV-1a. It finds accidents, not attacks. */
+/** FNV-1a checksum. Detects accidental damage, not tampering. */
 function checksum(text: string): string {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at += 1) {
@@ -63,7 +63,7 @@ function checksum(text: string): string {
   return (hash >>> 0).toString(36).padStart(CHECKSUM_LENGTH, '0').slice(-CHECKSUM_LENGTH);
 }
 
-/** Capitals, so that they differ from the letters of actions. */
+/** Prefixes of the setting's fields in a link. Upper case, because actions use lower case. */
 const SETTING_LETTERS = {
   actors: 'A',
   rounds: 'R',
@@ -92,7 +92,7 @@ export function encodeSetting(setting: Setting): readonly string[] {
   ];
 }
 
-/** `undefined` if the parts describe no setting. */
+/** Parses the run's setting from the parts of a link. Returns `undefined` if it is invalid. */
 function decodeSetting(parts: readonly string[]): Setting | undefined {
   const listOf = (letter: string): readonly string[] =>
     wordsOf(parts.find((part) => part.startsWith(letter)) ?? letter);
@@ -115,7 +115,7 @@ function decodeSetting(parts: readonly string[]): Setting | undefined {
   };
 }
 
-/** Replicas of a log, or the three roles of a single value. */
+/** Actors must be either all replicas, or all single-decree proposers, acceptors and learners. */
 function areValidActors(actors: readonly string[]): boolean {
   const isKnown = [/^R[1-9]$/, /^[PAL][1-9]$/].some((name) =>
     actors.every((one) => name.test(one)),
@@ -124,7 +124,7 @@ function areValidActors(actors: readonly string[]): boolean {
   return isKnown && isUnique && actors.length > 0 && actors.length <= MAX_ACTORS;
 }
 
-/** `P1-4-P2-5`: a number for each name. */
+/** Parses alternating names and numbers, such as `P1-4-P2-5`. */
 function numbersOf(words: readonly string[]): Readonly<Record<string, number>> | undefined {
   const numbers = new Map<string, number>();
   for (let at = 0; at < words.length; at += 2) {
@@ -160,7 +160,7 @@ const ACTION_LETTERS: Readonly<Record<Action['type'], string>> = {
   show: 'v',
 };
 const TYPES = new Map(Object.entries(ACTION_LETTERS).map(([type, letter]) => [letter, type]));
-/** Enough for a long story, and few enough to be played at once. */
+/** Maximum ticks per action: enough for a long scenario, few enough to replay instantly. */
 const MAX_TICKS = 1000;
 
 export function encodeActions(actions: readonly Action[]): readonly string[] {
@@ -168,7 +168,7 @@ export function encodeActions(actions: readonly Action[]): readonly string[] {
   let before: Action | undefined;
   for (const action of actions) {
     const part = partOf(ACTION_LETTERS[action.type], wordsIn(action));
-    // Messages that are handled in the same way one after another share a letter.
+    // Consecutive message actions of the same type share one letter, as in `d4-5-6`.
     const continues = 'message' in action && action.type === before?.type;
     if (continues) parts.push(`${parts.pop() ?? ''}-${action.message}`);
     else parts.push(part);
@@ -216,7 +216,7 @@ function wordsIn(action: Action): readonly (string | number)[] {
   }
 }
 
-/** Skips the parts of the setting. `undefined` if a part is not an action. */
+/** Parses a link's actions, skipping the setting. Returns `undefined` if any action is invalid. */
 function decodeActions(parts: readonly string[]): readonly Action[] | undefined {
   const actions: Action[] = [];
   for (const part of parts) {
@@ -228,7 +228,7 @@ function decodeActions(parts: readonly string[]): readonly Action[] | undefined 
   return actions;
 }
 
-/** A part of several messages is several actions. */
+/** Parses one part of a link. A part that lists several messages yields one action for each. */
 function decodePart(
   type: string | undefined,
   words: readonly string[],
@@ -302,7 +302,7 @@ function ticksOf(word: string | undefined): number | undefined {
   return ticks === undefined || ticks > MAX_TICKS ? undefined : ticks;
 }
 
-/** `never`, `leader-P1`, or `1-16-7` for a random delay with its seed. */
+/** Encodes a backoff policy: `never`, `leader-P1`, or `1-16-7` (random range and seed). */
 function backOffWords(backOff: BackOff): readonly (string | number)[] {
   if (backOff.how === 'never') return ['never'];
   if (backOff.how === 'leader') return ['leader', backOff.leader];
@@ -321,7 +321,7 @@ function backOffOf(words: readonly string[]): BackOff | undefined {
 
 const MAX_NUMBER = 1_000_000;
 
-/** Letters and digits stay, and all other bytes become `*` and two hexadecimal digits. */
+/** Escapes every byte except ASCII letters and digits as `*` and two hex digits. */
 function escaped(word: string): string {
   return [...new TextEncoder().encode(word)]
     .map((byte) => {
@@ -346,7 +346,7 @@ function partOf(letter: string, words: readonly (string | number)[]): string {
   return `${letter}${words.map((word) => escaped(String(word))).join('-')}`;
 }
 
-/** A whole number that is not too large; `undefined` for everything else. */
+/** Parses an integer from 0 to `MAX_NUMBER`. Returns `undefined` for anything else. */
 function numberOf(word: string | undefined): number | undefined {
   const number = /^\d+$/.test(word ?? '') ? Number(word) : MAX_NUMBER + 1;
   return number > MAX_NUMBER ? undefined : number;

@@ -1,4 +1,4 @@
-/** The messages between replicas as the drawing shows them, and the two of the run itself. */
+/** Formats messages between replicas for the diagram, and defines two catch-up messages. */
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Message } from '../../paxos/messages.ts';
@@ -44,7 +44,7 @@ export function showMessage(message: LogMessage, show: (ballot: Ballot) => strin
   }
 }
 
-/** A command in quotes, so that `'NOOP'` of a client is not taken for the real one. */
+/** Formats a command. Client commands are quoted, so a client's `'NOOP'` differs from a no-op. */
 export function showCommand(command: Command): string {
   return command.type === 'batch' ? `'${plainCommand(command)}'` : plainCommand(command);
 }

@@ -23,16 +23,16 @@ const BREAKING = {
 } as const;
 
 interface InFlight<Message> extends Link {
-  /** The order of sending, over all processes, from 1. */
+  /** Sequence number in send order across all processes, starting at 1. */
   readonly id: number;
   readonly message: Message;
-  /** Number of moments when it was sent. */
+  /** Number of events recorded when the message was sent. */
   readonly sentInLine: number;
   readonly sentAtTick: number;
   readonly dueAtTick: number;
 }
 
-/** A message as a script names it. */
+/** Identifies the in-flight message that a script line refers to. */
 export interface Wanted extends Link {
   readonly type: string;
   readonly slot: number | undefined;
@@ -71,7 +71,7 @@ export class Network<Message extends Typed> {
     return this.#processes.sharesRound;
   }
 
-  /** Whether nothing happens any more, however long the clock runs. */
+  /** True if no message is in flight and no retry is scheduled. */
   get isIdle(): boolean {
     return this.#inFlight.length === 0 && this.#retries.size === 0;
   }
@@ -87,7 +87,7 @@ export class Network<Message extends Typed> {
     })?.id;
   }
 
-  /** Returns whether the action was possible. If not, nothing has changed. `index` is its place. */
+  /** Applies the run's action number `index`. If it is impossible, returns false with no effect. */
   apply(action: Action, index: number): boolean {
     this.#journal.action = index;
     switch (action.type) {
@@ -146,7 +146,7 @@ export class Network<Message extends Typed> {
     }));
   }
 
-  /** `before`: the tables before the last action. */
+  /** Builds the current scene. Table rows that differ from `before` are marked as new. */
   scene(before: readonly Table[]): Omit<Scene, 'ignored'> {
     const inFlight = this.#inFlight.map((each) => ({
       id: each.id,
@@ -170,7 +170,7 @@ export class Network<Message extends Typed> {
     return this.#processes.values();
   }
 
-  /** All that decides what can still happen, with times counted from now. */
+  /** The state that determines the rest of the run, with times relative to now. */
   state(): unknown {
     const inFlight = this.#inFlight.map(({ from, to, message, sentAtTick }) => {
       return { from, to, message, age: this.#now - sentAtTick };
@@ -189,7 +189,7 @@ export class Network<Message extends Typed> {
     if (order.to.length > 0) this.#contacts.set(who, order.to);
     const value = order.value === undefined ? '' : ` '${order.value}'`;
     const reaction = this.#try(who, () => this.#processes.action(who, order));
-    // Only what a tick causes is worth a line.
+    // A tick is recorded only if it changed something.
     if (order.verb !== 'tick' || reaction.facts.length > 0) {
       this.#journal.note(
         { kind: 'action', from: who, text: `${who}: ${order.verb}${value}` },
@@ -328,7 +328,7 @@ export class Network<Message extends Typed> {
     return true;
   }
 
-  /** Returns whether all of the steps were possible. */
+  /** Repeats `step`, stopping at the first failure. Returns whether every step succeeded. */
   #repeat(times: number | undefined, step: () => boolean): boolean {
     let isPossible = true;
     for (let left = times ?? 1; left > 0 && isPossible; left -= 1) isPossible = step();
@@ -356,7 +356,7 @@ export class Network<Message extends Typed> {
     return true;
   }
 
-  /** A process that finds its own state impossible stops, as the server does. */
+  /** Runs one step of a process. A failed assertion stops the process, as it does the server. */
   #try(who: string, run: () => Reaction<Message>): Reaction<Message> {
     try {
       return run();

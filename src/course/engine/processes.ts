@@ -1,4 +1,4 @@
-/** What the network of a run asks of its processes: single-decree Paxos, or replicas of a log. */
+/** The interface between a run's network and its processes, single-decree or Multi-Paxos. */
 import type { Actor, Office, Row, Rule, Scene } from './run.ts';
 import type { Reason } from './why.ts';
 
@@ -10,22 +10,22 @@ export interface Processes<Message extends Typed> {
   readonly actors: readonly Actor[];
   /** Whether two proposers have used the same round, which then no longer names one ballot. */
   readonly sharesRound: boolean;
-  /** The verbs that this process can obey now. */
+  /** The commands that this process can currently execute. */
   verbsOf(name: string): readonly Verb[];
   action(name: string, order: Order): Reaction<Message>;
   receive(name: string, from: string, message: Message): Reaction<Message>;
   /** Ends the process. What is not on its disk is lost. */
   crash(name: string): void;
-  /** Starts it again from its disk. */
+  /** Restarts the process from the state on its disk. */
   restart(name: string): Reaction<Message>;
   wipe(name: string): void;
   setBroken(broken: ReadonlySet<Rule>): void;
-  /** A message as the drawing shows it. */
+  /** Formats a message for the diagram. */
   show(message: Message): string;
   rowsOf(name: string): readonly Omit<Row, 'isNew'>[];
   officeOf?(name: string): Office;
   log(): Scene['log'];
-  /** All states, as data by which two runs can be compared. */
+  /** The state of every process, for comparing two runs. */
   states(): unknown;
   /** The proposed and the learned values, by process. */
   values(): {
@@ -48,10 +48,10 @@ export interface Order {
 /** The result of one step of one process. */
 export interface Reaction<Message extends Typed> {
   readonly sends: readonly { readonly to: string; readonly message: Message }[];
-  /** What changed, in words. */
+  /** Human-readable descriptions of the state changes. */
   readonly facts: readonly string[];
   readonly why: Reason;
-  /** What this step made final, whether or not anybody knows it yet. */
+  /** The value chosen in this step, even if no process has learned it yet. */
   readonly chosen?: Choice | undefined;
   /** The value that the process now knows to be chosen. */
   readonly learned?: string | undefined;
@@ -64,6 +64,6 @@ export interface Reaction<Message extends Typed> {
 export interface Choice {
   readonly value: string;
   readonly slot?: number;
-  /** Another value had been chosen before. */
+  /** True if a different value was already chosen, which violates safety. */
   readonly isSecond: boolean;
 }

@@ -7,7 +7,7 @@ import type { Cell, Row, Scene } from './run.ts';
 import type { Votes } from './votes.ts';
 import type { Words } from './words.ts';
 
-/** What a replica finds after a restart. Every write is durable at once. */
+/** A replica's simulated disk, which survives restarts. Every write is durable immediately. */
 export interface Disk {
   readonly promised: Ballot;
   readonly proposals: ReadonlyMap<Slot, EpochProposal>;

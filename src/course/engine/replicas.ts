@@ -75,7 +75,7 @@ export class Replicas implements Processes<LogMessage> {
     return this.#step(name, { type: 'message', from, message });
   }
 
-  /** The connections of the process end, and its peers notice that. */
+  /** Crashes a replica. Its peers see the connections close, unless crashes are silent. */
   crash(name: string): void {
     this.#start(name, this.#of(name).disk);
     if (this.#setting.areCrashesSilent === true) return;
@@ -84,7 +84,7 @@ export class Replicas implements Processes<LogMessage> {
     }
   }
 
-  /** The state machine executes the chosen commands of the log again. */
+  /** On restart, the state machine replays the chosen commands in the log. */
   restart(name: string): Reaction<LogMessage> {
     const { executed } = this.#of(name);
     const facts = executed.length === 0 ? [] : [this.#words.executes(name, executed.join(' '))];
@@ -155,7 +155,7 @@ export class Replicas implements Processes<LogMessage> {
     return { sends, facts: [], why: { name: 'logFetches', who: name } };
   }
 
-  /** A message of a replica to itself, its own vote, arrives at once. */
+  /** Steps a replica. Messages to itself, such as its own vote, are delivered immediately. */
   #step(name: string, input: Input): Reaction<LogMessage> {
     const effects: Effect[] = [];
     const before = this.#of(name).core.role.name;
@@ -236,7 +236,7 @@ export class Replicas implements Processes<LogMessage> {
     return this.#words.leads(name, this.#showBallot(effect.ballot));
   }
 
-  /** Counts a vote towards the moment at which its slot is chosen, which no replica can see. */
+  /** Tallies a vote globally, to detect the moment its slot is chosen. No replica can see this. */
   #count(voter: string, record: LogRecord): Choice | undefined {
     if (record.type !== 'accepted') return undefined;
     const { command, slot } = record;
@@ -246,7 +246,7 @@ export class Replicas implements Processes<LogMessage> {
   }
 }
 
-/** The disk after these effects. */
+/** Returns the disk's contents after applying the effects. */
 function written(disk: Disk, effects: readonly Effect[]): Disk {
   let { chosenUpTo, promised } = disk;
   const proposals = new Map(disk.proposals);

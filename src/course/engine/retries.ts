@@ -1,8 +1,8 @@
-/** When proposers whose ballot was refused try again, while the clock runs. */
+/** Schedules retries for proposers whose ballot was rejected. */
 import { draw } from '../../paxos/random.ts';
 import type { BackOff } from './run.ts';
 
-/** How long the leader waits. Nobody gets in its way, so it need not wait for long. */
+/** The leader's retry delay. It can be short, because no other proposer retries. */
 const LEADER_TICKS = 1;
 
 export class Retries {
@@ -31,7 +31,7 @@ export class Retries {
     this.#at.delete(name);
   }
 
-  /** Takes out those that try again at this tick. */
+  /** Removes and returns the running proposers whose retry is due. */
   due(now: number, isRunning: (name: string) => boolean): readonly string[] {
     const names = [...this.#at].filter(([name, at]) => at <= now && isRunning(name));
     return names.map(([name]) => {
@@ -40,7 +40,7 @@ export class Retries {
     });
   }
 
-  /** Ticks from now, by process. */
+  /** Ticks until each process retries. */
   state(now: number): readonly (readonly [string, number])[] {
     return [...this.#at].map(([name, at]) => [name, at - now]);
   }

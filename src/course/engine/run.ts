@@ -18,30 +18,30 @@ export interface Actor {
 }
 
 export interface Setting {
-  /** `P1 A1 A2 A3 L1`: proposers, acceptors and learners of one value. `R1 R2 R3`: replicas of a log. */
+  /** Process names: `P1 A1 A2 A3 L1` for single-decree Paxos, or `R1 R2 R3` for Multi-Paxos. */
   readonly actors: readonly string[];
-  /** The highest round that an actor has heard of at the start; 0 for all others. */
+  /** The highest round that each actor has seen at the start. Defaults to 0. */
   readonly rounds?: Readonly<Record<string, number>>;
-  /** Ticks that a message of a type travels once the clock runs (`wait`); 1 for all others. */
+  /** Latency in ticks by message type, used while the clock runs (`wait`). Defaults to 1. */
   readonly travelTicks?: Readonly<Record<string, number>>;
   /** Types of messages that are neither delivered nor shown. */
   readonly hidden?: readonly string[];
-  /** `never` if absent. */
+  /** The proposers' retry policy. Defaults to `never`. */
   readonly backOff?: BackOff;
   /** Shows ballots as `round.proposer`, even if no two proposers use the same round. */
   readonly hasFullBallots?: boolean;
-  /** Replaces the timeouts of the server. Links do not hold this and the next two fields. */
+  /** Overrides the server's timeouts. This and the next two fields are not encoded in links. */
   readonly limits?: Partial<CoreLimits>;
-  /** Decides the random part of each replica's timeout. */
+  /** Seeds the jitter of each replica's election timeout. */
   readonly seed?: number;
   /** A crash is a power cut: no connection is closed, so the others only notice the silence. */
   readonly areCrashesSilent?: boolean;
 }
 
-/** When a proposer whose ballot was refused tries again by itself, while the clock runs. */
+/** Retry policy for a proposer whose ballot was rejected. Applies while the clock runs. */
 export type BackOff =
   | { readonly how: 'never' }
-  /** After a random number of ticks from `low` to `high`. If they are equal, the delay is fixed. */
+  /** Retries after a random delay of `low` to `high` ticks. Equal bounds give a fixed delay. */
   | { readonly how: 'random'; readonly low: number; readonly high: number; readonly seed: number }
   /** Only the leader tries again. */
   | { readonly how: 'leader'; readonly leader: string };
@@ -65,8 +65,8 @@ export type Action =
       readonly to?: readonly string[];
     }
   /**
-   * `deliver` and `drop` end a message. `duplicate` delivers a copy. `delay` lets all others
-   * overtake it.
+   * `deliver` and `drop` remove a message from the network. `duplicate` delivers a copy. `delay`
+   * lets all other messages overtake it.
    */
   | {
       readonly type: 'deliver' | 'drop' | 'duplicate' | 'delay';
@@ -80,7 +80,7 @@ export type Action =
       readonly type: 'crash' | 'restart' | 'wipe' | 'pause' | 'resume' | 'retransmit' | 'ask';
       readonly who: string;
     }
-  /** One direction of a link. What arrives over a cut link is lost. */
+  /** Cuts or heals one direction of a link. Messages that arrive over a cut link are lost. */
   | { readonly type: 'cut' | 'heal'; readonly from: string; readonly to: string }
   | { readonly type: 'break' | 'mend'; readonly rule: Rule }
   /** Time passes for one replica, which may then send a heartbeat or campaign. 1 tick by default. */
@@ -91,17 +91,17 @@ export type Action =
   /** Messages of this type are neither delivered nor shown, until `show`. */
   | { readonly type: 'hide' | 'show'; readonly messages: string };
 
-/** One line of the drawing. */
+/** One event of a run, drawn as one row of the diagram. */
 export interface Moment {
   /** `refused`: the message arrived, and its receiver refused it. */
   readonly kind: 'action' | 'arrives' | 'refused' | 'lost';
-  /** For an action, who did it. Absent if it concerns everybody. */
+  /** The sender, or the process that acted. Absent if the action affects every process. */
   readonly from?: string;
   readonly to?: string;
   /** Index of the moment in which the message was sent. */
   readonly sentAt?: number;
   readonly text: string;
-  /** What followed at once, in words. */
+  /** Human-readable descriptions of the event's immediate effects. */
   readonly facts: readonly string[];
   readonly why: Why;
   /** Why the receiver refused the message, in a few words. */
@@ -110,24 +110,24 @@ export interface Moment {
   readonly becomes?: 'up' | 'down' | 'paused';
   /** The value that was chosen in this moment, whether or not anybody knows it yet. */
   readonly chosen?: string;
-  /** The slot of `chosen`, for replicas. */
+  /** The slot in which the value was chosen. Multi-Paxos only. */
   readonly slot?: number;
-  /** Another value had been chosen before: Paxos is broken. */
+  /** True if a different value was already chosen, which violates safety. */
   readonly isSecondValue?: boolean;
-  /** The value that somebody now knows to be chosen: `to`, or `from` if it was an action. */
+  /** The value just learned by the receiver `to`, or by `from` if the event is an action. */
   readonly learned?: string;
   /** Index of the action that led to this moment. */
   readonly action: number;
 }
 
 export interface Why {
-  /** Its key in `why.ts`. */
+  /** The explanation's key in `why.ts`. */
   readonly name: string;
   readonly sentence: string;
   readonly rule?: '1a' | '1b' | '2a' | '2b';
-  /** A section, such as `PMS 2.2`: Paxos Made Simple. */
+  /** The paper section to cite, such as `PMS 2.2` (Paxos Made Simple). */
   readonly paper?: string;
-  /** The line of our source that decided, and its text. */
+  /** Location and text of the source line that made the decision. */
   readonly source: { readonly file: string; readonly line: number; readonly code: string };
 }
 
@@ -136,18 +136,18 @@ export interface MessageInFlight {
   readonly from: string;
   readonly to: string;
   readonly text: string;
-  /** Index of the moment in which it was sent. */
+  /** Index of the moment in which the message was sent. */
   readonly sentAt: number;
-  /** When it left and when it arrives, if the clock runs. */
+  /** The ticks at which the message was sent and is due to arrive, if the clock runs. */
   readonly ticks: readonly [sent: number, due: number];
 }
 
 export interface Row {
   readonly name: string;
   readonly value: string;
-  /** Survives a crash. */
+  /** Whether the value survives a crash. */
   readonly isDurable: boolean;
-  /** Changed by the last action. */
+  /** Whether the last action changed the value. */
   readonly isNew: boolean;
 }
 
@@ -156,7 +156,7 @@ export interface Table {
   readonly isUp: boolean;
   readonly isPaused: boolean;
   readonly rows: readonly Row[];
-  /** Only a replica has one. */
+  /** The role and election timer. Set only for Multi-Paxos replicas. */
   readonly office?: Office | undefined;
 }
 
@@ -173,19 +173,19 @@ export interface Cell {
   readonly accepted?: { readonly ballot: string; readonly command: string };
   /** The replica knows that the command is chosen. */
   readonly isLearned: boolean;
-  /** Its state machine has executed the command. */
+  /** The replica's state machine has executed the command. */
   readonly isApplied: boolean;
-  /** What it executed: `NOOP`, or a command in quotes. */
+  /** The executed command: `NOOP`, or a client command in quotes. */
   readonly executed?: string;
 }
 
 export interface Scene {
   readonly actors: readonly Actor[];
   readonly moments: readonly Moment[];
-  /** Oldest first: the first one is what a step forwards delivers. */
+  /** Messages in flight, oldest first. Stepping forward delivers the first one. */
   readonly inFlight: readonly MessageInFlight[];
   readonly tables: readonly Table[];
-  /** The log of replicas, by slot; empty for a single value. */
+  /** The replicas' logs, by slot. Empty for single-decree Paxos. */
   readonly log: readonly {
     readonly slot: number;
     /** The command that a majority accepted, whether or not anybody knows it yet. */
@@ -194,7 +194,7 @@ export interface Scene {
   }[];
   readonly broken: readonly Rule[];
   readonly cuts: readonly { readonly from: string; readonly to: string }[];
-  /** What can be done now. A `propose` without a value takes any. */
+  /** The actions available now. A `propose` without a value stands for any value. */
   readonly possible: readonly Action[];
   /** Indices of actions that were not possible. They changed nothing. */
   readonly ignored: readonly number[];

@@ -11,9 +11,9 @@ interface Note {
   readonly text: Bilingual;
 }
 
-/** A scenario as it is written. `script.ts` explains the script. */
+/** The source form of a scenario. `script.ts` documents the script syntax. */
 export interface Story {
-  /** Stays the same for ever, because links contain it. */
+  /** The scenario's id. It must never change, because links contain it. */
   readonly name: string;
   readonly title: Bilingual;
   readonly sentence: Bilingual;
@@ -33,7 +33,7 @@ export function readStory({ script, ...story }: Story): Scenario {
   const opened = networkAtStart(setting, 'en');
   const actions: Action[] = [];
   const notes: Note[] = [];
-  /** Ticks in which nothing happened. They are not steps of their own. */
+  /** Idle ticks so far. They are merged into one `wait` instead of becoming separate steps. */
   let silentTicks = 0;
   for (const [index, line] of lines.entries()) {
     const text = textAt(lines, index);
@@ -57,7 +57,7 @@ export function readStory({ script, ...story }: Story): Scenario {
   return { ...story, setting, actions, notes };
 }
 
-/** A paragraph in both languages: `say`, and `zh` right below. */
+/** Reads a bilingual note: an English `say` line followed by a Chinese `zh` line. */
 function textAt(lines: readonly string[], index: number): Bilingual | undefined {
   const english = /^say (.*)/.exec(lines[index] ?? '')?.[1];
   const chinese = /^zh (.*)/.exec(lines[index + 1] ?? '')?.[1];
@@ -65,7 +65,7 @@ function textAt(lines: readonly string[], index: number): Bilingual | undefined 
   return { en: english, 'zh-CN': chinese };
 }
 
-/** What is arranged before the first action belongs to the setting. */
+/** Folds a `backOff` or `hide` at the start of a script into the run's setting. */
 function arrangedBy(action: Action, setting: Setting): Setting | undefined {
   if (action.type === 'backOff') return { ...setting, backOff: action.backOff };
   if (action.type !== 'hide') return undefined;

@@ -7,7 +7,7 @@ import type { Action, Scene, Setting } from './run.ts';
 import { SingleDecree } from './single-decree.ts';
 import { type Language, WORDS } from './words.ts';
 
-/** The scene to which these actions lead. */
+/** Replays the actions from the start, and returns the resulting scene. */
 export function sceneAfter(
   setting: Setting,
   actions: readonly Action[],
@@ -20,7 +20,7 @@ export function sceneAfter(
     if (index === actions.length - 1) before = network.tables();
     if (!network.apply(action, index)) ignored.push(index);
   }
-  // The round alone does not tell two ballots apart any more, so all of them are shown in full.
+  // Two proposers used the same round, so replay with ballots shown as `round.proposer`.
   if (network.sharesRound && setting.hasFullBallots !== true) {
     return sceneAfter({ ...setting, hasFullBallots: true }, actions, language);
   }

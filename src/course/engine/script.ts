@@ -74,8 +74,8 @@ export function settingOf(lines: readonly string[]): Setting {
 }
 
 /**
- * The actions of one line. Which message it means depends on what is in flight, so execute each action
- * before you ask for the next one.
+ * Yields the actions of one script line. Messages are looked up among those in flight, so apply
+ * each action before requesting the next.
  */
 export function* actionsOf(line: string, opened: Opened): Generator<Action> {
   const [verb = '', ...words] = line.split(' ');
@@ -172,7 +172,7 @@ function* handlingsOf(
   }
 }
 
-/** `A1 A2 > P1`: from each on the left to each on the right. */
+/** Parses `A1 A2 > P1` into links from every name on the left to every name on the right. */
 function linksOf(words: readonly string[]): readonly Link[] {
   const arrow = words.indexOf('>');
   const targets = words.slice(arrow + 1);

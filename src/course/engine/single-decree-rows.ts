@@ -16,7 +16,7 @@ export interface Shown {
 
 const NONE = '–';
 
-/** `isDurable`: the acceptor writes to its disk. */
+/** Table rows for an acceptor. `isDurable` says whether it persists its state. */
 export function acceptorRows(
   { accepted, promised }: AcceptorRecord,
   isDurable: boolean,
@@ -30,7 +30,7 @@ export function acceptorRows(
   ];
 }
 
-/** `used`: the last ballot that the proposer wrote to its disk. */
+/** Table rows for a proposer. `used` is the last ballot that it persisted. */
 export function proposerRows(
   proposer: Proposer,
   used: Ballot | undefined,

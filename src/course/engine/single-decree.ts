@@ -39,7 +39,7 @@ export class SingleDecree implements Processes<Message> {
   readonly #proposers = new Map<string, Proposer>();
   readonly #acceptors = new Map<string, Acceptor>();
   readonly #learners = new Map<string, Learner>();
-  /** What the disks hold. A learner needs none. */
+  /** The simulated disks of proposers and acceptors. Learners persist nothing. */
   readonly #rounds = new Map<string, ProposerRecord>();
   readonly #usedBallots = new Map<string, Ballot>();
   readonly #records = new Map<string, AcceptorRecord>();
@@ -298,7 +298,7 @@ export class SingleDecree implements Processes<Message> {
     return value === own ? words.isFree(name, value) : words.mustPropose(name, value, own);
   }
 
-  /** Writes to the disk of a process. Returns what its vote made final. */
+  /** Persists a process's state. Returns the newly chosen value if its vote completed a quorum. */
   #write(name: string): Choice | undefined {
     const acceptor = this.#acceptors.get(name);
     if (acceptor === undefined) {

@@ -1,4 +1,4 @@
-/** The scenarios of the course as they are written, in the order in which to read them. */
+/** The course's scenario scripts, in reading order. */
 import type { Story } from './scenario.ts';
 import { BLACKBOX } from './scenarios/blackbox.ts';
 import { BROKEN_PROMISE } from './scenarios/broken-promise.ts';

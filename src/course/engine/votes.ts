@@ -8,7 +8,7 @@ export interface Vote {
   readonly voter: string;
   readonly ballot: string;
   readonly value: string;
-  /** Absent if there is only one value to choose. */
+  /** The log slot. Absent in single-decree Paxos. */
   readonly slot?: number;
 }
 
@@ -17,7 +17,7 @@ export class Votes {
   /** All values that were chosen in a slot. If there are two, a rule is broken. */
   readonly #chosen = new Map<number, readonly string[]>();
 
-  /** Returns what this vote makes final, if anything. */
+  /** Counts a vote. Returns the newly chosen value, if any. */
   add({ ballot, slot, value, voter }: Vote, quorum: number): Choice | undefined {
     // A proposer that lost its disk can use one ballot for two values.
     const key = `${slot ?? 0} in ${ballot} for ${value}`;

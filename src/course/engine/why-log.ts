@@ -1,4 +1,4 @@
-/** The steps of Multi-Paxos, explained, and which of them a replica took, found from its effects. */
+/** Explanations of Multi-Paxos steps. A replica's input and effects determine which applies. */
 import type { Role } from '../../paxos/core-state.ts';
 import type { Effect, Input } from '../../paxos/effects.ts';
 import { SOURCE_LINES } from './source-lines.ts';
@@ -145,7 +145,7 @@ export const WHY_LOG = {
 
 type Reason = Partial<SentenceParts> & { readonly name: keyof typeof WHY_LOG };
 
-/** `before`: the role in which the replica received the input. */
+/** Picks the explanation for a replica's step. `before` is its role before the step. */
 export function whyReplica(
   who: string,
   input: Input,

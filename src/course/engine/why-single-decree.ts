@@ -1,4 +1,4 @@
-/** The steps of single-decree Paxos, explained, and which of them a machine took. */
+/** Explanations of single-decree Paxos steps, and the logic that picks one for each step. */
 import { type Ballot, formatBallot, isSame } from '../../paxos/ballot.ts';
 import type { Learned, Preempted, Send, Write } from '../../paxos/single-decree/effects.ts';
 import type { Learner } from '../../paxos/single-decree/learner.ts';
@@ -195,12 +195,12 @@ type Reason = Partial<SentenceParts> & { readonly name: keyof typeof WHY_SINGLE 
 
 export type Effect = Write<object> | Send<Message> | Learned | Preempted;
 
-/** One step of the machine `who`. */
+/** The input and effects of one step of the process `who`. */
 export interface Step<Incoming> {
   readonly who: string;
   readonly message: Incoming;
   readonly effects: readonly Effect[];
-  /** How many acceptors decide. */
+  /** Number of acceptors that form a quorum. */
   readonly quorum: number;
   readonly showBallot: (ballot: Ballot) => string;
 }
@@ -220,7 +220,7 @@ export function whyAcceptor({ effects, message, showBallot, who }: Step<ToAccept
   return { name: 'promisesAndReports', who, ballot, value: reported.value };
 }
 
-/** `before`: the attempt that received the message. */
+/** Picks the explanation for a proposer's step. `before` is its attempt before the step. */
 export function whyProposer(
   { effects, message, quorum, showBallot, who }: Step<ToProposer>,
   before: Attempt,

@@ -1,11 +1,11 @@
-/** The wording of a run, in English and in Chinese. Messages read the same in both. */
+/** English and Chinese strings that describe a run. Protocol messages are not translated. */
 import type { Role } from '../../paxos/core-state.ts';
 import type { Attempt } from '../../paxos/single-decree/proposer.ts';
 import type { Rule, Why } from './run.ts';
 
 export type Language = 'en' | 'zh-CN';
 
-/** What a sentence can name. */
+/** The values that an explanation can interpolate. */
 export interface SentenceParts {
   readonly who: string;
   readonly ballot: string;
@@ -38,7 +38,7 @@ type RowName =
 
 export interface Words {
   readonly language: Language;
-  /** `vote`: the vote that the acceptor holds, or none. */
+  /** Describes an acceptor's promise and its vote, if it has one. */
   readonly record: (acceptor: string, promised: string, vote: string | undefined) => string;
   readonly refuses: (acceptor: string) => string;
   readonly hasPromised: (ballot: string) => string;
@@ -64,7 +64,7 @@ export interface Words {
   readonly roles: Readonly<Record<Role['name'], string>>;
 }
 
-/** What happens while a rule holds, and while it is broken. */
+/** Two labels for each rule: one for when it holds, and one for when it is broken. */
 const ENGLISH_RULES: Readonly<Record<Rule, readonly [string, string]>> = {
   remember: ['acceptors remember', 'acceptors forget'],
   majority: ['a majority decides', 'one vote decides'],

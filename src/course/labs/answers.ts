@@ -1,9 +1,9 @@
-/** Checks the form of what the reader's methods return. Their types are not checked otherwise. */
+/** Validates what the reader's methods return at run time, since lab code is not type-checked. */
 import { CodeError } from './reader-code.ts';
 import type { Vote } from './roles.ts';
 import { valueText } from './value-text.ts';
 
-/** `undefined` for a refusal. An acceptor may also refuse by not answering (PMS 2.2). */
+/** Parses a reply to a prepare; `undefined` means refused. No reply also refuses (PMS 2.2). */
 export function promiseIn(returned: unknown): { readonly accepted: Vote | undefined } | undefined {
   if (isRefusal(returned)) return undefined;
   if (fieldOf(returned, 'type') === 'promise') {

@@ -72,7 +72,7 @@ export class CheckedAcceptor implements Acceptor {
     return Math.max(this.#promised, highest(this.#votes)?.ballot ?? 0);
   }
 
-  /** The paper allows the highest vote of all, and the highest one below the new ballot. */
+  /** Checks the reported vote. The paper allows the highest overall or highest below `ballot`. */
   #checkReport(ballot: number, reported: Vote | undefined): void {
     const { name, report } = this.#context;
     const last = highest(this.#votes);

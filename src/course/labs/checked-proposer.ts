@@ -15,7 +15,7 @@ import {
 export class CheckedProposer implements Proposer {
   readonly #context: Context;
   readonly #call: Instance;
-  /** Every proposal that it has heard of or made. Its own value counts as one of ballot 0. */
+  /** Every proposal that the proposer has seen or made. Its own value counts as ballot 0. */
   readonly #known: Vote[];
   /** What each acceptor reported when it promised the current ballot. */
   readonly #promises = new Map<string, Vote | undefined>();

@@ -1,11 +1,11 @@
-/** How much a test of the reader's code tries, and how long it may take. */
+/** Run counts and timeouts for testing the reader's code. */
 import type { Bilingual } from '../labs.ts';
 
-/** Four acceptors show whether half of them is taken for a majority. */
+/** Acceptor counts to test. Four catches code that mistakes exactly half for a majority. */
 export const SIZES = [3, 4, 5];
 export const SEEDS = 500;
 export const RANDOM_RUNS = SIZES.length * SEEDS;
-/** A run normally takes less than a millisecond. */
+/** Timeout for one run, which normally takes less than a millisecond. */
 export const RUN_SECONDS = 3;
 export const TEST_SECONDS = 60;
 

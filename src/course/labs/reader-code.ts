@@ -10,15 +10,15 @@ const MAX_PRINTED_CHARS = 1_000;
 
 /** What is wrong with the reader's code. */
 export interface Mistake {
-  /** A sentence. Further lines quote an error. */
+  /** A description of the mistake. Any lines after the first quote an error. */
   readonly text: Bilingual;
   readonly place?: Place | undefined;
 }
 
 export interface Place {
-  /** Absent in the web UI, where there is only one. */
+  /** The source file. Absent in the web UI, which has only one. */
   readonly file?: string;
-  /** From 1. */
+  /** 1-based line number. */
   readonly line: number;
 }
 
@@ -36,13 +36,13 @@ export class CodeError extends Error {
 export interface Compiled {
   /** Runs the module, which fills `exports`. */
   readonly load: (exports: object, console: object) => void;
-  /** Where a position of the compiled code is in the source. */
+  /** Maps a position in the compiled code back to the source. */
   readonly placeOf: (line: number, column: number) => Place | undefined;
 }
 
 /**
- * Creates an object of an exported class. `print` gets what the code writes to the console. Throws
- * `CodeError`, and so does what it returns.
+ * Instantiates a class exported by the reader's code. `print` receives its console output. Both
+ * this function and the returned one can throw `CodeError`.
  */
 export function instantiate(
   code: Compiled,

@@ -13,7 +13,7 @@ export interface PromiseMessage {
 }
 
 export interface Acceptor {
-  /** `undefined` if it refuses. */
+  /** Returns the promise, or `undefined` if the acceptor refuses. */
   onPrepare(ballot: number): PromiseMessage | undefined;
   onAccept(proposal: Vote): boolean;
   restart?(): void;
@@ -26,14 +26,14 @@ export interface Proposer {
 }
 
 export interface Learner {
-  /** The value that it has learned, if any. */
+  /** Returns the learned value, if any. */
   onAccepted(from: string, vote: Vote): string | undefined;
 }
 
-/** An object of the reader's class. Calls one of its methods. */
+/** Calls a method by name on an instance of the reader's class. */
 export type Instance = (method: string, ...args: readonly unknown[]) => unknown;
 
-/** What a process of a run is given. */
+/** The environment passed to each process in a lab run. */
 export interface Context {
   readonly name: string;
   readonly acceptors: number;

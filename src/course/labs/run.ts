@@ -46,7 +46,7 @@ export interface Step {
   isRefused?: boolean;
   /** What the receiver did. */
   result?: Bilingual;
-  /** All values that are chosen, if this step added one. */
+  /** All values chosen so far. Set only if this step chose a new one. */
   chosen?: readonly string[];
   /** What the reader's code wrote to the console. */
   readonly printed: string[];
@@ -64,7 +64,7 @@ export class Run {
   readonly moves: string[] = [];
   /** The moves that deliver the messages which have not arrived yet, oldest first. */
   readonly underWay = new Set<string>();
-  /** The first one. Steps count from 1. */
+  /** The run's first mistake, with its 1-based step number. */
   mistake: (Mistake & { readonly step: number }) | undefined;
   readonly #setup: Setup;
   readonly #tally: Tally;
@@ -84,7 +84,7 @@ export class Run {
     return [...this.#deliveries.keys()];
   }
 
-  /** Throws `CodeError`. */
+  /** Executes one move. Throws `CodeError` if the reader's code fails. */
   make(move: string): void {
     this.moves.push(move);
     this.underWay.delete(move);

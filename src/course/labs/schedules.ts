@@ -51,7 +51,7 @@ function bothPhases(ballot: number, proposer: string, acceptors: string): readon
   return [...phase1(ballot, proposer, acceptors), ...each(`accept ${ballot}`, acceptors)];
 }
 
-/** Draws each move from what the run has sent by then, until its first mistake. */
+/** Yields random moves based on the messages sent so far. Stops early at the first mistake. */
 export function* randomMoves(run: Run, seed: number, hasCrashes: boolean): Generator<string> {
   const random = randomOf(seed);
   const { acceptorNames, underWay } = run;

@@ -8,27 +8,27 @@ import { CodeError, type Compiled, type Mistake } from './reader-code.ts';
 import { Run, type Setup, type Step } from './run.ts';
 import { randomMoves, STORIES } from './schedules.ts';
 
-/** Only the acceptor of this lab has a disk. */
+/** The only lab tested with crashes, because only its acceptor has a disk. */
 const LAB_WITH_CRASHES = 2;
 
-/** Plain data, which can be sent to another thread. */
+/** A failed lab test, as plain data that can be sent to another thread. */
 export interface Failure extends Mistake {
-  /** Absent if the code never ran. */
+  /** The run that failed. Absent if the code never ran. */
   readonly run?: FailedRun;
 }
 
 export interface FailedRun {
-  /** Proposers, acceptors, and the learner. */
+  /** Process names in order: proposers, acceptors, then the learner. */
   readonly names: readonly string[];
   readonly steps: readonly Step[];
-  /** The step with the first mistake, from 1. */
+  /** 1-based number of the step with the first mistake. */
   readonly failedAt: number;
 }
 
-/** Executes one run. It may end one that takes too long, by throwing `CodeError(ENDLESS)`. */
+/** Executes one run, and may time it out by throwing `CodeError(ENDLESS)`. */
 export type Supervisor = (run: () => void) => void;
 
-/** `undefined` if the code passes. The seeds are fixed, so the same code gets the same result. */
+/** Returns a failure, or `undefined` if the code passes. Fixed seeds make this repeatable. */
 export function findFailure(lab: Lab, code: Compiled, supervise: Supervisor): Failure | undefined {
   const { number, role } = lab;
   const story = runMoves({ code, role, acceptors: 3 }, () => STORIES[number], supervise);
@@ -61,7 +61,7 @@ function runMoves(
   return run;
 }
 
-/** Leaves out moves until each one is needed. With an endless loop, that would take too long. */
+/** Shrinks a failing run by removing moves. Stops at an endless loop, which is slow to rerun. */
 function shrink(setup: Setup, failed: Run, supervise: Supervisor): Run {
   let shortest = failed;
   for (let index = failed.moves.length - 1; index >= 0; index -= 1) {

@@ -1,6 +1,6 @@
-/** A value of the reader's code as text, much as Node's `inspect` writes it. Browsers have none. */
+/** Formats values from the reader's code much like Node's `inspect`, which browsers lack. */
 
-/** This also ends a circle. */
+/** Maximum nesting depth. Also stops recursion on circular references. */
 const MAX_DEPTH = 4;
 const MAX_ITEMS = 20;
 

@@ -9,31 +9,31 @@ import type { Language } from '../engine/words.ts';
 import { type News, newsOf } from './news.ts';
 
 export const TICK_MS = 50;
-/** How far back one can go: a minute. */
+/** Length of the rewind history: one minute. */
 export const KEPT_TICKS = 1200;
-/** Acting in the past replays the run from its start, which must stay quick. */
+/** Maximum run length. Acting in the past replays the run from its start, which must stay fast. */
 export const LAST_TICK = 15 * KEPT_TICKS;
 export const SHOWN_SLOTS = 6;
 
 const TRAVEL_TICKS = 10;
 const WRITE_EVERY_TICKS = 80;
-/** The run opens with a leader and a write behind it. */
+/** The first tick shown. By then a leader has been elected and one write is done. */
 const OPENING_TICK = 120;
 const MESSAGES =
   'prepare promise accept accepted rejected heartbeat heard checkCampaign campaignChecked fetch fetched';
 
-/** The server's timeouts, stretched until the eye can follow a message. */
+/** The live cluster's setup. Timeouts are stretched so that the eye can follow each message. */
 const SETTING: Setting = {
   actors: ['R1', 'R2', 'R3', 'R4', 'R5'],
   travelTicks: Object.fromEntries(MESSAGES.split(' ').map((type) => [type, TRAVEL_TICKS])),
   limits: { heartbeatTicks: 24, leaderTimeoutTicks: 45, retransmitTicks: 30 },
-  // With this one, the first election has a single candidate.
+  // With this seed, the first election has a single candidate.
   seed: 32,
   hasFullBallots: true,
   areCrashesSilent: true,
 };
 
-/** `write` goes to every replica that believes it leads, each time with the next letter. */
+/** A user action. `write` proposes a fresh letter at every replica that believes it leads. */
 export type Deed = Action | { readonly type: 'write' };
 
 export interface Frame extends Pick<
@@ -41,7 +41,7 @@ export interface Frame extends Pick<
   'actors' | 'broken' | 'cuts' | 'inFlight' | 'log' | 'tables'
 > {
   readonly tick: number;
-  /** How many moments have happened. */
+  /** Number of events recorded up to this frame. */
   readonly momentCount: number;
   readonly news: News;
 }
@@ -69,12 +69,12 @@ export class LiveRun {
     return this.#tick;
   }
 
-  /** In each moment, `action` is its tick. */
+  /** All events so far. In a live run, their `action` field holds the tick. */
   get moments(): readonly Moment[] {
     return this.#network.moments;
   }
 
-  /** The frame of a tick from `firstTick` on. The run goes on until it is there. */
+  /** Returns the frame of a tick at or after `firstTick`, advancing the run if necessary. */
   frameAt(tick: number): Frame {
     while (this.#tick < tick) {
       this.#advance();
@@ -95,7 +95,7 @@ export class LiveRun {
     this.#keepFrame();
   }
 
-  /** Tells the moments of the same run in this language. */
+  /** Switches language, replaying the run to regenerate its event descriptions. */
   speak(language: Language): void {
     if (language === this.#language) return;
     this.#language = language;

@@ -1,4 +1,4 @@
-/** The one thing to say about a running cluster at this tick. The web UI has the sentences. */
+/** Picks the caption for the live cluster at each tick. The web UI supplies the wording. */
 import { majorities } from '../../paxos/membership.ts';
 import type { Moment, Scene } from '../engine/run.ts';
 
@@ -16,13 +16,13 @@ export interface News {
     | 'chosen'
     | 'leads';
   readonly who?: string | undefined;
-  /** A command, or the other end of a link. */
+  /** What the caption is about: a command, or the far end of a link. */
   readonly what?: string | undefined;
 }
 
 type Seen = Pick<Scene, 'cuts' | 'log' | 'moments' | 'tables'>;
 
-/** What the reader did, by the name of its explanation. */
+/** Maps the explanation name of each user action to a kind of caption. */
 const DEEDS = {
   crashes: 'crashed',
   restarts: 'restarted',
@@ -30,7 +30,7 @@ const DEEDS = {
   healed: 'healed',
   lost: 'dropped',
 } as const;
-/** Long enough to read a sentence. */
+/** How long an event counts as recent: long enough to read its caption. */
 const FRESH_TICKS = 40;
 
 export function newsOf(scene: Seen, tick: number, before: News | undefined): News {
@@ -49,7 +49,7 @@ export function newsOf(scene: Seen, tick: number, before: News | undefined): New
   const leaders = holding('leader');
   const leader = leaders.find((who) => reachesMajority(scene, who));
   if (leader !== undefined) return deedIn(fresh) ?? workOf(leader, scene, fresh);
-  // Within a round, the last one has the highest ballot.
+  // Among candidates in the same round, the last has the highest ballot.
   const candidate = holding('candidate').at(-1);
   if (candidate !== undefined) return { kind: 'campaigns', who: candidate };
   if (leaders.length > 0) return { kind: 'cutOff', who: leaders[0] };

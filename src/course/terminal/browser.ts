@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-/** A browser may run until its window is closed. One that has not failed by now has started. */
+/** A browser that has not failed within this time counts as started, since it may never exit. */
 const START_MS = 2_000;
 
 /** Resolves with the reason if no browser was opened. */
@@ -21,7 +21,7 @@ export async function openInBrowser(url: URL): Promise<string | undefined> {
   return start('xdg-open', [withoutFragment(url)]);
 }
 
-/** The system's openers drop the fragment of a file's address, so they get a page that redirects. */
+/** OS launchers drop the fragment of a file URL, so give them a temporary page that redirects. */
 function withoutFragment(url: URL): string {
   if (url.hash === '') return url.href;
   const file = path.join(mkdtempSync(path.join(tmpdir(), 'synod-learn-')), 'open.html');

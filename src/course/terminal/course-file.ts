@@ -12,7 +12,7 @@ const WRITE_PROBLEMS: ReadonlyMap<unknown, string> = new Map([
 
 export interface SaveOptions {
   readonly file: string;
-  /** Where the file opens, such as `#/learn/many`. Empty for the start of the course. */
+  /** URL fragment to open at, such as `#/learn/many`. Empty for the start of the course. */
   readonly fragment: string;
   readonly replaces: boolean;
 }

@@ -4,7 +4,7 @@
  */
 const LANE = 7;
 
-/** How a message ends, which decides the head of its arrow. */
+/** Whether a message arrives or is lost, which determines its arrowhead. */
 export type ArrowEnd = 'arrives' | 'lost';
 
 export class LaneRows {
@@ -32,7 +32,7 @@ export class LaneRows {
     return row.join('');
   }
 
-  /** `o----->|`, or `o-----x|` if the message is lost. */
+  /** Draws a message as `o----->|`, or as `o-----x|` if it is lost. */
   arrow(from: string, to: string, end: ArrowEnd): string {
     const row = this.#lines();
     const [start, stop] = [this.#at(from), this.#at(to)];
@@ -43,7 +43,7 @@ export class LaneRows {
     return row.join('');
   }
 
-  /** A line across all lanes. */
+  /** Draws a horizontal rule across all lanes. */
   rule(mark: string): string {
     return mark.repeat((this.#names.length - 1) * LANE + 1).padEnd(this.#names.length * LANE);
   }

@@ -1,4 +1,4 @@
-/** Draws a script as text. `src/course/engine/script.ts` explains the words of a script. */
+/** Renders a scenario script as text. `src/course/engine/script.ts` documents the syntax. */
 import { networkAtStart } from '../engine/scene.ts';
 import { actionsOf, linesOf, type Opened, settingOf } from '../engine/script.ts';
 import type { Language } from '../engine/words.ts';
@@ -32,7 +32,7 @@ export function playScript(script: string, language: Language): Played {
   return { text: transcript.text(), opened };
 }
 
-/** Obeys a line that is only for the drawing. */
+/** Executes a script line that only affects the drawing. Returns false for any other line. */
 function draws(transcript: Transcript, line: string, opened: Opened): boolean {
   if (line === 'quiet' || line === 'loud') transcript.isQuiet = line === 'quiet';
   else if (line === 'lanes') transcript.heading();

@@ -23,17 +23,17 @@ export class Transcript {
     this.#language = language;
   }
 
-  /** Draws the moments that are new. */
+  /** Draws the events added since the last call. */
   take(moments: readonly Moment[]): void {
     for (const moment of moments.slice(this.#events)) this.#draw(moment);
   }
 
-  /** A paragraph between the events. */
+  /** Adds a paragraph of narration between events. */
   say(text: string): void {
     this.draw(wrap(text));
   }
 
-  /** Lines without a number, set apart by empty ones. */
+  /** Adds unnumbered lines, with a blank line before and after. */
   draw(lines: readonly string[]): void {
     const last = this.#lines.at(-1);
     if (last !== undefined && last !== '') this.#lines.push('');

@@ -7,7 +7,7 @@ import type { ComponentType } from 'preact';
 import { type Route, route } from './route.ts';
 import type { View } from './view.ts';
 
-/** Where a link without a view leads, and one with a view that does not exist. */
+/** The default view, for routes that name no view or an unknown one. */
 const FIRST = 'cluster';
 
 export type Loading =
@@ -24,7 +24,7 @@ export function viewAt({ path }: Route, views: readonly View[]): View | undefine
 export interface CurrentView {
   readonly view: ReadonlySignal<View | undefined>;
   readonly loading: ReadonlySignal<Loading>;
-  /** Starts to load the current view. Returns a function that forgets it. */
+  /** Starts loading the current view. Returns a cleanup function that discards the result. */
   readonly load: () => () => void;
 }
 

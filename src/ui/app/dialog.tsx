@@ -28,7 +28,7 @@ export function Dialog({ children, isWide = false, onClose, title }: DialogProps
     const dialog = element.current;
     dialog?.showModal();
     dialog?.querySelector<HTMLElement>('[data-first]')?.focus();
-    // Gives the focus back before the element is gone.
+    // Closing the dialog before it unmounts restores the previous focus.
     return () => dialog?.close();
   }, []);
   const cancel = (event: Event): void => {

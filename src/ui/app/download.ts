@@ -1,7 +1,7 @@
-/** Some browsers read the content only after the reader has chosen a folder. */
+/** Lifetime of the blob URL. Some browsers read it only after the user has picked a folder. */
 const KEPT_MS = 60_000;
 
-/** Lets the browser save a file. It is never shown, whatever it contains. */
+/** Starts a file download. The browser never renders the content, whatever it is. */
 export function download(name: string, parts: readonly BlobPart[]): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(new Blob([...parts], { type: 'application/octet-stream' }));

@@ -1,4 +1,4 @@
-/** Stands for a view that could not be loaded or drawn. */
+/** The fallback for a view that failed to load or render. */
 import type { JSX } from 'preact';
 import { texts } from './language.ts';
 import { Notice } from './notice.tsx';

@@ -1,4 +1,4 @@
-/** A line of input with its label, and a hint below. */
+/** A single-line input with a label, and a hint below it. */
 import type { JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 
@@ -9,9 +9,9 @@ interface FieldProps {
   readonly hint?: string;
   readonly type?: 'text' | 'search';
   readonly isRequired?: boolean;
-  /** Gets the focus when its dialog opens. */
+  /** Whether the field gets the focus when its dialog opens. */
   readonly isFirst?: boolean;
-  /** What is wrong with the value. It is shown in place of the hint, and the form is not sent. */
+  /** A validation error. It replaces the hint and blocks form submission. */
   readonly problem?: string | undefined;
 }
 

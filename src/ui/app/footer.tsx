@@ -1,4 +1,4 @@
-/** What else the replica offers besides the web UI. */
+/** Footer links to the API docs and the offline course. */
 import type { JSX } from 'preact';
 import { texts } from './language.ts';
 

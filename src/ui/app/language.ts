@@ -20,7 +20,7 @@ export function speak(wanted: Language): void {
   language.value = wanted;
 }
 
-/** The texts of a component in the current language. */
+/** Returns a signal with a component's strings in the current language. */
 export function texts<Texts extends object>(
   english: Texts,
   chinese: NoInfer<Texts>,

@@ -1,6 +1,6 @@
-/** What the web UI remembers about a reader. Some browsers allow that to no page, or to no file. */
+/** Keeps user state in web storage, which some browsers block entirely or for local files. */
 
-/** `sessionStorage` ends with the tab. */
+/** Where a value is kept. `sessionStorage` is cleared when the tab closes. */
 type Store = 'localStorage' | 'sessionStorage';
 
 export function recall(name: string, store: Store = 'localStorage'): string | undefined {
@@ -15,6 +15,6 @@ export function remember(name: string, value: string, store: Store = 'localStora
   try {
     window[store].setItem(`synod-${name}`, value);
   } catch {
-    // The choice lasts until the page is closed.
+    // Storage is unavailable, so the value lasts only until the page is closed.
   }
 }

@@ -1,4 +1,4 @@
-/** The links to the views. Where there is little room, a button opens them. */
+/** Navigation links to the views. On narrow screens they collapse behind a menu button. */
 import { useSignal, useSignalEffect } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useRef } from 'preact/hooks';
@@ -11,7 +11,7 @@ const TEXT = texts({ menu: 'Menu', views: 'Views' }, { menu: '菜单', views: '�
 interface NavigationProps {
   readonly views: readonly View[];
   readonly current: View | undefined;
-  /** Shown after the links. */
+  /** Extra content shown after the navigation links. */
   readonly children?: ComponentChildren;
 }
 

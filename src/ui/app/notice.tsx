@@ -1,4 +1,4 @@
-/** A message in a coloured box. Screen readers say it when it appears, a bad one at once. */
+/** A message in a coloured box. Screen readers announce it, and interrupt for an error. */
 import type { ComponentChildren, JSX } from 'preact';
 
 interface NoticeProps {

@@ -1,4 +1,4 @@
-/** What became of a change. It takes the focus, because the button that had it may be gone. */
+/** Shows the result of a change. Takes the focus, because the button that had it may be gone. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 

@@ -1,4 +1,4 @@
-/** The choice of the language and of the theme. */
+/** The language and theme pickers. */
 import type { JSX, TargetedEvent } from 'preact';
 import { type Language, language, speak, texts } from './language.ts';
 import { type Theme, THEMES } from './reader.ts';
@@ -9,7 +9,7 @@ const TEXT = texts(
   { theme: '主题', system: '跟随系统', light: '浅色主题', dark: '深色主题' },
 );
 
-/** What the button for the other language says, and which one it chooses. */
+/** The language toggle's label and target, keyed by the current language. */
 const OTHER: Readonly<Record<Language, { readonly label: string; readonly language: Language }>> = {
   en: { label: '中文', language: 'zh-CN' },
   'zh-CN': { label: 'English', language: 'en' },

@@ -1,6 +1,6 @@
 /**
- * How this reader wants the web UI: its language and its theme. Without a choice, as the system has
- * them. This needs no other module, because it runs before the browser paints (`first-paint.ts`).
+ * The user's language and theme, which default to the system's. This module has minimal
+ * dependencies, because it runs before the first paint (`first-paint.ts`).
  */
 import { recall } from './memory.ts';
 
@@ -18,12 +18,12 @@ export function wantedTheme(): Theme {
   return THEMES.find((one) => one === recall('theme')) ?? 'system';
 }
 
-/** Screen readers choose their voice by it, and browsers their fonts. */
+/** Sets the document's language, which selects screen reader voices and browser fonts. */
 export function showLanguage(language: Language): void {
   document.documentElement.lang = language;
 }
 
-/** `base.css` has the colours of both themes. */
+/** Applies a theme. `base.css` defines the light and dark colours. */
 export function showTheme(theme: Theme): void {
   if (theme === 'system') delete document.documentElement.dataset['theme'];
   else document.documentElement.dataset['theme'] = theme;

@@ -1,11 +1,11 @@
 /**
- * Where the reader is: the fragment of the address, as in `#/keys?prefix=users/`. So a link holds
- * everything that a view needs, and the browser's buttons work.
+ * Hash-based routing, as in `#/keys?prefix=users/`. A link holds everything that a view needs, and
+ * the browser's back and forward buttons work.
  */
 import { signal } from '@preact/signals';
 
 export interface Route {
-  /** Between the slashes, decoded: `['learn', 'many']`. */
+  /** Decoded path segments, such as `['learn', 'many']`. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
 }
@@ -16,7 +16,7 @@ function currentRoute(): Route {
   return { path: parts.map(decoded), query: new URLSearchParams(query) };
 }
 
-/** A link that somebody cut or typed may have a lone `%`. */
+/** Decodes a path segment, tolerating the lone `%` of a truncated or mistyped link. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

@@ -17,7 +17,7 @@ const TEXT = texts(
 
 interface ShellProps {
   readonly views: readonly View[];
-  /** At the end of every view. */
+  /** Content shown at the bottom of every view. */
   readonly footer?: ComponentChildren;
 }
 
@@ -30,7 +30,7 @@ export function Shell({ footer, views }: ShellProps): JSX.Element {
   });
   const main = useRef<HTMLElement>(null);
   const skip = (event: Event): void => {
-    // The fragment of the address is the route of the view.
+    // Following `#main` would change the route, which lives in the URL fragment.
     event.preventDefault();
     main.current?.focus();
   };
@@ -65,7 +65,7 @@ function Content({ loading }: { readonly loading: Loading }): JSX.Element {
   return <loading.Component />;
 }
 
-/** A reader who follows a link to another view continues at its heading, not at the link. */
+/** Moves the focus to the new view's heading after navigation. */
 function useFocusAfterNavigation(
   main: { readonly current: HTMLElement | null },
   shown: View | undefined,
@@ -83,7 +83,7 @@ function useFocusAfterNavigation(
   }, [main, shown]);
 }
 
-/** Three replicas, two of which agree. */
+/** The logo: three replicas, two of which agree. */
 function Mark(): JSX.Element {
   return (
     <svg class="frame-mark" viewBox="0 0 24 24" aria-hidden="true">

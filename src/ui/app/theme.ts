@@ -1,4 +1,4 @@
-/** Light, dark, or as the system prefers. */
+/** The colour theme: light, dark, or the system's preference. */
 import { signal } from '@preact/signals';
 import { remember } from './memory.ts';
 import { showTheme, type Theme, wantedTheme } from './reader.ts';

@@ -128,8 +128,8 @@ interface BackupFile {
 const SILENCE_MS = 30_000;
 
 /**
- * With `fetch`, because a link cannot send a token. `undefined` if the stream broke off: the replica
- * ends it normally only after a whole backup.
+ * Downloads a backup with `fetch`, because a link cannot send a token. Returns `undefined` if the
+ * stream broke off: the replica ends it cleanly only after a complete backup.
  */
 async function readBackup(
   signal: AbortSignal,

@@ -11,7 +11,7 @@ import { isAllowed, type Right, type Rule, ruleOf } from './rules.ts';
 export interface Rights {
   /** Whether clients need a token. */
   readonly isOn: boolean;
-  /** Of the token; `undefined` if none is needed. */
+  /** The token's name, or `undefined` if no token is in use. */
   readonly name: string | undefined;
   readonly rules: readonly Rule[];
 }
@@ -22,12 +22,12 @@ const NO_RIGHTS: Rights = { isOn: true, name: undefined, rules: [] };
 /** Why the reader is asked for a token; `undefined` while the dialog is closed. */
 export const question = signal<'missing' | 'refused' | 'change' | undefined>(undefined);
 
-/** `undefined` until the replica has told. A component that reads it makes the web UI ask. */
+/** The user's permissions, or `undefined` until loaded. The first subscriber triggers the load. */
 export const rights = signal<Rights | undefined>(undefined, {
   watched: () => void loadRights(),
 });
 
-/** Grows with each new token, because what the web UI has read depends on it. */
+/** Incremented whenever the token changes, to invalidate data read with the old one. */
 export const tokenChanges = signal(0);
 
 let token = recall('token', 'sessionStorage') ?? '';
@@ -36,15 +36,15 @@ let isDeclined = false;
 let waiting: (() => void)[] = [];
 
 /**
- * Whether the reader may do this, as far as the web UI knows. The replica decides; this only keeps
- * buttons away that would fail.
+ * Whether the user has a permission, as far as the web UI knows. The replica enforces access; this
+ * only avoids offering buttons that would fail.
  */
 export function may(right: Right): boolean {
   const known = rights.value;
   return known === undefined || !known.isOn || isAllowed(known.rules, right);
 }
 
-/** Waits while the reader is asked for a token that requests need. Empty if there is none. */
+/** Returns the token, or '' if none. Waits while the user is prompted for a required token. */
 export async function currentToken(): Promise<string> {
   if (question.value === 'missing' || question.value === 'refused') {
     await new Promise<void>((resolve) => waiting.push(resolve));
@@ -53,8 +53,8 @@ export async function currentToken(): Promise<string> {
 }
 
 /**
- * A request with this token was answered with 401. Returns whether it can be sent again: with a
- * token that came meanwhile, or with the one for which the reader is asked now.
+ * Handles a 401 for the token `used`. Returns whether to retry the request: either the token has
+ * changed since, or the user is now being prompted for one.
  */
 export function askForToken(used: string): boolean {
   if (used !== token) return true;
@@ -63,21 +63,21 @@ export function askForToken(used: string): boolean {
   return true;
 }
 
-/** A screen needs a token, and the web UI has no valid one. */
+/** Prompts for a token when a screen needs one and the web UI has no valid one. */
 export function askForFirstToken(): void {
   askForToken(token);
 }
 
 /** Keeps the token if the replica knows it. Throws if the replica does not answer. */
 export async function offerToken(text: string): Promise<boolean> {
-  // No token has other characters, and a header could not hold them.
+  // Tokens are printable ASCII. Other characters may not even be valid in a header.
   const granted = /^[!-~]+$/.test(text) ? await askForRights(text) : undefined;
   if (granted === undefined) return false;
   keep(text, granted);
   return true;
 }
 
-/** The reader has renewed the token of this web UI. A request with the old one may have asked. */
+/** Switches to a renewed token, and closes any prompt that the old token triggered. */
 export function adoptToken(text: string): void {
   keep(text, rights.value ?? NO_RIGHTS);
   closeQuestion(false);
@@ -94,7 +94,7 @@ function keep(text: string, allowed: Rights): void {
   tokenChanges.value += 1;
 }
 
-/** `hasDeclined`: the reader continues without a token. */
+/** Closes the token prompt and resumes requests. `hasDeclined` means going on without a token. */
 export function closeQuestion(hasDeclined: boolean): void {
   isDeclined = hasDeclined;
   if (hasDeclined) forgetToken();
@@ -109,13 +109,13 @@ export async function loadRights(): Promise<void> {
     const granted = await askForRights(used);
     if (used === token) rights.value = granted ?? NO_RIGHTS;
   } catch {
-    // The replica does not answer. What the web UI knew before is the best that it has.
+    // The replica did not respond, so keep the last known permissions.
   }
 }
 
-/** `undefined` if the replica does not know the token. */
+/** Fetches a token's permissions. Returns `undefined` if the replica rejects the token. */
 async function askForRights(text: string): Promise<Rights | undefined> {
-  // Not by the client of `connection.ts`, whose requests wait for this token.
+  // Use a separate client: requests on the one in `connection.ts` would wait for this token.
   const own = connect(REPLICA_URL, { token: text || undefined, timeoutMs: ASK_MS });
   try {
     const { enabled, name, rules } = await own.auth.self();

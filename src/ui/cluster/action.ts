@@ -1,4 +1,4 @@
-/** Work that a button starts. Pressing it again meanwhile does nothing. */
+/** Tracks async work started by a button. Further presses are ignored while it runs. */
 import { useSignal } from '@preact/signals';
 
 export interface Action {

@@ -1,4 +1,4 @@
-/** The form of every change: its fields and effects, the request that it sends, and the buttons. */
+/** The shared form for changes: fields and effects, a preview of the request, and buttons. */
 import type { ComponentChildren, JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Action } from './action.ts';
@@ -9,7 +9,7 @@ import { ShownRequest } from './shown-request.tsx';
 const TEXT = texts({ cancel: 'Cancel', close: 'Close' }, { cancel: '取消', close: '关闭' });
 
 interface ChangeFormProps<Change> {
-  /** `undefined` while the fields are incomplete. */
+  /** The request to send, or `undefined` while the fields are incomplete. */
   readonly request: Change | undefined;
   readonly action: Action;
   readonly button: string;
@@ -50,7 +50,7 @@ export function ChangeForm<Change extends ShownCall>(props: ChangeFormProps<Chan
   );
 }
 
-/** After a dry run or a conflict the same button confirms, which nobody should do by accident. */
+/** Ignores double clicks: after a dry run or a conflict, the second click would confirm. */
 function ignoreSecondClick(event: MouseEvent): void {
   if (event.detail > 1) event.preventDefault();
 }

@@ -1,4 +1,4 @@
-/** The time, for texts such as "12 s ago", and how the web UI writes times. */
+/** A ticking clock for labels such as "12 s ago", and time formatting. */
 import { signal } from '@preact/signals';
 import { language } from '../app/language.ts';
 
@@ -10,7 +10,7 @@ const DAYS = 86_400_000;
 
 let timer: ReturnType<typeof setInterval> | undefined;
 
-/** `Date.now()`, once a second, while a component reads it. */
+/** The current time, updated once a second while any component subscribes. */
 export const nowMs = signal(Date.now(), {
   watched: () => {
     nowMs.value = Date.now();
@@ -19,12 +19,12 @@ export const nowMs = signal(Date.now(), {
   unwatched: () => clearInterval(timer),
 });
 
-/** The time of the day, as `03:02:11`. */
+/** Formats the time of day, such as `03:02:11`. */
 export function timeText(atMs: number): string {
   return new Date(atMs).toLocaleTimeString(language.value, { hourCycle: 'h23' });
 }
 
-/** The same, with the day if that is not today. */
+/** Formats a timestamp as the time of day, with the date unless it is today. */
 export function momentText(atMs: number): string {
   const date = new Date(atMs);
   if (date.toDateString() === new Date().toDateString()) return timeText(atMs);
@@ -32,7 +32,7 @@ export function momentText(atMs: number): string {
   return `${day} ${timeText(atMs)}`;
 }
 
-/** As `12 s`, `4 min 30 s`, `2 h 5 min` or `12 days`. */
+/** Formats a duration, such as `12 s`, `4 min 30 s`, `2 h 5 min` or `12 days`. */
 export function durationText(ms: number): string {
   const isChinese = language.value === 'zh-CN';
   const [hour, minute, second] = isChinese ? ['小时', '分钟', '秒'] : ['h', 'min', 's'];

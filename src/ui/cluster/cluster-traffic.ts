@@ -1,4 +1,4 @@
-/** The traffic of several replicas as one. Their spans of ten seconds begin at different times. */
+/** Merges the traffic statistics of several replicas, whose ten-second spans are not aligned. */
 import type { Traffic } from '../../client/routes/maintenance.ts';
 
 export type Kind = 'reads' | 'writes';
@@ -6,15 +6,15 @@ type Span = Traffic['spans'][number];
 
 export interface Moment {
   readonly agoMs: number;
-  /** Of each replica that was running then. */
+  /** One traffic span from each replica that was running at this time. */
   readonly spans: readonly Span[];
 }
 
 const MS_PER_S = 1_000;
-/** A span that has just begun would make a peak of a single request. */
+/** Minimum span length. In a span that has just begun, one request would look like a spike. */
 const SHORTEST_MS = 1_000;
 
-/** The oldest first. They are the spans of the replica that has run longest. */
+/** Aligns all replicas' spans to those of the longest-running replica, oldest first. */
 export function momentsOf(traffics: readonly Traffic[]): readonly Moment[] {
   const all = traffics.map(({ spans }) => spans.filter(({ lengthMs }) => lengthMs >= SHORTEST_MS));
   const mostSpans = Math.max(...traffics.map(({ spans }) => spans.length));
@@ -26,7 +26,7 @@ export function momentsOf(traffics: readonly Traffic[]): readonly Moment[] {
   });
 }
 
-/** Requests a second, to all replicas together. */
+/** Requests per second, summed over all replicas. */
 export function rateOf({ spans }: Moment, kind: Kind): number {
   return spans.reduce((sum, span) => sum + (span[kind].count * MS_PER_S) / span.lengthMs, 0);
 }
@@ -35,7 +35,7 @@ export function countOf(traffics: readonly Traffic[], kind: Kind): number {
   return traffics.reduce((sum, traffic) => sum + traffic[kind].count, 0);
 }
 
-/** Quantiles cannot be added, so this is that of the slowest replica. */
+/** Returns the slowest replica's latency quantile, because quantiles cannot be merged. */
 export function slowestOf(
   parts: readonly Pick<Traffic, Kind>[],
   kind: Kind,

@@ -17,15 +17,15 @@ import { CLUSTER } from '../../client/routes/cluster.ts';
 import { askForToken, currentToken, loadRights, question } from './access.ts';
 import { REPLICA_URL } from './replica-url.ts';
 
-/** When the replica last failed to answer; `undefined` as soon as it answers again. By `Date.now()`. */
+/** The `Date.now()` at which the replica stopped responding; `undefined` while it responds. */
 export const lostAtMs = signal<number | undefined>(undefined);
 
 const AGAIN_MS = 1_000;
-/** Longer than the deadline of the server, so that its own response arrives. */
+/** Timeout for a change. Exceeds the server's deadline, so that the server's response arrives. */
 const CHANGE_MS = 10_000;
 
 const STATUS_URL = `${REPLICA_URL}${CLUSTER.status().path}`;
-/** A replica tells its status from memory. If that takes longer, it is frozen or cut off. */
+/** Status is served from memory, so a replica that takes longer than this is frozen or cut off. */
 const STATUS_MS = 1_000;
 
 const ABSENT = new Set(['key_not_found', 'lock_free', 'lease_expired']);
@@ -40,9 +40,9 @@ effect(() => {
 async function fetchWithToken(url: string, { headers, ...init }: RequestInit): Promise<Response> {
   const sent = new Headers(headers);
   const token = sent.get('authorization')?.replace(/^Bearer ?/, '') ?? '';
-  // A proxy in front of the replica may want the browser's own header.
+  // Leave `Authorization` to the browser: a proxy in front of the replica may need it.
   if (token === '') sent.delete('authorization');
-  // The client tries again very soon, which helps nobody while the replica is away.
+  // Back off while the replica is unreachable, because the client itself retries very quickly.
   if (lostAtMs.value !== undefined) await pause(AGAIN_MS, init.signal ?? undefined);
   const late = url === STATUS_URL ? setTimeout(noteLost, STATUS_MS) : undefined;
   const response = await fetch(url, { ...init, headers: sent })
@@ -55,18 +55,18 @@ async function fetchWithToken(url: string, { headers, ...init }: RequestInit): P
   // The rules of the token may have changed.
   if (response.status === 403) void loadRights();
   if (response.status !== 401 || !askForToken(token)) return response;
-  // Nothing was done. As a temporary problem, the client sends the request again; before that, it
-  // waits for the token, and this time counts for none of its limits.
+  // The request had no effect. Report a retryable error, so that the client waits for the new token
+  // and resends. That wait does not count against the client's limits.
   const problem = { code: 'unauthorized', outcome: 'not_applied', retryable: true };
   return Response.json(problem, { status: 503 });
 }
 
-/** The replica did not answer. */
+/** Marks the replica as unreachable, keeping the time of the first failure. */
 function noteLost(): void {
   lostAtMs.value ??= Date.now();
 }
 
-/** `undefined` if there is no such key, lock or lease. */
+/** Turns the error for a missing key, lock or lease into `undefined`. */
 export function ifPresent<Result>(read: Promise<Result>): Promise<Result | undefined> {
   return read.catch((error: unknown) => {
     if (error instanceof SynodError && ABSENT.has(error.code)) return undefined;

@@ -1,4 +1,4 @@
-/** A request as a command for the shell. */
+/** Formats a request as a curl command. */
 import { bytesOf, toBase64 } from '../../client/bytes.ts';
 import { queryText, type Request } from '../../client/requests.ts';
 import { KEYS } from '../../client/routes/kv.ts';
@@ -12,13 +12,13 @@ export interface ShownCall extends Request {
 
 export interface CurlOptions {
   readonly replicaUrl: string;
-  /** The command takes the token from the environment, so that it is safe to pass on. */
+  /** Adds a header that reads the token from the environment, so the command is safe to share. */
   readonly needsToken: boolean;
-  /** In place of `--fail-with-body`. */
+  /** curl flags to use instead of `--fail-with-body`. */
   readonly flags?: string | undefined;
 }
 
-/** A longer body is read from a file. */
+/** Maximum body size to inline in the command. Larger bodies are read from a file. */
 const INLINE_BYTES = 2_048;
 
 export function curlOf(request: ShownCall, options: CurlOptions): string {
@@ -38,7 +38,7 @@ export function curlOf(request: ShownCall, options: CurlOptions): string {
     .join(' ');
 }
 
-/** The path and the query, with the slashes of keys as they are. */
+/** Returns the path and query, leaving slashes in keys unescaped where that is safe. */
 export function readableTarget({ path, query }: Request): string {
   const readable = path.replaceAll('%2F', '/');
   // Browsers, curl and proxies would take `//`, `/./` and `/../` out of a path.

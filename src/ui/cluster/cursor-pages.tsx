@@ -1,4 +1,4 @@
-/** The buttons of a list that the server pages by cursors. They stay in place, and keep the focus. */
+/** Previous and next buttons for cursor pagination. They stay mounted, so they keep the focus. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
@@ -9,7 +9,7 @@ const TEXT = texts(
 );
 
 interface CursorPagesProps {
-  /** Those of the pages after the first, up to the one that is shown. */
+  /** The cursors of the second page through the current page. */
   readonly cursors: Signal<readonly string[]>;
   readonly next: string | null | undefined;
 }
@@ -17,7 +17,7 @@ interface CursorPagesProps {
 export function CursorPages({ cursors, next }: CursorPagesProps): JSX.Element | null {
   const isFirst = cursors.value.length === 0;
   const hasNext = typeof next === 'string' && next !== cursors.value.at(-1);
-  // The last page is still on the screen for a moment after the reader has gone back from it.
+  // Compare by identity: after going back, the last page briefly stays on screen.
   if (cursors.value === FIRST_PAGE && !hasNext) return null;
   const showNext = (): void => {
     if (hasNext) cursors.value = [...cursors.value, next];
@@ -38,5 +38,5 @@ export function CursorPages({ cursors, next }: CursorPagesProps): JSX.Element | 
   );
 }
 
-/** The cursors of a list whose pages the reader has not turned. */
+/** The initial cursor list, before the user has changed page. */
 export const FIRST_PAGE: readonly string[] = [];

@@ -9,7 +9,7 @@ import { type Happening, happeningsOf } from './happenings.ts';
 const SHOWN_AT_FIRST = 12;
 
 interface Facts {
-  /** The replica that told it. */
+  /** The replica that reported the event. */
   readonly own: string;
   readonly member: string;
   readonly ballot: string;
@@ -121,7 +121,7 @@ const TEXT = texts<EventTexts>(
 
 const GOOD = new Set(['started', 'reachable', 'letIn', 'ok', 'installed']);
 const PLAIN = new Set(['leader', 'steppedDown', 'epoch', 'joined', 'left', 'snapshot']);
-/** In a network partition it matters who says so. */
+/** Events shown with the replicas that saw them, which matters in a network partition. */
 const WITH_WITNESS = new Set(['unreachable', 'reachable', 'leaderLost']);
 
 export function EventList({

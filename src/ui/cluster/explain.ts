@@ -5,13 +5,13 @@ import { type Advice, ADVICE, IN_CHINESE } from './problem-texts.ts';
 
 export interface Explanation {
   readonly what: string;
-  /** What to do. May be empty. */
+  /** What the user should do about the error. May be empty. */
   readonly advice: string;
-  /** The replica's own words, where `what` does not have them: always in English. */
+  /** The original error message, always in English. Set only if `what` does not contain it. */
   readonly detail: string | undefined;
 }
 
-/** Its message is a whole explanation, in the language of the reader. */
+/** An error whose message is a complete explanation in the user's language. */
 export class UiError extends Error {}
 
 export function explain(error: unknown): Explanation {
@@ -32,13 +32,13 @@ export function explain(error: unknown): Explanation {
 
 function adviceFor(error: unknown): Advice | undefined {
   if (!(error instanceof SynodError)) return undefined;
-  // That a change may have been made matters more than why its response is missing.
+  // An unknown outcome takes priority over the error code: the change may have been applied.
   const known = ADVICE.get(error.outcome === 'unknown' ? 'unknown' : error.code);
   if (known !== undefined) return known;
   return error.retryable ? ADVICE.get('retryable') : undefined;
 }
 
-/** The details of the API begin in lower case and have no full stop. */
+/** Capitalizes an API error detail and adds a full stop. */
 export function sentence(text: string): string {
   const first = /^https?:/.test(text) ? text.charAt(0) : text.charAt(0).toUpperCase();
   return `${first}${text.slice(1)}${/[.!?]$/.test(text) ? '' : '.'}`;

@@ -1,4 +1,4 @@
-/** An error, what to do about it, and the way to another token if this one is not enough. */
+/** Shows an error with advice, and offers to change the token after a 401 or 403. */
 import type { JSX } from 'preact';
 import { SynodError } from '../../client/errors.ts';
 import { texts } from '../app/language.ts';

@@ -1,4 +1,4 @@
-/** Figures with their names. One that nobody reported is shown as unknown, and never as 0. */
+/** A list of labelled statistics. A missing value is shown as unknown, never as 0. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 

@@ -1,13 +1,13 @@
-/** What happened in the cluster, from the events that its replicas have kept. */
+/** Merges the event histories of all replicas into one cluster timeline. */
 import type { MemberReport, PastEvent } from '../../client/routes/cluster.ts';
 
 export interface Happening extends PastEvent {
   readonly atMs: number;
-  /** The replicas that told it. */
+  /** The replicas that reported the event. */
   readonly by: readonly number[];
 }
 
-/** Every replica tells these. All other events are about the replica that tells them. */
+/** Cluster-wide events, which every replica reports. Other events concern only their reporter. */
 const SHARED = new Set([
   'leader',
   'leaderLost',
@@ -17,10 +17,10 @@ const SHARED = new Set([
   'unreachable',
   'reachable',
 ]);
-/** Replicas notice the same thing at different times, and their clocks differ. */
+/** Deduplication window. Replicas notice an event at different times, and their clocks differ. */
 const SAME_MS = 5_000;
 
-/** The newest first. What several replicas told is there once. */
+/** Returns the cluster's events, newest first, merging duplicates from different replicas. */
 export function happeningsOf(replicas: readonly MemberReport[]): readonly Happening[] {
   const told = replicas
     .flatMap(({ id, report }) =>
@@ -39,7 +39,7 @@ export function happeningsOf(replicas: readonly MemberReport[]): readonly Happen
   return happenings.toReversed();
 }
 
-/** A replica that starts finds the leader that the others have had for long. */
+/** Detects a redundant `leader` event, as when a starting replica finds the existing leader. */
 function isKnownLeader(
   earlier: readonly Happening[],
   { ballot, event, member }: Happening,
@@ -61,7 +61,7 @@ function isSame(first: Happening, later: Happening): boolean {
   );
 }
 
-/** Since when a replica has not heard a member; `undefined` if it has not since it started. */
+/** When a member became unreachable, or `undefined` if the events do not show it as such. */
 export function silentSinceMs(events: readonly PastEvent[], id: number): number | undefined {
   const last = events.findLast(({ event, member }) => member === id && event.endsWith('reachable'));
   return last?.event === 'unreachable' ? Date.parse(last.at) : undefined;

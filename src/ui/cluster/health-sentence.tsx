@@ -1,4 +1,4 @@
-/** The health of the cluster in one sentence, which an operator understands before all else. */
+/** Summarizes cluster health in one sentence, the first thing that an operator reads. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Health } from './health.ts';
@@ -48,7 +48,7 @@ function countText(count: number): string {
   return COUNTS[count] ?? String(count);
 }
 
-/** `Replica 3`, `Replicas 2 and 3`, `Replicas 2, 3 and 5`. */
+/** Formats ids as `Replica 3`, `Replicas 2 and 3`, or `Replicas 2, 3 and 5`. */
 function replicas(ids: readonly number[]): string {
   const last = ids.at(-1);
   if (ids.length === 1) return `Replica ${last}`;

@@ -1,4 +1,4 @@
-/** Whether the cluster serves, and what it could still lose. */
+/** Computes whether the cluster is available, and how many more failures it can tolerate. */
 import type { ClusterStatus, Quorums } from '../../client/routes/cluster.ts';
 
 export interface Health {
@@ -9,13 +9,13 @@ export interface Health {
   /** Members that answer, but may have forgotten votes and so do not vote. */
   readonly mute: readonly number[];
   readonly leader: number | null;
-  /** How many more voters may fail before writes or elections stop. Below 0, so many are missing. */
+  /** How many more voters may fail before writes or elections stop. Negative for a shortfall. */
   readonly spare: number;
-  /** `bad`: nothing can be written. `worse`: it can, but something is missing. */
+  /** `bad`: writes are unavailable. `worse`: writes work, but a member is down or suspect. */
   readonly state: 'good' | 'worse' | 'bad';
 }
 
-/** `quorums` are majorities unless they are known. */
+/** Derives cluster health from the members' status. `quorums` defaults to majorities. */
 export function healthOf(
   { leader, members }: Pick<ClusterStatus, 'leader' | 'members'>,
   quorums?: Quorums | null,

@@ -1,18 +1,18 @@
 /**
- * The state of the cluster, as signals. This replica is asked twice a second, which costs it little:
- * it tells what it knows anyway. It is asked only while a component reads `live` and the page can
- * be seen.
+ * The cluster's status as a signal. The replica is polled twice a second, which is cheap because it
+ * responds from memory. Polling runs only while a component subscribes to `live` and the page is
+ * visible.
  */
 import { signal } from '@preact/signals';
 import { client } from './connection.ts';
 import { NOTHING_SEEN, type Observations, observe } from './observations.ts';
 
 export interface Live extends Observations {
-  /** Why the latest question was not answered. `connection.ts` knows whether the replica is lost. */
+  /** The error from the latest poll. `connection.ts` tracks whether the replica is reachable. */
   readonly failure: unknown;
 }
 
-/** A replica notices a silent peer after a second. The operator should know within two. */
+/** Poll interval. A replica detects a silent peer in 1 s, and the UI should show it within 2 s. */
 const EVERY_MS = 500;
 const TIMEOUT_MS = 5_000;
 
@@ -25,7 +25,7 @@ let timer: ReturnType<typeof setTimeout> | undefined;
 let isWatched = false;
 let isAsking = false;
 
-/** Asks now, because something has happened. */
+/** Polls the status immediately, unless a poll is already in flight. */
 export function refresh(): void {
   clearTimeout(timer);
   if (isAsking) return;

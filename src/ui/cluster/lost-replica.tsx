@@ -1,4 +1,4 @@
-/** The replica that serves this web UI does not answer. The web UI can only point to the others. */
+/** The alert shown when the replica serving the web UI is unreachable. Links to the others. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, nowMs } from './clock.ts';
@@ -69,7 +69,7 @@ function consequence({ leader, members, quorums, replica }: ClusterStatus): stri
   return spare < 0 ? TEXT.value.tooFew : TEXT.value.spare(spare);
 }
 
-/** Apart, so that screen readers do not hear the alert again each second. */
+/** Shows the data's age separately, so screen readers do not repeat the alert every second. */
 function Age(): JSX.Element {
   const age = durationText(nowMs.value - live.value.toldAtMs);
   return <span aria-live="off">{TEXT.value.age(age)}</span>;

@@ -1,7 +1,7 @@
-/** What the web UI has seen of the cluster, one status after the other. */
+/** Keeps the latest cluster status, and revision samples from recent polls. */
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 
-/** The revision of the store grows by one with each command that changes something. */
+/** The store's revision at one time. Each command that changes something increments it. */
 export interface Sample {
   readonly atMs: number;
   readonly revision: number;
@@ -9,9 +9,9 @@ export interface Sample {
 
 export interface Observations {
   readonly status: ClusterStatus | undefined;
-  /** When the status was told, by `Date.now()`. */
+  /** The `Date.now()` at which the status was received. */
   readonly toldAtMs: number;
-  /** The oldest first. */
+  /** Recent revision samples, oldest first. */
   readonly samples: readonly Sample[];
 }
 
@@ -29,7 +29,7 @@ export function observe(before: Observations, status: ClusterStatus, atMs: numbe
   return {
     status,
     toldAtMs: atMs,
-    // After a restore, the revision begins elsewhere, and so does the history.
+    // Discard the old samples if the revision went backwards, as it can after a restore.
     samples: [
       ...((recent.at(-1)?.revision ?? 0) > status.revision ? [] : recent),
       { atMs, revision: status.revision },
@@ -37,7 +37,7 @@ export function observe(before: Observations, status: ClusterStatus, atMs: numbe
   };
 }
 
-/** In the whole cluster, over the last few seconds. */
+/** The cluster-wide rate of changes over the last few seconds. */
 export function changesPerSecond({ samples }: Observations): number | undefined {
   const [first, last] = [samples[0], samples.at(-1)];
   if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined;

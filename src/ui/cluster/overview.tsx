@@ -1,4 +1,4 @@
-/** The first view of the web UI: whether the cluster is well, what it holds, and what it does. */
+/** The web UI's landing view: cluster health, stored data and traffic. */
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
@@ -55,7 +55,7 @@ function State({ status }: { readonly status: ClusterStatus }): JSX.Element {
   const { leader, members, replica } = status;
   const isOld = lostAtMs.value !== undefined;
   const reading = useReading('reports', readReports, EVERY_MS);
-  // While this replica is lost, the last reports stay, like the last status.
+  // While the replica is unreachable, keep showing its last reports, like its last status.
   const last = useRef<Reports>(undefined);
   const reports = reading.value ?? (isOld ? last.current : undefined);
   last.current = reports;
@@ -96,7 +96,7 @@ interface TotalsProps {
   readonly replicas: readonly MemberReport[];
 }
 
-/** Every replica has the whole store, so these are the figures of the one that is furthest. */
+/** Store totals, taken from the most up-to-date replica, since each holds a full copy. */
 function Totals({ replicas, status }: TotalsProps): JSX.Element {
   const text = TEXT.value;
   const [furthest] = status.members

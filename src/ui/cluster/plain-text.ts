@@ -1,7 +1,7 @@
 /** Control characters other than tabs and line ends. */
 const CONTROL = /[^\P{Cc}\t\n\r]/u;
 
-/** The bytes as text that people can read; `undefined` if they are anything else. */
+/** Decodes bytes as readable text. Returns `undefined` for invalid UTF-8 or binary content. */
 export function plainTextOf(bytes: Uint8Array): string | undefined {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);

@@ -1,4 +1,4 @@
-/** What is wrong, and for each problem the command or the page that helps. */
+/** Lists the cluster's problems, each with a command or page that helps to fix it. */
 import type { JSX } from 'preact';
 import { unreachable } from '../../paxos/assert.ts';
 import { texts } from '../app/language.ts';

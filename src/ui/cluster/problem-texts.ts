@@ -1,8 +1,8 @@
-/** What to do about a problem, and what it is in Chinese, by the `code` of the API. */
+/** Advice and Chinese translations for API errors, keyed by error `code`. */
 
 export type Advice = readonly [english: string, chinese: string];
 
-/** Where the replica's own words do not say it. */
+/** Advice for errors whose server message does not say what to do. */
 export const ADVICE: ReadonlyMap<string, Advice> = new Map<string, Advice>([
   ['unauthorized', ['Enter a token to continue.', '请输入令牌后继续。']],
   [

@@ -1,4 +1,4 @@
-/** What is wrong with the cluster, as data: from the members, and from the warnings of this replica. */
+/** Derives a list of cluster problems from member status and this replica's warnings. */
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 
 export type Problem =
@@ -10,7 +10,7 @@ export type Problem =
   | { readonly type: 'level'; readonly isReady: boolean; readonly text: string }
   | { readonly type: 'notReady' | 'warning'; readonly text: string };
 
-/** The members tell the same, replica by replica. */
+/** Matches warnings that duplicate what the per-member status already shows. */
 const TOLD_BY_MEMBERS = /^replicas? [\d, and]+ (does not answer|do not answer|cannot vote)/;
 const DISK = /^the disk is /;
 const SLOW = /^the (disk|processor) of replica (\d+) is too slow/;

@@ -1,4 +1,4 @@
-/** How much the cluster was asked, and how fast it answered, over the last 15 minutes. */
+/** Charts of the cluster's request rate and latency over the last 15 minutes. */
 import type { JSX } from 'preact';
 import type { MemberReport } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
@@ -33,7 +33,7 @@ const QUANTILES = ['p50', 'p99'] as const;
 
 export interface Reports {
   readonly replicas: readonly MemberReport[];
-  /** By `Date.now()`. */
+  /** The `Date.now()` at which the reports were received. */
   readonly readAtMs: number;
 }
 

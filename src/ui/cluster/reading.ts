@@ -1,4 +1,4 @@
-/** Something that a component reads from the replica. */
+/** A hook that fetches data from the replica, with optional polling. */
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { pause } from '../../client/cutoff.ts';
@@ -11,14 +11,14 @@ interface Read<Value> {
 }
 
 export interface Reading<Value> extends Read<Value> {
-  /** Reads once more. Calls that arrive during a read are served by one read after it. */
+  /** Refetches. Calls made during a fetch are coalesced into one more fetch after it. */
   readonly again: () => void;
 }
 
-/** Between two reads in a row, so that a busy key does not keep the replica busy too. */
+/** Minimum delay between fetches, so that a frequently changing key does not flood the replica. */
 const GAP_MS = 200;
 
-/** Reads anew when `subject` or the token changes, and every `everyMs` while the page is visible. */
+/** Refetches when `subject` or the token changes, and every `everyMs` if the page is visible. */
 export function useReading<Value>(
   subject: string,
   read: (signal: AbortSignal) => Promise<Value>,

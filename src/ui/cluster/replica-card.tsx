@@ -1,4 +1,4 @@
-/** One replica of the cluster: what it does, how far it is, and its figures. */
+/** A card that shows one replica's role, progress and statistics. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, momentText, nowMs } from './clock.ts';
@@ -78,13 +78,13 @@ const MINUTE_MS = 60_000;
 
 interface CardProps {
   readonly member: Member;
-  /** `undefined` until the reports have arrived. */
+  /** The replica's report, or `undefined` until the reports have loaded. */
   readonly told: MemberReport | undefined;
   readonly catchUp: CatchUp | undefined;
   readonly isLeader: boolean;
-  /** Whether this web UI comes from it. */
+  /** Whether this replica serves the web UI. */
   readonly isOwn: boolean;
-  /** It serves this web UI, and has stopped responding. */
+  /** True if this replica serves the web UI and has stopped responding. */
   readonly isLost: boolean;
   readonly silentSinceMs: number | undefined;
 }
@@ -140,7 +140,7 @@ function toneOf({ isLeader, isLost, member: { reachable, role } }: RoleProps): s
   return isLeader ? 'info' : 'good';
 }
 
-/** Without the seconds after the first minute. */
+/** Formats an uptime, omitting seconds after the first minute. */
 function uptimeText(ms: number): string {
   return durationText(ms < MINUTE_MS ? ms : ms - (ms % MINUTE_MS));
 }
@@ -169,7 +169,7 @@ function Silence({ sinceMs }: { readonly sinceMs: number }): JSX.Element {
 function figuresOf(member: Member, report: ReplicaReport | undefined): readonly Figure[] {
   const { appliedUpTo, disk, lag, version } = member;
   const text = TEXT.value;
-  // Of a member that this replica has never heard, the status has zeros.
+  // The status holds placeholder zeros for a member that this replica has never heard from.
   const isHeard = version !== '';
   const sync = (quantile: 'p50' | 'p99'): Figure => ({
     name: text.sync(quantile),

@@ -1,10 +1,10 @@
-/** The address of the replica that served this web UI, which is at `/ui/` below it. No slash at its end. */
+/** Base URL of the replica that serves this web UI under `/ui/`, without a trailing slash. */
 export const REPLICA_URL = new URL('..', location.href.replace(/[?#].*$/, '')).href.replace(
   /\/$/,
   '',
 );
 
-/** The web UI of another replica. */
+/** Returns the URL of another replica's web UI. */
 export function webUiAt(clientUrl: string): string {
   return `${clientUrl.replace(/\/$/, '')}/ui/`;
 }

@@ -8,17 +8,17 @@ export type Part = 'keys' | 'locks' | 'leases' | 'cluster' | 'access';
 export interface Rule {
   readonly allow: 'read' | 'write';
   readonly part: Part;
-  /** Of keys and locks; empty for all of them. In base64url if `isBinary`. */
+  /** The key or lock name prefix; empty matches everything. Base64url-encoded if `isBinary`. */
   readonly prefix: string;
   readonly isBinary: boolean;
-  /** Instead of a prefix. Only the replica decides whether a key is in it. */
+  /** A key range used instead of a prefix. For display: only the replica checks keys against it. */
   readonly range?: string;
 }
 
 export interface Right {
   readonly allow: 'read' | 'write';
   readonly part: Part;
-  /** The key or the lock; without it, any right to this part is enough. */
+  /** The key or lock to check. If absent, a rule with any prefix is enough. */
   readonly name?: Key;
 }
 
@@ -37,7 +37,7 @@ export function ruleOf(json: RuleJson): Rule {
   };
 }
 
-/** The other way round, for the rules that a token can be given. */
+/** Converts a token's rule to the API's JSON form. Key ranges are not supported. */
 export function jsonOfRule({ allow, isBinary, part, prefix }: Rule): RuleJson {
   if (part !== 'keys' && part !== 'locks') return { allow, [part]: true };
   return { allow, [isBinary ? `${part}64` : part]: prefix };

@@ -1,6 +1,6 @@
 /**
- * What all screens of the cluster share: the heading, the token, and a warning while a replica is
- * down. If the token does not allow a screen, this says so in its place.
+ * The layout shared by all cluster screens: the heading, the token, and a warning while a replica
+ * is down. If the token lacks permission for a screen, a notice replaces the content.
  */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -37,7 +37,7 @@ export const WRITE_CLUSTER: Right = { allow: 'write', part: 'cluster' };
 
 interface ScreenProps {
   readonly title: ComponentChildren;
-  /** One of these is enough. */
+  /** Permissions that give access to the screen. Any one of them is enough. */
   readonly needs: readonly Right[];
   /** Shows the health of the cluster even while all is well. */
   readonly isOverview?: boolean;
@@ -47,7 +47,7 @@ interface ScreenProps {
 export function Screen({ children, isOverview = false, needs, title }: ScreenProps): JSX.Element {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
-    // The link that led here is gone, and with it the focus.
+    // Navigation removed the focused link, so move the focus to the heading.
     if (hasMoved() && document.activeElement === document.body) heading.current?.focus();
   }, []);
   const { isOn = false, name } = rights.value ?? {};

@@ -1,7 +1,7 @@
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 const STEP = 1024;
 
-/** As `12 B` or `1.5 MiB`. */
+/** Formats a byte count, such as `12 B` or `1.5 MiB`. */
 export function sizeText(bytes: number): string {
   const power = Math.max(
     0,

@@ -1,4 +1,4 @@
-/** Lines over the last 15 minutes, with a table that says the same. */
+/** A line chart of the last 15 minutes, with the same data as a table. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -9,16 +9,16 @@ import { timeText } from './clock.ts';
 
 export interface Line {
   readonly name: string;
-  /** Its figure for the whole time. */
+  /** The series' aggregate over the whole period, shown in the legend. */
   readonly summary: string;
-  /** By time, the oldest first. `undefined` leaves a gap. */
+  /** Values by timestamp, oldest first. `undefined` leaves a gap in the line. */
   readonly points: ReadonlyMap<number, number | undefined>;
 }
 
 interface ChartProps {
   readonly title: string;
   readonly lines: readonly Line[];
-  /** For example `/s`. */
+  /** The unit shown after each value, such as `/s`. */
   readonly unit: string;
 }
 
@@ -26,10 +26,10 @@ const TEXT = texts({ table: 'As a table', time: 'Time' }, { table: '查看数据
 const HEIGHT = 130;
 const MS_PER_S = 1000;
 const TICK_PX = 80;
-/** A cluster that has just started gets a shorter axis, but not shorter than this. */
+/** Minimum length of the time axis, for a cluster that has just started. */
 const MIN_S = 60;
 const S_PER_MINUTE = 60;
-/** Of the first and the second line. */
+/** CSS colour variables for the first and second series. */
 const COLOURS = ['--link', '--warn'];
 const DASHES = [[], [6, 4]];
 
@@ -111,7 +111,7 @@ interface CanvasProps extends ChartProps {
   readonly times: readonly number[];
 }
 
-/** A canvas cannot read the variables of a style, so it is drawn anew when the colours change. */
+/** A canvas cannot use CSS variables, so the chart is redrawn when the theme changes. */
 function Canvas({ lines, times, title, unit }: CanvasProps): JSX.Element {
   const place = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot>(undefined);
@@ -180,14 +180,14 @@ function optionsFor(element: HTMLElement, lines: readonly Line[], unit: string):
         width: 2,
         dash: DASHES[at] ?? [],
         ...(at === 0 && { fill: colourIn(element, '--info-wash') }),
-        // A value between two gaps has no line.
+        // Draw points too, or a value between two gaps would be invisible.
         points: { show: true, size: 3, fill: colourIn(element, colour) },
       })),
     ],
   };
 }
 
-/** uPlot would stretch a single point over days. */
+/** Computes the range of the time axis. By default, uPlot stretches a single point over days. */
 function timeRangeOf(times: ArrayLike<number>): [number, number] {
   const last = times[times.length - 1] ?? Date.now() / MS_PER_S;
   return [Math.min(times[0] ?? last, last - MIN_S), last];
@@ -200,7 +200,7 @@ function tickTexts(ticks: readonly number[]): string[] {
   return ticks.map((seconds) => timeText(seconds * MS_PER_S).slice(0, length));
 }
 
-/** As a canvas needs it: `light-dark()` is resolved only in a property that takes a colour. */
+/** Resolves a CSS colour for the canvas. `light-dark()` resolves only in a colour property. */
 function colourIn(element: HTMLElement, name: string): string {
   element.style.color = `var(${name})`;
   const { color } = getComputedStyle(element);

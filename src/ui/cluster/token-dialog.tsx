@@ -1,4 +1,4 @@
-/** Asks for a token when the replica wants one, and says what the present one may do. */
+/** Prompts for a token when the replica requires one, and lists the current token's rights. */
 import { useSignal } from '@preact/signals';
 import { type JSX, render } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -39,7 +39,7 @@ const TEXT = texts(
 
 let isShown = false;
 
-/** The dialog belongs to no view, so it has a place of its own in the document. */
+/** Mounts the token dialog in its own root element, because it belongs to no view. */
 export function showTokenDialog(): void {
   if (isShown) return;
   isShown = true;

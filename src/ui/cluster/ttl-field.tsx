@@ -1,4 +1,4 @@
-/** The time to live of a key, a lease or a lock. */
+/** An input for the TTL of a key, lease or lock. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { Field } from '../app/field.tsx';

@@ -1,4 +1,4 @@
-/** Draws its content from the state of the cluster, as soon as the replica has told it. */
+/** Renders its children with the cluster status once that has loaded. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';

@@ -1,6 +1,6 @@
 /**
- * A story in an address: `#/learn/many?step=7`, followed by `&play=…` once the reader has acted.
- * The run comes last, so that its checksum notices a link whose end is cut off.
+ * Encodes a scenario position in the URL: `#/learn/many?step=7`, plus `&play=…` once the reader has
+ * acted. The run comes last, so that its checksum detects a truncated link.
  */
 import { decodeRun, encodeRun, encodeSetting, type Decoded } from '../../course/engine/link.ts';
 import { sceneAfter } from '../../course/engine/scene.ts';

@@ -1,4 +1,4 @@
-/** A row of buttons of which one is pressed. */
+/** A row of mutually exclusive toggle buttons. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 

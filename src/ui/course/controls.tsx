@@ -1,4 +1,4 @@
-/** Moves a player through its steps. */
+/** Playback controls for a scenario. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
@@ -29,7 +29,7 @@ const TEXT = texts(
 
 const SPEEDS = [0.5, 1, 2, 4, 8];
 
-/** A button at the end of its range is not `disabled`, because it would lose the focus. */
+/** Playback buttons use `aria-disabled`, because a `disabled` button would lose the focus. */
 export function Controls({ player }: { readonly player: Player }): JSX.Element {
   const words = TEXT.value;
   const step = player.step.value;
@@ -104,7 +104,7 @@ export function Speed(props: {
   );
 }
 
-/** Left and right arrows step, except where they already mean something. */
+/** Steps with the left and right arrow keys, unless the focused element needs them. */
 export function stepByKey(player: Player, event: KeyboardEvent): void {
   const { altKey, ctrlKey, key, metaKey, shiftKey, target } = event;
   if (altKey || ctrlKey || metaKey || shiftKey) return;

@@ -39,7 +39,7 @@ export function Course(): JSX.Element {
   );
 }
 
-/** After a link within the course, the reader continues at the heading that it leads to. */
+/** Moves the focus to the target heading after navigation within the course. */
 function useFocusAt(here: Route): void {
   const first = useRef(here);
   useLayoutEffect(() => {

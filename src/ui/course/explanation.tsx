@@ -1,4 +1,4 @@
-/** Why the current step happened, and where the paper and our source say so. */
+/** Explains the current step, with references to the paper and the source code. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Action, Why } from '../../course/engine/run.ts';
@@ -61,7 +61,7 @@ function Sources({ why: { paper, source } }: { readonly why: Why }): JSX.Element
   );
 }
 
-/** For a step that adds no line to the drawing. */
+/** Describes a step that adds no row to the diagram. */
 function silentStep(action: Action | undefined): string {
   const words = TEXT.value;
   if (action === undefined) return words.start;

@@ -1,4 +1,4 @@
-/** The ten-minute text: its chapters in order, each with its drawing. */
+/** The ten-minute lesson: its chapters in order, each with its figure. */
 import type { ComponentType, JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
@@ -35,7 +35,7 @@ const CHAPTERS = [
 ] as const;
 type ChapterName = (typeof CHAPTERS)[number];
 
-/** What stands between the first and the last paragraphs of a chapter. */
+/** The component shown between each chapter's opening and closing paragraphs. */
 const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
   consensus: BlackBox,
   roles: Overlap,
@@ -82,7 +82,7 @@ export function Lesson(): JSX.Element {
         <ol>
           {CHAPTERS.map((at) => (
             <li key={at}>
-              {/* If the address names this chapter already, following the link changes nothing. */}
+              {/* Scroll on click too: the link does nothing if the URL already matches. */}
               <a
                 href={linkTo(['learn'], { at })}
                 onClick={() => document.getElementById(`course-${at}`)?.scrollIntoView()}
@@ -105,7 +105,7 @@ export function Lesson(): JSX.Element {
 function Chapter({ name }: { readonly name: ChapterName }): JSX.Element {
   const chapter = TEXT.value[name];
   const Middle = MIDDLES[name];
-  // So that the browser's back button returns to this chapter.
+  // Record the chapter in the URL, so that the browser's back button returns to it.
   const keepPosition = ({ target }: Event): void => {
     if (target instanceof HTMLAnchorElement)
       history.replaceState(null, '', linkTo(['learn'], { at: name }));

@@ -1,4 +1,4 @@
-/** When things may move: only on the screen, and not for a reader who asks for less motion. */
+/** Helpers for animating only while on screen, and for honouring `prefers-reduced-motion`. */
 import { signal } from '@preact/signals';
 import type { RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -26,7 +26,7 @@ export function useInView<Shown extends Element>(
   return element;
 }
 
-/** Calls back before each paint, with the time since the last one. Returns how to stop. */
+/** Calls `onFrame` on each animation frame with the elapsed time. Returns a cancel function. */
 export function eachFrame(onFrame: (elapsedMs: number) => void): () => void {
   let lastMs: number | undefined;
   const paint = (nowMs: number): void => {

@@ -1,4 +1,4 @@
-/** The papers, in the order in which to read them. */
+/** The papers that the course cites, in suggested reading order. */
 export const PAPERS = {
   simple: {
     title: 'Paxos Made Simple',

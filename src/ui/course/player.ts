@@ -1,4 +1,4 @@
-/** The state of one drawing that can be played, and everything that its controls do. */
+/** Playback state and controls for one scenario. */
 import { batch, computed, signal, useSignalEffect } from '@preact/signals';
 import type { RefObject } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
@@ -41,7 +41,7 @@ export class Player {
   readonly ending = computed(() =>
     sceneAfter(this.scenario.setting, this.actions.value, language.value),
   );
-  /** The moment that is explained. A step in which time passes can have several, or none. */
+  /** Index of the event being explained. A step that advances time can have several, or none. */
   readonly row = computed(
     () => this.#selectedRow.value ?? mainRow(this.scene.value.moments, this.step.value - 1),
   );
@@ -54,7 +54,7 @@ export class Player {
   readonly hasNext = computed(
     () => this.step.value < this.actions.value.length || this.#delivery.value !== undefined,
   );
-  /** What the scenario says about this part. `undefined` once the reader has left its script. */
+  /** The narration for the current step, or `undefined` once the reader has left the script. */
   readonly note = computed(() => {
     const { actions, notes } = this.scenario;
     const step = this.step.value;
@@ -89,7 +89,7 @@ export class Player {
     else this.goTo(this.step.value + 1);
   }
 
-  /** A step of playback. Every other change pauses it. */
+  /** Advances one step and keeps playing. Any other timeline change pauses playback. */
   playNext(): void {
     batch(() => {
       this.next();
@@ -103,7 +103,7 @@ export class Player {
     this.isPlaying.value = !wasPlaying && this.hasNext.value;
   }
 
-  /** Plays these actions instead, from this step on. */
+  /** Replaces the timeline with `actions`, and starts playing at `step`. */
   playFrom(actions: readonly Action[], step: number): void {
     this.#show({ branches: [actions], branch: 0, step });
     this.isPlaying.value = this.hasNext.value;
@@ -132,7 +132,7 @@ export class Player {
   }
 }
 
-/** Of the moments of one action, the one that matters most. */
+/** Picks an action's main event: a value chosen, else a value learned, else the last event. */
 function mainRow(moments: readonly Moment[], action: number): number | undefined {
   const own = moments.filter((moment) => moment.action === action);
   const main =
@@ -142,13 +142,13 @@ function mainRow(moments: readonly Moment[], action: number): number | undefined
   return main === undefined ? undefined : moments.indexOf(main);
 }
 
-/** One player for the life of the component. Another scenario needs another `key`. */
+/** Creates one player for the component's lifetime. Change the `key` to switch scenario. */
 export function usePlayer(scenario: Scenario, start: Timeline): Player {
   const player = useMemo(() => new Player(scenario, start), []);
   useSignalEffect(() => {
     if (!player.isPlaying.value) return undefined;
     const timer = setInterval(() => {
-      // This effect ends a frame later than playback does.
+      // Check again, because this effect is cleaned up one frame after playback stops.
       if (player.isPlaying.value) player.playNext();
     }, STEP_MS / player.speed.value);
     return () => clearInterval(timer);
@@ -156,7 +156,7 @@ export function usePlayer(scenario: Scenario, start: Timeline): Player {
   return player;
 }
 
-/** For a figure: it plays from its first step while `box` is in view, until the reader takes over. */
+/** A player for figures, which autoplays while `box` is in view until the reader takes over. */
 export function useFigurePlayer(scenario: Scenario): {
   readonly player: Player;
   readonly box: RefObject<HTMLDivElement | null>;

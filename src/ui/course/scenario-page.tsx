@@ -1,4 +1,4 @@
-/** One scenario with the whole player: machines, lanes, tables, explanations, and the reader's own actions. */
+/** The full player page for a scenario: diagrams, state tables, explanations and actions. */
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
@@ -137,12 +137,12 @@ function Diagram({ player }: { readonly player: Player }): JSX.Element {
   );
 }
 
-/** The moments of this branch at which a value is chosen or learned. */
+/** Buttons that jump to the events in this branch where a value is chosen or learned. */
 function Milestones({ player }: { readonly player: Player }): JSX.Element | null {
   const ending = player.ending.value;
   const marks = ending.moments.flatMap((moment, row) => {
     const mark = markOf(moment, ending);
-    // A log has such moments for every slot, and its grid shows them better.
+    // For Multi-Paxos, list only safety violations: the log grid already shows each slot.
     return mark === undefined || (isLog(ending) && mark.kind !== 'alarm') ? [] : [{ ...mark, row }];
   });
   if (marks.length === 0) return null;
@@ -163,7 +163,7 @@ function Milestones({ player }: { readonly player: Player }): JSX.Element | null
   );
 }
 
-/** Keeps the story in the address. `route` is not told, because it would open the story anew. */
+/** Syncs the timeline to the URL. Bypasses the `route` signal, which would reopen the scenario. */
 function useAddress({ scenario, timeline }: Player): void {
   const link = storyLink(scenario, timeline.value);
   const written = useRef({ link, hash: location.hash });

@@ -26,7 +26,7 @@ const TEXT = texts(
   },
 );
 
-/** The engine names an action by its verb in scripts, whatever the language. */
+/** Chinese action labels. The engine always labels an action with its English script verb. */
 const CHINESE_VERBS: Readonly<Record<string, string>> = {
   propose: '提议',
   campaign: '发起新一轮',
@@ -70,7 +70,7 @@ function eventOf(moment: Moment, scene: Cast): DrawnEvent {
   const { becomes, from = '', kind, learned = '', refusal, sentAt = 0, text, to } = moment;
   const on = to ?? from;
   const mark = markOf(moment, scene);
-  // The mark says who learns what, so the facts need not.
+  // Omit facts that repeat the event's marker, which already says who learned what.
   const marked = [WORDS[language.value].learns(on, learned), mark?.text];
   const facts = moment.facts.filter((fact) => !marked.includes(fact));
   const event = { on, facts, ...(mark && { mark }), ...(becomes && { becomes }) };

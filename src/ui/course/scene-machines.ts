@@ -46,7 +46,7 @@ const LOOKS = {
   follower: 'plain',
 } as const;
 
-/** `isPlain`: without ballots, for readers who have not met them yet. */
+/** Builds the picture of a scene. `isPlain` hides ballots, for readers who have not met them. */
 export function pictureOf(scene: Shown, isPlain = false): Picture {
   const { actors, cuts, tables } = scene;
   const rows = ROWS.map((row) => actors.filter(({ role }) => role === row).map(({ name }) => name));
@@ -104,7 +104,7 @@ function processOf({ isPaused, isUp, rows, who }: Table, isPlain: boolean): Mach
   return { name: who, lines, look: knows.length > 0 ? 'learned' : 'plain' };
 }
 
-/** How a message such as `accept(1,'cat')` looks. */
+/** Derives a message's visual style from its label, such as `accept(1,'cat')`. */
 export function lookOf(text: string): Pick<Packet, 'isAnswer' | 'kind' | 'letter'> {
   const type = typeOf(text);
   const isAnswer = /^(promise|accepted|heard|campaignChecked|fetched)$/.test(type);

@@ -1,4 +1,4 @@
-/** Passes a story on: as a link, as one HTML file, or as a picture. */
+/** Shares a run as a link, a standalone HTML file, or an SVG image. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { Dialog } from '../app/dialog.tsx';
@@ -122,7 +122,7 @@ function download(name: string, type: string, text: string): void {
 
 const FETCH_TIMEOUT_MS = 10_000;
 
-/** `link` comes from `linkTo`, which escapes everything that could end the script. */
+/** Builds the standalone HTML file. `link` is safe in a script, because `linkTo` escaped it. */
 async function htmlFile(link: string): Promise<string> {
   const start = `if (location.hash === '') history.replaceState(null, '', ${JSON.stringify(link)});`;
   const isOneFile = document.querySelector('script[type="module"]:not([src])') !== null;
@@ -130,7 +130,7 @@ async function htmlFile(link: string): Promise<string> {
   return html.replace('<title>', () => `<script id="story">${start}</script><title>`);
 }
 
-/** A page at `file://` may not read its own file, but the document still holds all of it. */
+/** Serializes the current document, because a `file://` page may not fetch its own file. */
 function ownFile(): string {
   const copy = document.importNode(document.documentElement, true);
   copy.querySelector('#page')?.replaceChildren();

@@ -1,4 +1,4 @@
-/** A step of a scenario as machines: its messages arrive, and then those that they caused set out. */
+/** Animates one scenario step: its messages arrive, and then the resulting messages leave. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo } from 'preact/hooks';
@@ -9,7 +9,7 @@ import { eachFrame, isStill } from './motion.ts';
 import { lookOf, pictureOf } from './scene-machines.ts';
 
 const MOVE_MS = 1100;
-/** Where a message waits until it is delivered, and how far the next one on its link is behind. */
+/** Where an undelivered message waits, and the gap to the next, as fractions of the link. */
 const WAITING_SHARE = 0.42;
 const QUEUE_SHARE = 0.12;
 const ARRIVED_SHARE = 0.92;
@@ -20,7 +20,7 @@ interface StepProps {
   /** How many actions have happened. */
   readonly step: number;
   readonly label: string;
-  /** The moment whose message is spelled out. */
+  /** Index of the event whose message appears in the caption. */
   readonly row?: number | undefined;
   readonly speed?: number;
   readonly isPlain?: boolean;

@@ -3,7 +3,7 @@ import { encodeActions } from '../../course/engine/link.ts';
 import type { Action } from '../../course/engine/run.ts';
 
 export interface Timeline {
-  /** The first one is the scenario as it is written, and never changes. */
+  /** Each branch's actions. Branch 0 is the original scenario, and never changes. */
   readonly branches: readonly (readonly Action[])[];
   readonly branch: number;
   /** How many actions of the branch have happened. */
@@ -12,7 +12,7 @@ export interface Timeline {
   readonly before?: Timeline;
 }
 
-/** Every step replays the branch from its start, which must stay quick. */
+/** Limits on a branch's length. Every step replays it from the start, which must stay fast. */
 export const MAX_STEPS = 1000;
 export const MAX_TICKS = 1000;
 
@@ -29,7 +29,7 @@ export function switchedTo(timeline: Timeline, branch: number): Timeline {
   return movedTo({ ...timeline, branch }, Infinity);
 }
 
-/** Acting in the past starts a branch, unless the same would have happened next anyway. */
+/** Applies the reader's actions. Mid-branch they fork it, unless they match its next steps. */
 export function afterActions(timeline: Timeline, added: readonly Action[]): Timeline {
   const { branch, branches, step } = timeline;
   const old = actionsOf(timeline);
@@ -41,12 +41,12 @@ export function afterActions(timeline: Timeline, added: readonly Action[]): Time
   return { ...next, branches: [...branches, actions], branch: branches.length };
 }
 
-/** Adds an action that the reader did not choose. It is undone together with the last one they did. */
+/** Adds an automatic action, which is undone together with the reader's last action. */
 export function continuedBy(timeline: Timeline, action: Action): Timeline {
   return { ...afterActions(timeline, [action]), before: timeline.before ?? timeline };
 }
 
-/** For how many steps two branches are the same. */
+/** Returns the length of the common prefix of two branches. */
 export function sharedSteps(one: readonly Action[], other: readonly Action[]): number {
   const first = one.findIndex((action, index) => !isSameAction(action, other[index]));
   return first === -1 ? one.length : first;

@@ -1,4 +1,4 @@
-/** What is chosen, which no process can see, and who has learned it. */
+/** Shows an outside observer's view of a run: which value is chosen, and who has learned it. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Scene } from '../../course/engine/run.ts';

@@ -1,7 +1,6 @@
 /**
- * What a drawing of messages holds: lanes for the processes, and one event a row, from top to
- * bottom in the order of time. It does not know where the events come from: the course plays them,
- * the simulator or a server's trace recorded them.
+ * The data model of a sequence diagram: one lane per process and one event per row, with time
+ * running downwards. The events can come from the course, the simulator or a server's trace.
  */
 export interface Lane {
   readonly name: string;
@@ -10,32 +9,32 @@ export interface Lane {
 }
 
 export interface DrawnEvent {
-  /** The lane where it happens; for a message, the one it reaches. */
+  /** The lane on which the event happens. For a message, this is the receiver. */
   readonly on: string;
-  /** What happened, or the message: `prepare(4)`. */
+  /** The event's label: a description, or a message such as `prepare(4)`. */
   readonly text: string;
-  /** Only a message has a sender. */
+  /** The sender's lane. Set only for messages. */
   readonly from?: string;
-  /** The row, from 0, of the event in which the message was sent, if the drawing has it. */
+  /** 0-based row of the event that sent the message, if the diagram includes it. */
   readonly sentAt?: number;
-  /** Absent if the message arrived and was not refused. */
+  /** The message's outcome. Absent if it arrived and was not refused. */
   readonly end?: 'refused' | 'lost' | 'under way';
-  /** Stands beside the cross of a message that was refused or lost. */
+  /** Why the message was refused or lost. Shown beside the cross that ends its arrow. */
   readonly reason?: string;
-  /** What changed by it. */
+  /** Descriptions of the state changes that the event caused. */
   readonly facts?: readonly string[];
   readonly mark?: Mark;
-  /** When it happened, ready to show: `12.4 ms`. */
+  /** The event's formatted time, such as `12.4 ms`. */
   readonly time?: string;
-  /** From here on, the process is in this state. */
+  /** The process's new state, if this event changes it. */
   readonly becomes?: 'up' | 'down' | 'paused';
   /** The phase of Paxos, 1 or 2, by which messages are coloured. */
   readonly phase?: 1 | 2;
 }
 
-/** What stands out from the other events. */
+/** A highlight on an important event. */
 export interface Mark {
-  /** `chosen` and `alarm` are lines across the drawing; `learned` stands at the process. */
+  /** `chosen` and `alarm` are drawn as full-width banners, `learned` as a label on the lane. */
   readonly kind: 'chosen' | 'learned' | 'alarm';
   readonly text: string;
 }

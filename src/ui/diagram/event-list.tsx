@@ -66,7 +66,7 @@ function moveFocus(event: KeyboardEvent): void {
   button.focus();
 }
 
-/** The message can be seen in the drawing, so only what it changed is written beside it. */
+/** Shows an event's effects beside the diagram. The message text is for screen readers only. */
 function EventText({ row: { event } }: { readonly row: PlacedRow }): JSX.Element {
   const facts = event.facts?.join('; ');
   return (

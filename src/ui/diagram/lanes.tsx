@@ -1,6 +1,6 @@
 /**
- * Draws events in lanes: time runs downwards, and every message is an arrow. The same events stand
- * beside it as a list, which is also what screen readers read; on a narrow screen, only they do.
+ * A sequence diagram: time runs downwards, and every message is an arrow. A list beside it repeats
+ * the events as text. On narrow screens, that list is available only to screen readers.
  */
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -11,21 +11,21 @@ import { type Layout, layoutOf } from './layout.ts';
 import { DrawnLane, DrawnRow, RowBehind } from './marks.tsx';
 
 const FIRST_WIDTH = 320;
-/** Below this width, the drawing needs all of it. */
+/** Minimum width at which the notes column is shown beside the diagram. */
 const WIDTH_FOR_NOTES = 620;
 const NOTES_SHARE = 0.36;
 const MAX_NOTES_WIDTH = 300;
 
 export interface LanesProps extends Drawing {
-  /** What the drawing shows: the name of the list of events. */
+  /** Accessible name of the diagram's event list. */
   readonly label: string;
-  /** The row that stands out. The drawing scrolls to it. */
+  /** The highlighted row, which is scrolled into view. */
   readonly current?: number;
-  /** With it, every row is a button. */
+  /** Callback for selecting a row. If set, the rows become buttons. */
   readonly onSelect?: (row: number) => void;
-  /** Only this many rows, from the first, are buttons. All by default. */
+  /** Number of leading rows that can be selected. Defaults to all. */
   readonly selectableRows?: number;
-  /** Below the last event, within the part that scrolls. */
+  /** Content shown below the last event, inside the scrolling area. */
   readonly children?: ComponentChildren;
 }
 
@@ -44,7 +44,7 @@ export function Lanes(props: LanesProps): JSX.Element {
     <div
       class={notes === 0 ? 'lanes' : 'lanes lanes-noted'}
       ref={frame}
-      // Without buttons inside, the keyboard needs the drawing itself to scroll it.
+      // With no buttons inside, the diagram itself must be focusable for keyboard scrolling.
       {...(onSelect === undefined && { tabIndex: 0, role: 'group', 'aria-label': label })}
     >
       <LaneHeads layout={layout} />
@@ -127,5 +127,5 @@ function useScrollTo(
   }, [layout, current]);
 }
 
-/** For the names of the lanes, which stay in view, and a look at what comes next. */
+/** Scroll margin that leaves space for the sticky lane names and a glimpse of the next rows. */
 const ROOM_AROUND = 60;

@@ -19,10 +19,10 @@ import { tracksOf } from './tracks.ts';
 
 export const FONT_SIZE = 12;
 const ROW_HEIGHT = 36;
-/** Room below a row for a line across the drawing. */
+/** Extra height below a row that has a full-width banner. */
 const BANNER_HEIGHT = 30;
 const BANNER_TEXT_AT = 16;
-/** From the top of a row to the line of its message, which leaves room for a text above and below. */
+/** Offset of a message's arrow from the top of its row. Leaves space for text above and below. */
 const LINE_AT = 20;
 const ABOVE_LINE = 5;
 const BELOW_LINE = 13;
@@ -31,7 +31,7 @@ const MIDDLE_OF_LETTERS = 4;
 const BESIDE = 9;
 const EDGE = 4;
 const TIME_GAP = 10;
-/** Between the end of an arrow and the lane that it reaches. */
+/** Gap between the tip of an arrow and the receiver's lane. */
 const HEAD = 3;
 const CORNER = 5;
 const FIRST_TRACK = 7;
@@ -39,7 +39,7 @@ const TRACK_GAP = 4;
 
 export interface PlacedText {
   readonly text: string;
-  /** The left end, and the line on which the letters stand. */
+  /** Coordinates of the text's left edge and baseline. */
   readonly x: number;
   readonly y: number;
   readonly width: number;
@@ -49,9 +49,9 @@ export interface PlacedRow {
   readonly event: DrawnEvent;
   readonly top: number;
   readonly height: number;
-  /** The height of the message's line or the event's dot. */
+  /** The y coordinate of the message's arrow or the event's dot. */
   readonly y: number;
-  /** The lane on which it happens. */
+  /** The x coordinate of the event's lane. */
   readonly x: number;
   readonly label: PlacedText;
   readonly reason?: PlacedText;
@@ -60,7 +60,7 @@ export interface PlacedRow {
 }
 
 export interface Wire {
-  /** The path from the sender to the row of arrival, and the one from there to the receiver. */
+  /** SVG paths: from the sender down to the arrival row, and from there across to the receiver. */
   readonly waits: string;
   readonly crosses: string;
   readonly isToTheRight: boolean;
@@ -77,7 +77,7 @@ export interface PlacedBanner {
 export interface PlacedLane {
   readonly name: string;
   readonly x: number;
-  /** From top to bottom, without gaps. */
+  /** The periods in which the process is up, down or paused, top to bottom without gaps. */
   readonly spans: readonly LaneSpan[];
 }
 
@@ -96,14 +96,14 @@ export interface PlacedGroup {
 export interface Layout {
   readonly width: number;
   readonly height: number;
-  /** The right end of the column of times; 0 without one. */
+  /** Right edge of the timestamp column, or 0 if there is none. */
   readonly timesEnd: number;
   readonly lanes: readonly PlacedLane[];
   readonly groups: readonly PlacedGroup[];
   readonly rows: readonly PlacedRow[];
 }
 
-/** What the place of a row depends on. */
+/** The shared geometry needed to position a row. */
 interface Frame {
   readonly left: number;
   readonly width: number;
@@ -155,7 +155,7 @@ function isBanner(mark: Mark | undefined): mark is Mark {
   return mark !== undefined && mark.kind !== 'learned';
 }
 
-/** Lanes of the same kind stand beside each other, under one heading. */
+/** Groups adjacent lanes of the same kind under one heading. */
 function groupsOf({ lanes }: Drawing, start: number, laneGap: number): readonly PlacedGroup[] {
   const groups: PlacedGroup[] = [];
   for (const [index, { group }] of lanes.entries()) {
@@ -210,7 +210,7 @@ function rowOf(event: DrawnEvent, index: number, frame: Frame): PlacedRow {
   };
 }
 
-/** Centred if that stays within the drawing, and moved as far as needed otherwise. */
+/** Centres a label on `middle`, shifting or truncating it to stay inside the diagram. */
 function centred(text: string, middle: number, y: number, frame: Frame): PlacedText {
   const room = frame.width - frame.left - 2 * EDGE;
   const shown = fitted(text, FONT_SIZE, room);
@@ -220,7 +220,7 @@ function centred(text: string, middle: number, y: number, frame: Frame): PlacedT
   return { text: shown, x, y, width };
 }
 
-/** Right of the dot, or left of it, or above it where neither side has room. */
+/** Places a label to the right of an event's dot if it fits, else to the left, else above. */
 function atDot(
   text: string,
   dot: { readonly x: number; readonly y: number; readonly isAbove: boolean },
@@ -241,7 +241,7 @@ function bannerOf(mark: Mark, top: number, frame: Frame): PlacedBanner {
   return { mark, top, text: centred(mark.text, middle, top + BANNER_TEXT_AT, frame) };
 }
 
-/** Where a message begins to cross: beside the lane of its sender, or on it. */
+/** The x coordinate where a message's arrow starts: on the sender's lane or a track beside it. */
 function startOf({ from, on, sentAt }: DrawnEvent, index: number, frame: Frame): number {
   const x = frame.xs.get(from ?? on) ?? frame.left;
   if (sentAt === undefined || sentAt >= index) return x;
@@ -273,7 +273,7 @@ function wireOf(event: DrawnEvent, index: number, y: number, frame: Frame): Wire
   };
 }
 
-/** A lost message ends half-way. */
+/** The x coordinate where an arrow ends. A lost message stops halfway. */
 function endOf({ end }: DrawnEvent, start: number, receiver: number): number {
   return end === 'lost' ? (start + receiver) / 2 : receiver;
 }

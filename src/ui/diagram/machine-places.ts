@@ -1,4 +1,4 @@
-/** Where machines stand in a picture, and where a message is on its way between two of them. */
+/** Computes the positions of machines in a picture, and of messages travelling between them. */
 export interface Point {
   readonly x: number;
   readonly y: number;
@@ -14,11 +14,11 @@ export const MACHINE_RADIUS = 28;
 export const BOX_HEIGHT = 54;
 
 const RING_RADIUS = 138;
-/** Room for the log of the highest and of the lowest machines. */
+/** Vertical margin that leaves space for the logs of the top and bottom machines. */
 const RING_MARGIN = 66;
 const ROW_DISTANCE = 150;
 const LAST_ROW_DISTANCE = 108;
-/** Messages keep to the right, so that a question and its answer do not collide. */
+/** Messages keep to the right of their link, so that requests and replies do not overlap. */
 const KEEP_RIGHT = 6;
 
 export function ringOf(names: readonly string[]): Places {
@@ -42,7 +42,7 @@ export function rowsOf(rows: readonly (readonly string[])[]): Places {
   return { of: new Map(points), height: (heights[rows.length - 1] ?? 0) + top };
 }
 
-/** `share` is 0 at the middle of the sender, and 1 at that of the receiver. */
+/** Interpolates a message's position, from the sender's centre (0) to the receiver's (1). */
 export function between(from: Point, to: Point, share: number): Point {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const aside = KEEP_RIGHT / Math.hypot(dx, dy);

@@ -1,6 +1,6 @@
 /**
- * Draws machines, their links, and the messages between them. Like the lanes, it does not know
- * where they come from. Whatever has a `press` is a button.
+ * Draws machines, their links, and the messages between them, independently of the data source. Any
+ * element with a `press` handler becomes a button.
  */
 import type { ComponentChildren, JSX, SVGAttributes } from 'preact';
 import {
@@ -19,12 +19,12 @@ interface Press {
 
 export interface Machine {
   readonly name: string;
-  /** Up to two short lines of what it knows. A machine with a log has one. */
+  /** Up to two short lines describing the machine's state. A machine with a log shows only one. */
   readonly lines: readonly string[];
   readonly look: 'plain' | 'leader' | 'candidate' | 'learned' | 'down';
-  /** How much of its election timer is left, from 1 to 0. */
+  /** Remaining fraction of the machine's election timeout, from 1 to 0. */
   readonly timer?: number | undefined;
-  /** Makes it round, with these slots beside it. */
+  /** Log slots to draw beside the machine. If set, the machine is a circle instead of a box. */
   readonly log?: readonly { readonly text: string; readonly state: string }[] | undefined;
   readonly press?: Press | undefined;
 }
@@ -40,11 +40,11 @@ export interface Packet extends Omit<Wire, 'isCut'> {
   readonly id: number | string;
   readonly kind: 'phase1' | 'phase2' | 'beat' | 'refusal';
   readonly isAnswer: boolean;
-  /** How far it has come, from 0 to 1. */
+  /** The message's progress along its link, from 0 to 1. */
   readonly share: number;
-  /** One letter inside it. */
+  /** A letter drawn inside the message's dot. */
   readonly letter?: string | undefined;
-  /** The one that the caption talks about. */
+  /** Highlights the message that the caption describes. */
   readonly isMain?: boolean;
   readonly isLost?: boolean;
 }
@@ -59,7 +59,7 @@ const TIMER_RADIUS = MACHINE_RADIUS + 5;
 const SLOT_WIDTH = 17;
 const MAX_BOX_WIDTH = 116;
 
-/** `children`: the `Packets`, which change more often than the rest. */
+/** Draws machines and links. `Packets` are passed as children, since they re-render more often. */
 export function Machines(
   props: Picture & { readonly label: string; readonly children: ComponentChildren },
 ): JSX.Element {
@@ -87,7 +87,7 @@ export function Packets(props: {
     <g>
       {packets.map(({ from, id, isAnswer, isLost, isMain, kind, letter, press, share, to }) => {
         const [start, end] = [placeOf(places, from), placeOf(places, to)];
-        // It appears and vanishes at the edge of a machine.
+        // A message appears and disappears at a machine's edge, not at its centre.
         const edge = TIMER_RADIUS / Math.hypot(end.x - start.x, end.y - start.y);
         const { x, y } = between(start, end, edge + share * (1 - 2 * edge));
         return (

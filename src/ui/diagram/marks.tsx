@@ -1,4 +1,4 @@
-/** The shapes of a drawing: lanes, arrows, crosses, dots and lines across. */
+/** The SVG shapes of a sequence diagram: lanes, arrows, crosses, dots and banners. */
 import type { JSX } from 'preact';
 import type { DrawnEvent } from './drawing.ts';
 import type { PlacedBanner, PlacedLane, PlacedRow, PlacedText, Wire } from './layout.ts';
@@ -34,8 +34,8 @@ export interface DrawnRowProps {
 }
 
 /**
- * What lies behind all texts: the row that stands out, and the messages while they are under way.
- * It is drawn for every row before the first text, so that no line crosses a text.
+ * A row's background layer: its highlight and the path of its in-flight message. All backgrounds
+ * are drawn before any label, so that no line covers text.
  */
 export function RowBehind({ tense, row, width }: DrawnRowProps): JSX.Element {
   return (
@@ -103,7 +103,7 @@ function Arrow(props: {
   );
 }
 
-/** The letters have a rim in the colour of the paper, so that lanes behind them do not disturb. */
+/** A label outlined in the background colour, so that it stays legible over the lanes. */
 function Words({ kind, text }: { readonly text: PlacedText; readonly kind: string }): JSX.Element {
   return (
     <text class={`lanes-text lanes-text-${kind}`} x={text.x} y={text.y}>

@@ -8,7 +8,7 @@ import { widthOf } from './text-width.ts';
 
 const LANES_WIDTH = 720;
 const MARGIN = 16;
-/** Written as attributes, because many programs that read SVG know little CSS. */
+/** Styles to inline as attributes, because many SVG viewers support little CSS. */
 const SHAPE_STYLES = ['fill', 'stroke', 'stroke-width', 'stroke-dasharray', 'opacity'];
 const TEXT_STYLES = ['fill', 'font-family', 'font-size', 'font-weight'];
 

@@ -1,6 +1,6 @@
 /**
- * How wide a string will be, without a browser to ask. The drawing uses a monospaced font for
- * messages, whose characters are 0.6 em wide, and the estimate is a little too wide for others.
+ * Estimates a string's width without measuring it in a browser. Messages use a monospaced font with
+ * characters 0.6 em wide. For other fonts, the estimate is slightly too large.
  */
 const NARROW_EM = 0.6;
 const WIDE_EM = 1;
@@ -13,7 +13,7 @@ export function widthOf(text: string, fontSize: number): number {
   return em * fontSize;
 }
 
-/** The text, or as much of its beginning as fits. */
+/** Truncates a string with an ellipsis if it does not fit in `width`. */
 export function fitted(text: string, fontSize: number, width: number): string {
   if (widthOf(text, fontSize) <= width) return text;
   const characters = Array.from(text);

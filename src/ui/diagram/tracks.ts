@@ -1,6 +1,6 @@
 /**
- * Beside a lane, the messages that wait there run in parallel tracks. Messages that one event sent to
- * the same side share a track, which shows them as branches of one cause.
+ * Assigns in-flight messages to parallel tracks beside their sender's lane. Messages that one event
+ * sent in the same direction share a track, which shows their common cause.
  */
 import type { Drawing } from './drawing.ts';
 
@@ -12,7 +12,7 @@ interface Bundle {
   track: number;
 }
 
-/** The track of each event's message, from 0, the one nearest to the lane. */
+/** Returns the track index of each event's message. Track 0 is nearest to the lane. */
 export function tracksOf({ events, lanes }: Drawing): readonly number[] {
   const order = new Map(lanes.map(({ name }, index) => [name, index]));
   const bundles = new Map<string, Bundle>();

@@ -1,6 +1,6 @@
 /**
- * CodeMirror, in a shadow root. There it uses a constructed style sheet; in the document it would
- * add a `style` element, which the policy of the page forbids. `editor.css` has its colours.
+ * CodeMirror, mounted in a shadow root so that it uses a constructed style sheet. In the document
+ * it would add a `style` element, which the page's CSP forbids. `editor.css` has its colours.
  */
 import { defaultKeymap, history, historyKeymap, isolateHistory } from '@codemirror/commands';
 import {
@@ -21,17 +21,17 @@ import {
 import { tags } from '@lezer/highlight';
 
 export interface Content {
-  /** With LF as its line end. A value from outside is one step that can be undone. */
+  /** The editor's text, with LF line endings. Setting it from outside is a single undo step. */
   readonly value: string;
-  /** Without it, the text can only be read. */
+  /** Callback for edits. If absent, the editor is read-only. */
   readonly onChange?: ((value: string) => void) | undefined;
   /** Called for Ctrl+Enter or ⌘+Enter. */
   readonly onSubmit?: (() => void) | undefined;
-  /** Its name for screen readers. */
+  /** The editor's accessible name. */
   readonly label: string;
-  /** From 1. It is scrolled into view when it changes, unless the reader is typing. */
+  /** 1-based line to highlight. Scrolled into view on change, unless the editor has the focus. */
   readonly markedLine?: number | undefined;
-  /** Underlined at this offset. */
+  /** An error to underline at the offset `at`. */
   readonly problem?: { readonly at: number; readonly message: string } | undefined;
 }
 
@@ -119,7 +119,7 @@ export class CodeView {
     this.#view.dispatch({ effects: this.#language.reconfigure(language) });
   }
 
-  /** Also takes the focus. */
+  /** Sets the selection and focuses the editor. */
   select(anchor: number, head: number): void {
     this.#view.dispatch({ selection: { anchor, head }, scrollIntoView: true });
     this.#view.focus();
@@ -149,7 +149,7 @@ export class CodeView {
   }
 }
 
-/** Chromium would keep the colour of the replaced text in a `style` attribute, which the policy forbids. */
+/** Handles typing over a selection, where Chromium adds an inline style that the CSP forbids. */
 function typeOverSelection({ data, inputType }: InputEvent, view: EditorView): boolean {
   const { state } = view;
   if (inputType !== 'insertText' || data === null) return false;
@@ -168,7 +168,7 @@ function settingsOf({ label, markedLine, onChange, problem }: Content): Extensio
     EditorView.contentAttributes.of({
       tabindex: '0',
       'aria-label': label,
-      // An id cannot be referred to from inside a shadow root.
+      // `aria-describedby` cannot refer to an id outside the shadow root.
       ...(problem !== undefined && { 'aria-invalid': 'true', 'aria-description': problem.message }),
     }),
     EditorView.decorations.compute(['doc'], (state) => {

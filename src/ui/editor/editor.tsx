@@ -14,14 +14,14 @@ import { useEffect, useImperativeHandle, useLayoutEffect, useRef } from 'preact/
 import type { CodeView, Content } from './code-view.ts';
 
 export interface EditorHandle {
-  /** Takes the focus, with the cursor at this offset. */
+  /** Focuses the editor and moves the cursor to `offset`. */
   readonly goTo: (offset: number) => void;
 }
 
 interface EditorProps extends Content {
-  /** Must be the same function in each render. Without one, the text has no colours. */
+  /** Loads optional syntax highlighting. Must be the same function on every render. */
   readonly language?: (() => Extension | Promise<Extension>) | undefined;
-  /** Gets the focus when its dialog opens. */
+  /** Whether the editor gets the focus when its dialog opens. */
   readonly isFirst?: boolean;
   readonly handle?: Ref<EditorHandle>;
 }
@@ -82,5 +82,5 @@ export function Editor({ handle, isFirst, language, ...content }: EditorProps): 
   );
 }
 
-/** The replica is away, which the page says elsewhere. The text can still be edited. */
+/** Ignores a failed load. Plain editing still works, and the page reports the outage elsewhere. */
 function stayPlain(): void {}

@@ -1,4 +1,4 @@
-/** Somebody else wrote the key first: what saving again would change. */
+/** Reports a write conflict, with a diff of what saving again would overwrite. */
 import type { JSX } from 'preact';
 import type { Item } from '../../client/item.ts';
 import { texts } from '../app/language.ts';

@@ -1,4 +1,4 @@
-/** What differs between two values, line by line. The result is small however large they are. */
+/** Computes a line diff of two values. The output is bounded, however large the values are. */
 import { diffArrays } from 'diff';
 import { plainTextOf } from '../cluster/plain-text.ts';
 import { formatJson, isMeantAsJson } from './json-text.ts';
@@ -10,7 +10,7 @@ export interface Version {
 }
 
 export type DiffRow =
-  /** `changed` is the part of the line that its counterpart does not have. */
+  /** One line of a diff. `changed` is the part that differs from the line in the other version. */
   | {
       readonly type: LineType;
       readonly parts: readonly [start: string, changed: string, end: string];
@@ -21,15 +21,15 @@ type LineType = 'same' | 'removed' | 'added';
 type Lines = readonly string[];
 
 export interface Diff {
-  /** What was compared. */
+  /** The representation in which the values were compared. */
   readonly form: 'json' | 'text' | 'hex';
   readonly rows: readonly DiffRow[];
 }
 
 const CONTEXT_LINES = 3;
-/** Of removed or added lines in a row. */
+/** Maximum number of consecutive added or removed lines to show. */
 const RUN_LINES = 100;
-/** With more changed lines than this, all between the first and the last count as replaced. */
+/** Maximum edit distance. Beyond it, everything from the first to the last change is one block. */
 const EDIT_LINES = 500;
 const CONTEXT_CHARACTERS = 200;
 const CHANGED_CHARACTERS = 2_000;
@@ -47,7 +47,7 @@ export function diffOf(before: Version, after: Version): Diff {
   return { form, rows };
 }
 
-/** JSON is formatted first, because it often has only one line; unless that would hide the change. */
+/** Splits values into lines. JSON, often one line, is formatted unless that hides the change. */
 function comparable(before: Version, after: Version): readonly [Diff['form'], Lines, Lines] {
   const [old, next] = [plainTextOf(before.bytes), plainTextOf(after.bytes)];
   if (old === undefined || next === undefined) return ['hex', dump(before), dump(after)];
@@ -98,7 +98,7 @@ function changedRows(type: LineType, lines: Lines, others: Lines | undefined): r
   const rows = lines.slice(0, RUN_LINES).map((line, at): DiffRow => {
     const other = others?.[at];
     if (other === undefined) return { type, parts: [cut(line, CHANGED_CHARACTERS), '', ''] };
-    // By code points, so that no character is split.
+    // Compare by code point, so that no character is split.
     const all = Array.from(line);
     const [start, end] = commonEnds(all, Array.from(other));
     const from = Math.max(0, start - CONTEXT_CHARACTERS);
@@ -113,7 +113,7 @@ function changedRows(type: LineType, lines: Lines, others: Lines | undefined): r
   return hidden > 0 ? [...rows, { type: 'gap', of: type, lines: hidden }] : rows;
 }
 
-/** How many elements both have in common at the start, and how many of the rest at the end. */
+/** Returns the lengths of the common prefix and the common suffix, which never overlap. */
 function commonEnds(a: Lines, b: Lines): readonly [start: number, end: number] {
   const most = Math.min(a.length, b.length);
   let [start, end] = [0, 0];

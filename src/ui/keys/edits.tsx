@@ -1,7 +1,7 @@
 /**
- * What the reader has entered and not saved. It outlives its dialog and its view, until it is saved
- * or discarded on purpose. It stays in memory, because values may be secrets, so the browser asks
- * before it closes the page.
+ * Unsaved drafts. A draft outlives its dialog and view until it is saved or explicitly discarded.
+ * Drafts are kept only in memory, because values may be secrets, so the browser asks for
+ * confirmation before closing the page.
  */
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -28,17 +28,17 @@ const TEXT = texts(
 export interface Fields {
   readonly key: Key;
   readonly draft: Draft;
-  /** `undefined` while it follows from the value. */
+  /** The content type, or `undefined` to infer it from the value. */
   readonly contentType: string | undefined;
   readonly ttl: string;
 }
 
 export interface Edit {
-  /** There is one draft for each. */
+  /** Identifies the edit. At most one draft is kept per id. */
   readonly id: string;
-  /** The reader enters the key. */
+  /** Whether the user can edit the key's name. */
   readonly isNameOpen: boolean;
-  /** What the reader saw; `undefined` for a new key. */
+  /** The stored item when editing began, or `undefined` for a new key. */
   readonly item: Item | undefined;
   /** The earlier revision that the value comes from. */
   readonly restores: number | undefined;
@@ -54,7 +54,7 @@ addEventListener('beforeunload', (event) => {
   if (unsaved.peek().length > 0) event.preventDefault();
 });
 
-/** Continues the draft, if there is one. `earlier` is a version to restore. */
+/** Starts editing a key, or resumes its draft. `earlier` is an old version to restore. */
 export function editOf(key: Key, item: Item | undefined, earlier?: Item): Edit {
   const source = earlier ?? item;
   const draft = draftOf(source?.bytes ?? new Uint8Array());
@@ -80,19 +80,19 @@ function draftOr(fresh: Edit): Edit {
   return unsaved.peek().find(({ id }) => id === fresh.id) ?? fresh;
 }
 
-/** A put without a time to live would make the key permanent, so the field starts with it. */
+/** Prefills the key's own TTL, because a put without one would make the key permanent. */
 function ownTtlOf(item: Item | undefined): string {
   if (item?.ttlMs === undefined || item.lease !== undefined) return '';
   return `${Math.max(1, Math.ceil(item.ttlMs / MS_PER_S))}s`;
 }
 
-/** With `fields` undefined, forgets the draft. */
+/** Stores a draft, or discards it if `fields` is `undefined`. */
 export function keepDraft(edit: Edit, fields: Fields | undefined): void {
   const others = unsaved.peek().filter(({ id }) => id !== edit.id);
   unsaved.value = fields === undefined ? others : [...others, { ...edit, fields }];
 }
 
-/** The reader may have typed on while the write was under way. */
+/** Discards a saved draft, unless the user kept typing while the write was in flight. */
 export function forgetSaved(saved: Fields): void {
   unsaved.value = unsaved.peek().filter(({ fields }) => fields !== saved);
 }

@@ -1,4 +1,4 @@
-/** How many keys folders have. A count reads the whole folder, so they come one by one. */
+/** Counts the keys in folders, one folder at a time because each count is a full scan of it. */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { Key } from '../../client/names.ts';
@@ -12,17 +12,17 @@ const TEXT = texts(
   { keys: (count: number) => `${count.toLocaleString('en')} 个键` },
 );
 
-/** After this time, no further folder of the page is counted. */
+/** Time budget for counting the folders on a page. Any that remain are skipped. */
 const COUNTING_MS = 10_000;
 
-/** `undefined` until the folder is counted, `null` if it could not be. */
+/** Returns a folder's key count: `undefined` while pending, `null` if it failed or was skipped. */
 export type CountOf = (folder: Key) => number | null | undefined;
 
 export function keysText(count: number): string {
   return TEXT.value.keys(count);
 }
 
-/** Counts anew for each new array. */
+/** Counts the keys in each folder, and starts over whenever `folders` is a new array. */
 export function useCounts(folders: readonly Key[]): CountOf {
   const counts = useSignal<ReadonlyMap<string, number | null>>(new Map());
   async function countAll(signal: AbortSignal): Promise<void> {

@@ -45,7 +45,7 @@ const TEXT = texts(
   },
 );
 
-/** Too many keys for one transaction, or a cluster that has no guards on ranges yet. */
+/** Errors that call for the CLI: too many keys for one transaction, or no range guards yet. */
 const FOR_THE_CLI = new Set(['too_many_keys', 'too_many_scanned', 'disk_full', 'level_too_low']);
 
 export interface FolderDeleted {
@@ -66,7 +66,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   const counted = useReading(`${isCutOff.value}`, (signal) =>
     client.kv.count({ prefix }, readOptions(signal)),
   );
-  /** The revision of the count that was too old. */
+  /** The revision of a key count that turned out to be stale when the delete ran. */
   const outdated = useSignal<number | undefined>(undefined);
   const { count, revision = 0 } = counted.value ?? {};
 
@@ -117,7 +117,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   );
 }
 
-/** Unless the folder has a key that was created after this revision. */
+/** Builds a transaction that deletes the folder unless it has a key created after `revision`. */
 function deletionOf(prefix: Key, revision: number): Call<TransactionJson | Truncated> {
   const range = rangeQuery({ prefix });
   const guard = { ...range, createRevision: revision + 1, op: '<' };

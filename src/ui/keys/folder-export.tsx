@@ -1,4 +1,4 @@
-/** Saves the keys with a prefix as `synod export` writes them: a line of JSON each, of one revision. */
+/** Downloads the keys under a prefix, all at one revision, as NDJSON like `synod export`. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -34,7 +34,7 @@ const TEXT = texts(
   },
 );
 
-/** The browser holds the file until it is whole. */
+/** Maximum export size, because the browser buffers the whole file. */
 const EXPORT_BYTES = 268_435_456;
 const NAME_CHARACTERS = 100;
 
@@ -48,7 +48,7 @@ interface FolderExportProps {
   readonly onStop: () => void;
 }
 
-/** Exports while it is drawn. */
+/** Starts the export on mount, and cancels it on unmount. */
 export function FolderExport({ onStop, prefix }: FolderExportProps): JSX.Element {
   const text = TEXT.value;
   const progress = useSignal<Progress>({ type: 'running', keys: 0 });

@@ -1,6 +1,6 @@
 /**
- * Checks and formats JSON as text. `JSON.parse` would round big numbers, reorder and merge names and
- * rewrite escapes, and each browser has other words for where it failed.
+ * Validates and formats JSON as text. `JSON.parse` would round big numbers, reorder and merge keys,
+ * and rewrite escapes. Browsers also differ in how they report an error's position.
  */
 
 export type Expected =
@@ -15,32 +15,32 @@ export type Expected =
 
 export interface JsonProblem {
   readonly expected: Expected;
-  /** An offset in the text. */
+  /** Offset of the error in the input. */
   readonly at: number;
-  /** Both from 1. */
+  /** 1-based line and column of the error. */
   readonly line: number;
   readonly column: number;
 }
 
 const SPACE = /[ \t\n\r]*/y;
-/** Up to its closing quote, or to what is wrong in it. */
+/** Matches a JSON string up to its closing quote or its first invalid character. */
 const OPEN_STRING = /"(?:[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*/y;
 const OTHER_TOKEN = /[{}[\]:,]|(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)\b/y;
-/** Not `{{template}}`, `[section]` or `[2025-01-01] started`. */
+/** Matches a likely start of JSON, but not `{{template}}`, `[section]` or `[2025-01-01] text`. */
 const JSON_START =
   /^\s*(?:\{(?![{%])|\[\s*(?:[{"\]]|\[(?![a-z])|$|(?:-?[\d.]+|true|false|null)\s*,))/;
-/** What clients send when nobody has chosen a type. */
+/** Default content types, which clients send when the user has not chosen one. */
 const VAGUE_TYPE =
   /^(?:text\/plain|application\/(?:octet-stream|x-www-form-urlencoded))\s*(?:;|$)/i;
 const INDENT = '  ';
-/** Deep nesting makes the formatted text grow with the square of its length. */
+/** Maximum length of formatted JSON, which grows quadratically with nesting depth. */
 const FORMATTED_CHARACTERS = 4_194_304;
 
 export function isJsonType(contentType: string): boolean {
   return /^[^;]*[/+]json\s*(?:;|$)/i.test(contentType);
 }
 
-/** By its content type or, if that says nothing, by how it begins. */
+/** Guesses whether a value is JSON from its content type or, if that is generic, its start. */
 export function isMeantAsJson(text: string, contentType: string): boolean {
   return isJsonType(contentType) || (VAGUE_TYPE.test(contentType) && JSON_START.test(text));
 }
@@ -49,7 +49,7 @@ export function jsonProblem(text: string): JsonProblem | undefined {
   return scan(text, () => undefined);
 }
 
-/** Changes only the space between tokens. `undefined` if the text is broken or would be too long. */
+/** Pretty-prints JSON, changing only whitespace. Returns `undefined` if invalid or too long. */
 export function formatJson(text: string): string | undefined {
   let [formatted, depth, before] = ['', 0, ''];
   const problem = scan(text, (token) => {
@@ -89,7 +89,7 @@ function scan(text: string, visit: (token: string) => void): JsonProblem | undef
   }
 }
 
-/** What must follow the token; `undefined` if it is wrong here. `open` has the open brackets. */
+/** Returns what must follow `token`, or `undefined` on an error. `open` is the bracket stack. */
 function after(expected: Expected, token: string, open: Expected[]): Expected | undefined {
   if (expected === 'name') return token.startsWith('"') ? 'colon' : undefined;
   if (expected === 'colon') return token === ':' ? 'value' : undefined;

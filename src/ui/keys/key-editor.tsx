@@ -1,6 +1,6 @@
 /**
- * Creates, edits or restores a key. The write names the revision that the reader saw, so it never
- * overwrites a change unseen. After a conflict, the reader sees the difference and decides.
+ * Creates, edits or restores a key. The write is a compare-and-swap on the revision that the user
+ * saw, so it never overwrites an unseen change. On a conflict, the user sees a diff and decides.
  */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -88,7 +88,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const chosenType = useSignal(edit.fields.contentType);
   const ttl = useSignal(edit.fields.ttl);
   const conflict = useSignal<KeyState | undefined>(undefined);
-  /** What has become of broken JSON. */
+  /** How invalid JSON was handled: the save was refused, or the user chose to save as text. */
   const verdict = useSignal<'refused' | 'asText' | undefined>(undefined);
 
   const fields = useMemo<Fields>(
@@ -98,7 +98,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const { bytes, contentType, isChanged, json } = useMemo(() => examine(edit, fields), [fields]);
   useLayoutEffect(() => keepDraft(edit, isChanged ? fields : undefined), [fields]);
   useLayoutEffect(() => {
-    // After Ctrl+Enter, the end of the form may be out of sight.
+    // Scroll to the error: after Ctrl+Enter, the end of the form may be off screen.
     if (action.failure !== undefined) body.current?.scrollIntoView({ block: 'end' });
   }, [action.failure]);
 
@@ -140,7 +140,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   }
 
   function cancel(): void {
-    // A write that is under way may still fail.
+    // Keep the draft while a write is in flight, because it may still fail.
     if (!action.isBusy) keepDraft(edit, undefined);
     onClose();
   }
@@ -238,7 +238,7 @@ function examine({ first }: Edit, { contentType: chosen, draft, key, ttl }: Fiel
     return { bytes, contentType, json, isChanged };
   }
   const contentType = chosen ?? (isMeantAsJson(draft.text, PLAIN) ? 'application/json' : PLAIN);
-  // A value that was JSON stays JSON, also if its first bracket is lost.
+  // Keep treating a value that was valid JSON as JSON, even if its opening bracket is deleted.
   const was = first.draft.type === 'text' ? first.draft.text : '';
   const isJson =
     isMeantAsJson(draft.text, contentType) ||

@@ -42,7 +42,7 @@ const TEXT = texts(
   },
 );
 
-/** The store lists only forwards, so the web UI remembers from which link it came to each page. */
+/** Maps each page's link to the previous page's, because the store only lists forwards. */
 const cameFrom = new Map<string, string>();
 
 interface PageProps {
@@ -59,7 +59,7 @@ export function Entries({
   const summary = useRef<HTMLParagraphElement>(null);
   const shown = useRef(search);
   useEffect(() => {
-    // A reader who followed a link continues at the top of the new page. One who types stays.
+    // Focus the top of the new page after a link was followed, but not while the user is typing.
     const isInForm = document.activeElement?.closest('form') instanceof Element;
     if (shown.current !== search && !isInForm) summary.current?.focus();
     shown.current = search;

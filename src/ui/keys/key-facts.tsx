@@ -1,4 +1,4 @@
-/** What the store knows about a key besides its value. */
+/** Shows a key's metadata: content type, revisions, version, TTL and lease. */
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Item } from '../../client/item.ts';
@@ -30,7 +30,7 @@ const TEXT = texts(
 interface KeyFactsProps {
   readonly item: Item;
   readonly readAtMs: number;
-  /** Called each second once the time is over: the key is gone, or its lease was renewed. */
+  /** Called every second after the TTL runs out: the key is gone, or its lease was renewed. */
   readonly onExpiry: () => void;
 }
 

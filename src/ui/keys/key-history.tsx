@@ -43,10 +43,10 @@ const PAGE_REVISIONS = 10;
 
 interface KeyHistoryProps {
   readonly name: Key;
-  /** The history is read again when this changes. */
+  /** The store's revision. The history is refetched when it changes. */
   readonly revision: number | undefined;
   readonly present: Item | undefined;
-  /** `undefined` if the reader may not write. */
+  /** Callback to restore an old version, or `undefined` without write permission. */
   readonly onRestore: ((earlier: Item) => void) | undefined;
 }
 
@@ -94,7 +94,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
 
 interface RevisionProps extends Pick<KeyHistoryProps, 'name' | 'onRestore'> {
   readonly item: Item;
-  /** The version before it, if that is on the same page. */
+  /** The key's previous version, if it is on the same page of the history. */
   readonly older: Item | undefined;
 }
 

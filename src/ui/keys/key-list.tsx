@@ -49,7 +49,7 @@ const TEXT = texts(
   },
 );
 
-/** A search for a part reads many names, so it waits for the next letter. */
+/** Debounce delay for substring searches, which fetch many key names. */
 const TYPING_MS = 200;
 
 type State =
@@ -74,7 +74,7 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
     useMemo(() => (page.value === undefined ? [] : foldersIn(page.value)), [page.value]),
   );
   const state = useSignal<State | undefined>(undefined);
-  /** It continues while the reader looks at other folders. */
+  /** The current export, which keeps running while the user browses other folders. */
   const exported = useSignal<{ readonly prefix: Key; readonly atMs: number } | undefined>(
     undefined,
   );
@@ -176,12 +176,12 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
   );
 }
 
-/** Otherwise the reader might take the buttons to act on the matches alone. */
+/** Folder actions need an unfiltered folder, or they would seem to affect only the matches. */
 function isWholeFolder({ part, prefix }: Search): boolean {
   return part === '' && (prefix.length === 0 || byteString(prefix).endsWith('/'));
 }
 
-/** The open folder comes last, because it takes longest to count. */
+/** Lists the folders to count. The open folder comes last, because it takes longest. */
 function foldersIn({
   found,
   search,

@@ -1,9 +1,9 @@
-/** Keys on the screen and in links. A key that is not UTF-8 is kept as bytes. */
+/** Formats keys for display and for links. A key that is not valid UTF-8 is kept as bytes. */
 import { bytesOf, fromBase64, toBase64Url } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
 import type { KeyJson } from '../../client/routes/kv.ts';
 
-/** Control characters, marks of direction, and spaces at either end. */
+/** Invisible characters: control codes, bidi marks, and zero-width, leading or trailing spaces. */
 const INVISIBLE = /[\p{Cc}\p{Bidi_Control}\u200b\ufeff]|^ +| +$/gu;
 const NOT_ASCII = /[^ -~]/g;
 
@@ -11,7 +11,7 @@ export function keyOf(json: KeyJson): Key {
   return typeof json === 'string' ? json : fromBase64(json.key64);
 }
 
-/** Bytes that nobody could see are written as `\xff`. */
+/** Formats a key for display, escaping unprintable bytes in the form `\xff`. */
 export function keyText(key: Key): string {
   if (typeof key === 'string') {
     return key.replaceAll(INVISIBLE, (found) => Array.from(bytesOf(found), escaped).join(''));
@@ -23,18 +23,18 @@ function escaped(byte: number): string {
   return `\\x${byte.toString(16).padStart(2, '0')}`;
 }
 
-/** One character for each byte, so that strings compare as the store sorts its keys. */
+/** Maps each byte of a key to one character, so that strings sort in the store's key order. */
 export function byteString(key: Key): string {
   return Array.from(bytesOf(key), (byte) => String.fromCharCode(byte)).join('');
 }
 
-/** As a parameter: `name` for text, `name64` for bytes, and none for an empty key. */
+/** Encodes a key as a query parameter: `name` for text, `name64` for bytes, none if empty. */
 export function keyParameter(name: string, key: Key): Readonly<Record<string, string>> {
   if (key.length === 0) return {};
   return typeof key === 'string' ? { [name]: key } : { [`${name}64`]: toBase64Url(key) };
 }
 
-/** Empty if the link has no such key, or a damaged one. */
+/** Reads a key from a query parameter. Returns '' if it is missing or malformed. */
 export function keyIn(query: URLSearchParams, name: string): Key {
   const encoded = query.get(`${name}64`);
   try {

@@ -1,4 +1,4 @@
-/** One key: its value, what the store knows about it, and its history. Editing takes a button. */
+/** The page for one key: value, metadata and history. It is read-only until Edit is pressed. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Item } from '../../client/item.ts';

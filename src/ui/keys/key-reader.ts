@@ -1,4 +1,4 @@
-/** Reads one key from this replica, and watches it while the reader wants that. */
+/** Reads one key from this replica, and optionally watches it. */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { SynodError } from '../../client/errors.ts';
@@ -9,11 +9,11 @@ import { client } from '../cluster/connection.ts';
 import { readOptions } from './quorum.tsx';
 
 export interface KeyState {
-  /** `undefined` if there is no such key. */
+  /** The stored item, or `undefined` if the key does not exist. */
   readonly item: Item | undefined;
-  /** Of the whole store. */
+  /** The revision of the whole store at the time of the read. */
   readonly revision: number | undefined;
-  /** By `Date.now()`. */
+  /** The `Date.now()` at which the key was read. */
   readonly readAtMs: number;
 }
 
@@ -31,7 +31,7 @@ export async function readKey(key: Key, signal?: AbortSignal): Promise<KeyState>
 
 export interface KeyWatch {
   readonly isOn: boolean;
-  /** Why it has ended by itself. */
+  /** The error that ended the watch, if any. */
   readonly failure: unknown;
   readonly toggle: () => void;
 }
@@ -51,7 +51,7 @@ export function useWatch(key: Key, onChange: () => void): KeyWatch {
 }
 
 async function follow(key: Key, onChange: () => void, signal: AbortSignal): Promise<void> {
-  // The revision on the screen may be older than the history that the store keeps.
+  // Watch from a fresh revision, because the one on screen may have been compacted.
   const { revision: since } = await readKey(key, signal);
   onChange();
   for await (const _ of client.watch({ key, since, signal })) onChange();

@@ -1,6 +1,6 @@
 /**
- * One page of the keys with a prefix. It starts at a key and not at a cursor, so that a link to it
- * never expires. It has no values, so it is small whatever the store holds.
+ * Fetches one page of the keys under a prefix. A page starts at a key instead of a cursor, so links
+ * to it never expire. Values are not fetched, so pages stay small.
  */
 import { pagesOf } from '../../client/listing.ts';
 import type { Key } from '../../client/names.ts';
@@ -10,11 +10,11 @@ import { byteString, keyIn, keyOf, keyParameter, keyText } from './key-name.ts';
 
 export interface Search {
   readonly prefix: Key;
-  /** What the name must contain, in any case. With it, there are no folders. */
+  /** Case-insensitive substring to find in key names. If set, keys are not grouped in folders. */
   readonly part: string;
-  /** Empty on the first page. */
+  /** The key at which the page starts. Empty on the first page. */
   readonly start: Key;
-  /** Lists every key, in place of one folder for all that continue after a slash. */
+  /** Lists every key, instead of grouping keys into folders at the next slash. */
   readonly isFlat: boolean;
 }
 
@@ -22,14 +22,14 @@ export interface Found {
   readonly entries: readonly { readonly key: Key; readonly isFolder: boolean }[];
   /** Where the next page starts. */
   readonly next: Key | undefined;
-  /** How many names were searched for a part. */
+  /** Number of key names scanned by a substring search. */
   readonly searched?: number;
 }
 
 type ReadPage = (cursor: string | undefined) => Promise<RangePage<KeyJson>>;
 
 const PAGE_KEYS = 50;
-/** The store has no index of parts, so the browser reads the names: this many for one page. */
+/** Maximum names that the browser scans per page. The store has no substring index. */
 const SEARCHED_KEYS = 20_000;
 
 export function searchIn(query: URLSearchParams): Search {
@@ -61,16 +61,16 @@ export function searchRequest(
 ): Call<RangePage<KeyJson>> {
   const range = { ...(prefix.length > 0 && { prefix }), ...(start.length > 0 && { start }) };
   if (part !== '') return KV.keys(range, options);
-  // One key more than a page shows: it is the start of the next one.
+  // Fetch one extra key, which becomes the start of the next page.
   return KV.keys(range, { delimiter: isFlat ? undefined : '/', limit: PAGE_KEYS + 1, ...options });
 }
 
-/** `read` sends `searchRequest`. */
+/** Returns one page of search results. `read` must send the request from `searchRequest`. */
 export async function find({ part }: Search, read: ReadPage): Promise<Found> {
   return part === '' ? foundIn(await read(undefined)) : findPart(partPattern(part), read);
 }
 
-/** It has one group, so `split` keeps what it matches. */
+/** Builds the regex for a substring search. Its capture group makes `split` keep the matches. */
 export function partPattern(part: string): RegExp {
   return new RegExp(`(${part.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)})`, 'iu');
 }

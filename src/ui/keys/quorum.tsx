@@ -1,6 +1,6 @@
 /**
- * Without a quorum, a read waits until its deadline. So the views of keys ask the replica whether it
- * can serve, which needs no right, and show its own copy while it cannot.
+ * Without a quorum, a read blocks until its deadline. The key views therefore poll the replica's
+ * health, which needs no permission, and fall back to local reads while it cannot serve.
  */
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -27,7 +27,7 @@ const EVERY_MS = 500;
 
 let asking: AbortController | undefined;
 
-/** The replica is asked only while a component reads this. */
+/** True while the replica has no quorum or is not ready. Polled only while it has subscribers. */
 export const isCutOff = signal(false, {
   watched: () => {
     asking = new AbortController();
@@ -37,7 +37,7 @@ export const isCutOff = signal(false, {
 });
 
 async function keepAsking(ending: AbortSignal): Promise<void> {
-  // Without `verbose`, which needs the right to read the cluster.
+  // Omit the `verbose` parameter, which needs permission to read the cluster.
   const probe = { ...MAINTENANCE.health({ signal: ending }), query: {} };
   while (!ending.aborted) {
     if (!document.hidden) {
@@ -49,7 +49,7 @@ async function keepAsking(ending: AbortSignal): Promise<void> {
   }
 }
 
-/** For every read of keys. A view reads again when `isCutOff` changes. */
+/** Options for all key reads: local while `isCutOff`. Views must refetch when that changes. */
 export function readOptions(ending?: AbortSignal): ReadOptions {
   return { signal: ending, consistency: isCutOff.peek() ? 'local' : undefined };
 }

@@ -1,4 +1,4 @@
-/** Enters a value: as text, in hexadecimal, or from a file. */
+/** An input for a key's value: as text, in hexadecimal, or from a file. */
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX, RefObject } from 'preact';
 import { useRef } from 'preact/hooks';
@@ -67,21 +67,21 @@ const TEXT = texts(
 );
 
 const FORMATS = ['text', 'hex', 'file'] as const;
-/** No setting allows a larger value. The replica checks its own limit. */
+/** The largest value size that any configuration allows. The replica enforces its own limit. */
 const MAX_FILE_BYTES = 4_194_304;
 
 interface ValueFieldProps {
   readonly draft: Signal<Draft>;
-  /** Of the draft. */
+  /** The draft's bytes, or `undefined` if its hex digits are invalid. */
   readonly bytes: Uint8Array | undefined;
-  /** `undefined` unless the value is meant as JSON. */
+  /** The result of JSON validation, or `undefined` if the value is not treated as JSON. */
   readonly json: { readonly problem: JsonProblem | undefined } | undefined;
   readonly editor: RefObject<EditorHandle | null>;
-  /** Tells the content type of a file that was chosen; it may be empty. */
+  /** Called with the chosen file's content type, which may be empty. */
   readonly onFile: (type: string) => void;
 }
 
-/** Where the text in the editor is wrong. */
+/** Returns the offset of the first hex or JSON error in the editor, if any. */
 export function wrongAt(draft: Draft, json: ValueFieldProps['json']): number | undefined {
   if (draft.type === 'hex') return wrongHexAt(draft.text);
   return draft.type === 'text' ? json?.problem?.at : undefined;
@@ -91,7 +91,7 @@ export function ValueField({ bytes, draft, editor, json, onFile }: ValueFieldPro
   const text = TEXT.value;
   const now = draft.value;
   const field = useRef<HTMLDivElement>(null);
-  /** Why a file was not taken, or the text not formatted. */
+  /** The error shown when a file is rejected or formatting fails. */
   const refusal = useSignal<string | undefined>(undefined);
   const broken =
     json?.problem && `${text.broken(json.problem)}${text.expected[json.problem.expected]}`;
@@ -105,7 +105,7 @@ export function ValueField({ bytes, draft, editor, json, onFile }: ValueFieldPro
 
   function switchTo(type: Draft['type'], event: Event): void {
     const value = now.setAside ?? bytes;
-    // Digits that are not yet bytes would be lost.
+    // Refuse to switch format while the hex is invalid, because the input would be lost.
     if (value === undefined) {
       event.preventDefault();
       return editor.current?.goTo(at ?? 0);

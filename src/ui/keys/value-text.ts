@@ -1,15 +1,15 @@
-/** A value as text or as hexadecimal digits, and back. What the reader does not edit stays as it is. */
+/** Converts values to and from editable text or hex. Unedited bytes round-trip unchanged. */
 import { bytesOf } from '../../client/bytes.ts';
 import { plainTextOf } from '../cluster/plain-text.ts';
 
-/** A value while it is edited. */
+/** A key's value in the form in which it is being edited. */
 export type Draft = Entered & {
-  /** A value that does not fit the chosen format. It comes back unless the reader types. */
+  /** A value that the chosen format cannot show. Switching back restores it, until an edit. */
   readonly setAside?: Uint8Array | undefined;
 };
 
 type Entered =
-  /** The editor has LF for every line end, and no byte order mark, so the draft remembers them. */
+  /** The editor uses LF and no byte order mark, so the draft records what the original had. */
   | {
       readonly type: 'text';
       readonly text: string;
@@ -17,10 +17,10 @@ type Entered =
       readonly hasBom: boolean;
     }
   | { readonly type: 'hex'; readonly text: string }
-  /** Without a name, no file was chosen yet and the bytes are the earlier value. */
+  /** A value from a file. Until one is chosen, `name` is unset and `bytes` is the old value. */
   | { readonly type: 'file'; readonly bytes: Uint8Array; readonly name: string | undefined };
 
-/** Above these sizes, typing is slow. */
+/** Maximum sizes for editing as text and as hex. Typing lags in larger values. */
 const TEXT_BYTES = 262_144;
 const HEX_BYTES = 65_536;
 const LINE_BYTES = 16;
@@ -33,7 +33,7 @@ export function draftOf(bytes: Uint8Array): Draft {
   );
 }
 
-/** `undefined` if the bytes cannot be edited in this way. */
+/** Converts bytes to a draft, or returns `undefined` if they cannot be edited in that format. */
 export function draftAs(type: Draft['type'], bytes: Uint8Array): Draft | undefined {
   if (type === 'file') return { type, bytes, name: undefined };
   if (type === 'hex') return bytes.length > HEX_BYTES ? undefined : { type, text: hexOf(bytes) };
@@ -51,7 +51,7 @@ export function withoutBom(text: string): string {
   return text.startsWith(BOM) ? text.slice(1) : text;
 }
 
-/** `undefined` if hexadecimal digits are wrong or incomplete. */
+/** Converts a draft to bytes. Returns `undefined` for invalid or incomplete hex. */
 export function bytesIn(draft: Draft): Uint8Array | undefined {
   if (draft.type === 'file') return draft.bytes;
   if (draft.type === 'text') {
@@ -78,7 +78,7 @@ function hexOf(bytes: Uint8Array): string {
   return parts.join('').slice(1);
 }
 
-/** As `hexdump -C` has them: the offset, the bytes, and those that are ASCII as text. */
+/** Formats bytes like `hexdump -C`: offset, hex bytes, and printable ASCII. */
 export function hexLines(
   bytes: Uint8Array,
   lineBytes = LINE_BYTES,
@@ -94,7 +94,7 @@ export function hexLines(
   });
 }
 
-/** The start of a value, for a list. */
+/** Returns a short preview of a value, for use in lists. */
 export function previewOf(bytes: Uint8Array): string {
   const text = plainTextOf(bytes) ?? hexOf(bytes.subarray(0, PREVIEW_CHARACTERS));
   return text.length > PREVIEW_CHARACTERS ? `${text.slice(0, PREVIEW_CHARACTERS)} …` : text;

@@ -1,4 +1,4 @@
-/** A value to read: as formatted JSON, as text or in hexadecimal. Of a long one, only the start. */
+/** A read-only view of a value as formatted JSON, text or hex. Long text and hex are truncated. */
 import type { Extension } from '@codemirror/state';
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -111,7 +111,7 @@ function formsOf({ bytes, contentType }: Item): {
   return { json: isJson ? formatJson(withoutBom(text)) : undefined, text, hex: bytes };
 }
 
-/** The start of the bytes. The style sheet shows the lines that fit. */
+/** A hex dump of a value's start, at both 16 and 8 bytes a line. CSS shows the one that fits. */
 export function HexDump({ bytes }: { readonly bytes: Uint8Array }): JSX.Element {
   return (
     <pre class="keys-hex" tabIndex={0}>

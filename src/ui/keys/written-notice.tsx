@@ -1,4 +1,4 @@
-/** Says that a key was saved or deleted, and links to the lanes of that write. */
+/** Confirms that a key was saved or deleted, and links to the trace of that write. */
 import type { JSX } from 'preact';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';

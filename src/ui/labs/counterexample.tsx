@@ -1,4 +1,4 @@
-/** The run in which the reader's code failed, as lanes, and what the code printed in it. */
+/** Shows the run in which the reader's code failed: a sequence diagram, and the console output. */
 import type { JSX } from 'preact';
 import type { Step } from '../../course/labs/run.ts';
 import type { FailedRun } from '../../course/labs/search.ts';
@@ -72,7 +72,7 @@ function drawn(step: Step, index: number): DrawnEvent {
     on: to,
     from,
     text,
-    // Unlike `facts`, this is also drawn on a phone.
+    // Pass the result as `reason`, because `facts` are hidden on narrow screens.
     ...(result !== undefined && { reason: result }),
     ...(phase !== undefined && { phase }),
     ...(sentAt !== undefined && { sentAt }),

@@ -4,19 +4,19 @@ import type { Lab } from '../../course/labs.ts';
 import { language } from '../app/language.ts';
 import { recall, remember } from '../app/memory.ts';
 
-/** The broken files by name, from `scripts/bundle-ui.mjs`. */
+/** The exercises' starter code by file name, injected by `scripts/bundle-ui.mjs`. */
 declare const LAB_EXERCISES: Readonly<Record<string, string>>;
 
-/** It explains `npm run lab`. */
+/** Matches an exercise's header comment, which is about `npm run lab` and is hidden here. */
 const FIRST_COMMENT = /^\/\*\*.*?\*\/\s*/s;
 const CHINESE = /\p{Script=Han}/u;
 
-/** What was saved since the page was loaded, in case the browser keeps nothing. */
+/** An in-memory copy of everything saved since page load, in case storage is unavailable. */
 const saved = signal<Readonly<Record<string, string>>>({});
-/** False once the browser has refused to keep something. */
+/** False if the latest write to browser storage failed. */
 export const isKept = signal(true);
 
-/** The broken file, with its comments in the reader's language only. */
+/** Returns a lab's starter code, with comments in the reader's language only. */
 export function startingCode({ file }: Lab): string {
   return (LAB_EXERCISES[file] ?? '')
     .replace(FIRST_COMMENT, '')
@@ -29,9 +29,9 @@ function isInOtherLanguage(line: string): boolean {
   return /^ *\* /.test(line) && CHINESE.test(line) === (language.value === 'en');
 }
 
-/** `undefined` while the reader has changed nothing. */
+/** Returns the reader's saved code, or `undefined` if it is unchanged from the starter code. */
 export function draftOf(lab: Lab): string | undefined {
-  // A mark comes first, because a draft can be empty too.
+  // Stored drafts start with `=`, to distinguish an empty draft from no draft.
   const text = read(`lab-${lab.number}`);
   return text.startsWith('=') ? text.slice(1) : undefined;
 }

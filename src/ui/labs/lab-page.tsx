@@ -63,7 +63,7 @@ export function LabPage({ lab }: { readonly lab: Lab }): JSX.Element {
     });
   }
 
-  /** On a phone, the result is below the code. */
+  /** Runs the test and scrolls to the result, which is below the code on narrow screens. */
   const runAndShow = (): void =>
     run(() => requestAnimationFrame(() => result.current?.scrollIntoView({ block: 'nearest' })));
 
@@ -74,9 +74,9 @@ export function LabPage({ lab }: { readonly lab: Lab }): JSX.Element {
   }
 
   useLayoutEffect(() => {
-    // The link to the next lab is gone once it is followed.
+    // The link to the next lab disappears once followed, so move the focus to the heading.
     if (hasMoved() && document.activeElement === document.body) heading.current?.focus();
-    // A draft waits for the reader, because it may be what made the tab hang.
+    // Never run a saved draft automatically: it may be what made the tab hang.
     if (draft === undefined) run();
     return () => endTest.current?.();
   }, []);
@@ -138,7 +138,7 @@ export function LabPage({ lab }: { readonly lab: Lab }): JSX.Element {
   );
 }
 
-/** A missing bracket is reported below the last line. */
+/** Returns a line's offset, clamped because a missing bracket is reported past the last line. */
 function startOfLine(source: string, line: number): number {
   const offset = source.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
   return Math.min(offset, source.length);

@@ -1,4 +1,4 @@
-/** What a test says: in one sentence, and for a failure as a drawing of the run. */
+/** Shows a lab's test result in one sentence, with a diagram of the run if it failed. */
 import type { JSX } from 'preact';
 import { type Lab, LABS } from '../../course/labs.ts';
 import { PASSED, RANDOM_RUNS } from '../../course/labs/limits.ts';
@@ -39,7 +39,7 @@ const TEXT = texts(
 interface ResultProps {
   readonly lab: Lab;
   readonly state: TestState;
-  /** Absent if the lines may have moved since the test. */
+  /** Jumps to a line in the editor. Absent if the code has changed since the test. */
   readonly onLine: ((line: number) => void) | undefined;
 }
 

@@ -2,7 +2,7 @@
 import { ENDLESS, RUN_SECONDS, TEST_SECONDS, TOO_SLOW } from '../../course/labs/limits.ts';
 import type { Job, Report } from './sandbox/messages.ts';
 
-/** The frame and the script of its worker, from `scripts/bundle-ui.mjs`. */
+/** The sandbox frame and its worker script, injected by `scripts/bundle-ui.mjs`. */
 declare const LAB_SANDBOX: { readonly src: string; readonly srcdoc: string };
 declare const LAB_WORKER: string;
 
@@ -10,7 +10,7 @@ const START_SECONDS = 10;
 
 export type TestState = Report | { readonly type: 'notStarted' };
 
-/** Every state but `running` is the last one. Returns a function that ends the test early. */
+/** Starts a lab test, and returns a cancel function. Every state except `running` is final. */
 export function startTest(job: Job, onState: (state: TestState) => void): () => void {
   const frame = document.createElement('iframe');
   const { port1: reports, port2 } = new MessageChannel();
@@ -37,11 +37,11 @@ export function startTest(job: Job, onState: (state: TestState) => void): () => 
   reports.start();
   frame.setAttribute('sandbox', 'allow-scripts');
   frame.hidden = true;
-  // With `srcdoc`, it has the policy of the page too. That of a replica's page forbids its script.
+  // A `srcdoc` frame inherits the page's CSP, which on a replica would block the frame's script.
   const { src, srcdoc } = LAB_SANDBOX;
   const isOneFile = document.querySelector('script[data-file]') !== null;
   Object.assign(frame, isOneFile ? { srcdoc } : { src });
-  // The origin of a sandbox has no name.
+  // The target origin must be '*', because a sandboxed frame has an opaque origin.
   const send = (): void =>
     frame.contentWindow?.postMessage({ job, worker: LAB_WORKER }, '*', [port2]);
   frame.addEventListener('load', send, { once: true });

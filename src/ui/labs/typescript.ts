@@ -1,4 +1,4 @@
-/** Only the grammar. The whole package would bring completion and snippets into the bundle. */
+/** Exports only the TypeScript grammar, to keep completion and snippets out of the bundle. */
 import { typescriptLanguage } from '@codemirror/lang-javascript';
 import type { Extension } from '@codemirror/state';
 

@@ -1,4 +1,4 @@
-/** The changes of leases and locks: the request of each, and what it will do in words. */
+/** Lease and lock operations: the request and the user-facing description of each. */
 import { durationMs } from '../../client/item.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { type LeaseJson, LEASES, type LockJson, LOCKS } from '../../client/routes/leases.ts';
@@ -12,7 +12,7 @@ export type LeaseChange =
   | { readonly type: 'acquire'; readonly name: string }
   | { readonly type: 'release'; readonly lock: LockJson };
 
-/** What the responses to these changes have between them. */
+/** The fields that the UI reads from responses to lease and lock operations. */
 export interface ChangeResult {
   readonly id?: string;
   readonly deleted?: number;
@@ -112,7 +112,7 @@ export function requestOf(change: LeaseChange, ttl: string): Call<ChangeResult> 
     case 'acquire':
       return LOCKS.acquire(change.name, ttl);
     case 'release':
-      // With the fence that the reader saw, so that a later holder keeps the lock.
+      // Pass the fencing token that the user saw, so that a later holder keeps the lock.
       return LOCKS.release({ name: change.lock.name, number: change.lock.fence });
     default:
       return unreachable(change);

@@ -64,7 +64,7 @@ const KEYS_IN_LIST = 3;
 const EVERY_MS = 2_000;
 
 interface LeaseListProps {
-  /** Empty for all leases. */
+  /** The id of the lease to show, or '' to list all leases. */
   readonly id: string;
   readonly onChange: (change: LeaseChange) => void;
 }
@@ -74,7 +74,7 @@ export function LeaseList({ id, onChange }: LeaseListProps): JSX.Element {
   const cursors = useSignal(FIRST_PAGE);
   const isOne = id !== '';
   const cursor = isOne ? undefined : cursors.value.at(-1);
-  // A page behind a cursor shows one revision for ever, so it is read only once.
+  // Poll only the first page: a cursor pins its page to one revision.
   const page = useReading(
     `${id} ${cursor}`,
     (signal) => readLeases(id, cursor, signal),

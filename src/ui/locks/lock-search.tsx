@@ -87,7 +87,7 @@ function OneLock({ name, onChange }: LockProps): JSX.Element {
   );
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
-    // The link that opened this lock may be far below.
+    // Focus the heading, because the link that opened this lock may be far down the page.
     if (document.activeElement instanceof HTMLAnchorElement) heading.current?.focus();
   }, []);
   const lock = reading.value?.lock;

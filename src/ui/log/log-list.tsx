@@ -1,4 +1,4 @@
-/** The newest slots of the log as they come, or those up to a slot: `#/log?to=120`. */
+/** Tails the Paxos log, or shows the page that ends at a given slot: `#/log?to=120`. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -84,7 +84,7 @@ interface Shown {
   readonly failure: unknown;
 }
 
-/** Asks again with each new state of the cluster, but only for what may have changed. */
+/** Refetches on every status update, but only the slots that may have changed. */
 function useSlots(to: number | undefined): Shown {
   const shown = useSignal<Shown>({ slots: [], failure: undefined });
   const isReading = useRef(false);
@@ -105,7 +105,7 @@ function useSlots(to: number | undefined): Shown {
 
   async function read(missing: SlotRange, wanted: SlotRange): Promise<void> {
     try {
-      // As many as fit into one response, the oldest first.
+      // The server returns as many slots as fit in one response, oldest first.
       const known = shown.peek().slots;
       const slots = withNews(known, (await client.maintenance.log(missing)).items, wanted);
       shown.value = { slots, failure: undefined };

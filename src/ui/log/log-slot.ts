@@ -1,8 +1,8 @@
-/** The slots of the log that the list has read, and those that it still needs. */
+/** Tracks which log slots the list has cached, and which it still has to fetch. */
 import type { LogEntry } from '../../client/routes/maintenance.ts';
 
 export interface LogSlot extends LogEntry {
-  /** It was applied, and has not changed between two responses. */
+  /** True once the slot is applied and unchanged between two polls, so it is not refetched. */
   readonly isSettled?: boolean;
 }
 
@@ -11,7 +11,7 @@ export interface SlotRange {
   readonly to: number;
 }
 
-/** What to ask for, so that everything wanted is known and up to date; `undefined` for nothing. */
+/** Returns the range covering all missing or unsettled slots, or `undefined` if there are none. */
 export function missingRange(
   known: readonly LogSlot[],
   { from, to }: SlotRange,
@@ -23,7 +23,7 @@ export function missingRange(
   return first === undefined || last === undefined ? undefined : { from: first, to: last };
 }
 
-/** The wanted slots, the newest first. */
+/** Merges fetched slots into the known ones. Returns those in the range, newest first. */
 export function withNews(
   known: readonly LogSlot[],
   news: readonly LogSlot[],

@@ -1,4 +1,4 @@
-/** Words that the list of slots and the page of one slot share. */
+/** Strings shared by the slot list and the slot page. */
 import { texts } from '../app/language.ts';
 
 export const TEXT = texts(

@@ -1,4 +1,4 @@
-/** `#/log` follows the log, and `#/log/120` shows one slot with the way of its write. */
+/** `#/log` tails the log, and `#/log/120` shows one slot and how it was chosen. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { linkTo, route } from '../app/route.ts';

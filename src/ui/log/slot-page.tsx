@@ -1,4 +1,4 @@
-/** One slot: what it holds, who accepted it, and the lanes of that very write. */
+/** The page for one log slot: its commands, who accepted it, and a diagram of the write. */
 import { useSignal, useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { commandText } from '../../client/command-text.ts';
@@ -93,7 +93,7 @@ interface SlotFound {
   readonly failure: unknown;
 }
 
-/** Asks until the slot is applied, and once more, for the votes that came late. */
+/** Polls until the slot is applied, then once more to pick up late votes. */
 function useSlot(slot: number): SlotFound {
   const shown = useSignal<SlotFound>({ found: undefined, failure: undefined });
   useSignalEffect(() => {
@@ -166,7 +166,7 @@ function Commands({ found }: { readonly found: LogSlot }): JSX.Element {
   );
 }
 
-/** For the commands that their name does not explain. */
+/** Explains a log command whose name is not self-explanatory. */
 function Meaning({ op }: { readonly op: string }): JSX.Element | null {
   const meaning = TEXT.value.meanings.get(op);
   return meaning === undefined ? null : <p>{meaning}</p>;

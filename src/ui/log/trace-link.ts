@@ -1,4 +1,4 @@
-/** The server sends the trace of a write only once, with its response. So a link holds it. */
+/** Embeds a write's trace in a link, because the server sends it only once, in the response. */
 import type { Trace } from '../../client/routes/call.ts';
 import { linkTo } from '../app/route.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The lanes of one write: what the leader measured, or only who accepted it where nobody measured.
- * Pure; the texts come from outside.
+ * Builds the sequence diagram of one write: with the leader's timings if it was traced, otherwise
+ * with only the votes. These functions are pure, and the caller supplies the labels.
  */
 import type { Trace } from '../../client/routes/call.ts';
 import type { DrawnEvent, Drawing } from '../diagram/drawing.ts';
@@ -25,7 +25,7 @@ export interface DrawingTexts {
 
 const DIGITS = 2;
 
-/** `acceptedLater`: replicas whose votes came after the response. */
+/** Draws a traced write. `acceptedLater` lists replicas whose votes arrived after the response. */
 export function tracedDrawing(
   trace: Trace,
   acceptedLater: readonly number[],
@@ -60,7 +60,7 @@ export function tracedDrawing(
     { atMs: trace.chosenAtMs, event: chosenEvent(leader, text) },
     { atMs: trace.appliedAtMs, event: { on: leader, text: text.applied } },
   ].filter((step) => step.atMs !== undefined);
-  // Equal times stay in this order: the vote that makes the quorum, the choice, its execution.
+  // The sort is stable, so ties keep this order: the deciding vote, chosen, applied.
   for (const { atMs = 0, event } of steps.toSorted((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0))) {
     add({ ...event, time: timeText(atMs) });
   }
@@ -83,7 +83,7 @@ export function tracedDrawing(
   }
 }
 
-/** Who accepted, without any order in time: nobody measured this write. */
+/** Draws an untraced write. It shows who accepted, but the real order and timing are unknown. */
 export function untracedDrawing(
   { acceptedBy, ballot, slot, state }: LogSlot,
   text: DrawingTexts,

@@ -1,4 +1,4 @@
-/** The way of one write through the cluster, drawn, and its times as a table. */
+/** Shows one write's path through the cluster as a sequence diagram and a table of timings. */
 import type { JSX } from 'preact';
 import type { Trace } from '../../client/routes/call.ts';
 import { texts } from '../app/language.ts';
@@ -104,7 +104,7 @@ export function WriteLanes({ found, trace }: WriteLanesProps): JSX.Element {
   );
 }
 
-/** The log knows more votes than the trace, which ends with the response. */
+/** Returns the voters that are in the log but not in the trace, which ends at the response. */
 function votesAfter({ accepted }: Trace, found: LogSlot | undefined): readonly number[] {
   const counted = new Set(accepted.map(({ id }) => id));
   return found?.acceptedBy.filter((id) => !counted.has(id)) ?? [];

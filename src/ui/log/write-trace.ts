@@ -1,4 +1,4 @@
-/** Reads the trace of a write from a link, which somebody may have cut or changed. */
+/** Parses and validates a write's trace from a link, which may be truncated or edited. */
 import { isObject } from '../../client/json.ts';
 import type { Trace } from '../../client/routes/call.ts';
 
@@ -23,7 +23,7 @@ function isTrace(json: unknown): json is Trace {
   );
 }
 
-/** An object that has only numbers, these among them. */
+/** Checks that `json` is an object of numbers that includes every `needed` field. */
 function isNumbers(json: unknown, needed: readonly string[]): boolean {
   if (!isObject(json)) return false;
   return [...needed, ...Object.keys(json)].every((name) => typeof json[name] === 'number');

@@ -64,7 +64,7 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   const checked = useSignal<{ readonly of: Entered; readonly report: ChangeReport } | undefined>(
     undefined,
   );
-  // A dry run counts only for the very input that it was made with.
+  // A dry run is valid only for the exact input that it checked.
   const report = checked.value?.of === entered.value ? checked.value.report : undefined;
   const request = requestOf(change, entered.value, false);
   const dryRun = requestOf(change, entered.value, true);
@@ -81,7 +81,7 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   }
 
   useLayoutEffect(() => {
-    // With fields, the reader starts it: the leader calls the address that a dry run names.
+    // Run automatically only if there are no fields: a dry run makes the leader contact the URL.
     if (FIELDS[type].length === 0) action.run(() => check(dryRun));
   }, []);
 

@@ -1,11 +1,11 @@
-/** What each change is called, what it will do, and what it has done. */
+/** Labels, descriptions and success messages for each kind of cluster change. */
 import { texts } from '../app/language.ts';
 import type { ChangeType } from './member-change.ts';
 
 interface ChangeText {
-  /** On the button that opens the dialog. */
+  /** Label of the button that opens the dialog. */
   readonly short: string;
-  /** Of the dialog, and on the button that makes the change. */
+  /** The dialog's title, also used for its confirm button. */
   readonly title: string;
   readonly effect: string;
   readonly done: string;

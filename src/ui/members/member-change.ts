@@ -1,4 +1,4 @@
-/** The changes of the members, the leader and the quorums, and the request of each. */
+/** Membership, leader and quorum changes, and the API request for each. */
 import type { Call } from '../../client/routes/call.ts';
 import {
   type ChangeReport,
@@ -16,13 +16,13 @@ export type ChangeType = (typeof MEMBER_CHANGES)[number] | (typeof CLUSTER_CHANG
 
 export interface Change {
   readonly type: ChangeType;
-  /** The member that it is about; 0 for a change of the whole cluster. */
+  /** The id of the affected member, or 0 for a cluster-wide change. */
   readonly replica: number;
 }
 
 export type FieldName = 'id' | 'peerUrl' | 'clientUrl' | 'phase1' | 'phase2';
 
-/** What the reader has typed. */
+/** The current values of the cluster change form. */
 export type Entered = Readonly<Record<FieldName, string>> & { readonly isVoter: boolean };
 
 export const FIELDS: Readonly<Record<ChangeType, readonly FieldName[]>> = {
@@ -36,7 +36,7 @@ export const FIELDS: Readonly<Record<ChangeType, readonly FieldName[]>> = {
   level: [],
 };
 
-/** From a link such as `#/members?do=replace&replica=3`. */
+/** Parses the requested change from a link such as `#/members?do=replace&replica=3`. */
 export function changeIn(query: URLSearchParams): Change | undefined {
   const isNamed = (type: ChangeType): boolean => type === query.get('do');
   const replica = query.get('replica') ?? '';

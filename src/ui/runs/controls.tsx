@@ -30,7 +30,7 @@ const TEXT = texts(
   },
 );
 
-/** The marks above the slider are rounded to this many places. */
+/** Number of distinct positions for the markers above the slider. */
 const MARK_PLACES = 500;
 
 export function Controls({ cursor }: CursorProps): JSX.Element {
@@ -80,7 +80,7 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
   );
 }
 
-/** Short marks are faults, and long ones violations. */
+/** The position slider, with short markers for faults and long ones for violations. */
 function Slider({ cursor }: CursorProps): JSX.Element {
   const { faults, violations } = cursor.recording;
   const index = cursor.index.value;
@@ -118,7 +118,7 @@ function marksOf(indexes: readonly number[], shown: readonly number[], height: n
   return [...places].map((x) => `M${x} 2v${-height}`).join('');
 }
 
-/** The left and right arrows step, except where they already mean something. */
+/** Steps with the left and right arrow keys, unless the focused element needs them. */
 export function stepByKey(cursor: Cursor, event: KeyboardEvent): void {
   const { altKey, ctrlKey, key, metaKey, shiftKey, target } = event;
   if (altKey || ctrlKey || metaKey || shiftKey) return;

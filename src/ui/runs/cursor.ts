@@ -7,7 +7,7 @@ import type { Recording, Step } from './recording.ts';
 export class Cursor {
   readonly recording: Recording;
   readonly filter = signal(FIRST_FILTER);
-  /** Counts all steps, so it stays the same when the filter changes. */
+  /** Index into the unfiltered steps, so that it stays valid when the filter changes. */
   readonly index = signal(0);
   readonly isPlaying = signal(false);
   readonly shown: ReadonlySignal<readonly number[]>;
@@ -23,7 +23,7 @@ export class Cursor {
     return step;
   }
 
-  /** Stays where it is if there is no index. A move by the reader pauses the run. */
+  /** Moves to a step, or stays put if `index` is undefined. Pauses playback by default. */
   goTo(index: number | undefined, isPlaying = false): void {
     batch(() => {
       this.isPlaying.value = isPlaying;

@@ -1,10 +1,10 @@
-/** The steps around the current one, as a drawing. It costs the same however long the run is. */
+/** Draws a window of steps around the current one, so the cost does not grow with the run. */
 import type { DrawnEvent } from '../diagram/drawing.ts';
 import { countUpTo } from './filter.ts';
 import { type Recording, type Step, timeText } from './recording.ts';
 import type { StepWords } from './step-words.ts';
 
-/** The excerpt moves by this many rows at a time, and has three times as many. */
+/** The window of drawn steps moves by this many rows at a time, and is three times as long. */
 const PAGE_ROWS = 30;
 const LINES = { up: 'up', down: 'down', silent: 'paused' } as const;
 
@@ -51,7 +51,7 @@ export function excerptOf(
 function drawn(step: Step, words: StepWords): DrawnEvent {
   const { atMs, end, from, kind, note, on, phase, text } = step;
   const sentence = words.sentence(step);
-  // An arrow has the message on it, and the sentence beside it.
+  // An arrow is labelled with its message, and the explanation goes beside the diagram.
   const label = from === undefined ? sentence : text;
   return {
     on,

@@ -46,7 +46,7 @@ export function fieldsIn(fields: Fields, name: string): Fields {
   return value;
 }
 
-/** A list that is left out is empty. */
+/** Reads an array field. A missing field counts as an empty array. */
 export function listIn<Item>(
   fields: Fields,
   name: string,

@@ -10,7 +10,7 @@ const PHASES = new Map<string, 1 | 2>([
   ['accepted', 2],
 ]);
 
-/** The members that stand on the arrow, each after its label. All others are details. */
+/** Message fields shown on the arrow, with their labels. Other fields go in the details. */
 const ON_ARROW = new Map([
   ['ballot', ''],
   ['slot', 'slot '],
@@ -51,7 +51,7 @@ function topicOf(type: string, body: Fields): string {
   return type;
 }
 
-/** As much of a proposal as there is. */
+/** Extracts whichever of the ballot, slot and command are present. */
 export function proposalIn(fields: Fields): Pick<Step, 'ballot' | 'slot' | 'quote'> {
   return {
     ballot: optionalTextIn(fields, 'ballot'),

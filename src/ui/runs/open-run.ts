@@ -9,7 +9,7 @@ type Attempt =
   | { readonly type: 'failed'; readonly name: string; readonly error: TraceError };
 
 export interface OpenRun {
-  /** Of its file. The sample has none. */
+  /** The trace's file name. Absent for the built-in sample. */
   readonly name?: string;
   readonly cursor: Cursor;
 }
@@ -23,7 +23,7 @@ export const attempt = signal<Attempt>();
 
 let reading = new AbortController();
 
-/** Of several files, such as all those of a torture run, it opens the trace. */
+/** Opens `trace.jsonl` if it is among the files, as in a torture run, or else the first file. */
 export async function openFiles(files: readonly File[]): Promise<void> {
   const file = files.find(({ name }) => name === 'trace.jsonl') ?? files[0];
   if (file === undefined) return;
@@ -43,12 +43,12 @@ export async function openFiles(files: readonly File[]): Promise<void> {
   }
 }
 
-/** It plays at once, unless the reader prefers less motion. */
+/** Opens the sample run and autoplays it, unless the user prefers reduced motion. */
 export async function openSample(): Promise<void> {
   reading.abort();
   const cursor = new Cursor(await readTrace(new Blob([SAMPLE_RUN])));
   const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
-  // The founding of the cluster is not the story.
+  // Skip the cluster's bootstrap, and start when the first leader is elected.
   cursor.goTo(
     cursor.recording.steps.findIndex(({ topic }) => topic === 'leader'),
     !isCalm,

@@ -1,4 +1,4 @@
-/** Plays the steps that the filter leaves, one after the other. */
+/** Plays back the steps that match the filter. */
 import { signal, useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -11,7 +11,7 @@ const TEXT = texts(
   { play: '播放', pause: '暂停', speed: '速度' },
 );
 
-/** Time to read one sentence. */
+/** Duration of one step at normal speed: long enough to read its sentence. */
 const STEP_MS = 1_600;
 const SPEEDS = [0.5, 1, 2, 4, 16];
 
@@ -23,7 +23,7 @@ export function Player({ cursor }: CursorProps): JSX.Element {
   useSignalEffect(() => {
     if (!isPlaying.value) return undefined;
     const next = nextIn(shown.value, index.value);
-    // A violation is what the reader is looking for.
+    // Playback stops at the last step or at an invariant violation.
     const goesOn =
       next !== undefined &&
       next !== shown.value.at(-1) &&

@@ -1,7 +1,7 @@
-/** A recorded run of the simulator or of torture, as steps to go through. */
+/** A recorded simulator or torture-test run, as a list of steps. */
 import type { DrawnEvent } from '../diagram/drawing.ts';
 
-/** What the reader can show or hide. Violations are always shown. */
+/** The kinds of step that can be filtered out. Violations are always shown. */
 export const KINDS = [
   'message',
   'heartbeat',
@@ -16,12 +16,12 @@ export type Kind = (typeof KINDS)[number] | 'violation';
 
 /** All clients share one lane. */
 export const CLIENTS = 'C';
-/** In place of a lane, for what concerns the whole cluster. */
+/** Placeholder lane for events that affect the whole cluster. */
 export const EVERYONE = '';
 
-/** The last thing of each sort that the run has recorded about a replica. */
+/** The most recently recorded value of each part of a replica's state. */
 export interface ReplicaState {
-  /** `silent`: a real process has not reported its status for a second. */
+  /** Whether the replica is running. `silent`: a real process gave no status for a second. */
   readonly life?: 'up' | 'down' | 'silent';
   readonly role?: string | undefined;
   readonly promised?: string | undefined;
@@ -30,9 +30,9 @@ export interface ReplicaState {
   readonly applied?: number;
 }
 
-/** Steps share one object until something changes, so any step's state is at hand at once. */
+/** A snapshot of the cluster, stored on every step. Steps share one object until it changes. */
 export interface ClusterState {
-  /** By lane. */
+  /** Each replica's state, keyed by lane name. */
   readonly replicas: Readonly<Record<string, ReplicaState>>;
   /** The faults that are active, by id. Only torture records when a fault ends. */
   readonly faults: ReadonlyMap<number, string>;
@@ -40,19 +40,19 @@ export interface ClusterState {
 
 export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 'phase'> {
   readonly kind: Kind;
-  /** Selects its sentence (`sentences.ts`), which may name the next four. */
+  /** Selects the step's template in `sentences.ts`, which may use the next four fields. */
   readonly topic: string;
   readonly ballot?: string | undefined;
   readonly slot?: number | undefined;
   readonly client?: number;
-  /** A command, or other words of the trace. */
+  /** A command or other string quoted from the trace. */
   readonly quote?: string | undefined;
   readonly atMs: number;
-  /** After the step. */
+  /** The cluster's state after this step. */
   readonly state: ClusterState;
   /** For a message: when it was sent, and the index of the last step before that. */
   readonly sent?: { readonly atMs: number; readonly after: number };
-  /** Why a message was lost, or that it is a second copy. */
+  /** Why a message was lost, or `repeated` if it is a duplicate. */
   readonly note?: 'chance' | 'cut' | 'down' | 'repeated';
   readonly detail?: string;
 }
@@ -60,12 +60,12 @@ export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 
 export interface Recording {
   readonly source: 'simulator' | 'torture';
   readonly seed: number;
-  /** Their lanes: `R1`, `R2` and so on. */
+  /** The replicas' lane names: `R1`, `R2` and so on. */
   readonly replicas: readonly string[];
-  /** At least one. */
+  /** The run's steps in order. Never empty. */
   readonly steps: readonly Step[];
   readonly kinds: ReadonlySet<Kind>;
-  /** Indexes of steps, in order. */
+  /** Sorted indexes of the steps that are faults, and of those that are violations. */
   readonly faults: readonly number[];
   readonly violations: readonly number[];
 }

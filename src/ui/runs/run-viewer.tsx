@@ -72,7 +72,7 @@ export function RunViewer({ cursor, name }: OpenRun): JSX.Element {
   );
 }
 
-/** While the run plays, a screen reader could not keep up with it. */
+/** Describes the current step. Not announced during playback: screen readers cannot keep up. */
 function Sentence({ cursor }: CursorProps): JSX.Element {
   return (
     <p class="runs-sentence" aria-live={cursor.isPlaying.value ? 'off' : 'polite'}>

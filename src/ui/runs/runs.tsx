@@ -81,7 +81,7 @@ function FilePicker(): JSX.Element {
         hidden
         onChange={({ currentTarget }) => {
           void openFiles([...(currentTarget.files ?? [])]);
-          // Otherwise, picking the same file after a new run would not count as a change.
+          // Reset the input, so that picking the same file again fires another change event.
           currentTarget.value = '';
         }}
       />
@@ -137,7 +137,7 @@ function Introduction(): JSX.Element {
   );
 }
 
-/** Takes files anywhere in the window. Returns whether one is being dragged over it. */
+/** Accepts file drops anywhere in the window. Returns whether a file is being dragged over it. */
 function useFileDrop(): boolean {
   const [isDragging, setDragging] = useState(false);
   useLayoutEffect(() => {

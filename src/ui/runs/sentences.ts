@@ -2,11 +2,11 @@
 import type { Language } from '../../course/engine/words.ts';
 import type { Step } from './recording.ts';
 
-/** `from` sends a message, and `on` is where the step happens. */
+/** Values for a sentence template. `from` is the sender, and `on` is where the step happens. */
 type Parts = Readonly<Record<'from' | 'on' | 'ballot' | 'slot' | 'quote' | 'client', string>>;
 type Sentence = (parts: Parts) => readonly [english: string, chinese: string];
 
-/** By the topic of a step, without the full stop. */
+/** Sentence templates by step topic, without the final full stop. */
 const SENTENCES: Readonly<Record<string, Sentence>> = {
   checkCampaign: ({ from, on }) => [
     `${from} has no leader, and asks whether ${on} would vote for it`,
@@ -233,7 +233,7 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
   violation: ({ quote }) => [`The check "${quote}" fails here`, `检查项“${quote}”在这里未通过`],
 };
 
-/** What became of a message, if it did not simply arrive. */
+/** Sentence endings for messages that were lost, duplicated or still in flight. */
 const FATES = {
   chance: [', but the message is lost', '，但消息丢了'],
   cut: [', but the link is cut', '，但链路已断开'],
@@ -260,7 +260,7 @@ function command(text: string): readonly [english: string, chinese: string] {
   return text.includes('{') ? ['a batch with a transaction', '一批含有事务的命令'] : request(text);
 }
 
-/** The simulator's transactions are too long for a sentence. */
+/** Quotes a request, or just says "a transaction", since those are too long for a sentence. */
 function request(text: string): readonly [english: string, chinese: string] {
   return text.startsWith('{') ? ['a transaction', '一个事务'] : [`"${text}"`, `“${text}”`];
 }

@@ -26,7 +26,7 @@ import {
 } from './recording.ts';
 
 const MAX_REPLICAS = 64;
-/** The outcomes of a call that have a sentence of their own. */
+/** Maps a client call's outcome to its sentence topic. Other outcomes use a generic sentence. */
 const RETURNS = new Map<unknown, string>(
   ['applied', 'read', 'ok', 'unknown'].map((outcome) => [outcome, `return ${outcome}`]),
 );
@@ -39,13 +39,13 @@ export class StepBuilder {
   readonly #faults: number[] = [];
   readonly #violations: number[] = [];
   readonly #lanes = new Map<number, string>();
-  /** By number. A message is a step when it arrives or is lost, which can happen more than once. */
+  /** Sent messages by number. Each delivery or loss is a step, so a message can have several. */
   readonly #messages = new Map<number, NewStep>();
   readonly #underWay = new Set<NewStep>();
   #state: ClusterState = { replicas: {}, faults: new Map() };
   #atMs = 0;
 
-  /** Throws `TraceError`. */
+  /** Processes the next trace event. Throws `TraceError` if it is invalid. */
   take(event: Fields): void {
     const atMs = numberIn(event, 'atMs');
     if (atMs < this.#atMs)
@@ -261,7 +261,7 @@ export class StepBuilder {
     this.#add({ kind: 'fault', ...step }, change);
   }
 
-  /** `change` is for the replica on whose lane the step is. */
+  /** Appends a step, and applies `change` to the state of the step's replica. */
   #add(step: NewStep, change?: ReplicaState): void {
     if (change !== undefined) {
       const { faults, replicas } = this.#state;
@@ -296,7 +296,7 @@ function followerTopic(why: string): string {
   return why === 'heard a leader' ? 'follows' : 'leaderless';
 }
 
-/** The simulator records reports only as text. These two are in every run. */
+/** Picks a topic from a report's text, since the simulator records reports only as strings. */
 function reportTopic(text: string): string {
   if (text === 'has stored the genesis') return 'founded';
   return text.startsWith('has caught up') ? 'caughtUp' : 'report';

@@ -48,7 +48,7 @@ export function StepDetails({ cursor }: CursorProps): JSX.Element {
             type="button"
             class="small"
             onClick={({ currentTarget }) => {
-              // The earlier step may not have this button.
+              // Focus the parent first, because the earlier step may not have this button.
               currentTarget.parentElement?.focus();
               cursor.goTo(sent.after);
             }}

@@ -1,4 +1,4 @@
-/** The web UI's own words about steps. The texts in a trace are always in English. */
+/** Translated labels for recorded steps. Strings quoted from a trace are always in English. */
 import type { Language } from '../../course/engine/words.ts';
 import type { Step } from './recording.ts';
 import { sentenceOf } from './sentences.ts';

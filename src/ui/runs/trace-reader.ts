@@ -1,4 +1,4 @@
-/** Reads a trace piece by piece, so that the web UI stays usable and a wrong file fails at once. */
+/** Reads a trace in chunks, so that the UI stays responsive and an invalid file fails early. */
 import { type Fields, fieldsIn, isFields, numberIn, TraceError } from './fields.ts';
 import type { Recording } from './recording.ts';
 import { StepBuilder } from './step-builder.ts';
@@ -6,7 +6,7 @@ import { StepBuilder } from './step-builder.ts';
 const VERSION = 1;
 const PIECE_BYTES = 1 << 20;
 const MAX_LINE_CHARS = 16 << 20;
-/** More would not fit into the memory of a tab. */
+/** Maximum events per trace. More would not fit in a browser tab's memory. */
 const MAX_EVENTS = 8_000_000;
 
 interface Header extends Pick<Recording, 'source' | 'seed'> {
@@ -15,11 +15,11 @@ interface Header extends Pick<Recording, 'source' | 'seed'> {
 
 export interface ReadOptions {
   readonly signal?: AbortSignal;
-  /** Gets the share of the file that has been read, from 0 to 1. */
+  /** Called with the fraction of the file read so far, from 0 to 1. */
   readonly onProgress?: (share: number) => void;
 }
 
-/** Throws `TraceError` if the content is wrong. */
+/** Parses a trace file. Throws `TraceError` if its content is invalid. */
 export async function readTrace(file: Blob, options: ReadOptions = {}): Promise<Recording> {
   const builder = new StepBuilder();
   let header: Header | undefined;

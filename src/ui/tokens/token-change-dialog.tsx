@@ -88,7 +88,7 @@ type TokenCall = Call<{ readonly name: string; readonly token?: string }>;
 
 interface DialogProps {
   readonly change: TokenChange;
-  /** Called even if the dialog was closed meanwhile, because the secret comes only once. */
+  /** Called on success even if the dialog has closed, because the secret is sent only once. */
   readonly onDone: (done: Done) => void;
   readonly onClose: () => void;
 }

@@ -100,11 +100,11 @@ function TokenList(): JSX.Element {
   const mayChange = enabled === true && may(WRITE_TOKENS);
   const ask = (change?: TokenChange): void => {
     open.value = change;
-    // Also after a failure: a change whose response was lost may have been made.
+    // Refetch on close, even after a failure: a change with a lost response may have been applied.
     if (change === undefined) page.again();
   };
   const finish = (done: Done): void => {
-    // A secret stays until the reader hides it, or it stops working.
+    // Keep showing each new secret until the user hides it or it stops being valid.
     const secrets = outcomes.value.filter(
       ({ name, secret }) => secret !== undefined && (name !== done.name || done.type === 'edit'),
     );
@@ -173,7 +173,7 @@ function Result({
 
 interface TokenTableProps {
   readonly tokens: readonly Token[];
-  /** `undefined` if the reader may change nothing. */
+  /** Callback to edit, renew or revoke a token, or `undefined` if changes are not allowed. */
   readonly onChange: ((change: TokenChange) => void) | undefined;
 }
 

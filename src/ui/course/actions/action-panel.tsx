@@ -1,4 +1,4 @@
-/** Everything that the reader can do to a story, with its branches and undo. */
+/** The panel of actions that the reader can take in a scenario, with branch switching and undo. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -93,7 +93,7 @@ export function ActionPanel({ player }: { readonly player: Player }): JSX.Elemen
   );
 }
 
-/** An empty story opens with the panel that can begin it. */
+/** Picks the initial panel. An empty scenario opens the one that offers a first action. */
 function firstPanel({ actions, scene }: Player): (typeof NAMES)[number] {
   if (actions.value.length > 0) return 'messages';
   return isLog(scene.value) ? 'processes' : 'propose';

@@ -1,4 +1,4 @@
-/** Lets time pass, and sets what processes do by themselves meanwhile. */
+/** Controls that advance the simulated clock and configure retries and heartbeats. */
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
 import type { Action, BackOff } from '../../../course/engine/run.ts';

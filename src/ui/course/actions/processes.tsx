@@ -1,4 +1,4 @@
-/** What each process can be told to do, and the faults that can strike it. */
+/** Buttons that send commands to each process or inject faults into it. */
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
 import type { PanelProps } from './panel-props.ts';

@@ -1,11 +1,11 @@
-/** Gives a proposer, or the leader of a log, a value of the reader's. */
+/** A form that lets the reader propose a value through a proposer or the Multi-Paxos leader. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
 import { isLog } from '../scene-drawing.ts';
 import type { PanelProps } from './panel-props.ts';
 
-/** A longer value would not fit on its arrow. */
+/** Maximum length of a proposed value, so that it fits on its arrow in the diagram. */
 const MAX_VALUE_CHARACTERS = 12;
 
 const TEXT = texts(

@@ -1,4 +1,4 @@
-/** Breaks and mends the rules of Paxos. */
+/** Checkboxes that turn individual Paxos rules off and on. */
 import type { JSX } from 'preact';
 import { type Action, type Rule, RULES } from '../../../course/engine/run.ts';
 import { texts } from '../../app/language.ts';

@@ -1,4 +1,4 @@
-/** Three values go in and one comes out. Each run is a real one, with other random delays. */
+/** Consensus as a black box: three values in, one out. Each run is real, with different timing. */
 import { useComputed, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { scenarioNamed } from '../../../course/catalogue.ts';
@@ -35,7 +35,7 @@ export function BlackBox(): JSX.Element {
   );
 }
 
-/** The seed decides who starts when, and the back-off. */
+/** Builds a race of three proposers. The seed sets their start times and their backoff. */
 function contest(seed: number): Scenario {
   const random = { random: seed };
   const proposals = VALUES.map((value, index) => ({

@@ -1,4 +1,4 @@
-/** The reader decides for P2, and the protocol plays that decision in both possible pasts. */
+/** The reader picks proposer P2's value, and sees the outcome in both possible histories. */
 import { untracked, useSignal, useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
@@ -78,7 +78,7 @@ export function Dilemma(): JSX.Element {
   );
 }
 
-/** Both pasts have the same number of steps, so one player moves them together. */
+/** Shows one of two histories. They have equally many steps, so one player drives both. */
 function Case(props: {
   readonly past: Past;
   readonly decision: Decision;
@@ -118,7 +118,7 @@ function Case(props: {
   );
 }
 
-/** Without L1, which nothing reaches. While the reader is asked, also without P2's own answer. */
+/** Hides the unused learner L1, and P2's outgoing messages until the reader has decided. */
 function shownOf(scene: Scene, isAsked: boolean): Scene {
   return {
     ...scene,

@@ -40,7 +40,7 @@ const TEXT = texts(
   },
 );
 
-/** Another scenario needs another `key`. `children` stand below the picture. */
+/** Plays a scenario, with `children` below it. Change the `key` when the scenario changes. */
 export function PlainRun(props: {
   readonly scenario: Scenario;
   readonly label: string;
@@ -72,7 +72,7 @@ function sentenceOf(moments: readonly Moment[], row: number): string {
   const words = TEXT.value;
   const main = moments[row];
   if (main === undefined) return words.start;
-  // Of several answers that arrive together, the one with a vote matters.
+  // If several promises arrive together, describe the one that reports a vote.
   const report = moments.findLast(
     ({ action, text }) => action === main.action && /^promise.*'/.test(text),
   );

@@ -1,4 +1,4 @@
-/** What Multi-Paxos saves: the round trips of this run, beside those of one whole Paxos for each slot. */
+/** Compares the round trips of Multi-Paxos with running both phases for every slot. */
 import type { JSX } from 'preact';
 import type { Scene } from '../../../course/engine/run.ts';
 import { texts } from '../../app/language.ts';

@@ -1,4 +1,4 @@
-/** A scenario within the text. It can be played there, and links to the whole player. */
+/** A playable scenario embedded in the lesson, with a link to the full player. */
 import { useComputed, useSignal } from '@preact/signals';
 import type { ComponentType, JSX } from 'preact';
 import { language, texts } from '../../app/language.ts';
@@ -28,11 +28,11 @@ const TEXT = texts(
 
 interface Shown {
   readonly name: string;
-  /** Stands below the log. */
+  /** An extra component rendered below the log grid. */
   readonly Beside?: ComponentType<{ readonly scene: Scene }>;
 }
 
-/** Of several scenarios, the reader sees one at a time. */
+/** Shows one scenario at a time, with a switcher if there are several. */
 export function ScenarioFigure({ of }: { readonly of: readonly [Shown, ...Shown[]] }): JSX.Element {
   const index = useSignal(0);
   const shown = of[index.value] ?? of[0];

@@ -4,10 +4,10 @@ import { scenarioNamed } from '../../../course/catalogue.ts';
 
 export const PASTS = ['drop', 'deliver'] as const;
 export type Past = (typeof PASTS)[number];
-/** What P2 does with its own value. While it is `open`, the run ends after phase 1. */
+/** Whether proposer P2 keeps its own value. If undecided (`open`), the run ends after phase 1. */
 export type Decision = 'open' | 'keep' | 'giveUp';
 
-/** It has the setting of the story by hand, where the reader can go on with it. */
+/** Builds one history. It uses the manual sandbox's setting, so the reader can continue there. */
 export function storyIn(past: Past, decision: Decision): Scenario {
   const phase2 = `
     deliver accept P2 > A2 A3

@@ -1,26 +1,26 @@
-/** The clock of a living cluster, and everything that its controls do. */
+/** Playback state and controls for the live cluster simulation. */
 import { batch, computed, signal, useSignalEffect } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { type Deed, LAST_TICK, LiveRun, TICK_MS } from '../../../course/live/live-run.ts';
 import { language } from '../../app/language.ts';
 import { eachFrame, isStill } from '../motion.ts';
 
-/** A tab that was hidden, or a busy phone, does not jump ahead. */
+/** Caps the time step per frame, so that a hidden tab or a slow phone does not jump ahead. */
 const LONGEST_FRAME_MS = 100;
 
-/** A tick as the time since the start: `12.5 s`. */
+/** Formats a tick as elapsed time, such as `12.5 s`. */
 export function clockOf(tick: number): string {
   return `${((tick * TICK_MS) / 1000).toFixed(1)} s`;
 }
 
 export class LivePlayer {
-  /** In ticks, with a fraction. */
+  /** The playback position in fractional ticks. */
   readonly time = signal(0);
   readonly speed = signal(1);
-  /** `waiting`: it stands still until the reader does something. `paused`: until they press Play. */
+  /** Playback state. `waiting` resumes on the reader's next action, `paused` only on Play. */
   readonly state = signal<'running' | 'waiting' | 'paused'>(isStill.peek() ? 'waiting' : 'running');
   readonly isInView = signal(true);
-  /** Counts the changes to the run, which is no signal itself. */
+  /** Incremented to notify subscribers when `run` changes, since `run` is not a signal. */
   readonly #changes = signal(0);
   run = new LiveRun(language.peek());
 
@@ -77,7 +77,7 @@ export function useLivePlayer(): LivePlayer {
   useSignalEffect(() => {
     if (!player.isRunning.value || !player.isInView.value) return undefined;
     return eachFrame((elapsedMs) => {
-      // This effect ends a frame later than playback does.
+      // Check again, because this effect is cleaned up one frame after playback stops.
       if (player.isRunning.peek()) player.advance(elapsedMs);
     });
   });

@@ -1,4 +1,4 @@
-/** The sentence for each kind of news, and the names of the controls. */
+/** Captions and control labels for the live cluster simulation. */
 import type { News } from '../../../course/live/news.ts';
 import { texts } from '../../app/language.ts';
 

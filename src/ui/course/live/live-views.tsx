@@ -1,4 +1,4 @@
-/** The two views of a living cluster: its ring of machines, and the lanes of its latest events. */
+/** The live cluster's two views: a ring of machines, and a sequence diagram of recent events. */
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Deed } from '../../../course/live/live-run.ts';
@@ -12,7 +12,7 @@ import { clockOf, type LivePlayer } from './live-player.ts';
 import { TEXT } from './live-texts.ts';
 
 const SHOWN_EVENTS = 40;
-/** Heartbeats are most of all moments. */
+/** How many recent events to scan. Most are heartbeats, which the diagram leaves out. */
 const SEARCHED_MOMENTS = 10 * SHOWN_EVENTS;
 
 interface ViewProps {
@@ -60,7 +60,7 @@ export function Ring({ player }: ViewProps): JSX.Element {
   );
 }
 
-/** Only this is drawn anew for every paint. With less motion, a message rests halfway. */
+/** In-flight messages, the only part redrawn every frame. Reduced motion parks them halfway. */
 function Flying({ places, player }: ViewProps & { readonly places: Places }): JSX.Element {
   const { cuts, inFlight } = player.frame.value;
   const packets = inFlight.map(({ from, id, text, ticks: [sent, due], to }) => {

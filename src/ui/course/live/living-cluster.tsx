@@ -9,7 +9,7 @@ import { clockOf, type LivePlayer } from './live-player.ts';
 import { NEWS, TEXT } from './live-texts.ts';
 import { bothWays, LiveLanes, Ring } from './live-views.tsx';
 
-/** A screen reader would never finish saying these. */
+/** Captions that change too often to be announced by a screen reader. */
 const ROUTINE = new Set(['leads', 'proposes', 'chosen']);
 const ALARMS = new Set(['twoValues', 'noMajority', 'cutOff', 'leaderless']);
 
@@ -17,7 +17,7 @@ interface PartProps {
   readonly player: LivePlayer;
 }
 
-/** `children`: more controls. */
+/** The live cluster figure. `children` adds extra controls. */
 export function LivingCluster(
   props: PartProps & { readonly children?: ComponentChildren },
 ): JSX.Element {
@@ -83,7 +83,7 @@ function leadersIn({ tables }: Frame): readonly string[] {
     .map(({ who }) => who);
 }
 
-/** What each button would do now. With nothing to do, it is off. */
+/** The actions that each button would perform now. A button with none is disabled. */
 const DEEDS = {
   crashLeader: (frame) => leadersIn(frame).map((who) => ({ type: 'crash', who })),
   write: (frame) => (leadersIn(frame).length > 0 ? [{ type: 'write' }] : []),
@@ -138,7 +138,7 @@ function Clock({ player }: PartProps): JSX.Element {
   );
 }
 
-/** Its own component, because it changes with every tick. */
+/** The time slider. It is a separate component because it re-renders on every tick. */
 function Scrubber({ player }: PartProps): JSX.Element {
   const { tick } = player.frame.value;
   const { firstTick, latestTick } = player.run;

@@ -1,4 +1,4 @@
-/** The living cluster on a page of its own, where the rules of Paxos can be broken too. */
+/** A full page for the live cluster simulation, where the reader can also break Paxos rules. */
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import { BY_HAND } from '../../../course/catalogue.ts';
@@ -40,7 +40,7 @@ export function Sandbox(): JSX.Element {
 }
 
 function Rules({ player }: { readonly player: LivePlayer }): JSX.Element {
-  // Each frame has a new list, and the text only changes with its content.
+  // Each frame has a new array, so subscribe to the joined string to avoid needless renders.
   void useComputed(() => player.frame.value.broken.join()).value;
   const { broken } = player.frame.peek();
   return <RuleSwitches broken={broken} perform={(action) => player.perform(action)} />;

@@ -1,7 +1,7 @@
 /**
- * The script of the sandbox, a hidden frame that only starts the worker. The worker inherits the
- * frame's origin, which is not that of the web UI, and its policy, which forbids every request. So
- * the reader's code reaches neither the cluster nor the token. It ends when the frame is removed.
+ * The script of the sandbox, a hidden iframe that only starts the worker. The worker inherits the
+ * frame's opaque origin and its CSP, which forbids all requests, so the reader's code can reach
+ * neither the cluster nor the token. Removing the frame terminates the worker.
  */
 
 addEventListener('message', ({ data, ports, source }) => {

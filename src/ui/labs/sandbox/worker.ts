@@ -15,7 +15,7 @@ const POSITION = / \((\d+):\d+\)$/;
 
 addEventListener('message', ({ data, ports: [port] }: MessageEvent<Job>) => {
   const report = (message: Report): void => port?.postMessage(message);
-  // sucrase lets some syntax errors pass. The browser tells their line only if nobody catches them.
+  // sucrase misses some syntax errors. The browser reports their line only if they are uncaught.
   addEventListener('error', (event) => {
     event.preventDefault();
     const { error, lineno } = event;
@@ -34,7 +34,7 @@ addEventListener('message', ({ data, ports: [port] }: MessageEvent<Job>) => {
   report(failure === undefined ? { type: 'passed' } : { type: 'failed', failure });
 });
 
-/** Every line stays where it is, so no source map is needed. */
+/** Compiles the reader's TypeScript. Line numbers are preserved, so no source map is needed. */
 function compile(source: string): Compiled {
   const { code } = transform(source, {
     transforms: ['typescript', 'imports'],
