@@ -32,7 +32,7 @@ import type { Embedding } from './process/server-loader.ts';
 import { openServer, type Server, type ServerOptions } from './server.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 
-/** The longest time that an exit at once takes, even if the disk hangs. */
+/** Maximum duration of an immediate exit, even if the disk hangs. */
 const END_NOW_MS = 1800;
 /** A handover that takes longer than this may be waiting for the disk. */
 const UNGUARDED_MS = 250;
@@ -41,7 +41,7 @@ const NO_REOPENING =
   'SIGUSR1 is ignored: the log is standard output, which cannot be opened again; with logrotate, ' +
   'use copytruncate';
 
-/** Beside the folder of the bundle. */
+/** The web UI's folder, next to the folder of the bundle. */
 const PAGE_FOLDER = fileURLToPath(new URL('../ui', import.meta.url));
 
 const packageSchema = z.object({ version: z.string() });
@@ -51,7 +51,7 @@ function versionOfThis(): string {
   return packageSchema.parse(JSON.parse(readFileSync(file, 'utf8'))).version;
 }
 
-/** `argv` has its flags. */
+/** Runs a replica process with the command-line flags in `argv`. */
 export async function runReplica(argv: readonly string[], embedding?: Embedding): Promise<void> {
   const sources = { argv, env: { ...process.env }, settings: embedding?.settings };
   const loaded = loadConfig(sources);
@@ -59,7 +59,7 @@ export async function runReplica(argv: readonly string[], embedding?: Embedding)
   delete process.env['SYNOD_SECRET'];
   delete process.env['SYNOD_PREVIOUS_SECRET'];
   delete process.env['SYNOD_ADMIN_TOKEN'];
-  // The log of a running replica looks after its own output.
+  // A running replica needs no output guard, because its logger handles write errors itself.
   if (loaded.type !== 'config') guardOutput();
   switch (loaded.type) {
     case 'help':
@@ -82,7 +82,7 @@ function refuse(problems: readonly string[]): void {
   process.exitCode = 2;
 }
 
-/** A certificate that others will refuse is a mistake here, although a replica starts with it. */
+/** Validates the configuration. Unlike a start, it fails on a certificate that others refuse. */
 async function check(config: Config): Promise<void> {
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
@@ -105,7 +105,7 @@ async function run(
   const { adminToken, secrets } = loaded;
   const config = await withUsableHosts(loaded.config);
   try {
-    // Now, and not when the cluster level is raised: from then on, no older version could take over.
+    // Fail now if XXH64 cannot load. Once the cluster level is raised, a downgrade is impossible.
     loadXxh64();
   } catch (error) {
     return refuse([toError(error).message]);
@@ -236,12 +236,12 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
   if (process.channel !== undefined) process.on('disconnect', () => end('the launcher is gone'));
 }
 
-/** As in a URL, with brackets around an IPv6 address. */
+/** Formats `host:port` as in a URL, with brackets around an IPv6 address. */
 function addressText({ host, port }: { readonly host: string; readonly port: number }): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Nothing is answered, sent or written after this. Takes less than 2 s, even if the disk hangs. */
+/** Exits within 2 s, even if the disk hangs. Nothing more is answered, sent or written. */
 function endNow(log: Log, error: unknown, text: string): never {
   const err = toError(error);
   try {

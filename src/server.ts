@@ -52,7 +52,7 @@ export interface ServerOptions {
   readonly logger: Logger;
   readonly droppedLines: () => number;
   readonly version: string;
-  /** Where the web UI is. */
+  /** The folder with the web UI's files. */
   readonly webUiFolder: string;
   /** The replica was suspect and has rejoined the cluster. It must be closed and opened again. */
   readonly onRejoined: () => void;
@@ -74,10 +74,10 @@ export interface Server {
  */
 const DRAIN_SHARE = 0.5;
 const STOP_SHARE = 0.25;
-/** Closing would compete with the first writes of a successor on the same machine. */
+/** Pause after a handover, so closing does not slow a successor's first writes on this machine. */
 const SUCCESSOR_MS = 100;
 const BOOT_NONCE_BYTES = 8;
-/** How often the past events look for members that have fallen silent. */
+/** Poll interval for recording members that have gone silent among the past events. */
 const REVIEW_MS = 500;
 
 const CLOCK: Clock = { nowMs: () => performance.now() };
@@ -90,7 +90,7 @@ const SCHEDULER: Scheduler = {
   },
 };
 
-/** Rejects if a part cannot be opened, after closing the others. */
+/** Opens all parts of a replica. If one fails to open, closes the others and rejects. */
 export async function openServer(options: ServerOptions): Promise<Server> {
   const opened: (() => Promise<void>)[] = [];
   const closeAll = async (): Promise<void> => {
@@ -212,7 +212,7 @@ interface Parts {
   etcd?: EtcdPort;
 }
 
-/** Its code is loaded only if it is on. */
+/** Opens the etcd port if it is configured. Its code is loaded only then. */
 async function openEtcdPort(
   parts: Parts,
   { api, host, network }: { api: ApiContext; host: Host; network: HttpNetwork },
@@ -242,7 +242,7 @@ async function openEtcdPort(
   return parts.etcd;
 }
 
-/** The membership has the current address of this member, and the configuration its first. */
+/** This replica's etcd URL. Prefers the membership's current address to the configured one. */
 function ownEtcdUrl({ host, options: { config } }: Parts): string {
   const members = [...(host?.status().members ?? []), ...config.members];
   const own = members.find(({ id }) => id === config.replicaId);
@@ -486,8 +486,8 @@ function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {
 }
 
 /**
- * The names are those of the settings. `clientConnections` is left out, because the client port may
- * have a lower limit.
+ * The limits shown to clients, named like their settings. `clientConnections` is left out, because
+ * the client port may have a lower limit.
  */
 function settingsShown({ limits, timing }: Config) {
   const { clientConnections: _, ...others } = limits;

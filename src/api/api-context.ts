@@ -32,7 +32,7 @@ export interface ApiContext {
 export interface ApiOptions extends AccessOptions, AuditOptions {
   readonly replica: ReplicaApi;
   readonly limits: Pick<ApiLimits, 'unsentBytes'>;
-  /** Those of the replica, to which the ports add their own. */
+  /** The replica's metrics, to which the ports add their own. */
   readonly metrics?: Metrics;
   readonly onLimit?: OnLimit;
   /** The certificate in use on each port with TLS. */

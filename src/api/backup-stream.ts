@@ -8,11 +8,11 @@ export interface BackupSink {
   /** Whether the client is still to be served, once the backup is ready. */
   accepts(): boolean;
   refuse(reason: NotDoneReason): void;
-  /** Before the first piece. It must call `stop` when its client has everything, or has gone. */
+  /** Called before the first piece. The sink must call `stop` when its client is done or gone. */
   begin(backup: Pick<Backup, 'clusterId' | 'slot'>, stop: () => void): void;
-  /** Calls `next` when there is room for another piece. */
+  /** Sends a piece of the backup. For backpressure, calls `next` only when it can take another. */
   write(piece: Uint8Array, next: () => void): void;
-  /** With an error, the client must not take what it has for a whole backup. */
+  /** Ends the stream. After an error, the client must not mistake its data for a whole backup. */
   end(error?: Error): void;
 }
 
@@ -22,7 +22,7 @@ interface BackupSource {
   readonly replica: ReplicaApi;
 }
 
-/** Returns false, and does nothing, if too many backups are being read. */
+/** Streams a backup to `sink`. Returns false, and does nothing, if too many are in progress. */
 export function streamBackup(
   { capacity, limits, replica }: BackupSource,
   sink: BackupSink,

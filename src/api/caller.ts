@@ -19,13 +19,13 @@ import type { AuditedRequest } from './access/audit.ts';
 import { auditedName, namesIn, namesInRefused } from './access/audited-names.ts';
 import type { ApiContext } from './api-context.ts';
 
-/** What a request needs, such as `mayReadLeases`. */
+/** A permission check that a request must pass, such as `mayReadLeases`. */
 export type Right = (rules: Rules) => boolean;
 
 /** Why a caller is not served. With `tokensUnknown`, this replica cannot judge the token yet. */
 export type Denial =
   | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'forbidden' }
-  /** It has sent no token, and its certificate is not valid, or names nobody. */
+  /** The caller sent no token, and its certificate is invalid or names no user or token. */
   | { readonly type: 'badCertificate' | 'unknownName'; readonly why: string }
   | { readonly type: 'overRate'; readonly ratePerSecond: number; readonly waitS: number };
 
@@ -42,7 +42,7 @@ export type Subject = Operation | readonly string[];
 
 type AuditedResult = Pick<AuditedRequest, 'status' | 'revision' | 'isReplayed'>;
 
-/** The right of every valid token. */
+/** A permission check that every valid token passes. */
 export const anyRules: Right = () => true;
 
 /** Whether the rules allow anything on any key. It can be asked before a request is read. */
@@ -75,12 +75,12 @@ export class Caller {
   }
 
   /**
-   * As it was when it was first needed; `undefined` for a stranger, or while access control is off. A
-   * request that came before access control was turned on needs its token from then on.
+   * The caller's token as first resolved; `undefined` if it has no valid one, or access control is
+   * off. A request that arrived before access control was turned on needs its token from then on.
    */
   get token(): KnownToken | undefined {
     if (!this.#wasOn && this.#access.isOn) this.#token ??= this.sentToken;
-    // A new password ends the user's token, but not its certificate.
+    // A password change revokes the user's token, but not the user's certificate.
     const byCertificate = this.#origin.secret === undefined ? this.#token : undefined;
     if (byCertificate && !this.#access.currentOf(byCertificate))
       this.#token = this.sentToken ?? byCertificate;
@@ -96,7 +96,7 @@ export class Caller {
     return this.#origin.secret !== undefined;
   }
 
-  /** Whether it has sent a token, valid or not, or a certificate with a name. */
+  /** Whether the caller sent a token, valid or not, or a certificate with a name. */
   get hasCredentials(): boolean {
     const { secret, socket } = this.#origin;
     return (secret ?? clientNameOf(socket)) !== undefined;
@@ -117,18 +117,18 @@ export class Caller {
     return this.#origin.socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '');
   }
 
-  /** `token` as it is now; also `undefined` if it has been revoked. */
+  /** The current version of the caller's token; `undefined` if there is none or it was revoked. */
   get currentToken(): KnownToken | undefined {
     return this.token && this.#access.currentOf(this.token);
   }
 
-  /** `undefined` while the request needs no token. */
+  /** The caller's current access rules; `undefined` while the request needs no token. */
   get rules(): Rules | undefined {
     if (this.token === undefined && !this.#access.isOn) return undefined;
     return this.currentToken?.rules ?? [];
   }
 
-  /** Goes with a write, so that the rights are checked again when it is applied. */
+  /** The identity attached to a write, so that its rights are checked again when it is applied. */
   get sender(): Sender | undefined {
     const { token } = this;
     if (token === undefined) return undefined;
@@ -136,31 +136,31 @@ export class Caller {
     return issuedRevision === undefined ? { name } : { name, issuedRevision };
   }
 
-  /** Random, because a counter would tell how many requests the others have sent. */
+  /** The request's id. Random, because a counter would reveal other clients' request volume. */
   get requestId(): string {
     return (this.#requestId ??= randomUUID());
   }
 
-  /** Whether its changes get a line in the audit. */
+  /** Whether the caller's changes are recorded in the audit log. */
   get isAudited(): boolean {
     return this.token !== undefined || this.isStranger || this.#api.audit.isConfigured;
   }
 
-  /** Why it lacks a right. A client whose token is missing or revoked should authenticate again. */
+  /** Why the caller is denied. If its token is missing or revoked, it should authenticate again. */
   get denial(): Denial {
     if (this.token === undefined && this.#origin.secret === undefined)
       return denialWithoutToken(this.#origin.socket);
     return { type: this.currentToken === undefined ? 'invalidToken' : 'forbidden' };
   }
 
-  /** Whether `admit` would refuse it for its token or its rules. */
+  /** Whether `admit` would refuse the caller because of its token or its rules. */
   isInDoubt(right: Right): boolean {
     return this.isStranger || !this.has(right);
   }
 
   /**
-   * Calls `done` when this replica has caught up, or cannot. The caller is then as if it had just come,
-   * so `done` must judge it again: it may have become a stranger.
+   * Calls `done` when this replica has caught up, or cannot. The caller is then identified afresh,
+   * so `done` must authorize it again: it may now lack a valid token.
    */
   catchUp(done: () => void): void {
     this.#api.catchUp.wait(() => {
@@ -170,8 +170,8 @@ export class Caller {
   }
 
   /**
-   * For a write that was forbidden, here or in the log, and so had no effect. `judged` is what `token`
-   * was then. Tells `done` whether to propose the write again.
+   * Catches up, then tells `done` whether to retry a write that was forbidden, here or in the log,
+   * and so had no effect. `judged` is the value that `token` had when the write was denied.
    */
   recheckRights(
     right: Right,
@@ -222,8 +222,8 @@ export class Caller {
   }
 
   /**
-   * Whether it now lacks a valid token, the right for which it was admitted, or one that it `needs`. A
-   * replica that catches up may learn of a change long after it happened.
+   * Whether the caller has lost its token, the right for which it was admitted, or one that it
+   * `needs`. A replica that is catching up may learn of a change long after it happened.
    */
   hasLostAccess(): boolean {
     if (this.isStranger || this.rules === undefined) return false;
@@ -233,13 +233,13 @@ export class Caller {
     return this.#needs !== undefined && ![...this.#needs].every((right) => right(rules));
   }
 
-  /** Writes the line for a change, whether it was made or not. */
+  /** Writes the audit entry for a change, whether it was made or not. */
   recordChange(subject: Subject, result: AuditedResult): void {
     const names = 'type' in subject ? namesIn(subject) : subject;
     this.#api.audit.record(this.#audited(names, result));
   }
 
-  /** Writes the line for a request that was refused because of its token. */
+  /** Writes the audit entry for a request that was refused because of its token. */
   recordRefusal(subject: Subject, status: number): void {
     const names = 'type' in subject ? namesInRefused(subject) : subject;
     this.#api.audit.recordRefusal(this.#audited(names, { status }));
@@ -249,7 +249,7 @@ export class Caller {
     return this.#api.access;
   }
 
-  /** A token that has been revoked since stays, for the audit and for `denial`. */
+  /** Resolves the caller's token. One revoked meanwhile is kept, for the audit and for `denial`. */
   #identify(): void {
     this.#wasOn = this.#access.isOn;
     this.#token = this.#wasOn ? (this.sentToken ?? this.#token) : undefined;

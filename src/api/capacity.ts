@@ -3,10 +3,10 @@ import type { Clock } from './deadline.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { Turns } from './turns.ts';
 
-/** A page is not in the budget until it has been read, and the log needs the same few threads. */
+/** Concurrent page reads. Pages are unbudgeted until read, and the log shares the I/O threads. */
 const MAX_PAGES = 8;
 const MIN_PAGES = 2;
-/** So a smaller budget allows fewer pages at once: one for this many of its bytes. */
+/** One concurrent page read is allowed for this many bytes of the memory budget. */
 const BUDGET_BYTES_PER_PAGE = 8 * 1024 * 1024;
 
 export class Capacity {
@@ -36,7 +36,7 @@ export class Capacity {
     if (next === undefined) this.#pages -= 1;
     else {
       this.#waiting.delete(next);
-      // Not at once: a read that is over ends its page before it returns.
+      // Deferred to avoid recursion: a scan that has stopped calls `endPage` synchronously.
       queueMicrotask(next);
     }
   }

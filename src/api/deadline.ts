@@ -1,4 +1,4 @@
-/** When a read must end. */
+/** The deadline of a read, which time spent waiting for memory can extend. */
 
 /** A monotonic clock. */
 export interface Clock {

@@ -4,14 +4,14 @@
  * further steps wait: connections take turns, and the steps of each keep their order.
  */
 
-/** No step begins later than this after the first of its turn. */
+/** Time slice for request intake in each event loop turn. No step starts once it is used up. */
 const SHARE_MS = 8;
 
 export class Intake {
-  /** By connection. The first is the next to run. */
+  /** Queued steps by connection, in round-robin order. */
   readonly #waiting = new Map<object, (() => void)[]>();
   readonly #nowMs: () => number;
-  /** `undefined` until the first step of a turn. */
+  /** The end of this turn's time slice; `undefined` until its first step. */
   #untilMs: number | undefined;
 
   constructor(nowMs = (): number => performance.now()) {
@@ -45,7 +45,7 @@ export class Intake {
 
   #runWaiting(): void {
     this.#untilMs = this.#nowMs() + SHARE_MS;
-    // The loop also comes to the entries that are set while it runs.
+    // Map iteration also visits entries that are re-added meanwhile, which gives round-robin order.
     for (const [connection, steps] of this.#waiting) {
       const step = steps.shift();
       this.#waiting.delete(connection);

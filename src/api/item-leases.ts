@@ -1,4 +1,4 @@
-/** A response shows how long an item has left, and for that reads the lease of the item. */
+/** Preloads the leases of items, which a response needs to show their remaining TTL. */
 import type { StoreReader } from '../host/api.ts';
 import type { Item } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';

@@ -4,7 +4,7 @@
  */
 export interface ApiLimits {
   readonly valueBytes: number;
-  /** Open watches. They do not count as requests in flight. */
+  /** Maximum open watches. They do not count as requests in flight. */
   readonly watches: number;
   readonly requestMs: number;
   readonly headersMs: number;
@@ -22,9 +22,9 @@ export interface ApiLimits {
   readonly heldBodyBytes: number;
   /** Memory for responses that are being made or are not read yet, on both ports together. */
   readonly unsentBytes: number;
-  /** Requests that wait on one connection for earlier ones to be answered. */
+  /** Maximum requests queued on one connection behind earlier ones. */
   readonly pipelinedRequests: number;
-  /** Backups that are being read at the same time, on both ports together. */
+  /** Maximum concurrent backups, on both ports together. */
   readonly backups: number;
 }
 

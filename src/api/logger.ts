@@ -3,7 +3,7 @@
  * name `err`; under any other name it would become `{}`. So the types allow it nowhere else.
  */
 
-/** An `Error`, and whatever may be one, is `never`. */
+/** Maps `Error`, and any type that could hold one, to `never`. */
 type Plain<Value> = unknown extends Value
   ? never
   : Value extends Error
@@ -21,7 +21,7 @@ export type WriteLine = <Fields extends object>(
   text: string,
 ) => void;
 
-/** For fields that are passed on before they are logged. */
+/** The type of log fields that are passed around before they are logged. */
 export type LogFields = Readonly<
   Record<string, string | number | boolean | null | undefined | readonly number[]>
 >;

@@ -15,16 +15,16 @@ import type { Clock, Deadline } from './deadline.ts';
 import type { OnLimit } from './metrics/limit-warnings.ts';
 import type { Turns } from './turns.ts';
 
-/** A response up to this size never waits. */
+/** A response up to this size never waits for memory. */
 export const SMALL_BYTES = 16 * 1024;
-/** The memory of one key of a response, beside its bytes and those of its value. */
+/** Memory overhead per entry of a response, on top of its key and value. */
 export const ENTRY_BYTES = 512;
 
 const STALLED_MS = 1000;
 const SWEEP_MS = 250;
 /** Responses above this size leave a quarter of the budget to the others. */
 const HUGE_BYTES = 8 * 1024 * 1024;
-/** A connection may always have so many large responses, so that one long list does not block it. */
+/** A connection may always have this many large responses, so one long list does not block it. */
 const RESPONSES_OF_CONNECTION = 8;
 
 interface Waiter {
@@ -35,7 +35,7 @@ interface Waiter {
   readonly done: (hasRoom: boolean) => void;
 }
 
-/** What the shares of one connection have in common. */
+/** Per-connection totals of the memory that its responses hold. */
 class Reader {
   bytes = 0;
   unsentBytes = 0;
@@ -73,14 +73,14 @@ export class MemoryBudget {
     return this.#withinBytes + bytes <= this.#limitBytes;
   }
 
-  /** For one request or stream. `cut` disconnects its client. The caller must close the share. */
+  /** Opens a share for a request or stream, which the caller must close. `cut` drops its client. */
   open(connection: object, cut: () => void): Share {
     let reader = this.#readers.get(connection);
     if (reader === undefined) this.#readers.set(connection, (reader = new Reader()));
     return new Share(this, reader, cut);
   }
 
-  /** For `Share`, like the methods below. */
+  /** Whether the share may grow by `bytes`. Only `Share` calls this and the methods below. */
   admits(share: Share, bytes: number): boolean {
     if (share === this.#overdrawn || share.keptBytes + bytes <= SMALL_BYTES) return true;
     if (this.#isBehind(share)) return false;
@@ -102,7 +102,7 @@ export class MemoryBudget {
       if (waiter.share === share) this.#endWait(waiter, false);
   }
 
-  /** The share has changed by so much. */
+  /** Updates the totals after a share's kept and unsent bytes have changed by these amounts. */
   count(share: Share, keptBytes: number, unsentBytes: number): void {
     const bytes = keptBytes + unsentBytes;
     const { reader } = share;
@@ -128,7 +128,7 @@ export class MemoryBudget {
     return this.fits(bytes + (keptBytes > HUGE_BYTES ? this.#limitBytes / 4 : 0));
   }
 
-  /** A response that has begun continues, because its memory is freed only when it is complete. */
+  /** Whether the client must read first. Started responses go on, as finishing frees memory. */
   #isBehind({ bytes, reader }: Share): boolean {
     if (bytes > SMALL_BYTES || reader.largeResponses < RESPONSES_OF_CONNECTION) return false;
     return reader.bytes > this.#limitBytes / 4;
@@ -147,7 +147,7 @@ export class MemoryBudget {
     }
   }
 
-  /** Clients are judged as of now, because this process may itself stand still until the sweep. */
+  /** Schedules a sweep for stalled clients. Sets the cutoff now: this process may stall too. */
   #sweepLater(): void {
     if (this.#sweepTimer !== undefined || (this.#waiting.size === 0 && this.fits(0))) return;
     const stalledAtMs = this.#clock.nowMs() - STALLED_MS;
@@ -179,7 +179,7 @@ export class MemoryBudget {
     this.#turns.sendLater(() => this.#wake());
   }
 
-  /** The oldest and the newest connection in turn, so that a crowd does not keep a newcomer out. */
+  /** Wakes the oldest and newest connections alternately, so a backlog cannot starve a new one. */
   #wake(): void {
     this.#isWaking = false;
     const readers = [...this.#waiting];
@@ -202,9 +202,9 @@ export class MemoryBudget {
 /** What one request or stream holds of the budget. After `close`, nothing is counted any more. */
 export class Share {
   readonly reader: Reader;
-  /** Collected or reserved for a response that is not made yet. */
+  /** Bytes collected or reserved for a response that is not built yet. */
   keptBytes = 0;
-  /** Made, and not read by the client yet. */
+  /** Bytes of built responses that the client has not read yet. */
   unsentBytes = 0;
   isClosed = false;
   readonly #budget: MemoryBudget;
@@ -221,7 +221,7 @@ export class Share {
     return this.keptBytes + this.unsentBytes;
   }
 
-  /** Keeps these bytes if there is room for them. */
+  /** Reserves bytes if the budget allows it, and returns whether it did. */
   take(bytes: number): boolean {
     if (this.isClosed || !this.#budget.admits(this, bytes)) return false;
     this.keep(bytes);
@@ -238,22 +238,22 @@ export class Share {
     if (this.isClosed) this.#budget.endWaits(this);
   }
 
-  /** Whether there is room or not. Negative bytes are given back. */
+  /** Reserves bytes even if that exceeds the budget. A negative number releases them. */
   keep(bytes: number): void {
     this.#change(bytes, 0);
   }
 
-  /** A response is made. It replaces what was kept for it. */
+  /** Counts a built response as unsent, in place of the bytes reserved for it. */
   send(bytes: number): void {
     this.#change(-Math.min(bytes, this.keptBytes), bytes);
   }
 
-  /** Gives back all that is kept. */
+  /** Releases all reserved bytes. */
   release(): void {
     if (this.keptBytes !== 0) this.keep(-this.keptBytes);
   }
 
-  /** The client has read something, which frees so many bytes. */
+  /** Frees the bytes that the client has just read. */
   sent(bytes: number): void {
     this.#budget.noteReading(this.reader);
     this.#change(0, -bytes);

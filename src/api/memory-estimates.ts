@@ -4,7 +4,7 @@ import { ENTRY_BYTES } from './memory-budget.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { Action } from '../kv/transactions/transaction.ts';
 
-/** Many watches get the same list, and one revision can have 100,000 changes. */
+/** Cached sizes of change lists. Many watches share a list, which can have 100,000 changes. */
 const MEMORY = new WeakMap<readonly ChangedItem[], number>();
 const REMEMBERED_CHANGES = 1000;
 

@@ -1,9 +1,9 @@
-/** Keeps a connection that pipelines many requests of HTTP/1.1 from holding the event loop. */
+/** Keeps a connection that pipelines many HTTP/1.1 requests from blocking the event loop. */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Intake } from './intake.ts';
 
-/** About one read of a socket holds so many short requests. */
+/** Pipelined requests between two pauses: about as many short ones as one socket read holds. */
 const PIPELINED_IN_TURN = 256;
 const flooded = new WeakSet<Socket>();
 const paused = new WeakSet<Socket>();
@@ -15,7 +15,7 @@ interface Waiting {
   readonly requests: () => readonly IncomingMessage[];
 }
 
-/** Call it for each pipelined request. Node would otherwise parse 2 MB of them in one turn. */
+/** Backpressure, called per pipelined request. Node would otherwise parse 2 MB in one turn. */
 export function pacePipelined(intake: Intake, socket: Socket, { count, requests }: Waiting): void {
   if (count % PIPELINED_IN_TURN !== 0) return;
   if (!flooded.has(socket)) closeCheaply(socket, requests);
@@ -41,7 +41,7 @@ export function isClosing(socket: Socket): boolean {
   return closing.has(socket);
 }
 
-/** `next` gets a turn of its own, after the steps for the requests of this read. */
+/** Pauses the socket, and runs `next` in its own turn after the requests already read. */
 function pauseBefore(intake: Intake, socket: Socket, next: () => void): void {
   const pause = (): void => void socket.pause();
   const end = (): void => {

@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** A further one displaces the oldest that has sent no request. */
+/** Maximum probe connections. One more evicts the oldest that has sent no request. */
 export const PROBE_CONNECTIONS = 32;
 /** How long the request may take to arrive, and then the response to be read. */
 const REQUEST_MS = 1_000;
@@ -14,7 +14,7 @@ const RESPONSE_MS = 10_000;
 
 export class ProbeConnections {
   readonly #paths: ReadonlySet<string>;
-  /** Oldest first, each with the timer that closes it. */
+  /** Open probe connections, oldest first, each with the timer that closes it. */
   readonly #open = new Map<Socket, NodeJS.Timeout>();
   readonly #served = new WeakSet<Socket>();
 
@@ -40,7 +40,7 @@ export class ProbeConnections {
     if (open.length > PROBE_CONNECTIONS) open.find((one) => !this.#served.has(one))?.destroy();
   }
 
-  /** Closes the connection, and returns true, if it is beyond the limit and this is not its one probe. */
+  /** Closes a probe connection, and returns true, unless this request is its one allowed probe. */
   refuses({ method, socket, url = '' }: IncomingMessage, response: ServerResponse): boolean {
     if (!this.has(socket)) return false;
     const [path = ''] = url.split('?', 1);

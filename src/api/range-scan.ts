@@ -1,6 +1,6 @@
 /**
- * The one way in which the ports read a range of keys: page by page, for one request. Other work of the replica runs between two
- * pages. The scan ends at its deadline or its budget of keys, and waits while memory is scarce.
+ * Reads a key range page by page, for one request on either port. The replica's other work runs
+ * between pages. A scan ends at its deadline or key limit, and waits while memory is scarce.
  */
 import type { ItemPage, StoreReader } from '../host/api.ts';
 import { readableParts, type Rules } from '../kv/access/rules.ts';
@@ -17,9 +17,9 @@ export interface ScanOptions {
   readonly capacity: Capacity;
   readonly replica: { readonly store: StoreReader };
   readonly deadline?: Deadline | undefined;
-  /** Until it has read so much, by `memoryOf`, a scan may use the time for waiting too. */
+  /** Until it has read this many bytes (`memoryOf`), a scan gets the deadline's full extension. */
   readonly modestBytes?: number;
-  /** The most keys that all pages together may have. */
+  /** Maximum keys across all pages of the scan. */
   readonly maxKeys?: number;
   /** Leaves out the keys that these rules hide, without reading them. */
   readonly rules?: Rules | undefined;
@@ -30,15 +30,15 @@ export interface ScanOptions {
 
 export interface Walk extends KeyRange {
   readonly revision: number;
-  /** If pages are kept: the size of each is taken from this share, which may mean waiting. */
+  /** The memory share that retained pages are charged to. The scan may have to wait for it. */
   readonly keptIn?: Share | undefined;
-  /** No values are kept. */
+  /** The caller retains only keys, so values are not charged to the memory budget. */
   readonly keysOnly?: boolean;
-  /** The most keys of the next page. */
+  /** Maximum keys in the next page. */
   pageLimit?(): number;
-  /** Returns where to continue; `undefined` ends the walk. */
+  /** Consumes a page. Returns the key at which to continue, or `undefined` to end the walk. */
   take(page: ItemPage): Key | undefined;
-  /** Holds the walk up after `take`, until it calls `resume`. If it never does, the walk is over. */
+  /** Backpressure: after `take`, the walk continues only if and when this calls `resume`. */
   afterPage?(resume: () => void): void;
 }
 
@@ -47,7 +47,7 @@ export type ScanStop =
   | { readonly type: 'unreadable'; readonly error: Error }
   | { readonly type: 'deadline' | 'tooManyKeys' | 'abandoned' };
 
-/** A page has twice as many keys if that saves a second one: Kubernetes lists 500 at a time. */
+/** Keys per page. Up to double if that saves a second page: Kubernetes lists 500 at a time. */
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 1024 * 1024;
 
@@ -79,7 +79,7 @@ export class RangeScan {
     });
   }
 
-  /** Counts the keys that the rules show, without reading their items. */
+  /** Counts the keys that the access rules allow, without reading their items. */
   count(range: KeyRange, revision: number, done: (result: number | ScanStop) => void): void {
     const { capacity, replica, rules } = this.#options;
     const parts = rules === undefined ? [range] : [...readableParts(rules, range)];
@@ -117,7 +117,7 @@ export class RangeScan {
       if (keptIn === undefined) return done(page);
       const bytes = memoryOf(page.entries, keysOnly);
       if (keptIn.take(bytes)) return done(page);
-      // The page is read again, because it would be memory outside the budget while it waits.
+      // Drop the page and reread it later: holding it while waiting would bypass the memory budget.
       keptIn.takeLater(bytes, deadline, (hasRoom) => {
         if (hasRoom) this.#readPage(walk, done);
         else done(this.#reasonToStop() ?? { type: 'abandoned' });

@@ -9,7 +9,7 @@ import type { Steps, Turns } from './turns.ts';
 export interface Resumable {
   /** The client would resume with the changes above this revision. */
   readonly resumePoint: number;
-  /** Tells the client how far the watch is. Called again and again while `resumePoint` is aging. */
+  /** Sends the client the watch's progress. Called repeatedly while `resumePoint` nears expiry. */
   renewResumePoint(): void;
 }
 

@@ -7,7 +7,7 @@
 export type Steps<Result> = Generator<unknown, Result, void>;
 
 const TURN_MS = 5;
-/** Of large values that are read without waiting for a turn. */
+/** Bytes of large values that may be read in one event loop turn. */
 const TURN_BYTES = 4 * 1024 * 1024;
 const STEP_ITEMS = 256;
 
@@ -20,7 +20,7 @@ export class Turns {
   #bytes = 0;
   #isScheduled = false;
 
-  /** Whether long work must wait for a later turn. The first question of a turn starts its time. */
+  /** Whether this turn's time slice is used up. The first call in a turn starts the slice. */
   isSpent(): boolean {
     const nowMs = performance.now();
     this.#beganAtMs ??= nowMs;
@@ -44,7 +44,7 @@ export class Turns {
     this.#schedule();
   }
 
-  /** Like `later`, in a queue of its own: a response that is made need not wait behind new ones. */
+  /** Like `later`, but in a separate queue, so finished responses do not wait behind new ones. */
   sendLater(step: () => void): void {
     this.#sending.add(() => step());
     this.#schedule();
@@ -56,7 +56,7 @@ export class Turns {
     else step();
   }
 
-  /** Work that never yields is done before this returns. */
+  /** Runs `steps` in time slices. Work that never yields completes synchronously. */
   run<Result>(steps: Steps<Result>, done: (result: Result) => void): void {
     const fromMs = performance.now();
     do {
@@ -83,7 +83,7 @@ export class Turns {
   }
 
   #work(queue: Set<() => void>): void {
-    // What is added meanwhile waits for the next turn.
+    // Steps that are queued during this loop wait for the next turn.
     let left = queue.size;
     for (const step of queue) {
       if (left === 0 || this.isSpent() || !this.mayRead) return;
@@ -94,7 +94,7 @@ export class Turns {
   }
 }
 
-/** Leaves out what `convert` makes `undefined`. */
+/** Maps a list in interruptible steps, dropping the elements that `convert` maps to `undefined`. */
 export function* mapInSteps<From, To>(
   list: readonly From[],
   convert: (one: From) => To | undefined,

@@ -9,7 +9,7 @@ import {
 } from '../kv/access/access-records.ts';
 import type { Users } from '../kv/access/users.ts';
 
-/** Cheap enough to be read for every request. */
+/** A replica's view of access control. Cheap enough to be read for every request. */
 export interface Access extends Users {
   /**
    * Whether requests need a token. True if access control is on in the cluster, and also on a
@@ -21,11 +21,11 @@ export interface Access extends Users {
   readonly hasAdminToken: boolean;
   /** False until the state has been opened for the first time. */
   readonly knowsTokens: boolean;
-  /** By the SHA-256 of their text, in lower-case hex digits. Without the admin token. */
+  /** Issued tokens, keyed by their SHA-256 in lower-case hex. Excludes the admin token. */
   readonly tokens: ReadonlyMap<string, IssuedToken>;
   /**
-   * Calls `listener` when this replica has applied a change. Until then `isOn` and `tokens` stay the
-   * same objects. The returned function ends that.
+   * Calls `listener` when this replica applies an access change. Between changes, `isOn` and
+   * `tokens` keep their identity. Returns a function that unsubscribes.
    */
   onChange(listener: () => void): () => void;
 }
@@ -33,7 +33,7 @@ export interface Access extends Users {
 /** Remembers whether access control was on, for the time before the state is open. */
 export interface AccessMemory {
   readonly wasGuarded?: boolean;
-  /** Only a hint, so a power failure may undo it. Throws if the disk fails. */
+  /** Saves whether access control is on. A hint that power loss may undo. Throws on disk errors. */
   noteGuarded?(isGuarded: boolean): void;
 }
 
@@ -45,7 +45,7 @@ export interface AccessOptions {
 export class KnownAccess implements Access {
   readonly hasAdminToken: boolean;
   readonly #memory: AccessMemory;
-  /** While this replica has not applied any decision, which may only be because it is behind. */
+  /** Whether tokens are required until this replica, which may be behind, applies a decision. */
   readonly #isOnAtFirst: boolean;
   readonly #listeners = new Set<() => void>();
   #state: AccessState | undefined;
@@ -63,7 +63,7 @@ export class KnownAccess implements Access {
     return this.#isOn;
   }
 
-  /** For an operator who relies on the setting. */
+  /** Warns the operator if an admin token is configured but access control was turned off. */
   get warning(): string | undefined {
     if (!this.hasAdminToken || this.#state?.isOn !== false) return undefined;
     return (
@@ -93,7 +93,7 @@ export class KnownAccess implements Access {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Call it after each applied slot. Every change comes with a new object. */
+  /** Updates the access state after each applied slot. Changes are detected by object identity. */
   applied(state: AccessState): void {
     if (state === this.#state) return;
     const { isOn } = state;

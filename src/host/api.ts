@@ -37,7 +37,7 @@ export type ItemPage = Extract<Page, { readonly type: 'page' }>;
 /** One version of a key. Without an item, the key was deleted at that revision. */
 export type HistoryEntry = KeyHistoryEntry;
 
-/** Before `item`, name the key in the options of `read`, or ask `isInMemory`: it may block. */
+/** Read access to the state. `item` may block: pass the key to `read`, or check `isInMemory`. */
 export type StoreReader = Pick<
   State,
   | 'revision'
@@ -62,7 +62,7 @@ export interface SnapshotTransfer {
   readonly peer: ReplicaId;
   /** The slot of the state; 0 if it is not known yet. */
   readonly slot: Slot;
-  /** Copied so far. */
+  /** Records and bytes copied so far. */
   readonly records: number;
   readonly bytes: number;
   /** An estimate of `bytes` at the end, if the sender has one. */
@@ -72,7 +72,7 @@ export interface SnapshotTransfer {
 export interface ReplicaStatus {
   readonly replicaId: ReplicaId;
   readonly ready: boolean;
-  /** Why it is not ready. */
+  /** Why the replica is not ready. */
   readonly reasons: readonly string[];
   /** Problems that an operator should look at, although the replica may be ready. */
   readonly warnings: readonly string[];
@@ -100,7 +100,7 @@ export interface Backup {
    * called, and never after an error.
    */
   next(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void;
-  /** Call it when no piece is being read. */
+  /** Releases the backup. Must not be called while a piece is being read. */
   close(): void;
 }
 
@@ -119,21 +119,19 @@ export interface LogEntry {
   readonly ballot: Ballot;
   readonly state: 'accepted' | 'chosen' | 'applied';
   readonly command: Command;
-  /** The replicas that are known to have accepted it. */
+  /** The replicas that are known to have accepted this entry. */
   readonly acceptedBy: readonly ReplicaId[];
 }
 
 export type LogResult =
-  /**
-   * In order and without gaps, from `from` on. May end before `to` because of its size or a gap.
-   */
+  /** Consecutive log entries from `from` on. The size limit or a gap may end them before `to`. */
   | { readonly type: 'entries'; readonly entries: readonly LogEntry[] }
   | { readonly type: 'compacted'; readonly oldestSlot: Slot }
   | { readonly type: 'failed'; readonly error: Error };
 
 export interface LogRange {
   readonly from: Slot;
-  /** Inclusive. */
+  /** The last slot of the range, inclusive. */
   readonly to: Slot;
   readonly maxBytes: number;
 }
@@ -147,9 +145,7 @@ export interface ReplicaApi {
   write(operation: Operation, options: WriteOptions, done: WriteDone): void;
   /** When the callback is called, the store is exactly at the revision of the grant. */
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void;
-  /**
-   * Whether this replica is no longer a member of its cluster. Nothing changes here any more then.
-   */
+  /** Whether this replica was removed from its cluster. If so, its state no longer changes. */
   isRemoved(): boolean;
   /**
    * The current voters and quorums, and which voters this replica can reach; `undefined` if it does
@@ -157,13 +153,13 @@ export interface ReplicaApi {
    */
   deciders(): QuorumReport | undefined;
   transferLeadership(to: ReplicaId, done: (outcome: TransferOutcome) => void): void;
-  /** Works on any replica. The leader decides within a few seconds. */
+  /** Requests a membership change from any replica. The leader decides within a few seconds. */
   changeMembership(
     order: RequestedChange,
     dryRun: boolean,
     done: (outcome: MembershipOutcome) => void,
   ): void;
-  /** Contains every write that has been acknowledged by now. The caller must close the backup. */
+  /** Opens a backup that contains every write acknowledged so far. The caller must close it. */
   backup(options: { readonly deadlineMs: number }, done: (outcome: BackupOutcome) => void): void;
   logEntries(range: LogRange, done: (result: LogResult) => void): void;
   /** The events of this replica. The caller must close the reader. */
@@ -173,10 +169,10 @@ export interface ReplicaApi {
    * perhaps at once, perhaps never. The returned function ends the wait.
    */
   awaitLock(name: Key, waiter: CommandId, done: (held: HeldLock) => void): () => void;
-  /** Who may do what. The same object each time. */
+  /** The access control view. Always returns the same object. */
   access(): Access;
-  /** Exact on the leader, and approximate on any other replica. */
+  /** Cluster time: exact on the leader, and approximate on any other replica. */
   clusterTimeMs(): number;
-  /** Works on any replica. The caller must close the watch. */
+  /** Opens a watch, on any replica. The caller must close it. */
   watch(options: WatchOptions): Watch;
 }

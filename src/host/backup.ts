@@ -22,7 +22,7 @@ export interface BackupOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly tickMs: number;
-  /** The longest wait before the first byte. */
+  /** Maximum wait before the backup's first byte. */
   readonly deadlineMs: number;
 }
 
@@ -34,7 +34,7 @@ export function openBackup(options: BackupOptions, done: (outcome: BackupOutcome
   });
 }
 
-/** The state is written to the disk regularly, so waiting is enough. */
+/** Polls until a periodic flush has made the state durable up to `upTo`, then opens the backup. */
 function waitForDisk(
   options: BackupOptions,
   upTo: Slot,

@@ -44,7 +44,7 @@ export interface InitialMember {
 export interface GenesisStore {
   readonly incarnation: Incarnation;
   readonly genesis: Membership | undefined;
-  /** Durable when it returns. The first genesis is kept for ever. Throws if the disk fails. */
+  /** Durably stores the genesis. The first one is kept for ever. Throws if the disk fails. */
   storeGenesis(
     membership: Membership,
   ): { readonly type: 'stored' } | { readonly type: 'refused'; readonly reason: string };
@@ -60,9 +60,9 @@ export interface BootstrapOptions {
   /** The current membership; `undefined` if this replica does not know it. */
   readonly membership: () => Membership | undefined;
   readonly network: Network;
-  /** Runs a step that follows an answer. An exception ends the replica. */
+  /** Runs a bootstrap step from a network callback. An exception is fatal to the replica. */
   readonly runStep: (step: () => void) => void;
-  /** 32 random hexadecimal digits. */
+  /** Generates a cluster id: 32 random hexadecimal digits. */
   readonly drawClusterId: () => string;
   /** Called once, when the genesis is durable. */
   readonly onGenesis: (membership: Membership) => void;
@@ -79,9 +79,7 @@ export class Bootstrap {
   readonly #options: BootstrapOptions;
   /** Members whose introduction names this replica in its present incarnation. */
   readonly #incarnations = new Map<ReplicaId, Incarnation>();
-  /**
-   * The incarnations last heard, perhaps in late messages. Introductions to the members name them.
-   */
+  /** Each member's last heard incarnation, perhaps stale. Introductions to the member name it. */
   readonly #heard = new Map<ReplicaId, Incarnation>();
   readonly #versions = new Map<Incarnation, string>();
   /** Members that are being asked for their version, and since which tick. */
@@ -111,7 +109,7 @@ export class Bootstrap {
     );
   }
 
-  /** The reason once all members have introduced themselves. */
+  /** Explains what bootstrap is waiting for once all members have introduced themselves. */
   #waitsForFounder(): string {
     const { members, self } = this.#options;
     const founder = this.#founder;
@@ -272,7 +270,7 @@ export class Bootstrap {
     }
   }
 
-  /** Only matters to a replica that has no genesis yet. */
+  /** Reports that the cluster refused this replica. Ignored if it already has a genesis. */
   #receiveRefused(from: ReplicaId, clusterId: string, reason: string): void {
     if (this.#options.directory.genesis !== undefined || this.#refusal !== undefined) return;
     this.#refusal =
@@ -292,7 +290,7 @@ export class Bootstrap {
     );
   }
 
-  /** Comes last in its message, so that it can be copied. */
+  /** The command that replaces this replica. It ends the message, so that it is easy to copy. */
   #callToReplace(from: ReplicaId): string {
     const { members, self } = this.#options;
     const asked = members.find(({ id }) => id === from);

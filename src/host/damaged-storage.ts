@@ -52,7 +52,7 @@ export class DamagedStorage {
     this.#offered?.close();
   }
 
-  /** `state` is the state that could be opened. Errors that are not damage end the process. */
+  /** Recovers from a damaged log or state; other errors are fatal. `state` is set if it opened. */
   repair(error: Error, state: State | undefined): void {
     if (error instanceof DamagedStateError) this.replaceState(error.message);
     else if (isLogDamage(error)) this.abandonLog(error.message, state);
@@ -82,7 +82,7 @@ export class DamagedStorage {
     run.defer(() => this.replaceState(error.message));
   }
 
-  /** The running replica contradicts the cluster at this slot. No restart forgets that. */
+  /** Durably marks the replica as diverged at this slot, then sets its data aside. */
   diverged(finding: string, slot: Slot): void {
     const { directory, observe, run } = this.#options;
     directory.diverged.mark(slot);
@@ -124,7 +124,7 @@ export class DamagedStorage {
     restart(genesis, (done) => staging.setAside(done));
   }
 
-  /** Call it when storage is opened. An earlier process may have moved a damaged state aside. */
+  /** On opening storage, reports a damaged state that an earlier process moved aside. */
   reportStateSetAside(): void {
     if (this.#isReported || !this.#options.staging.hasSetAside()) return;
     this.#isReported = true;
@@ -201,7 +201,7 @@ export interface OfferedStateOptions extends HostOptions {
  */
 export class OfferedState {
   readonly #options: OfferedStateOptions;
-  /** Not assigned yet if the very first read finds damage. */
+  /** The scrub that verifies the state. Still unset if its very first read finds damage. */
   #scrub: Scrub | undefined;
   #isOffered = false;
 
@@ -217,7 +217,7 @@ export class OfferedState {
     this.#scrub = startScrub(options, options.store, handlers, limits);
   }
 
-  /** `undefined` if peers cannot fetch the state. */
+  /** The membership in which the state is offered; `undefined` if peers cannot fetch it. */
   get membership(): Membership | undefined {
     return this.#isOffered ? this.#options.membership : undefined;
   }
@@ -229,7 +229,7 @@ export class OfferedState {
     snapshots.begin(membership, store);
   }
 
-  /** The state cannot be read. */
+  /** Stops offering the state to peers, because it cannot be read. */
   end({ message }: Error): void {
     this.#isOffered = false;
     this.close();

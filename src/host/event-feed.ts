@@ -18,11 +18,11 @@ import { MessageSampler } from './message-sampler.ts';
 import type { StepWatchers } from '../replica/traces/step-watchers.ts';
 import type { Clock, ReplicaEvent, Scheduler } from '../replica/ports.ts';
 
-/** `undefined` if the reader has missed events. */
+/** Receives the next events, or `undefined` if the reader fell behind and missed some. */
 export type EventsDone = (events: readonly TimedEvent[] | undefined) => void;
 
 export interface EventReader {
-  /** One call at a time. `done` is called once, in a later turn, but never after `close`. */
+  /** Pulls events, one call at a time. Calls `done` once, in a later turn, never after `close`. */
   pull(done: EventsDone): void;
   close(): void;
 }
@@ -66,7 +66,7 @@ export class EventFeed {
     this.#send({ type: 'snapshotSent', fact, to, slot });
   }
 
-  /** The first event describes the present situation of this replica. */
+  /** Opens an event reader. Its first event describes this replica's current role and progress. */
   open(): EventReader {
     const { limits, stepWatchers, scheduler, roleStatus, wallMs } = this.#options;
     const reader = new PendingEvents({

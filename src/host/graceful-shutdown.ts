@@ -7,9 +7,9 @@ import { bestSuccessor } from '../replica/membership/leadership-transfer.ts';
 import type { Clock, Scheduler } from '../replica/ports.ts';
 import type { Replica } from '../replica/replica.ts';
 
-/** How often to check whether the next step is possible. */
+/** Poll interval while shutdown waits for the handover or for pending requests. */
 const POLL_MS = 10;
-/** After this the others elect a leader by themselves. */
+/** Timeout of the whole leadership handover. The other replicas then elect a leader themselves. */
 const HAND_OVER_MS = 1_000;
 /** How long to wait for one successor: a little more than the usual leader timeout. */
 const ATTEMPT_MS = 350;
@@ -35,7 +35,7 @@ export function handOver(options: HandOverOptions, done: () => void): () => void
   const isOver = (): boolean => {
     const { core, peers } = replica;
     if (replica.isStopped || clock.nowMs() >= untilMs) return true;
-    // Also while the successor campaigns: closing would take the processor and the disk from it.
+    // Keep waiting while the successor campaigns: closing would compete with it for CPU and disk.
     if (isWaiting) return false;
     if (core.role.name !== 'leader') return true;
     const to = bestSuccessor(core, peers, ({ id }) => !asked.has(id));
@@ -98,14 +98,14 @@ export class GracefulShutdown {
     if (!this.#isHandedOver) return;
     replica.beginClosing();
     const { reads, requests } = replica.waiting;
-    // If the whole cluster stops, no leader will come that could finish them.
+    // If the whole cluster is stopping, no leader will come to finish the pending requests.
     const isWorthWaiting = reads + requests > 0 && !replica.isLongLeaderless;
     if (isWorthWaiting || this.#isFlushing) return;
     this.#isFlushing = true;
     replica.flusher.flushBeforeClose(() => this.#end());
   }
 
-  /** May be called twice: a hung disk may finish the last write long after time was up. */
+  /** Completes the shutdown. Idempotent: a hung disk may finish its flush after the timeout. */
   #end(): void {
     if (this.#isOver) return;
     this.#isOver = true;

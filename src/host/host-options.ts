@@ -1,4 +1,4 @@
-/** What a replica gets from outside, from its start to its end. */
+/** The dependencies and settings that a replica's host is given for its whole lifetime. */
 import { toError } from '../config/unknown-values.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -30,13 +30,13 @@ export type StorageOpened = (
   state?: State,
 ) => void;
 
-/** The part of the data directory that knows of a history that differs from the cluster's. */
+/** The part of the data directory that records that this replica diverged from the cluster. */
 export interface DivergenceStore {
-  /** The marked slot. While there is one, nobody may see the state. */
+  /** The slot at which the replica diverged. While it is set, the state must not be served. */
   readonly slot: Slot | undefined;
   /** The folder with the data that was set aside, until an operator removes it. */
   readonly keptIn: string | undefined;
-  /** Durable when it returns, as is `unmark`. Both throw if the disk fails. */
+  /** Durably records the divergence; `unmark` durably clears it. Both throw if the disk fails. */
   mark(slot: Slot): void;
   unmark(): void;
   /** Keeps the data for an operator, and leaves an empty state. May be repeated after a crash. */
@@ -66,9 +66,9 @@ export interface HostOptions {
   /** Tells the network the membership before the replica starts. */
   readonly onMembership: (membership: Membership) => void;
   readonly network: Network;
-  /** For an operator: peers that cannot work with this replica, and what to do about it. */
+  /** Operator warnings, such as about peers that cannot work with this replica, with advice. */
   readonly peerWarnings?: () => readonly string[];
-  /** Without it, the level is raised without a look at the members' room. */
+  /** Asks a member for its migration capacity. If absent, the cluster level is raised unchecked. */
   readonly askCapacity?: AskCapacity;
   /** Whether this replica has an admin token, which turns on access control for the cluster. */
   readonly hasAdminToken?: boolean;
@@ -79,14 +79,14 @@ export interface HostOptions {
   /** A random whole number from 0 to 2^`bits` - 1. `bits` is at most 52. */
   readonly drawInteger: (bits: number) => number;
   readonly version: string;
-  /** In ms since 1970. Used only to notice that a read lease has expired (read-lease.ts). */
+  /** Wall clock time in ms since 1970: for event times, and to detect suspension and clock skew. */
   readonly wallMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;
   readonly watcher?: StepWatcher | undefined;
   /** The replica was readmitted in another incarnation, and must restart to begin in that one. */
   readonly onRejoined: () => void;
-  /** Another process is this member, so this one must end. Without it, nothing checks for that. */
+  /** Called if another process already is this member, so this one must exit. Enables the check. */
   readonly onCopy?: (error: Error) => void;
   readonly onFatal: (error: Error) => void;
 }

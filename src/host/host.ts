@@ -76,11 +76,11 @@ import {
 import type { WatchOptions } from './watches/watch-index.ts';
 import { type Watch, Watches } from './watches/watches.ts';
 
-/** How often messages are repeated that found or rejoin a cluster. */
+/** Retry interval for the messages that bootstrap or rejoin a cluster. */
 const BOOTSTRAP_MS = 200;
 /** How long an operator waits for the chosen replica to become leader. */
 const TRANSFER_MS = 5_000;
-/** The same for a membership change. Must be less than a request between replicas may take. */
+/** Timeout of a membership change. Must be below the timeout of a request between replicas. */
 const MEMBERSHIP_REQUEST_MS = 8_000;
 
 /** What clients read while no replica is running. */
@@ -201,7 +201,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.#runStep(() => this.#bootstrap.tick());
   }
 
-  /** The peer port is open before `start` and after `close`. Peers repeat what is ignored then. */
+  /** Runs `step` only between `start` and `close`. Peers resend what arrives at other times. */
   #runStep(step: () => void): void {
     if (this.#isStarted && !this.#isClosed) runOrFail(this.#options, step);
   }
@@ -220,7 +220,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     return this.replica?.store ?? EMPTY_STORE;
   }
 
-  /** `access()` is that of this slot. */
+  /** The highest slot that this process has applied. `access()` reflects this slot. */
   get highestApplied(): Slot {
     return this.#lifecycle.highestApplied;
   }
@@ -246,7 +246,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     return runningStatus(replica, { leader, isClosed: this.#isClosed, transfers, warnings });
   }
 
-  /** `undefined` while no replica is running. */
+  /** The part of the status that is cheap to read; `undefined` while no replica is running. */
   briefStatus(): BriefStatus | undefined {
     return this.replica === undefined ? undefined : briefStatusOf(this.replica);
   }
@@ -260,7 +260,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {
     const isLocal = options.consistency === 'local';
     const timed = isLocal ? done : this.#timed(done);
-    // A local read would go back in time. The others wait for their read index.
+    // During a replay, a local read would go back in time. Other reads wait for their read index.
     const isTooOld = isLocal && this.#lifecycle.isReplaying;
     const replica = this.#serving;
     if (replica !== undefined && !isTooOld) replica.read(options, timed);
@@ -291,7 +291,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 
-  /** Call it before the process ends. If this replica leads, the best successor takes over. */
+  /** Hands leadership to the best successor if this replica leads. Call it before exiting. */
   handOver(done: () => void): void {
     if (this.replica === undefined) done();
     else handOver({ ...this.#options, replica: this.replica }, done);
@@ -375,7 +375,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.replica?.onLinkClosed(peer);
   }
 
-  /** `by`: the replica that asks. */
+  /** Serves chosen slots to replica `by`, which is catching up. */
   serveChosen(
     request: ChosenRequest,
     done: (answer: ChosenResponse | undefined) => void,
@@ -391,7 +391,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     done: (answer: SnapshotResponse | undefined) => void,
   ): void {
     const canRead = this.replica?.knowsLevel(from) !== false;
-    // If no state has a majority, a copy of the leader's gives it one.
+    // Only the leader shares a state in doubt: if none has a majority, copying this one makes one.
     const isWithheld = this.#serving !== this.replica && this.leader()?.id !== this.replicaId;
     if (this.#isClosed || !canRead || isWithheld) done(undefined);
     else this.#lifecycle.snapshots.serve(from, request, done);

@@ -68,12 +68,12 @@ export class Lifecycle {
     return Math.max(this.#run.appliedBefore, this.replica?.store.appliedUpTo ?? 0);
   }
 
-  /** Whether the state is being made again, and is not as far as before. */
+  /** Whether the state is being rebuilt, and is still behind what this process had applied. */
   get isReplaying(): boolean {
     return this.replica !== undefined && this.replica.store.appliedUpTo < this.highestApplied;
   }
 
-  /** As named by the log or the state; `undefined` if neither is open yet. */
+  /** The membership according to the log or the state; `undefined` if neither is open yet. */
   get membership(): Membership | undefined {
     return this.#run.replica?.core.membership ?? this.#damage.offeredIn;
   }
@@ -83,7 +83,7 @@ export class Lifecycle {
     return this.#run.waitsFor;
   }
 
-  /** Prevents further runs. The current replica continues until it is closed by itself. */
+  /** Prevents further runs. The current replica keeps running, and must be closed separately. */
   close(): void {
     this.#run.close();
     this.#damage.close();

@@ -7,7 +7,7 @@ import type { CoreState } from '../paxos/core-state.ts';
 import type { LogEntry, LogRange, LogResult } from './api.ts';
 import type { Replica } from '../replica/replica.ts';
 
-/** The most slots in one answer. */
+/** Maximum log entries in one response. */
 const LOG_SLOTS = 1_000;
 
 export function logEntries(

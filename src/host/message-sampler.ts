@@ -22,7 +22,7 @@ const ROUTINE: ReadonlySet<Message['type']> = new Set(['heartbeat', 'heard', 'st
 
 export class MessageSampler implements StepWatcher {
   readonly #options: MessageSamplerOptions;
-  /** How many messages may be reported now. Grows with time, up to the number for one second. */
+  /** Token bucket balance: how many messages may be reported now. Holds one second's worth. */
   #tokens: number;
   #filledAtMs: number;
   #skipped = 0;

@@ -1,9 +1,9 @@
 /**
- * Before the cluster is raised to level 4, where each replica moves its state to the engine, asks
- * every member whether it has room for that.
+ * Before the cluster is raised to level 4, where each replica migrates its state to the engine,
+ * asks every member whether it has the capacity for that.
  *
- * One that lacks disk space just stays on the old state for a while. One that lacks memory could not
- * take a snapshot from a peer that has moved, and so could never catch up. That refuses the change.
+ * A member short of disk space just stays on the legacy store for a while. One short of memory
+ * could not load a migrated peer's snapshot, and would never catch up, so the change is refused.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { STATE_ENGINE, levelOf } from '../paxos/cluster-level.ts';
@@ -14,7 +14,7 @@ import type { Capacity } from '../storage/state/state.ts';
 import type { MembershipOutcome, MembershipRequest } from '../transport/membership-request.ts';
 import type { MigrationCapacity } from '../transport/messages/probe-messages.ts';
 
-/** Also asks this replica itself. `undefined`: the member has not answered. */
+/** Asks a member, or this replica, for its migration capacity; `undefined` if there is no reply. */
 export type AskCapacity = (
   member: ReplicaId,
   done: (answer: MigrationCapacity | undefined) => void,
@@ -22,10 +22,10 @@ export type AskCapacity = (
 
 type Answers = ReadonlyMap<ReplicaId, MigrationCapacity | undefined>;
 
-/** The most memory that the index takes for each byte that an old state has on the disk. */
+/** Upper bound on index memory per byte that the legacy store has on disk. */
 const MEMORY_PER_STATE_BYTE = 2;
 
-/** Starts the request. If it leads to a move, its report says what that needs. */
+/** Starts a membership request. For a migration, checks and reports the capacity needed. */
 export function startIfRoom(
   replica: Replica,
   askCapacity: AskCapacity | undefined,
@@ -39,7 +39,7 @@ export function startIfRoom(
     order.type === 'level' &&
     order.level >= STATE_ENGINE &&
     levelOf(core.membership) < STATE_ENGINE &&
-    // Older versions do not know the question.
+    // Older versions do not support the capacity request.
     levelProblem(members, order.level) === undefined;
   if (!isMove || askCapacity === undefined) return membershipRequests.start(request, done);
   const answers = new Map<ReplicaId, MigrationCapacity | undefined>();
@@ -59,7 +59,7 @@ export function startIfRoom(
   }
 }
 
-/** What the operator should know, or a string with the reason for a refusal. */
+/** Checks the members' migration capacity. Returns warnings, or the refusal reason as a string. */
 export function judgeRoom(answers: Answers): readonly string[] | string {
   const rooms: (MigrationCapacity & { readonly id: ReplicaId })[] = [];
   for (const [id, answer] of [...answers].toSorted(([one], [other]) => one - other)) {

@@ -29,7 +29,7 @@ export interface MissedEpochsOptions {
   /** Whether this replica must fetch its state from a peer. */
   readonly isRebuilding: () => boolean;
   readonly onMembership: (membership: Membership) => void;
-  /** `undefined` if no replica is running yet. */
+  /** A view of the running replica; `undefined` if none is running yet. */
   readonly running: () => RunningReplica | undefined;
   /** The replica should continue on a state of this later membership. */
   readonly onLeftBehind: (membership: Membership) => void;
@@ -59,7 +59,8 @@ export function runningReplica(
 }
 
 /**
- * By then, members of its own epoch would have elected a leader or said that the epoch has ended.
+ * Time without a leader after which a replica counts as lost. By then, members of its own epoch
+ * would have elected a leader or said that the epoch has ended.
  */
 export const LOST_MS = 2_000;
 /** If the later membership stops arriving for this long, its sender hears this replica again. */
@@ -93,7 +94,7 @@ export class MissedEpochs {
     for (const { id } of this.#known?.members ?? []) if (id !== self) network.send(id, message);
   }
 
-  /** Whether the received membership was meant for this class. */
+  /** Handles a received membership. Returns false if it should go to the bootstrap instead. */
   takes(membership: Membership): boolean {
     const { directory, isRebuilding, onMembership, self } = this.#options;
     const known = this.#known;

@@ -6,7 +6,7 @@ import type { OpenedStorage } from '../replica/opened-storage.ts';
 export interface MissingState {
   /** Only a state at a higher slot is useful. */
   readonly above: Slot;
-  /** For an operator. */
+  /** Why the state must be fetched, as a message for the operator. */
   readonly reason: string;
 }
 

@@ -20,11 +20,9 @@ import type { Clock, ReplicaEvent } from '../replica/ports.ts';
 export interface ReadmissionStore {
   readonly incarnation: Incarnation;
   readonly suspicion: string | undefined;
-  /** Drawn once, and durable before it is returned. Throws if the disk fails. */
+  /** The incarnation to rejoin as. Generated once and stored durably. Throws if the disk fails. */
   nextIncarnation(): Incarnation;
-  /**
-   * Makes the next start the first one in that incarnation. Durable when it returns; may throw too.
-   */
+  /** Durably records the readmission, so the next start uses the new incarnation. May throw. */
   storeReadmission(membership: Membership): void;
 }
 

@@ -61,7 +61,7 @@ export interface MessagePassed {
 }
 
 export interface TimedEvent {
-  /** In ms since 1970, by this replica's wall clock. */
+  /** When the event happened, in ms since 1970 by this replica's wall clock. */
   readonly atMs: number;
   readonly event: StreamedEvent;
 }
@@ -74,7 +74,7 @@ export function electionOf({ ballot, leader, role, why }: RoleEvent, before: Rol
   return { type: before === 'candidate' ? 'campaignFailed' : 'leaderLost', ballot, why };
 }
 
-/** The report of a damaged item names its key, or a token. Only the log of the process may show it. */
+/** Redacts the key or token in a damage report. Only the process log may show it. */
 export function withoutKey(damage: string): string {
   return damage.replace(/ of key "(?:[^"\\]|\\.)*"/, ' of a key');
 }

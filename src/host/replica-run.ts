@@ -11,7 +11,7 @@ import { type HostOptions, runOrFail } from './host-options.ts';
 import type { Scrub } from './scrub.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
 
-/** Nobody waits for the disk while no replica is running. */
+/** No-op disk timer, used while no replica is running. */
 const NOTHING_WATCHED = (): void => undefined;
 
 export class ReplicaRun {
@@ -33,12 +33,12 @@ export class ReplicaRun {
     this.#snapshots = snapshots;
   }
 
-  /** No other run will begin. */
+  /** Whether the host is closing, so that no further run will begin. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
-  /** Stops everything but the replica, which has to be closed by itself. */
+  /** Stops the scrub and snapshots. The replica must be closed separately. */
   close(): void {
     this.#isClosed = true;
     this.#snapshots.stop();

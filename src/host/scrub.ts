@@ -30,7 +30,7 @@ export interface ScrubOptions {
   readonly onServable: () => void;
   /** Called after each pass that has found no damage. */
   readonly onWhole: () => void;
-  /** Called once. The scrub has ended. */
+  /** Called once if the scrub finds damage, which ends it. */
   readonly onDamaged: (error: DamagedStateError) => void;
   readonly onFatal: (error: Error) => void;
 }
@@ -64,9 +64,9 @@ interface Pass {
   bytes: number;
 }
 
-/** Until the replica serves requests, one read takes as much as this many pieces. */
+/** Scrub reads are this many times larger until the replica starts serving requests. */
 const EARLY_PIECES = 16;
-/** After this share of the wait, the speed of the disk and the processor is known. */
+/** Share of the startup wait after which the scrub's throughput can be estimated. */
 const SAMPLE_SHARE = 0.1;
 /** How often to check, between two passes, whether the next one is due. */
 const PAUSE_TICK_MS = 1_000;
@@ -138,7 +138,7 @@ export class Scrub {
   #continue(pass: Pass, { bytes, isLast }: ScrubPiece): void {
     if (isLast) return this.#end();
     pass.bytes += bytes;
-    // Before the replica serves requests, nothing else needs the time.
+    // Scrub at full speed until the replica serves requests, since nothing competes with it.
     if (!this.#isServable) this.#read(pass);
     if (this.#isTooLarge(pass)) this.#serve();
   }
@@ -179,9 +179,7 @@ export class Scrub {
   }
 }
 
-/**
- * `undefined` if there is no state yet. Opening a pass reads the meta record, which may be damaged.
- */
+/** Opens a scrub pass; `undefined` without a state. Reads the meta record, which may be damaged. */
 function passOf({ store, watchDisk }: ScrubOptions): ScrubPass | DamagedStateError | undefined {
   try {
     return store.openScrub(watchDisk);

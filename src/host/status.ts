@@ -22,7 +22,7 @@ export function runningStatus(
     readonly leader: ReplicaId | undefined;
     readonly isClosed: boolean;
     readonly transfers: readonly SnapshotTransfer[];
-    /** From the network. */
+    /** Warnings from outside the replica, such as from the network. */
     readonly warnings: readonly string[];
   },
 ): ReplicaStatus {
@@ -59,7 +59,7 @@ export function runningStatus(
   };
 }
 
-/** An upgrade ends when the state has moved. */
+/** Warns while an upgrade is unfinished: the level is not raised, or the state is not migrated. */
 function upgradeWarning({ core, peers, store }: Replica): string | undefined {
   const parts = [
     levelWarning(levelOf(core.membership), peers.members(core)),
@@ -165,7 +165,7 @@ export interface BriefStatus {
   readonly level: Level;
   /** The round of the leader's ballot, never that of a campaign; `undefined` without a leader. */
   readonly leaderRound: number | undefined;
-  /** By how much the leader timeout in force exceeds the least. */
+  /** How much the adaptive leader timeout currently exceeds its minimum. */
   readonly extraTimeoutMs: number;
 }
 

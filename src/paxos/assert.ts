@@ -3,7 +3,7 @@ export class AssertionFailed extends Error {
   override readonly name = 'AssertionFailed';
 }
 
-/** Always on, also in production. `message` names the invariant. */
+/** Checks an invariant, which `message` names. Assertions stay on in production. */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionFailed(message);
 }

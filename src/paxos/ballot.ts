@@ -35,7 +35,7 @@ export function isSame(a: Ballot, b: Ballot): boolean {
   return a.round === b.round && a.leader === b.leader;
 }
 
-/** `round.leader`, for logs and traces. Do not sort by these strings. */
+/** Formats a ballot as `round.leader`, for logs and traces. Do not sort by these strings. */
 export function formatBallot(ballot: Ballot): string {
   return `${ballot.round}.${ballot.leader}`;
 }

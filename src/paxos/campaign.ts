@@ -26,8 +26,8 @@ export function tickElection(
 ): void {
   const { core } = context;
   const { election, limits, role } = core;
-  // The election waits for this replica's own disk, which is nobody's silence. Another campaign
-  // would only queue one more promise behind this one.
+  // The election is waiting for this replica's own disk, not for a peer, so do not time out.
+  // Another campaign would only queue one more promise behind this one.
   if (isPromisePending && election.leader === undefined && !diskStalled) return;
   election.ticksSinceLeader += 1;
   if (role.name === 'follower') {
@@ -73,7 +73,7 @@ function progressOf({ learner }: CoreState, { reports }: Candidate): number {
   return progress;
 }
 
-/** Asks first, so that a replica that merely cannot hear the leader does not depose it. */
+/** Starts a pre-vote, so that a replica that merely cannot hear the leader does not depose it. */
 function checkCampaign(context: StepContext): void {
   const { core } = context;
   const role: Checking = {
@@ -105,7 +105,7 @@ function askPeers(context: StepContext, { ballot, granted }: Checking): void {
   }
 }
 
-/** A grant only counts for the ballot that it names. A late one says nothing about the present. */
+/** Counts a pre-vote, but only for the ballot that it names: a late grant may be out of date. */
 export function receiveCampaignChecked(
   context: StepContext,
   from: ReplicaId,
@@ -281,8 +281,8 @@ function dropAboveStop(inherited: Map<Slot, Proposal>): void {
 }
 
 /**
- * Gives up this ballot if a higher one was promised. A peer that merely hears its leader ends
- * nothing.
+ * Gives up this ballot if a higher one was promised. A rejection from a peer that merely still
+ * hears its leader is ignored.
  */
 export function receiveRejected(context: StepContext, from: ReplicaId, message: Rejected): void {
   const { core } = context;

@@ -23,12 +23,12 @@ const FETCH_DELAY_TICKS = 3;
  * off, this replica does not wait so long.
  */
 const FETCH_TICKS = 300;
-/** Backpressure: no more slots are fetched while this much of them waits to be applied. */
+/** Backpressure: no more slots are fetched while this many chosen bytes wait to be applied. */
 const MAX_UNAPPLIED_BYTES = 8 * 1024 * 1024;
 
 type FetchedSlots = Pick<Extract<Input, { type: 'fetched' }>, 'proposals' | 'floor'>;
 
-/** Forgets the peer's trim floor too, because the peer may have the slots again by now. */
+/** Notes a failed snapshot, and forgets the peer's trim floor: it may have the slots again. */
 export function receiveSnapshotFailed({ learner }: CoreState, from: ReplicaId): void {
   const { fetching } = learner;
   if (fetching?.from !== from || fetching.what !== 'snapshot') return;

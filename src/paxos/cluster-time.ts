@@ -19,7 +19,7 @@ import type { Command, Proposal } from './command.ts';
 import type { CoreState } from './core-state.ts';
 import type { StepContext } from './step-context.ts';
 
-/** Records a stamp of a ballot whose `NOOP` is chosen. That of a higher ballot may be lower. */
+/** Records a timestamp of a ballot whose `NOOP` is chosen. A higher ballot may set time back. */
 export function noteStamp(core: CoreState, ballot: Ballot, stampMs: number): void {
   if (isHigher(core.stampBallot, ballot)) return;
   core.stampMs = isSame(core.stampBallot, ballot) ? Math.max(core.stampMs, stampMs) : stampMs;

@@ -28,7 +28,7 @@ interface Batch {
 interface Noop {
   readonly type: 'noop';
   readonly timeMs: number;
-  /** The ballot of the leader that first proposed it. */
+  /** The ballot of the leader that first proposed this `NOOP`. */
   readonly ballot: Ballot;
 }
 
@@ -84,7 +84,7 @@ export function commandBytes(command: Command): number {
   }
 }
 
-/** Four bytes at a time, because a batch can have megabytes, and heartbeats wait meanwhile. */
+/** Compares four bytes at a time, because a batch of megabytes would otherwise delay heartbeats. */
 function isSameBytes(a: Uint8Array, b: Uint8Array): boolean {
   const { length } = a;
   if (length !== b.length) return false;

@@ -74,9 +74,9 @@ export interface LearnerState {
    * Peers that failed to send slots while this replica was behind, latest last. Asked again last.
    */
   failed: readonly ReplicaId[];
-  /** Peers that failed to send a snapshot in the same period. */
+  /** Peers that failed to send a snapshot since this replica fell behind. */
   failedSnapshots: readonly ReplicaId[];
-  /** The last peer in the same period whose slots came after the replica had stopped waiting. */
+  /** The last peer in this catch-up whose slots arrived after the replica had stopped waiting. */
   slowPeer: ReplicaId | undefined;
   /** The last fetch brought nothing, so the next one waits. */
   isPausing: boolean;
@@ -122,7 +122,7 @@ export interface PromiseReport {
 
 export interface Checking {
   readonly name: 'checking';
-  /** The ballot that the campaign would use. Each grant names it. */
+  /** The ballot that the campaign would use. Each pre-vote names it. */
   readonly ballot: Ballot;
   readonly granted: Set<ReplicaId>;
   wasRefused: boolean;
@@ -158,7 +158,7 @@ export interface ReadRound {
   nonce: number;
   readonly readIndex: Slot;
   confirmed: Set<ReplicaId>;
-  /** Only a quorum was asked. */
+  /** Whether this read round asked only the fastest quorum instead of all peers. */
   isNarrow: boolean;
   readonly waiters: readonly ReadWaiter[];
   /** Ticks since the last `confirmLeader` was sent. */
@@ -177,7 +177,7 @@ export interface Lease {
 
 /** The read leases that this acceptor has granted, timed by its own clock. */
 export interface Grants {
-  /** Set at the start: by this time every lease granted before the restart has ended. */
+  /** Set at startup: the time by which every lease granted before the restart has expired. */
   silentUntilMs: number;
   last: { readonly ballot: Ballot; readonly untilMs: number } | undefined;
 }
@@ -266,7 +266,7 @@ export interface CoreState {
   isSuspect: boolean;
   /** Reported by the last tick: a write has been pending for too long for this replica to lead. */
   diskStalled: boolean;
-  /** Reported by the last tick: how much longer than the least to wait (timeouts.ts). */
+  /** Ticks to add to the minimum timeout, as reported by the last tick (timeouts.ts). */
   extraTicks: number;
   role: Role;
   /** Number of writes requested so far. */
@@ -317,14 +317,14 @@ export interface CoreOptions {
   readonly membership: Membership;
   readonly limits: CoreLimits;
   readonly recovered: Recovered;
-  /** Defaults to the incarnation in the membership. */
+  /** This replica's incarnation. Defaults to the one in the membership. */
   readonly incarnation?: Incarnation | undefined;
-  /** Defaults to false. */
+  /** Whether the replica may have forgotten votes (suspect.ts). Defaults to false. */
   readonly isSuspect?: boolean;
   /** Seed for drawing timeouts; any integer. */
   readonly seed: number;
   /**
-   * Must be a number that this replica never used, also not before a restart. Draw it at random.
+   * The initial nonce. Draw it at random: this replica must never reuse one, even after a restart.
    */
   readonly firstNonce: number;
   readonly nowMs: number;

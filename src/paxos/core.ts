@@ -204,7 +204,7 @@ function receiveInEpoch(
   }
 }
 
-/** These messages may only come from the replica that owns their ballot. */
+/** Whether the sender owns the message's ballot. Raises an alarm if it does not. */
 function isFromOwner(
   context: StepContext,
   from: ReplicaId,

@@ -15,8 +15,8 @@ export type Input =
   | { readonly type: 'message'; readonly from: ReplicaId; readonly message: Message }
   /**
    * One unit of logical time. `diskStalled`: a write has been pending for too long to lead.
-   * `extraTicks`: how much longer than the least to wait for others (timeouts.ts); 0 if absent.
-   * `missedTicks`: how many ticks the replica was not running. They are nobody's silence.
+   * `extraTicks`: how many ticks to add to the minimum timeout (timeouts.ts); 0 if absent.
+   * `missedTicks`: how many ticks the replica was not running. They count toward no timeout.
    * `isPromisePending`: the write of the latest promise is not durable yet.
    * `isLeaderSending`: a message from the leader has partly arrived.
    */

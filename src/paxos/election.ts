@@ -10,7 +10,7 @@ import { draw } from './random.ts';
 import { graceTicksOf } from './timeouts.ts';
 import { reportRole, type StepContext } from './step-context.ts';
 
-/** Failed campaigns make timeouts 2, then 4 times as long, and no longer than that. */
+/** Maximum backoff factor: failed campaigns make election timeouts 2, then 4 times as long. */
 const MAX_BACKOFF = 4;
 
 /**
@@ -40,14 +40,14 @@ export function hearBallot(
     election.timeoutTicks = withBackoff(election, drawTimeout(core));
   }
   if (leads) election.leader = ballot.leader;
-  // The back-off was for the campaigns. It must not delay the end of the leader that they brought.
+  // Drop the campaign backoff once there is a leader, so that its failure is detected promptly.
   if (leads && election.timeoutTicks > longestTimeout(core))
     election.timeoutTicks = drawTimeout(core);
   if (core.role.name === 'checking') core.role = { name: 'follower' };
   if (election.leader !== before || (isNew && leads)) reportRole(context, 'heard a leader');
 }
 
-/** Returns whether this is a sign of life: the latest heartbeat of the highest ballot heard. */
+/** Notes a heartbeat. Only the newest of the highest ballot resets the timer and returns true. */
 export function hearHeartbeat(context: StepContext, { ballot, beat }: Heartbeat): boolean {
   const { election } = context.core;
   const isLatest = !isSame(ballot, election.heard) || beat > election.beat;
@@ -99,7 +99,7 @@ export function stepDown(context: StepContext, why: string): void {
   reportRole(context, why);
 }
 
-/** Gives up a campaign or the check before it. The next one waits for a random, growing time. */
+/** Gives up a campaign or its pre-vote. The next one waits for a backoff with jitter. */
 export function backOff(context: StepContext, why: string): void {
   const { core } = context;
   const { election } = core;
@@ -138,14 +138,14 @@ function placeAfter({ membership, self }: CoreState, leader: ReplicaId): number 
   return votersOf(membership).filter(({ id }) => isBetween(id)).length;
 }
 
-/** Lengthens a timeout by the number of campaigns that failed after the last chosen slot. */
+/** Applies exponential backoff for the campaigns that failed since the last chosen slot. */
 export function withBackoff({ failedCampaigns }: CoreState['election'], ticks: number): number {
   return ticks * Math.min(2 ** failedCampaigns, MAX_BACKOFF);
 }
 
 /**
- * The random part only has to keep replicas from campaigning at the same moment. Half of the
- * timeout is many times as long as a campaign.
+ * Draws an election timeout. The jitter only has to keep replicas from campaigning at the same
+ * moment, and half of the timeout is many times as long as a campaign.
  */
 function drawTimeout(core: CoreState): number {
   return draw(core.election, core.limits.leaderTimeoutTicks, longestTimeout(core));

@@ -12,7 +12,7 @@ interface EpochBegin {
 }
 
 export interface EpochHistory extends EpochBegin {
-  /** Without void proposals, ascending by slot. */
+  /** The log's proposals in slot order, without the void ones above a stop. */
   readonly proposals: readonly EpochProposal[];
 }
 

@@ -41,7 +41,7 @@ const RETRANSMIT_SLOTS = 4;
  * it again sooner would only delay it further.
  */
 const BYTES_PER_TICK = 64 * 1024;
-/** The same once it has been sent twice. The link is then slow, and more copies would fill it. */
+/** Assumed throughput after a retransmission. The link is slow, and more copies would fill it. */
 const SLOW_BYTES_PER_TICK = 4 * 1024;
 /** For how many slots votes are kept, for inspecting the log and recognizing duplicate votes. */
 const RECENT_SLOTS = 1024;
@@ -142,7 +142,7 @@ export function proposeStop(context: StepContext, membership: Membership): void 
   proposeCommand(context, core.role, { type: 'stop', timeMs: clusterTimeMs(context), membership });
 }
 
-/** 2a. Sent to the peers at once, in parallel with the leader's own write. */
+/** Phase 2a. Sends `accept` to the peers at once, in parallel with the leader's own write. */
 function proposeCommand(context: StepContext, role: Leader, command: Command): void {
   const { core } = context;
   const { epoch } = core.membership;
@@ -170,7 +170,7 @@ function proposeCommand(context: StepContext, role: Leader, command: Command): v
   role.recentVotes.delete(slot - RECENT_SLOTS);
 }
 
-/** From now on the next epoch may begin at any time, and its writes do not involve this leader. */
+/** Ends reads once a stop is proposed: the next epoch may then write without this leader. */
 function endReads(role: Leader, stop: Slot): void {
   role.stop = stop;
   role.lease = undefined;
@@ -220,7 +220,7 @@ function advanceLeader(context: StepContext, role: Leader): void {
   startReadRound(context, role);
 }
 
-/** Clients wait for these two moments, so they are not left to the next heartbeat. */
+/** Announces a chosen `NOOP` or a ready handover before the next heartbeat, as clients wait. */
 function announceIfAwaited(context: StepContext, role: Leader, before: Slot): void {
   const { core } = context;
   const isNoopNew = before < role.firstOwnSlot && isNoopChosen(core);

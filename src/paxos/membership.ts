@@ -7,10 +7,10 @@
 import type { ReplicaId } from './ballot.ts';
 import { type Level, levelOf } from './cluster-level.ts';
 
-/** 32 hexadecimal digits, drawn at random when a data directory is created. */
+/** The id of a data directory: 32 hexadecimal digits, drawn at random when it is created. */
 export type Incarnation = string;
 
-/** From 1. Each epoch has one membership. */
+/** An epoch number, counted from 1. Each epoch has one membership. */
 export type Epoch = number;
 export const FIRST_EPOCH: Epoch = 1;
 
@@ -32,23 +32,23 @@ export interface Member extends Address {
 }
 
 export interface QuorumSizes {
-  /** Number of promises or campaign checks that a campaign needs. */
+  /** Number of promises or pre-votes that a campaign needs. */
   readonly phase1: number;
   /** Number of voters that must accept a proposal, confirm a read, or be reachable for a leader. */
   readonly phase2: number;
 }
 
 export interface Membership {
-  /** 32 hexadecimal digits, drawn at random when the cluster was founded. */
+  /** The cluster's id: 32 hexadecimal digits, drawn at random when it was founded. */
   readonly clusterId: string;
   readonly epoch: Epoch;
   readonly members: readonly Member[];
   readonly quorums: QuorumSizes;
-  /** Absent at level 1. Read it with `levelOf`. */
+  /** The cluster level; absent at level 1. Read it with `levelOf`. */
   readonly level?: Level;
 }
 
-/** Includes members without a vote. */
+/** Maximum cluster size, including members without a vote. */
 export const MAX_MEMBERS = 64;
 
 /** Majorities for both phases, which is the default. */

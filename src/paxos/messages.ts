@@ -75,7 +75,7 @@ export interface PromiseMessage {
   readonly accepted: readonly Proposal[];
 }
 
-/** 2a. */
+/** Phase 2a: the leader asks acceptors to accept a command for a slot. */
 export interface Accept {
   readonly type: 'accept';
   readonly epoch: Epoch;
@@ -85,7 +85,7 @@ export interface Accept {
   readonly chosenUpTo: Slot;
 }
 
-/** 2b. */
+/** Phase 2b: an acceptor's vote for the leader's proposal in a slot. */
 export interface Accepted {
   readonly type: 'accepted';
   readonly epoch: Epoch;
@@ -105,7 +105,7 @@ export interface Heartbeat {
   readonly type: 'heartbeat';
   readonly epoch: Epoch;
   readonly ballot: Ballot;
-  /** Counts the heartbeats of this ballot from 1. Copies and late ones are not signs of life. */
+  /** Heartbeat number in this ballot, from 1. Duplicate or late ones reset no election timer. */
   readonly beat: number;
   readonly chosenUpTo: Slot;
   /**
@@ -127,7 +127,7 @@ export interface Freshness {
 }
 
 export interface LeaseGrant {
-  /** Copied from the heartbeat that this answers. */
+  /** The leader's send time, copied from the heartbeat that this grant answers. */
   readonly sentAtMs: number;
   /** For this long, by its own clock, the sender promises nothing to any other replica. */
   readonly forMs: number;
@@ -209,7 +209,7 @@ export interface Status {
   readonly promised: Ballot;
   readonly chosenUpTo: Slot;
   readonly appliedUpTo: Slot;
-  /** Hash of the state after slot `appliedUpTo`: 16 hexadecimal digits, or 32 for an old state. */
+  /** Hash of the state after slot `appliedUpTo`: 16 hex digits, or 32 for the legacy store. */
   readonly stateHash: string;
   readonly revision: number;
   readonly version: string;
@@ -218,11 +218,11 @@ export interface Status {
   /** The sender may have forgotten votes, so it does not vote (suspect.ts). */
   readonly suspect: boolean;
   readonly disk: CapacityLevel;
-  /** The room for more keys; absent if there is enough, or below level 4. */
+  /** How full the memory for keys is; absent if there is enough, or below level 4. */
   readonly memory?: CapacityLevel;
-  /** The room for responses in the layout of level 5; absent if there is enough, as always below it. */
+  /** How full the memory for stored responses is; absent if there is enough, or below level 5. */
   readonly responseMemory?: CapacityLevel;
-  /** How long its slowest recent disk operation took; absent if that was quick, or below level 4. */
+  /** The sender's recent peak disk latency; absent if its disk is fast, or below level 4. */
   readonly slowDiskMs?: number;
   /** Up to which write each other replica's log is known to have been durable. */
   readonly known: readonly {

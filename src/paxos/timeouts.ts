@@ -1,8 +1,8 @@
 /**
- * The timeouts in force. `leaderTimeoutTicks` is the least time that a replica waits. With each
+ * The effective timeouts. `leaderTimeoutTicks` is the minimum time that a replica waits. With each
  * tick the driver says how much longer to wait, because it has seen that the machine or the network
- * is slow (replica/adaptive-timeout.ts). Safety depends on none of this. Read leases do depend on time, so
- * they never use these timeouts.
+ * is slow (replica/adaptive-timeout.ts). Safety depends on none of this. Read leases do depend on
+ * time, so they never use these timeouts.
  */
 import type { CoreState } from './core-state.ts';
 

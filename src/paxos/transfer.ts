@@ -50,7 +50,7 @@ export function transfer(context: StepContext, to: ReplicaId): void {
   if (!takesLastBatch) tickTransfer(context, role);
 }
 
-/** A promise in advance costs an election if the successor fails, so it must look healthy. */
+/** Whether the successor looks healthy. If it fails, promising in advance costs an election. */
 function keepsUp({ learner, limits }: CoreState, role: Leader, to: ReplicaId): boolean {
   const silentTicks = role.ticksSinceHeard.get(to) ?? Infinity;
   if (role.unlinked.has(to) || silentTicks > limits.heartbeatTicks) return false;

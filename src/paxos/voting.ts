@@ -19,7 +19,7 @@ import { grantLease, isBoundByLease } from './read-lease.ts';
 import { followWithoutVote, mayVote } from './suspect.ts';
 import { sendAfter, sendNow, type StepContext } from './step-context.ts';
 
-/** Answers "would you promise?" without changing anything. */
+/** Answers a pre-vote ("would you promise?") without changing anything. */
 export function receiveCheckCampaign(
   context: StepContext,
   from: ReplicaId,
@@ -36,7 +36,7 @@ export function receiveCheckCampaign(
   });
 }
 
-/** 1a -> 1b. */
+/** Phase 1a -> 1b: answers a `prepare` with a promise or a rejection. */
 export function receivePrepare(context: StepContext, from: ReplicaId, message: Prepare): void {
   const { core } = context;
   if (isRoundTooHigh(context, from, message.ballot) || !mayVote(core)) return;
@@ -52,7 +52,7 @@ export function receivePrepare(context: StepContext, from: ReplicaId, message: P
   answerPrepare(context, from, message);
 }
 
-/** 2a -> 2b. */
+/** Phase 2a -> 2b: votes for the proposal in an `accept`, unless a higher ballot is promised. */
 export function receiveAccept(context: StepContext, from: ReplicaId, message: Accept): void {
   const { core } = context;
   const { epoch } = core.membership;

@@ -16,7 +16,7 @@ export interface AccessBootstrapOptions {
   readonly write: (operation: Operation, options: WriteOptions, done: () => void) => void;
 }
 
-/** If the outcome is not known after this, the leader tries again. */
+/** Timeout of the command that turns access control on. The leader then retries. */
 const DEADLINE_MS = 5_000;
 
 export class AccessBootstrap {

@@ -1,12 +1,13 @@
 /**
- * How long this replica waits for a leader, or as leader for its quorum. Each delay that it sees
- * asks for a timeout that would outlast it several times. The longest of these is in force, between
- * `leaderTimeoutTicks` and its bound. The core is told with each tick (paxos/timeouts.ts).
+ * The adaptive election timeout: how long a replica waits for a leader, or a leader for its quorum.
+ * Each observed delay calls for a timeout several times its length. The longest one applies,
+ * between `leaderTimeoutTicks` and the maximum. Each tick passes it to the core
+ * (paxos/timeouts.ts).
  *
- * - Silence alone is not a delay, as the peer may be dead. A message that arrives after all is.
- * - A delay beyond the bound was an outage. Waiting would not have helped, so it asks for nothing.
- * - A leader that was deposed and comes back may as well have been frozen or cut off, and the next
- *   such leader must be replaced as quickly. So that counts for little unless other things are slow.
+ * - Silence alone is not a delay, as the peer may be dead. A message that arrives late is.
+ * - A delay above the maximum was an outage. Waiting would not have helped, so it is ignored.
+ * - A deposed leader that comes back may have been frozen or partitioned, and the next such leader
+ *   must be replaced as quickly. So its delay has little weight unless other things are slow too.
  * - Delays are forgotten only while heartbeats arrive or are answered, so never in an election.
  */
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../paxos/ballot.ts';
@@ -18,7 +19,7 @@ import type { ReplicaLimits } from './limits.ts';
 
 const DEPOSED = 'an election deposed a living leader';
 
-/** By what a delay is multiplied. A steady one needs less room than one that varies. */
+/** Safety factor for each kind of delay. Steady delays need less margin than variable ones. */
 const MARGINS = {
   'this replica stalled': 3,
   'heartbeats came late': 3,
@@ -30,12 +31,12 @@ const MARGINS = {
 
 export type Slowness = keyof typeof MARGINS;
 
-/** In least timeouts. After this long without a delay, things are calm, and all are forgotten. */
+/** All delays are forgotten after this many minimum election timeouts without a new one. */
 const RECENT_TIMEOUTS = 7;
-/** Until then an older delay still counts, but for at most `OLDER_FACTOR` times the recent ones. */
+/** Older delays last this many minimum timeouts, capped at `OLDER_FACTOR` times recent ones. */
 const KEPT_TIMEOUTS = 100;
 const OLDER_FACTOR = 4;
-/** A deposed leader asks for this share of the least timeout, or twice what else is asked for. */
+/** A deposed leader adds up to this share of the minimum timeout, or twice any other delay's. */
 const DEPOSED_SHARE = 0.2;
 
 interface Delay {
@@ -47,12 +48,12 @@ interface Delay {
 export class AdaptiveTimeout {
   readonly #limits: ReplicaLimits;
   readonly #leastMs: number;
-  /** Each is later and shorter than the one before it. */
+  /** Observed delays. Each is newer and shorter than the one before it. */
   #delays: Delay[] = [];
   #recentFromMs = Number.NEGATIVE_INFINITY;
   /** The latest heartbeat of each peer. */
   readonly #heartbeats = new Map<ReplicaId, { ballot: Ballot; beat: number; atMs: number }>();
-  /** The latest check, campaign and leadership. They are kept, because late answers matter most. */
+  /** The latest pre-vote, campaign and leadership, kept so that late responses can be timed. */
   readonly #asked = new Map<string, { role: Checking | Candidate; atMs: number }>();
   #led: { readonly ballot: Ballot; readonly beats: Beats } | undefined;
   #ledAtLastTick = false;
@@ -62,7 +63,7 @@ export class AdaptiveTimeout {
     this.#leastMs = limits.core.leaderTimeoutTicks * limits.tickMs;
   }
 
-  /** How much longer than the least to wait. */
+  /** Ticks added to the minimum election timeout. */
   get extraTicks(): number {
     const recent = this.#delays.find(({ atMs }) => atMs >= this.#recentFromMs);
     return Math.min(this.#delays[0]?.extraTicks ?? 0, OLDER_FACTOR * (recent?.extraTicks ?? 0));
@@ -72,12 +73,12 @@ export class AdaptiveTimeout {
     return this.extraTicks * this.#limits.tickMs;
   }
 
-  /** The timeout in force. */
+  /** The current election timeout. */
   get timeoutMs(): number {
     return this.#leastMs + this.extraMs;
   }
 
-  /** Why the timeout is longer than the least; `undefined` if it is not. */
+  /** Why the election timeout is above its minimum; `undefined` if it is not. */
   get cause(): Slowness | undefined {
     return this.#delays[0]?.cause;
   }
@@ -96,7 +97,7 @@ export class AdaptiveTimeout {
     if (this.#delays.length > 0 && needsNobody()) this.#forget(nowMs);
   }
 
-  /** Call it before the core gets the message. */
+  /** Measures delays from an incoming message. Call it before the core gets the message. */
   hear(core: CoreState, nowMs: number, from: ReplicaId, message: Message): void {
     this.#noteRole(core, nowMs);
     this.#hearFormerLeader(core, nowMs, from, message);
@@ -106,13 +107,13 @@ export class AdaptiveTimeout {
       const asked = this.#asked.get(message.type === 'promise' ? 'candidate' : 'checking');
       if (asked === undefined || !isSame(asked.role.ballot, message.ballot)) return;
       if (core.role.name === 'leader' || core.election.leader !== undefined) return;
-      // A check is repeated until it is granted, so only an answer after its end proves a delay.
+      // A pre-vote is resent until granted, so only a response after it has ended proves a delay.
       if (message.type === 'campaignChecked' && core.role.name !== 'follower') return;
       this.#note('round trips were long', nowMs - asked.atMs, nowMs);
     }
   }
 
-  /** The peer has probably ended. If it is heard again, that is not a late message. */
+  /** Forgets a disconnected peer, which has probably exited, so its next message is not late. */
   linkClosed(peer: ReplicaId): void {
     this.#heartbeats.delete(peer);
   }
@@ -148,14 +149,14 @@ export class AdaptiveTimeout {
     const lateMs = isNext ? nowMs - last.atMs - intervalMs : 0;
     this.#note('heartbeats came late', lateMs, nowMs);
     if (fresh !== undefined) {
-      // The nonce is the time of an answer, which then waited for this heartbeat (freshness.ts).
+      // The nonce is when this replica sent the response that this heartbeat echoes (freshness.ts).
       const answeredAtMs = fresh.nonce - core.firstNonce;
       this.#note('round trips were long', nowMs - answeredAtMs - intervalMs, nowMs);
     }
     this.#forget(nowMs);
   }
 
-  /** Only the time that a quorum takes counts, so a distant or frozen minority changes nothing. */
+  /** Times how long a quorum takes to answer a heartbeat. A slow minority has no effect. */
   #hearAnswer(core: CoreState, nowMs: number, from: ReplicaId, message: Heard): void {
     if (this.#led === undefined || !isSame(this.#led.ballot, message.ballot)) return;
     const { beats } = this.#led;
@@ -184,7 +185,7 @@ export class AdaptiveTimeout {
     this.#delays = [...longer, { atMs: nowMs, extraTicks, cause }];
   }
 
-  /** A leader that comes back sees delays first, and only then that it has been deposed. */
+  /** Reclassifies the delays that a returning leader saw just before learning it was deposed. */
   #discountAbsence(nowMs: number): void {
     const absence = this.#delays.find(({ atMs }) => atMs > nowMs - this.#leastMs);
     if (absence === undefined) return;

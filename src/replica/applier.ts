@@ -51,11 +51,11 @@ export interface AppliedStore extends StoreBeforeSlot {
   readonly ballot: Ballot;
   readonly timeMs: number;
   readonly pendingBytes: number;
-  /** Of the next slot. Undefined if no applied slot has named a membership. */
+  /** The epoch of the next slot. `membership` is undefined until an applied slot sets one. */
   readonly epoch: { readonly membership: Membership | undefined };
   load(keys: readonly Key[], done: (error: Error | undefined) => void): void;
   keys(query: KeysQuery, done: (error: Error | undefined, keys: readonly Key[]) => void): void;
-  /** The change becomes visible at the last step. */
+  /** Applies a slot's changes in steps. They become visible at the last step. */
   applySteps(change: {
     readonly slot: Slot;
     readonly timeMs: number;
@@ -69,7 +69,7 @@ export interface AppliedStore extends StoreBeforeSlot {
 
 export interface ApplierOptions {
   readonly store: AppliedStore;
-  /** What the store says about access control. */
+  /** The access control state, as loaded from the store. */
   readonly access: AccessState;
   /** The level of the first epoch. The state names the level of every later epoch. */
   readonly firstLevel: Level;
@@ -84,7 +84,7 @@ export interface ApplierOptions {
   /** `system`: the system keys that the slot wrote, without those that it deleted. */
   readonly onApplied: (slot: Slot, system: readonly Key[]) => void;
   readonly onFailed: (error: Error) => void;
-  /** Applying starts to wait for the disk. Call the returned function when it continues. */
+  /** Starts timing a wait for the disk. Call the returned function when the wait ends. */
   readonly watchDisk: () => () => void;
 }
 
@@ -104,13 +104,13 @@ interface Reading extends RangeRead {
  */
 type Pause = 'command' | number | Reading | ValueRead;
 
-/** To decode a transaction or role of more than this size, or check its rights, may use up a turn. */
+/** Decoding or authorizing a transaction or role above this size may take a whole loop turn. */
 const LONG_BYTES = 64 * 1024;
-/** A change of one token goes through all. With more than these, each gets a turn of its own. */
+/** An access change visits all tokens, users and roles. Above this many, it ends the turn. */
 const MANY_TOKENS = 256;
 /** A command that is applied in steps costs as much as several keys, even if it changes one. */
 const COMMAND_BYTES = 4 * KEY_BYTES;
-/** Values are loaded ahead up to this size. More could push the first ones out of the cache. */
+/** Maximum bytes of values to prefetch. More could evict the first ones from the cache. */
 const LOAD_BYTES = 1024 * 1024;
 
 export class Applier {
@@ -136,7 +136,7 @@ export class Applier {
     this.#bulkLimits = { ...options.limits, deletedKeys };
   }
 
-  /** Access control after the last applied slot. Another object after each change. */
+  /** Access control state after the last applied slot. Each change creates a new object. */
   get access(): AccessState {
     return this.#access;
   }
@@ -182,7 +182,7 @@ export class Applier {
     }
   }
 
-  /** Counts a step on one key, unless it uses up the turn. */
+  /** Charges one key to this turn's budget. Returns false if the applier must yield instead. */
   #goesOn(bytes: number): boolean {
     const keys = this.#keys + 1 + bytes / KEY_BYTES;
     if (keys >= this.#options.limits.applyKeys) return false;
@@ -197,14 +197,14 @@ export class Applier {
   }
 
   /**
-   * A disk that hangs here must be noticed: while nothing is applied, nothing new is proposed or
-   * written either, so no other disk operation would reveal it.
+   * Whether applying must wait for a state flush. The wait is timed to detect a hung disk: while
+   * nothing is applied, nothing is proposed or written, so no other operation would reveal it.
    */
   #mustWait(): boolean {
     const { limits, store, watchDisk } = this.#options;
     const { pendingBytes } = store;
     const isFull = this.#isHeld || pendingBytes >= limits.unflushedBytes;
-    // A state that moves makes room bit by bit, which shows that its disk answers.
+    // During a migration, pending bytes drain gradually, which shows that the disk is not hung.
     if (!isFull || pendingBytes < this.#pendingBytes) {
       this.#unwatch?.();
       this.#unwatch = undefined;
@@ -401,8 +401,8 @@ function keysOf(
 }
 
 /**
- * None if the batch is void: a later leader has announced itself, and its commands may have been
- * submitted again (writes/stamp.ts). A batch is only ever chosen in the epoch of its ballot.
+ * The commands of a slot. A batch from before the latest leader's ballot is void and has none: they
+ * may have been resubmitted (writes/stamp.ts). A batch is only chosen in the epoch of its ballot.
  */
 export function commandsToApply(command: Command, mark: Ballot): readonly Uint8Array[] {
   if (command.type !== 'batch') return [];

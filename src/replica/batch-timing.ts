@@ -13,25 +13,25 @@ import type { Scheduler } from './ports.ts';
 export interface Gathering {
   /** A batch of this many requests is cut at once. */
   readonly enough: number;
-  /** How long to wait for more. */
+  /** Maximum time to wait for more requests to join a batch. */
   readonly gatherMs: number;
 }
 
 export const WRITE_BATCHING: Gathering = { enough: 192, gatherMs: 5 };
 export const READ_BATCHING: Gathering = { enough: 32, gatherMs: 2 };
 
-/** Below this number of open requests, there is no waiting. */
+/** With fewer concurrent requests than this, batches are cut without delay. */
 const MIN_OPEN = 16;
-/** Share of the usual number of requests that is enough. Some clients pause or leave. */
+/** A batch is cut at this share of the usual request count, since some clients pause or leave. */
 const SHARE = 0.9;
-/** For longer commands, the cost of a slot hardly matters. */
+/** Above this mean command size, batches are not delayed: the per-slot overhead hardly matters. */
 const MAX_MEAN_BYTES = 4_096;
 
 export class BatchTiming {
   readonly #gathering: Gathering;
   readonly #scheduler: Pick<Scheduler, 'every'>;
   readonly #wake: () => void;
-  /** Requests that were open when the last batches were cut: queued, or in a batch. */
+  /** Decaying peak of the requests that were queued or in flight when recent batches were cut. */
   #usual = 0;
   #waitsSinceMs: number | undefined;
   #stopTimer: (() => void) | undefined;
@@ -65,7 +65,7 @@ export class BatchTiming {
     return Math.max(0, Math.round(this.#waitsSinceMs + gatherMs - nowMs));
   }
 
-  /** A batch was cut while this many requests were open. */
+  /** Records that a batch was cut while `open` requests were queued or in flight. */
   cut(open: number, requests: number, bytes: number): void {
     this.#endWait();
     this.#waitsSinceMs = undefined;

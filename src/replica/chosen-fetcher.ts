@@ -20,12 +20,12 @@ export interface ChosenFetcherOptions {
 
 /** A response is never limited to less than `catchUpBytes` divided by this. */
 const MAX_DIVISOR = 64;
-/** Backpressure: this much is fetched while as much before it is written to the log, and no more. */
+/** Backpressure: one batch of this size may be fetched while the previous one is being written. */
 const BATCH_BYTES = 2 * 1024 * 1024;
 
 export class ChosenFetcher {
   readonly #options: ChosenFetcherOptions;
-  /** The open requests whose response may take the link. */
+  /** Open fetches that are still wanted. The first to receive bytes cancels the others. */
   #wanted: readonly ChosenRequest[] = [];
   /**
    * Shortens the responses after one was cut off, until the replica has caught up. Versions up to

@@ -7,7 +7,7 @@
  * takes a tenth of a leader's time. Here the `Map` is replaced now and then, which ends the chain.
  */
 
-/** The map is copied after so many deletions, and at least as many as it has entries. */
+/** The map is copied after this many deletions, or as many as it has entries if that is more. */
 const RENEWAL_DELETIONS = 256;
 
 export class ChurnMap<Key, Value> {
@@ -35,7 +35,7 @@ export class ChurnMap<Key, Value> {
     return this.#map.delete(key);
   }
 
-  /** Oldest first. It skips entries that are deleted meanwhile, and may skip those that are added. */
+  /** Iterates oldest first. Skips entries deleted meanwhile, and may skip newly added ones. */
   *values(): Generator<Value, void, void> {
     const map = this.#map;
     for (const [key, value] of map) {

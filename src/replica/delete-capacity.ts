@@ -10,7 +10,7 @@ import type { State } from '../storage/state/state.ts';
 import type { DiskSpace } from './ports.ts';
 
 const ALWAYS_ACCEPTED_BYTES = 2 * 1024 * 1024;
-/** The rest is for the cleaner, and for the error of the estimate. */
+/** Share of free space that tombstones may take. The rest covers cleaning and estimation error. */
 const USABLE_SHARE = 2 / 3;
 
 export function outgrowsDisk(
@@ -21,12 +21,12 @@ export function outgrowsDisk(
 ): boolean {
   if (reclaimer === undefined) return false;
   const bytes = deletedBytes(operation, (range) => reclaimer.tombstoneBytes(range));
-  // Peers report only a level. A disk counts as full with about this much left.
+  // Peers report a capacity level, not bytes, so estimate what a `full` disk has left.
   const leftBytes = Math.min(freeBytes, isAnyDiskFull ? headroomBytes + memoryBytes : Infinity);
   return bytes > Math.max(ALWAYS_ACCEPTED_BYTES, USABLE_SHARE * leftBytes);
 }
 
-/** Of two branches, the larger one counts. */
+/** Estimated tombstone bytes of range deletes. A transaction counts its larger branch. */
 function deletedBytes(step: Operation | Action, bytesOf: (range: KeyRange) => number): number {
   if (step.type === 'deleteKeys') return bytesOf({ start: step.start, end: step.end });
   if (step.type === 'deleteRange' || step.type === 'deletePrefix')

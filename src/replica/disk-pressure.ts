@@ -22,7 +22,7 @@ import { bestSuccessor, hasVoted, needsSnapshot } from './membership/leadership-
 import type { MemberStatus, Peers } from './peers.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
 
-/** If no candidate has taken over, the leader leads on for this many status intervals. */
+/** If no candidate takes over, the leader waits this many status intervals before retrying. */
 const LEADS_ON_STATUSES = 50;
 
 export interface DiskPressureOptions {
@@ -50,7 +50,7 @@ export class DiskPressure {
   get isGrowthRefused(): boolean {
     const { diskSpace, loop } = this.#options;
     if (loop.core.role.name !== 'leader') return false;
-    // The writes of one status interval could take all that is left of this disk.
+    // Recheck now: writes could fill the rest of this disk before the next status interval.
     if (diskSpace.level === 'full') {
       this.#report();
       this.#checkVoters();
@@ -58,7 +58,7 @@ export class DiskPressure {
     return this.#isGrowthRefused;
   }
 
-  /** For an operator; `undefined` if there is enough room. */
+  /** The operator's warning about low disk space; `undefined` if there is enough. */
   get warning(): string | undefined {
     return diskWarning(this.#options.diskSpace.level);
   }
@@ -71,7 +71,7 @@ export class DiskPressure {
     return isLeader && outgrowsDisk(operation, store, diskSpace, this.#isVoterFull);
   }
 
-  /** Called once per status interval. */
+  /** Rechecks disk space, and hands over leadership if needed. Called once per status interval. */
   tick(): void {
     const { diskSpace, loop } = this.#options;
     this.#report();
@@ -138,7 +138,7 @@ const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
     'replica, writes that add data are refused until there is room; deletes are still accepted',
 };
 
-/** For an operator; `undefined` if there is enough room. */
+/** The operator's warning for a disk capacity level; `undefined` if there is enough space. */
 export function diskWarning(level: CapacityLevel): string | undefined {
   return WARNINGS[level];
 }

@@ -1,7 +1,7 @@
 /**
- * Finding out that the disk hangs, so that a leader steps down. A hung disk reports no error: reads
- * and writes just do not return. Housekeeping watches how long the log's writes take, and how long
- * the reads that are noted here take.
+ * Detects a hung disk, so that a leader can step down. A hung disk reports no error: reads and
+ * writes just do not return. Housekeeping watches the duration of log writes, and of the reads that
+ * are registered here.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
@@ -11,10 +11,10 @@ import { isPhase2Quorum, isVoter } from '../paxos/membership.ts';
 
 /** A disk is faster than another if it takes less than this share of the other's time. */
 const FASTER = 0.5;
-/** In disk timeouts: from when on an operation is reported to the peers, and for how long. */
+/** When a slow disk operation is reported to peers, and for how long, in disk timeouts. */
 const REPORTED_FROM = 0.25;
 const REPORTED_FOR = 2;
-/** In disk timeouts. After this long the replica is not ready, whatever the other disks do. */
+/** A stall of this many disk timeouts makes the replica unready, even if all disks are slow. */
 const HUNG_AFTER = 5;
 
 /** Compares this replica's disk with its peers'. If all are slow, another leader is no better. */
@@ -34,7 +34,7 @@ export class DiskSpeed {
     if (isOld || busyMs > this.#slowest.tookMs) this.#slowest = { tookMs: busyMs, atMs: nowMs };
   }
 
-  /** What the peers are told; `undefined` if the disk is quick. */
+  /** The recent peak disk latency to report to peers; `undefined` if the disk is fast. */
   get slowMs(): number | undefined {
     const { tookMs } = this.#slowest;
     return tookMs > REPORTED_FROM * this.#timeoutMs ? Math.ceil(tookMs) : undefined;
@@ -45,8 +45,8 @@ export class DiskSpeed {
   }
 
   /**
-   * Whether this replica should not lead. `slowDiskMsOf` is `undefined` for a peer that is not
-   * heard. Such a peer may be part of a faster quorum, but is not evidence of one.
+   * Whether this replica's disk is too slow for it to lead. `slowDiskMsOf` is `undefined` for an
+   * unreachable peer, which may be part of a faster quorum but is not evidence of one.
    */
   isStalled(
     { membership, self }: Pick<CoreState, 'membership' | 'self'>,
@@ -72,7 +72,7 @@ export class DiskWaits {
   readonly #startedAtMs = new Map<number, number>();
   #count = 0;
 
-  /** Call the returned function when the operation has ended. */
+  /** Starts timing a disk operation. Call the returned function when it has ended. */
   begin(nowMs: number): () => void {
     this.#count += 1;
     const wait = this.#count;
@@ -94,7 +94,7 @@ export interface DiskProbeOptions {
     readonly core: Pick<CoreState, 'role'> & { readonly learner: { readonly chosenUpTo: Slot } };
     readonly commit: { probe(): void };
   };
-  /** The disk is tested after this many ms without a newly chosen slot, and again each time. */
+  /** Interval between disk probes while no new slot is chosen. */
   readonly afterMs: number;
 }
 
@@ -113,7 +113,7 @@ export class DiskProbe {
     this.#options = options;
   }
 
-  /** Call it only within a turn of the loop. */
+  /** Probes the disk if proposals are stuck. Call it only within a turn of the loop. */
   tick(nowMs: number): void {
     const { afterMs, loop } = this.#options;
     const { learner, role } = loop.core;

@@ -31,7 +31,7 @@ export interface HashedSlot {
 export interface DivergenceOptions {
   readonly self: ReplicaId;
   readonly membership: Membership;
-  /** The state at start. */
+  /** The state's slot and hash at startup. */
   readonly start: HashedSlot;
   /** Called once, when a majority of the voters holds another state. */
   readonly onDiverged: (reason: string, slot: Slot) => void;
@@ -90,7 +90,7 @@ export class Divergence {
     return !this.#isMajority((id) => id === this.#options.self || this.#agreeing.has(id));
   }
 
-  /** For an operator; `undefined` if no other replica is known to hold another state. */
+  /** The operator's warning about divergence; `undefined` if no peer's state is known to differ. */
   get warning(): string | undefined {
     if (this.#differing.size === 0) return undefined;
     const names = [...this.#differing].map(([id, reports]) => {
@@ -110,14 +110,14 @@ export class Divergence {
     }
   }
 
-  /** The state may have moved to the engine, whose hash is another. No slot need follow. */
+  /** Refreshes the hash after a flush: a migration changes it even if no slot is applied. */
   flushed(state: { readonly appliedUpTo: Slot; readonly hash: string }): void {
     if (state.appliedUpTo !== this.#latest.slot) return;
     this.#latest = { slot: state.appliedUpTo, hash: state.hash };
     this.#keep(this.#latest);
   }
 
-  /** The state of a replica that is no longer a member does not count. */
+  /** Switches to a new membership, and forgets the reports of removed or replaced replicas. */
   setMembership(membership: Membership): void {
     for (const id of [...this.#differing.keys(), ...this.#agreeing, ...this.#ahead.keys()]) {
       const member = memberOf(membership, id);
@@ -137,11 +137,11 @@ export class Divergence {
     this.#kept[hashed.slot % KEPT_SLOTS] = hashed;
   }
 
-  /** Ignores slots whose own hash is no longer kept: newer reports will follow. */
+  /** Compares a peer's hash with ours. Skips slots we no longer have: newer reports will follow. */
   #compare(from: ReplicaId, { slot, hash }: HashedSlot): void {
     const own = this.#kept[slot % KEPT_SLOTS];
     if (own?.slot !== slot) return;
-    // One of the two states has moved to the engine and the other has not yet.
+    // Only one of the two replicas has migrated to the engine, so the hashes are not comparable.
     if (isOfEngine(own.hash) !== isOfEngine(hash)) return;
     if (own.hash === hash) {
       this.#differing.delete(from);
@@ -162,7 +162,7 @@ export class Divergence {
     if (reports.size > KEPT_REPORTS && oldest !== undefined) reports.delete(oldest);
   }
 
-  /** Whether a majority reports this hash, which differs from the one of this replica. */
+  /** Calls `onDiverged` if a majority reports this hash, which differs from this replica's. */
   #judge({ slot, hash }: HashedSlot): void {
     const { onDiverged, self } = this.#options;
     const isOutvoted = this.#isMajority((id) => {
@@ -179,7 +179,7 @@ export class Divergence {
   }
 }
 
-/** The engine's hash has 16 hexadecimal digits and the old state's 32. They cannot be compared. */
+/** Engine hashes have 16 hex digits and legacy store hashes 32. They cannot be compared. */
 function isOfEngine(hash: string): boolean {
   return hash.length === 16;
 }

@@ -52,7 +52,7 @@ export interface HousekeepingOptions {
  * waking up costs more than the work that is done.
  */
 interface Pace {
-  /** The core gets this many ticks each time. */
+  /** Core ticks per firing of the timer. */
   readonly everyTicks: number;
 }
 
@@ -99,13 +99,13 @@ export class Housekeeping {
   beforeMessage(): void {
     if (this.#pace === BUSY || this.#options.loop.core.role.name !== 'follower') return;
     const ticks = this.#ticksSince();
-    // Ticks left for later would count as time that has passed since this message.
+    // Deliver elapsed ticks now, or they would later count as silence after this message.
     if (ticks < 1) return;
     this.#catchUp(ticks);
     if (this.#pace !== BUSY) this.#setPace(this.#idlePace());
   }
 
-  /** Call it at the end of each turn. If there is work again, the next tick comes soon. */
+  /** Returns to the fast tick rate if there is work again. Call it at the end of each turn. */
   onTurnEnd(): void {
     if (this.#pace !== BUSY && !this.#isIdle()) this.#setPace(BUSY);
   }
@@ -119,13 +119,13 @@ export class Housekeeping {
     const tick = (): void => (pace === BUSY ? this.#tick(1) : this.#catchUp(pace.everyTicks));
     this.#stopTicks = scheduler.every(pace.everyTicks * limits.tickMs, () => {
       this.#noteLateness();
-      // After a stall, what has arrived meanwhile is read before anybody is judged silent.
+      // After a stall, read the queued messages first, so that no peer is wrongly timed out.
       if (this.#lateMs > LATE_TICKS * limits.tickMs) scheduler.defer(() => loop.post(tick));
       else loop.post(tick);
     });
   }
 
-  /** Call it whenever the timer starts a new period. */
+  /** Records how late the timer is. Call it whenever the timer starts a new period. */
   #noteLateness(): void {
     const { clock, limits } = this.#options;
     const nowMs = clock.nowMs();
@@ -210,10 +210,10 @@ export class Housekeeping {
   }
 
   /**
-   * Time in which the process did not run is nobody's silence, so missed ticks are not made up for.
-   * But on a machine that lets every tick be late, a timeout that is n times the least would then be
-   * lengthened twice. So a late tick counts up to n times: it takes as many chances to hear the
-   * others as the least timeout has ticks, and at least the timeout in force.
+   * Ticks the core. Ticks missed while the process was stalled are not replayed, since no peer was
+   * at fault. But if every tick is late, a timeout already raised to n times the minimum would be
+   * stretched twice. So a late tick counts up to n times: timing out takes at least as many chances
+   * to hear peers as the minimum timeout has ticks, and at least the current timeout.
    */
   #tickCore(ticks: number, nowMs: number): void {
     const { diskSpeed, diskWaits, limits, loop, adaptiveTimeout, peers } = this.#options;

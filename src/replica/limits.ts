@@ -5,11 +5,11 @@ import { DEFAULT_LEASE_LIMITS, type LeaseLimits } from '../kv/leases/lease-opera
 import { type CoreLimits, DEFAULT_CORE_LIMITS } from '../paxos/core-limits.ts';
 import { DEFAULT_LOG_MARGINS, type LogMargins } from '../storage/log/trim-floor-keeper.ts';
 
-/** For sending the state to peers, and for fetching it from them. */
+/** Limits for sending snapshots to peers and fetching snapshots from them. */
 export interface SnapshotLimits {
   /** Size of the records in one chunk. A longer record gets a chunk of its own. */
   readonly chunkBytes: number;
-  /** The most that a sender reads, for all of its receivers together. */
+  /** Maximum read rate of a snapshot sender, across all of its receivers. */
   readonly bytesPerSecond: number;
   /** How many snapshots a replica keeps open for its peers. */
   readonly sent: number;
@@ -20,14 +20,14 @@ export interface SnapshotLimits {
   readonly tries: number;
 }
 
-/** For the scrub, which reads the whole state on the disk to find damaged or missing records. */
+/** Limits for the scrub, which reads the whole state on disk to find damaged or missing records. */
 export interface ScrubLimits {
   /** At start, the replica waits at most this long for the scrub before it serves requests. */
   readonly waitMs: number;
   /** The pause between two scrubs is 99 times the duration of the last one, within these bounds. */
   readonly leastPauseMs: number;
   readonly mostPauseMs: number;
-  /** Read in each tick while the replica serves requests. */
+  /** Bytes that the scrub reads per tick while the replica serves requests. */
   readonly pieceBytes: number;
 }
 
@@ -36,11 +36,11 @@ export interface ReplicaLimits {
   readonly tickMs: number;
   /** Size of the encoded commands in one slot. A longer command gets a slot of its own. */
   readonly slotBytes: number;
-  /** Writes that wait for an answer, and the size of their commands. */
+  /** Maximum number of pending writes, and maximum total size of their commands. */
   readonly pendingRequests: number;
   readonly pendingBytes: number;
   readonly pendingReads: number;
-  /** The leader timeout grows to at most this many times the least (adaptive-timeout.ts). */
+  /** The leader timeout grows to at most this many times its minimum (adaptive-timeout.ts). */
   readonly maxTimeoutFactor: number;
   /** A leader steps down if a disk operation takes longer than this, and other disks are faster. */
   readonly diskTimeoutMs: number;
@@ -48,30 +48,28 @@ export interface ReplicaLimits {
   readonly noLeaderMs: number;
   readonly requestSweepMs: number;
   readonly statusMs: number;
-  /** An unanswered read round is repeated after this. */
+  /** Timeout after which an unanswered read index request is retried. */
   readonly readRetryMs: number;
   /** The state is written when `flushBytes` are pending, or `flushMs` after the last write. */
   readonly flushBytes: number;
   readonly flushMs: number;
-  /** No more slots are applied while this much of the state waits to be written. */
+  /** Backpressure: no more slots are applied while this many bytes of state are unflushed. */
   readonly unflushedBytes: number;
-  /** What the keys of the state may take (memory-pressure.ts). */
+  /** Memory limit for the keys of the state (memory-pressure.ts). */
   readonly keyMemoryBytes: number;
-  /** How much is applied in one turn of the loop. */
+  /** Maximum commands and keys applied in one turn of the loop. */
   readonly applyCommands: number;
   readonly applyKeys: number;
   /** The most keys that one command may change. Must be the same on all replicas. */
   readonly changedKeys: number;
-  /** For the answers that are kept in case a client repeats its request. */
+  /** Limits on the responses that are stored in case a client retries its request. */
   readonly idempotency: IdempotencyLimits;
   readonly leases: LeaseLimits;
-  /**
-   * Writes, and slots of other leaders, that are traced at the same time. The rest get no trace.
-   */
+  /** Maximum writes, and slots of other leaders, traced at once. The rest get no trace. */
   readonly tracedWrites: number;
-  /** Messages between replicas that appear in the event stream. */
+  /** Maximum rate at which peer messages are sampled into the event stream. */
   readonly sampledMessagesPerSecond: number;
-  /** Events that wait for one reader. A reader that falls further behind is cut off. */
+  /** Maximum events queued for one reader. A reader that falls further behind is cut off. */
   readonly untakenEvents: number;
   /** How many watches are notified, and how many bytes they receive, in one turn. */
   readonly watchesPerTurn: number;

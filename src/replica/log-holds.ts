@@ -18,19 +18,19 @@ interface Hold {
   readonly stateSlot: Slot;
   /** The peer needs the log above this slot. */
   slot: Slot;
-  /** How far the peer was at the start. It may have lost the state that it had then. */
+  /** The peer's `chosenUpTo` when the hold began. It may have lost that state since. */
   readonly before: Slot;
   readonly sinceMs: number;
   /** When the peer last showed progress. */
   usedAtMs: number;
   /**
-   * The peer has caught up once it has this slot. It was applied here at the last look, if the peer
+   * The peer has caught up once it has this slot: our applied slot at the last check, if the peer
    * had started by then. Under load, the peer never has all of the later slots.
    */
   goal: Slot | undefined;
 }
 
-/** How far this replica and its peers are. */
+/** Log progress of this replica and its peers. */
 interface LearnerProgress {
   readonly learner: Pick<CoreState['learner'], 'appliedUpTo' | 'peersChosenUpTo'>;
 }
@@ -43,7 +43,7 @@ export class LogHolds {
     this.#idleMs = idleMs;
   }
 
-  /** A chunk of the state at this slot is sent to the peer. */
+  /** Starts or renews a hold on the log when a snapshot chunk is sent to the peer. */
   sent(core: LearnerProgress, to: ReplicaId, stateSlot: Slot, nowMs: number): void {
     const hold = this.#holds.get(to);
     if (hold?.stateSlot === stateSlot) {
@@ -55,7 +55,7 @@ export class LogHolds {
     }
   }
 
-  /** Looks above which slot the log must be kept; `undefined`: no peer needs it. */
+  /** The slot above which the log must be kept; `undefined` if no peer needs it. */
   lowest(core: LearnerProgress, nowMs: number): Slot | undefined {
     const { appliedUpTo, peersChosenUpTo } = core.learner;
     let lowest: Slot | undefined;

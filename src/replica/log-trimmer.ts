@@ -15,7 +15,7 @@ import { LogHolds } from './log-holds.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
 
 const NO_MARGINS: LogMargins = { slots: 0, bytes: 0, ageMs: 0, chainBytes: 0, heldBytes: 0 };
-/** The log keeps this share of its size on a disk that is short of space. No delete shrinks it. */
+/** Share of the usual log size kept when disk space is low. Deletes do not shrink the log. */
 const SHORT_DISK_SHARE = 1 / 4;
 
 export interface LogTrimmerOptions {
@@ -65,7 +65,7 @@ export class LogTrimmer {
     this.#holds.sent(this.#options.loop.core, to, slot, nowMs);
   }
 
-  /** Call it only within a turn of the loop. */
+  /** Trims the log if a check is due. Call it only within a turn of the loop. */
   tick(nowMs: number): void {
     const { limits, log, loop, store } = this.#options;
     if (this.#isLooking || nowMs - this.#lookedAtMs < limits.trimMs) return;
@@ -87,10 +87,7 @@ export class LogTrimmer {
     return { ...limits.logMargins, bytes: Math.ceil(SHORT_DISK_SHARE * limits.logMargins.bytes) };
   }
 
-  /**
-   * The log above this slot is kept for peers; infinite if none needs it or the disk is short of
-   * room.
-   */
+  /** The log above this slot is kept for peers. Infinite if none needs it or disk space is low. */
   #heldFrom(nowMs: number): Slot {
     const { diskSpace, loop, observe } = this.#options;
     const lowest = this.#holds.lowest(loop.core, nowMs);
@@ -102,11 +99,11 @@ export class LogTrimmer {
   }
 
   /**
-   * Does nothing if an old slot was accepted again meanwhile. The next look finds another place.
+   * Trims the log to `floor`, unless an old slot was accepted again. The next check then retries.
    */
   #trim(floor: TrimFloor): void {
     const { log, loop } = this.#options;
-    // Reset only now: a look that started earlier would begin below this floor and find nothing.
+    // Reset only now: an earlier search would begin below this floor and find nothing.
     this.#isLooking = false;
     if (loop.commit.settledUpTo(floor.slot) < floor.slot) return;
     log.trim(floor);

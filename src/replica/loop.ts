@@ -40,9 +40,9 @@ export interface LoopHandlers {
   /** Called before a stop command that leads to this membership is written to the log. */
   readonly onStop: (membership: Membership) => void;
   readonly onAlarm: (from: ReplicaId, reason: string) => void;
-  /** All events of the turn are handled: time to apply. */
+  /** Called once the turn's events are handled, to apply chosen slots. */
   readonly onEventsEnd: () => void;
-  /** Follows that: time to propose, forward and start reads. */
+  /** Called after `onEventsEnd`, to propose and forward writes and to start reads. */
   readonly onTurnEnd: () => void;
   /** A write of the log failed. `onFatal` follows. */
   readonly onWriteFailed: (error: Error) => void;
@@ -60,14 +60,14 @@ export interface LoopOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly catchUpBytes: number;
-  /** On success this loop is stopped. Otherwise `failed` is called, once. */
+  /** Fetches a peer's snapshot. Success stops this loop; otherwise `failed` is called once. */
   readonly fetchSnapshot: FetchSnapshot;
   readonly handlers: LoopHandlers;
   readonly stepWatchers: StepWatchers;
   readonly meter?: Meter | undefined;
 }
 
-/** For a shorter command, all stages together are too quick to delay a heartbeat. */
+/** The loop yields between stages for commands this long. Shorter ones cannot delay a heartbeat. */
 const LONG_BYTES = 512 * 1024;
 
 /** The stages of a turn, in their order. */
@@ -82,7 +82,7 @@ export class Loop {
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
   #isScheduled = false;
   #isStopped = false;
-  /** Index in `STAGES`. */
+  /** The stage at which the next turn resumes, as an index into `STAGES`. */
   #nextStage = 0;
   #hasHandledLong = false;
   #willWriteLong = false;
@@ -148,7 +148,7 @@ export class Loop {
     this.execute(effects);
   }
 
-  /** Sends no more votes. Call it only within a turn. */
+  /** Marks this replica as suspect, so it sends no more votes. Call it only within a turn. */
   suspect(): void {
     this.commit.dropHeld();
     this.input({ type: 'suspect' });
@@ -184,7 +184,7 @@ export class Loop {
     else if (stage === 'apply') handlers.onEventsEnd();
     else if (stage === 'turnEnd') handlers.onTurnEnd();
     else if (stage === 'write') this.#startWrite();
-    // Others wait for a vote or a promise. Only a leader adds to the write at the end of a turn.
+    // Write votes and promises early, since peers wait for them. Only a leader adds records later.
     else if (stage === 'vote' && this.core.role.name !== 'leader') this.#startWrite();
   }
 
@@ -295,7 +295,7 @@ export class Loop {
       else if (network.send(to, message)) this.#sent(to, message);
     };
     const { type } = message;
-    // A peer repeats its question, and a disk may hang for hours: keep only the latest answer.
+    // Peers retry, and a disk may hang for hours, so queue only the latest response to each peer.
     const replacesEarlier = type === 'leaderConfirmed' || type === 'rejected';
     this.commit.hold(after, release, replacesEarlier ? `${type} ${to}` : undefined);
   }

@@ -20,11 +20,11 @@ import type { ReplicaEvent } from './ports.ts';
 export interface SuspicionStore {
   /** Why this replica may have forgotten votes; `undefined` if there is no sign of that. */
   readonly suspicion: string | undefined;
-  /** Durable when it returns. The first reason is kept for ever. Throws if the disk fails. */
+  /** Durably marks the replica as suspect. The first reason is kept. Throws if the disk fails. */
   storeSuspicion(reason: string): void;
 }
 
-/** What an operator should know about a suspect. Follows the reason. */
+/** Advice for the operator of a suspect replica, appended to the reason. */
 export const SUSPECT_ADVICE =
   'the replica may have forgotten votes, so it no longer votes. It rejoins the cluster by itself ' +
   'once the leader can reach a quorum of the other replicas';
@@ -40,7 +40,7 @@ export function suspectIfLogIsShort(directory: SuspicionStore, recovered: Recove
 
 export interface Sender {
   readonly id: ReplicaId;
-  /** `undefined` if no member has that id. */
+  /** The sender's incarnation; `undefined` if no member has its id. */
   readonly incarnation: Incarnation | undefined;
 }
 
@@ -68,14 +68,12 @@ export class LostWriteDetector {
     return { sequence: log.durableSequence, witnessed };
   }
 
-  /**
-   * Call it when a message arrives: the membership may have changed when the message is handled.
-   */
+  /** Identifies a sender. Call it on arrival: the membership may change before the handler runs. */
   senderOf(id: ReplicaId): Sender {
     return { id, incarnation: this.#incarnationOf(id) };
   }
 
-  /** Call it before the message is handled, since it may make this replica a suspect. */
+  /** Checks a message for signs of lost writes. Call it first: it may make this replica suspect. */
   hear({ id, incarnation }: Sender, knownWrites: KnownWrites, message: PeerMessage): void {
     const { log, self } = this.#options;
     if (incarnation !== undefined)

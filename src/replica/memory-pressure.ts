@@ -29,7 +29,7 @@ import type { NotDoneReason, WriteOptions } from './outcomes.ts';
 import type { MemberStatus } from './peers.ts';
 import type { ReplicaEvent } from './ports.ts';
 
-/** While memory is short, the time of the state is at most this far behind. */
+/** While memory is low, the state's clock lags cluster time by at most this much. */
 const AGING_MS = 2_000;
 /** How much history stays once keys and tombstones exceed each share of the limit. */
 const HISTORY_LIMITS = [
@@ -37,7 +37,7 @@ const HISTORY_LIMITS = [
   { share: 1, historyMs: 1_000 },
   { share: 1 - SOFT_SHARE, historyMs: COMPACTED_MS },
 ] as const;
-/** Tombstones below this share of the limit are not worth the history, unless keys are refused. */
+/** History is not cut for tombstones below this share of the limit, unless keys are refused. */
 const MIN_TOMBSTONE_SHARE = 1 / 64;
 
 export interface MemoryPressureOptions {
@@ -68,12 +68,12 @@ export class MemoryPressure {
     this.#measure();
   }
 
-  /** This replica's room for keys. */
+  /** How full this replica's memory for keys is. */
   get level(): CapacityLevel {
     return this.#level;
   }
 
-  /** This replica's room for responses. `low`: only for those to writes that add no data. */
+  /** How full the memory for responses is. At `low`, only writes that add no data may store one. */
   get responseLevel(): CapacityLevel {
     return this.#responseLevel;
   }
@@ -110,7 +110,7 @@ export class MemoryPressure {
     );
   }
 
-  /** Called once per status interval. Followers keep count too, because they may lead next. */
+  /** Rechecks memory once per status interval. Followers do too, because they may lead next. */
   tick(nowMs: number): void {
     const { responseLevelOf, self, store } = this.#options;
     this.#measure();
@@ -171,14 +171,14 @@ export class MemoryPressure {
     const minBytes = this.#level === 'full' ? 0 : MIN_TOMBSTONE_SHARE * this.limitBytes;
     if (tombstoneBytes <= minBytes) return undefined;
     const limit = HISTORY_LIMITS.find(({ share }) => keyBytes > share * this.limitBytes);
-    // Hysteresis: all that an operator has deleted comes back, not only enough to pass the watermark.
+    // Hysteresis: reclaim all that an operator has deleted, not just enough to pass the watermark.
     return limit?.historyMs ?? (this.#isCuttingHistory ? COMPACTED_MS : undefined);
   }
 }
 
 const MEMORY_ADVICE = 'delete keys, or restart the replicas with more memory (limits.memoryBytes)';
 
-/** For a client, on both ports. */
+/** The error message that clients of both ports get when the memory for keys is full. */
 export const MEMORY_REFUSAL = `the keys nearly fill the memory of a replica, so no new ones are accepted: ${MEMORY_ADVICE}`;
 
 const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
@@ -187,7 +187,7 @@ const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
   full: `the memory for keys is nearly full, so new keys are refused while this replica votes: ${MEMORY_ADVICE}`,
 };
 
-/** For an operator; `undefined` if there is enough room. */
+/** The operator's warning about the memory for keys; `undefined` if there is enough. */
 export function memoryWarning(level: CapacityLevel): string | undefined {
   return WARNINGS[level];
 }
@@ -197,7 +197,7 @@ const RESPONSE_ADVICE =
 
 export const RESPONSE_REFUSAL = `the responses stored for retries fill their share of a replica's memory: ${RESPONSE_ADVICE}`;
 
-/** For an operator; `undefined` if there is enough room. */
+/** The operator's warning about the memory for stored responses; `undefined` if there is enough. */
 export function responseMemoryWarning(level: CapacityLevel): string | undefined {
   if (level === 'ok') return undefined;
   const writes = level === 'full' ? 'all writes' : 'puts and increments';

@@ -10,37 +10,37 @@ import { RESPONSE_RECORDS } from '../kv/idempotency.ts';
 import { GENERATION_RECORDS } from '../kv/responses/generations.ts';
 import type { State } from '../storage/state/state.ts';
 
-/** Free shares of the memory for keys. The last tenth takes writes in flight, leases and locks. */
+/** Watermarks of free key memory. The last tenth is for writes in flight, leases and locks. */
 export const SOFT_SHARE = 0.25;
 export const HARD_SHARE = 0.1;
 /** Tombstones beyond this share of the limit count as keys. An open backup can pin that many. */
 const TOMBSTONE_SHARE = 2 / 3;
-/** Responses have this beside the keys' limit: enough for 1,000 writes a second. */
+/** Memory reserved for stored responses, on top of the key limit: enough for 1,000 writes/s. */
 const RESPONSE_RESERVE_BYTES = 32 * 1024 * 1024;
-/** They may add this share of the room that keys do not use. */
+/** Stored responses may also borrow this share of the unused key memory. */
 const BORROWED_SHARE = 1 / 4;
-/** Responses to deletes, leases and locks may add this share of the keys' limit in any case. */
+/** Responses to deletes, leases and locks may always borrow this share of the key limit. */
 const MAX_BORROWED_SHARE = 1 / 3;
 
 export interface MemoryShares {
-  /** Keys and their tombstones. */
+  /** Memory used by keys and their tombstones. */
   readonly keyBytes: number;
-  /** Measured only while `keyBytes` is above half of the limit, since that visits their leaves. */
+  /** Memory of tombstones. Measuring visits leaves, so it is 0 until keys use half of the limit. */
   readonly tombstoneBytes: number;
-  /** What counts toward the keys' limit. */
+  /** Bytes that count toward the memory limit for keys. */
   readonly chargedBytes: number;
   /** Number and memory of the stored responses of both layouts. */
   readonly responses: number;
   readonly responseBytes: number;
-  /** Those stored from level 5 on. Only they are subject to the next two limits. */
+  /** Memory of responses stored from level 5 on. The response limits apply only to these. */
   readonly generationBytes: number;
-  /** No more responses are stored for writes that add data. */
+  /** Soft limit: above it, no more responses are stored for writes that add data. */
   readonly responseLimitBytes: number;
-  /** No more responses are stored at all. */
+  /** Hard limit: above it, no more responses are stored at all. */
   readonly maxResponseBytes: number;
 }
 
-/** How much of the memory for keys they can take before new ones are refused. */
+/** How much memory keys can use before new ones are refused. */
 export function usableBytesOf(keyMemoryBytes: number): number {
   return Math.floor((1 - HARD_SHARE) * keyMemoryBytes);
 }

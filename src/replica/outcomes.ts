@@ -17,11 +17,11 @@ export type NotDoneReason =
   | 'deadline'
   | 'notReady'
   | 'closing'
-  /** Only for writes that add data. Deletes are still accepted. */
+  /** Disk space is low, so writes that add data are refused. Small deletes are still accepted. */
   | 'diskFull'
-  /** Only for writes that could create a key. */
+  /** Key memory is full. Only writes that could create a key are refused. */
   | 'memoryFull'
-  /** Only for writes with a new idempotency key, from level 5 on. */
+  /** Response memory is full, so new idempotency keys are refused. From cluster level 5 on. */
   | 'responsesFull'
   /** This replica is no longer a member of its cluster. */
   | 'removed'
@@ -38,7 +38,7 @@ export type UnknownReason =
   | 'deadline'
   /** This replica stopped, or replaced its state, before it had applied the write. */
   | 'interrupted'
-  /** Only below level 4 (writes/stamp.ts). */
+  /** A leader change leaves the outcome unknown only below cluster level 4 (writes/stamp.ts). */
   | 'leaderLost'
   | 'steppedDown';
 
@@ -85,9 +85,9 @@ export interface ReadOptions {
   readonly minRevision?: number;
   /** The time left for the request, in ms. */
   readonly deadlineMs: number;
-  /** As for a write. */
+  /** Fail the read early once this replica has had no leader for `noLeaderMs`. */
   readonly requiresLeader?: boolean | undefined;
-  /** The grant waits until the items of these few keys are in memory. */
+  /** A few keys whose items are loaded into memory before the read is granted. */
   readonly keys?: readonly Key[] | undefined;
 }
 

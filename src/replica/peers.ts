@@ -79,7 +79,7 @@ export class Peers {
     }
   }
 
-  /** Waits for one announcement at a time: under load there is always a later one to apply. */
+  /** Updates the staleness bound. Tracks one announcement at a time, as new ones keep coming. */
   #refresh({ learner }: CoreState, known: Known | undefined): void {
     const { appliedUpTo } = learner;
     if (this.#announced !== undefined && appliedUpTo >= this.#announced.upTo) {
@@ -168,7 +168,7 @@ export class Peers {
     for (const { id } of membership.members) if (id !== self) network.send(id, status);
   }
 
-  /** The peer's room for stored responses, as it last said. */
+  /** How full the peer's memory for stored responses is, as last reported. */
   responseLevelOf(peer: ReplicaId): CapacityLevel {
     return this.#statuses.get(peer)?.responseMemory ?? 'ok';
   }
@@ -199,12 +199,12 @@ export class Peers {
     });
   }
 
-  /** As the replica last reported it; empty if it has not. */
+  /** The version that a peer last reported; empty if it has reported none. */
   versionOf(id: ReplicaId): string {
     return this.#statuses.get(id)?.version ?? '';
   }
 
-  /** How long the peer's disk has lately taken; 0 if it is quick, `undefined` if it is not heard. */
+  /** The peer's recent peak disk latency; 0 if it is fast, `undefined` if it is unreachable. */
   slowDiskMsOf(id: ReplicaId): number | undefined {
     return this.isReachable(id) ? (this.#statuses.get(id)?.slowDiskMs ?? 0) : undefined;
   }
@@ -213,7 +213,7 @@ export class Peers {
     return this.#heardAtMs.has(id) && !this.#isSilent(id);
   }
 
-  /** For an operator; `undefined` if all voters answer, or have had no time to answer yet. */
+  /** A warning about missing voters; `undefined` if all respond, or have had no time to yet. */
   missingVoters(core: CoreState): string | undefined {
     if (!core.isNamed) return undefined;
     const others = core.membership.members.filter(({ id }) => id !== this.#options.self);

@@ -26,20 +26,20 @@ export interface Scheduler {
 /** How much room the disk of the data directory had when it was last measured. */
 export interface DiskSpace extends DiskCapacity {
   readonly level: CapacityLevel;
-  /** With less to spare than this, the replica gives up history and log for space. */
+  /** With less spare space than this, the replica drops history and trims its log to free some. */
   readonly headroomBytes: number;
-  /** Whether the little that is free must be left to deletes and to cleaning. */
+  /** Whether the remaining free space is reserved for deletes and cleaning. */
   readonly isExhausted: boolean;
 }
 
-/** Times what a replica waits for, for its operator. It must not change anything. */
+/** Collects a replica's latency and limit metrics. It must not affect the replica. */
 export interface Meter {
   /** A write of the log starts. There is one at a time. */
   syncBegan(nowMs: number): void;
   syncEnded(): void;
-  /** A write or a read that has waited for the cluster since then gets its outcome. */
+  /** Records the latency of a write or read that has waited for the cluster since `sinceMs`. */
   waited(sinceMs: number): void;
-  /** This limit has refused a write or a read. */
+  /** Called when a limit causes a write or a read to be refused. */
   readonly onLimit: (limit: 'pendingRequests' | 'pendingBytes' | 'pendingReads') => void;
 }
 
@@ -98,7 +98,7 @@ export type ReplicaEvent =
   /** The log above this slot is kept for a peer that is fetching the state. */
   | { readonly type: 'logHeld'; readonly slot: number }
   | { readonly type: 'logLetGo' }
-  /** Reported at most once a minute for each cause. */
+  /** History was dropped early. Reported at most once a minute for each cause. */
   | ({ readonly type: 'historyCut' } & HistoryCut)
   /** The state on the disk is damaged. It is moved aside, and a peer's state replaces it. */
   | { readonly type: 'damagedState'; readonly reason: string }
@@ -117,12 +117,12 @@ export interface MembershipStore {
   readonly incarnation: Incarnation;
   /** The latest membership that was noted, else the genesis. Used only to know whom to ask. */
   readonly latest: Membership | undefined;
-  /** Throws if the disk fails. */
+  /** Records the latest known membership. Throws if the disk fails. */
   noteMembership(membership: Membership): void;
   /**
-   * Call it before any data of this level is written. A version that does not know the level then
-   * refuses to open the directory, instead of taking its log or state for damaged. Durable when it
-   * returns. Throws if the disk fails.
+   * Durably records the cluster level. Call it before writing any data of that level, so that a
+   * version that does not support it refuses to open the directory instead of reporting its log or
+   * state as damaged. Throws if the disk fails.
    */
   noteLevel(level: Level): void;
 }

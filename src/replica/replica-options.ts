@@ -21,7 +21,7 @@ import { markOf } from './writes/stamp.ts';
 
 export interface ReplicaOptions extends OpenedStorage {
   readonly self: ReplicaId;
-  /** What the store says about access control. */
+  /** The access control state, as loaded from the store. */
   readonly access: AccessState;
   /** Whether the configuration has an admin token. */
   readonly hasAdminToken?: boolean;
@@ -40,12 +40,12 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly limits: ReplicaLimits;
   /** Any integer; the seed of the random timeouts. */
   readonly seed: number;
-  /** A random whole number below 2^52, drawn at every start. */
+  /** The first nonce for reads and heartbeat responses: random below 2^52, new at every start. */
   readonly firstNonce: number;
-  /** 16 random hexadecimal digits, drawn at every start. */
+  /** Prefix of this replica's command ids: 16 random hex digits, new at every start. */
   readonly bootNonce: string;
   readonly version: string;
-  /** In ms since 1970. Used only to notice that a read lease has expired (read-lease.ts). */
+  /** Wall clock time in ms since 1970, to detect a suspended machine (read-lease.ts) and skew. */
   readonly wallMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;

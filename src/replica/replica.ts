@@ -228,7 +228,7 @@ export class Replica {
     this.#stopTicks = this.#housekeeping.start();
   }
 
-  /** Orders an operation. `done` is called once, with the outcome. */
+  /** Submits an operation to the replicated log. `done` is called once, with the outcome. */
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
     const reason =
       this.#refusal(options) ??
@@ -305,7 +305,7 @@ export class Replica {
     });
   }
 
-  /** Within a turn. What the sender says about logs is checked before the message is handled. */
+  /** Handles a peer message within a turn, after checking it for signs of lost writes. */
   #receive(sender: Sender, message: PeerMessage, knownWrites: KnownWrites): void {
     const nowMs = this.#options.clock.nowMs();
     this.lostWrites.hear(sender, knownWrites, message);
@@ -338,7 +338,7 @@ export class Replica {
     });
   }
 
-  /** `by`: the replica that asks; `undefined` if it can read everything. */
+  /** Serves chosen slots, limited to those that replica `by` can decode, if it is given. */
   serveChosen(
     request: ChosenRequest,
     done: (answer: ChosenResponse | undefined) => void,
@@ -366,7 +366,7 @@ export class Replica {
     return isMember ? NEWEST_LEVEL : newestLevelOf(this.peers.versionOf(peer));
   }
 
-  /** Access control as of the last applied slot. Another object after each change. */
+  /** Access control state as of the last applied slot. Each change creates a new object. */
   get access(): AccessState {
     return this.#applier.access;
   }
@@ -404,7 +404,7 @@ export class Replica {
     return { requests: this.#writes.size, reads: this.#reads.size };
   }
 
-  /** How often a write of this replica's clients went to another leader, because its own had gone. */
+  /** How many times this replica has resubmitted a client's write after a leader change. */
   get resubmittedWrites(): number {
     return this.#writes.resubmitted;
   }

@@ -1,4 +1,4 @@
-/** Ends the requests that have waited long enough. */
+/** Fails pending requests that have passed their deadline or waited too long for a leader. */
 import { WRITE_RESUBMISSION, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { NotDoneReason } from './outcomes.ts';

@@ -15,14 +15,14 @@ import { DamagedRecordError } from '../storage/database/storage-error.ts';
 import type { DiskWaits } from './disk-stalls.ts';
 import type { Loop } from './loop.ts';
 
-/** The most slots in one answer. */
+/** Maximum slots in one catch-up response. */
 const CHOSEN_SLOTS = 1024;
 
 type Done = (answer: ChosenResponse | undefined) => void;
 
 /**
- * The reads of the log in progress, and who waits for each. A peer repeats a request that takes too
- * long. A read for each repetition would slow a slow disk down further, until no promise is in time.
+ * Log reads in progress, with their callbacks. A peer's retries share one read: a read per retry
+ * would slow a slow disk further, until no promise is written in time.
  */
 export type ChosenReads = Map<string, Done[]>;
 
@@ -79,7 +79,7 @@ export function serveChosen(
   });
 }
 
-/** Leaves out everything from the slot on that raises the cluster above this level. */
+/** Truncates a catch-up response before the first slot that raises the cluster above `level`. */
 export function readableAt(
   level: Level,
   answer: ChosenResponse | undefined,

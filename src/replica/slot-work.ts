@@ -22,21 +22,21 @@ export class SlotWork {
   readonly timeMs: number;
   revision: number;
   readonly #store: StoreBeforeSlot;
-  /** `null` for a key that is deleted. */
+  /** The items that this slot has changed so far; `null` for a deleted key. */
   readonly changes = new Map<Key, Item | null>();
-  /** Hides keys of the store. `changes` takes precedence. */
+  /** Ranges deleted in this slot, which hide the store's keys. `changes` takes precedence. */
   readonly tombstones = new RangeTombstones();
   readonly revisions: { revision: number; writes: Writes }[] = [];
   readonly answers: { id: CommandId; answer: CommandAnswer }[] = [];
   /** System keys that were written. */
   readonly system: Key[] = [];
-  /** Writes noted since the last revision, in this slot and in earlier ones. */
+  /** Writes deferred until the next revision, from this slot and earlier ones. */
   waiting: DeferredWrites;
   /** The part of `waiting` that belongs to this slot. */
   noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
   access: AccessState;
   isCompaction = false;
-  /** While the last command is applied, `changes` does not get its writes: nobody would look. */
+  /** The slot's last command skips updating `changes`, since no later command would read it. */
   isLastCommand = false;
 
   constructor(timeMs: number, store: StoreBeforeSlot, access: AccessState) {
@@ -50,7 +50,7 @@ export class SlotWork {
 
   /** What the key holds after the earlier commands of the slot. */
   item(key: Key): Item | undefined {
-    // To look for a new key, even in an empty map, means to hash all of it.
+    // Skip an empty map, because a lookup would still hash the whole key.
     const changed = this.changes.size === 0 ? undefined : this.changes.get(key);
     if (changed !== undefined) return changed ?? undefined;
     return this.tombstones.hides(key) ? undefined : this.#store.itemToReplace(key);

@@ -38,7 +38,7 @@ export class SpaceRecovery {
     return this.#shortage !== undefined;
   }
 
-  /** Called once per status interval. */
+  /** Reclaims disk space if it is low. Called once per status interval. */
   tick(nowMs: number): void {
     const { diskSpace, observe, store } = this.#options;
     this.#shortage = this.#measure(nowMs);

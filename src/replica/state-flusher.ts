@@ -31,8 +31,8 @@ export interface StateFlusherOptions {
 }
 
 /**
- * With this share of `flushBytes` pending, the store's `flushFactor` applies to the time too, as long
- * as writes keep coming. A replica that joins may be waiting for this flush.
+ * With this share of `flushBytes` pending, `flushFactor` also stretches the flush interval, but
+ * only while writes keep coming, because a joining replica may be waiting for the flush.
  */
 const BUSY_SHARE = 1 / 8;
 

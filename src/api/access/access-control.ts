@@ -1,6 +1,6 @@
 /**
- * The tokens that this replica knows, their rates, and its names. Both ports use the same object. While access
- * control is off, nobody is asked for a token.
+ * The tokens that this replica knows, their rate limits, and its allowed host names. Both ports
+ * share one instance. While access control is off, no request needs a token.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
@@ -13,7 +13,7 @@ import type { Clock } from '../deadline.ts';
 import { OwnNames } from './own-names.ts';
 import { RateLimits } from './rate-limits.ts';
 
-/** That of the admin is not in the store, so it was never issued. A user is one too. */
+/** A token, or a user acting as one. The admin token is not stored, so has no `issuedRevision`. */
 export type KnownToken = Token & Pick<Partial<IssuedToken>, 'issuedRevision'>;
 
 export interface AccessOptions {
@@ -24,16 +24,16 @@ export interface AccessOptions {
    * a token, unless an admin has turned access control off.
    */
   readonly adminToken?: string | undefined;
-  /** Under which browsers may use this replica, beside those of the members (own-names.ts). */
+  /** Host names that browsers may use for this replica, besides the members' (own-names.ts). */
   readonly hostNames?: readonly string[] | undefined;
 }
 
-/** Made anew after each change. */
+/** Lookup tables for tokens and users, rebuilt after each access change. */
 interface Index {
   readonly tokens: Access['tokens'];
-  /** Tokens, and the users that were asked for. */
+  /** All tokens by name, plus the users that have been looked up so far. */
   readonly byName: Map<string, KnownToken>;
-  /** The names of users, by the hash of their text. */
+  /** User names, by the hash of the user's token. */
   readonly users: ReadonlyMap<string, string>;
 }
 
@@ -63,7 +63,7 @@ export class AccessControl {
     return this.#known.isOn;
   }
 
-  /** Until it does, a replica must not call a token invalid: its client would give up. */
+  /** Whether tokens are loaded. Until then none may be called invalid, or its client gives up. */
   get knowsTokens(): boolean {
     return this.#known.knowsTokens;
   }
@@ -84,7 +84,7 @@ export class AccessControl {
     if (admin !== undefined && timingSafeEqual(Buffer.from(hash), Buffer.from(admin.hash))) {
       return admin;
     }
-    // How long this takes depends on the hash only, from which nobody can guess a token.
+    // The lookup's timing depends only on the hash, which does not help to guess a token.
     const token = this.#known.tokens.get(hash);
     const user = token === undefined ? this.#indexed.users.get(hash) : undefined;
     return user === undefined ? token : this.#named(USER_MARK + user);
@@ -110,7 +110,7 @@ export class AccessControl {
     return this.#rates.take(token);
   }
 
-  /** Counts a message of a stream. Returns for how many ms the stream must take no other. */
+  /** Charges a stream message to the rate limit. Returns how many ms the next one must wait. */
   countMessage(token: KnownToken): number {
     return this.#rates.borrow(this.currentOf(token) ?? token);
   }

@@ -1,15 +1,15 @@
 /**
- * The audit: an entry for each change, and for requests that were refused for want of rights.
- * Anybody can cause refusals, so only some of them a second get an entry, and the last one of that
- * second says how many are missing. Each token is counted by itself, so that none hides another.
+ * The audit log: an entry for each change, and for each request denied for lack of permission.
+ * Anybody can cause denials, so their entries are rate-limited, and the last one of each second
+ * says how many were omitted. Each token has its own limit, so that none can hide another.
  */
 import type { WriteLine } from '../logger.ts';
 
 /** One line of the audit: who changed what, and when. It never contains a value or a token. */
 export interface AuditEntry {
-  /** Tells these lines from others in the same log. */
+  /** Distinguishes audit entries from other lines in the same log. */
   readonly audit: true;
-  /** ISO 8601, in UTC. */
+  /** When the entry was recorded, as ISO 8601 in UTC. */
   readonly at: string;
   /** The name of the token; `null` if the request had no valid one. */
   readonly token: string | null;
@@ -40,7 +40,7 @@ export interface AuditedRequest {
   readonly token: string | undefined;
   readonly operation: string | undefined;
   readonly names: readonly string[];
-  /** The audit has the numbers of the client port's statuses for both ports. */
+  /** The HTTP status. Requests on the etcd port are audited with HTTP status codes too. */
   readonly status: number;
   readonly revision?: number | undefined;
   readonly isReplayed?: boolean;
@@ -48,7 +48,7 @@ export interface AuditedRequest {
 
 export interface AuditLog {
   readonly info: WriteLine;
-  /** The same log. It follows this one's level until its own is set. */
+  /** Creates a child logger, which inherits this one's level until its own is set. */
   child?(fields: object): { level: string; readonly info: WriteLine };
 }
 
@@ -64,7 +64,7 @@ export interface AuditOptions {
 /** The refusals of one token, or of those without one, in the current second. */
 interface Refusals {
   count: number;
-  /** The latest one beyond the limit. */
+  /** The latest refusal that exceeded the audit's rate limit. */
   last: AuditEntry | undefined;
 }
 
@@ -80,7 +80,7 @@ export class Audit {
 
   constructor({ audit, logger }: AuditOptions) {
     this.isConfigured = audit !== undefined;
-    // The level of the log is for other lines. pino's option `level` has no effect if it is the same.
+    // Audit at any log level. Assigned, as pino ignores a `level` option equal to the parent's.
     const own = logger?.child?.({});
     if (own !== undefined) own.level = 'info';
     const log = own ?? logger;
@@ -114,7 +114,7 @@ export class Audit {
   }
 }
 
-/** Call it for each new connection: Node keeps the address only if it was asked for in time. */
+/** Makes Node cache a new connection's remote address, which is otherwise lost when it closes. */
 export function keepAddress(socket: object): void {
   Reflect.get(socket, 'remoteAddress');
 }
@@ -123,7 +123,7 @@ function limitFor({ token }: AuditEntry): number {
   return token === null ? REFUSALS_PER_S.stranger : REFUSALS_PER_S.token;
 }
 
-/** The lines of the log have a time already. */
+/** Drops the entry's timestamp, since log lines already have one. */
 function withoutTime(entry: AuditEntry): Omit<AuditEntry, 'at'> {
   const { at: _, ...rest } = entry;
   return rest;
@@ -146,13 +146,13 @@ function entryOf(audited: AuditedRequest): AuditEntry {
   };
 }
 
-/** A write may have been applied all the same after a 500 or a 504. */
+/** Maps a status to an audit outcome. After a 500 or 504, a write may still have been applied. */
 function outcomeOf(status: number): AuditEntry['outcome'] {
   if (status < 400) return 'done';
   return status === 500 || status === 504 ? 'unknown' : 'refused';
 }
 
-/** For a log that people read. */
+/** The human-readable log message for an audit entry. */
 function textOf({ operation, outcome, token }: Omit<AuditEntry, 'at'>): string {
   return `audit: ${operation ?? 'a request'} by ${token ?? 'somebody without a token'}: ${outcome}`;
 }

@@ -1,4 +1,4 @@
-/** What a request is about, as the audit names it. */
+/** Lists the keys, locks, leases and other targets of a request for the audit log. */
 import { isUtf8 } from 'node:buffer';
 import { rangeOfPermission, USER_MARK, type UsersChange } from '../../kv/access/users.ts';
 import { type KeyRange, keyAfter, prefixEnd } from '../../kv/key-range.ts';
@@ -75,7 +75,7 @@ function readBy(action: Action): readonly string[] {
   return [...guarded, ...[...action.whenMet, ...(action.otherwise ?? [])].flatMap(readBy)];
 }
 
-/** All go into one set, because a transaction may have many thousands. */
+/** Collects the names that an action changes into one shared set, as there may be thousands. */
 function changedBy(action: Action, names = new Set<string>()): ReadonlySet<string> {
   switch (action.type) {
     case 'put':

@@ -1,15 +1,15 @@
 /**
- * Lets a request wait until this replica has applied all that was acknowledged before it came. A
- * follower applies a change of a token a moment after its admin has got the response, so it must catch
- * up before it refuses anybody.
+ * Lets a request wait until this replica has applied everything acknowledged before it arrived. A
+ * follower applies a token change just after the admin gets the response, so it must catch up
+ * before it denies a request.
  *
- * Strangers wait here too. So all who wait share one read, their number is bounded, and so is their
- * time: a replica that cannot reach a leader judges by what it knows.
+ * Unauthenticated requests wait here too. So all waiters share one read, and both their number and
+ * their wait are bounded: a replica that cannot reach a leader decides from its own state.
  */
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Intake } from '../intake.ts';
 
-/** Two round trips on a link with 400 ms each way fit in this time. */
+/** Timeout for catching up. Enough for two round trips on a link with 400 ms each way. */
 const DEADLINE_MS = 2000;
 const READ = {
   consistency: 'linearizable',
@@ -22,7 +22,7 @@ export class CatchUp {
   readonly #replica: Pick<ReplicaApi, 'read'>;
   readonly #intake: Intake;
   #served: (() => void)[] = [];
-  /** They came after the current read began, so it may be too old for them. */
+  /** Waiters for the next read. They arrived after the current one began, so it may be too old. */
   #next: (() => void)[] = [];
 
   constructor(replica: Pick<ReplicaApi, 'read'>, intake: Intake) {
@@ -30,7 +30,7 @@ export class CatchUp {
     this.#intake = intake;
   }
 
-  /** Calls `done` once, perhaps at once. */
+  /** Calls `done` once, perhaps synchronously, when this replica has caught up or given up. */
   wait(done: () => void): void {
     if (this.#served.length + this.#next.length >= MAX_WAITING_REQUESTS) return done();
     this.#next.push(done);

@@ -6,11 +6,11 @@ import type { Walk } from '../range-scan.ts';
 
 interface HiddenKeySearch {
   readonly walk: Pick<Walk, 'end' | 'start' | 'take'>;
-  /** The result of the walk. */
+  /** Whether the scan found a leased key that the user may not read. */
   readonly hasFound: () => boolean;
 }
 
-/** `leases` are sorted. `undefined` if the caller may list them whatever their keys are. */
+/** A scan of the sorted `leases` for keys the caller may not read; `undefined` if unneeded. */
 export function hiddenKeySearch(
   rules: Rules | undefined,
   leases: readonly LeaseId[],

@@ -41,7 +41,7 @@ export class OwnNames {
   }
 }
 
-/** Without the port, and without the brackets of an IPv6 address. */
+/** The name in a `Host` header, without the port or the brackets of an IPv6 address. */
 function nameIn(host: string): string {
   return withoutDot(host.toLowerCase().replace(/:\d*$/, '')).replace(/^\[(.*)\]$/, '$1');
 }
@@ -52,7 +52,7 @@ function withoutDot(name: string): string {
 
 /** Whether the connection has TLS, with a certificate of this replica for the name. */
 function isCertified(name: string, socket: object): boolean {
-  // Otherwise `node:tls` would be loaded at each start.
+  // Load `node:tls` lazily, so that not every start pays for it.
   const { TLSSocket } = process.getBuiltinModule('node:tls');
   if (!(socket instanceof TLSSocket) || !/^[\w-][\w.-]*$/.test(name)) return false;
   return socket.getX509Certificate()?.checkHost(name) !== undefined;

@@ -1,6 +1,6 @@
 /**
- * How many requests each token may send in a second, on both ports together. Every replica counts
- * for itself. After a pause, a token may send the requests of one second at once.
+ * A token bucket rate limit for each access token, shared by both ports. Every replica counts
+ * separately. The burst size is one second's worth of requests.
  */
 import type { Token } from '../../kv/access/rules.ts';
 import type { Clock } from '../deadline.ts';
@@ -8,14 +8,14 @@ import type { Clock } from '../deadline.ts';
 const MS_PER_S = 1000;
 
 interface Allowance {
-  /** Below 0 while streams are waiting. */
+  /** Token bucket balance. Negative when streams have borrowed ahead. */
   readonly requests: number;
   readonly atMs: number;
 }
 
 export class RateLimits {
   readonly #clock: Clock;
-  /** By the name of the token. */
+  /** The rate limit buckets, by access token name. */
   readonly #allowances = new Map<string, Allowance>();
 
   constructor(clock: Clock) {
@@ -32,8 +32,8 @@ export class RateLimits {
   }
 
   /**
-   * Counts a request even if the token has none left, and returns after how many ms it has earned
-   * it. So the streams of one token get their turns in order.
+   * Charges a request even if the bucket is empty, and returns the ms until that debt is repaid.
+   * This way the streams of one token are served in order.
    */
   borrow({ name, ratePerSecond }: Token): number {
     if (ratePerSecond === undefined) return 0;

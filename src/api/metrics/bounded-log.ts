@@ -1,4 +1,4 @@
-/** Log lines about one subject, at a bounded rate. It says how many it has left out. */
+/** A rate-limited log for one subject, which reports how many lines it has suppressed. */
 import type { LogFields } from '../logger.ts';
 
 export type WriteLine = (fields: LogFields, text: string) => void;
@@ -10,7 +10,7 @@ export class BoundedLog {
   readonly #subject: string;
   readonly #write: WriteLine;
   #endsAtMs = Number.NEGATIVE_INFINITY;
-  /** In this period, written or not. */
+  /** Lines in the current period, including suppressed ones. */
   #lines = 0;
 
   /** `subject` is a plural, such as `slow requests`. */
@@ -19,7 +19,7 @@ export class BoundedLog {
     this.#write = write;
   }
 
-  /** `line` is only called if it is written. */
+  /** Logs a line unless the rate limit is reached, in which case `line` is not called. */
   add(nowMs: number, line: () => { readonly fields: LogFields; readonly text: string }): void {
     this.tick(nowMs);
     if (this.#lines === 0) this.#endsAtMs = nowMs + PERIOD_MS;

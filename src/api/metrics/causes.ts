@@ -1,36 +1,36 @@
-/** Names the cause of a slow request, from what held the replica up while the request took. */
+/** Diagnoses a slow request from what delayed the replica while the request was running. */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 
-/** Each in ms. They may overlap. */
+/** The delays measured during a request, in ms. They may overlap. */
 export interface Holdups {
   readonly tookMs: number;
-  /** In long syncs of the log. */
+  /** Time spent in slow fsyncs of the log. */
   readonly diskMs: number;
-  /** The event loop was overdue. */
+  /** Time in which the event loop was stalled. */
   readonly stalledMs: number;
-  /** The event loop had work. */
+  /** Time in which the event loop was busy. */
   readonly busyMs: number;
   readonly leaderlessMs: number;
-  /** Writes or reads of this replica waited long for the cluster. */
+  /** Time in which this replica's writes or reads were in long waits for the cluster. */
   readonly clusterMs: number;
 }
 
 export interface ClusterFacts {
   readonly hasPeers: boolean;
-  /** Whether the replica found a leader while the request took. */
+  /** Whether the replica found a leader during the request. */
   readonly isLeaderNew: boolean;
 }
 
 export type Cause = 'disk' | 'processor' | 'noLeader' | 'peer' | 'request';
 
 /**
- * What was measured at this replica comes first. A wait for the cluster that none of that explains
- * was a wait for a peer.
+ * Picks the cause of a slow request. Locally measured delays come first. A wait for the cluster
+ * that they do not explain is blamed on a peer.
  */
 export function causeOf(holdups: Holdups, { hasPeers, isLeaderNew }: ClusterFacts): Cause {
   const { busyMs, clusterMs, diskMs, leaderlessMs, stalledMs, tookMs } = holdups;
   const mostMs = Math.max(diskMs, leaderlessMs, tookMs / 3);
-  // A busy machine also stalls while a request waits for something else, so that takes more.
+  // A busy machine also stalls during other waits, so blaming the CPU has a higher threshold.
   if (stalledMs > Math.max(mostMs, tookMs / 2)) return 'processor';
   if (diskMs === mostMs) return 'disk';
   if (leaderlessMs === mostMs) return 'noLeader';
@@ -40,7 +40,7 @@ export function causeOf(holdups: Holdups, { hasPeers, isLeaderNew }: ClusterFact
   return isLeaderNew ? 'noLeader' : 'peer';
 }
 
-/** `follows`: the leader, unless it is this replica. */
+/** Describes a cause for the log. `follows` is the leader, unless that is this replica. */
 export function causeText(cause: Cause, follows?: ReplicaId): string {
   const peer =
     follows === undefined

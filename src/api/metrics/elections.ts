@@ -1,4 +1,4 @@
-/** Follows the leaders that a replica knows: how many there were, and why each one came. */
+/** Tracks the leader changes that a replica sees: how many there were, and the cause of each. */
 import { formatBallot, type ReplicaId } from '../../paxos/ballot.ts';
 import type { ReplicaEvent } from '../../replica/ports.ts';
 import type { RoleEvent } from '../../host/replica-events.ts';
@@ -8,9 +8,9 @@ import { Spans } from './spans.ts';
 export interface Elected {
   readonly leader: ReplicaId;
   readonly ballot: string;
-  /** `undefined` for the first leader since the start. */
+  /** The previous leader; `undefined` for the first leader since startup. */
   readonly before: ReplicaId | undefined;
-  /** Why the leader before it was lost, as far as this replica can tell. */
+  /** Why the previous leader was lost, as far as this replica can tell. */
   readonly cause: string;
   readonly leaderlessMs: number;
 }
@@ -33,7 +33,7 @@ export class Elections {
     this.#lost = { atMs: startMs, why: 'this replica has started' };
   }
 
-  /** Only messages tell that a change of leader is intended. */
+  /** Watches for handover messages, the only sign that a leader change is intentional. */
   hear(message: PeerMessage): void {
     if (message.type === 'takeOver') this.#handedOver = formatBallot(message.ballot);
     else if (message.type === 'prepare' && message.succeeds !== undefined)

@@ -14,12 +14,12 @@ export interface EventLoopOptions {
   readonly onDelay: (delayMs: number, nowMs: number) => void;
 }
 
-/** Timers fire up to a millisecond or two late anyway. */
+/** Minimum lateness that counts as a stall. Timers normally fire a millisecond or two late. */
 const MIN_STALL_MS = 5;
-/** How busy the loop is, is measured over at least this time. */
+/** Minimum sampling interval for event loop utilization. */
 const BUSY_SAMPLE_MS = 50;
 
-/** A scheduler that measures the one that it is given. */
+/** Wraps a scheduler to measure how late its timers fire. */
 export class MeasuredScheduler implements Scheduler {
   readonly #options: EventLoopOptions;
   readonly #timers = new Set<{ dueAtMs: number }>();
@@ -56,14 +56,14 @@ export class MeasuredScheduler implements Scheduler {
     };
   }
 
-  /** How long timers were overdue since then. That includes a stall that has only just ended. */
+  /** How long timers were overdue since `sinceMs`, including a stall that has only just ended. */
   stalledMsSince(sinceMs: number): number {
     const nowMs = this.#options.clock.nowMs();
     for (const { dueAtMs } of this.#timers) this.#noteStall(dueAtMs, nowMs);
     return this.#stalls.msSince(sinceMs);
   }
 
-  /** How long the loop has had work since then, in long turns or in many short ones. */
+  /** How long the event loop was busy since `sinceMs`, in long turns or in many short ones. */
   busyMsSince(sinceMs: number): number {
     this.#noteBusy(this.#options.clock.nowMs());
     return this.#busy.msSince(sinceMs);

@@ -13,15 +13,15 @@ export interface Line {
 }
 
 export const MS_PER_S = 1000;
-/** Upper bounds, in seconds. The alerts name some of them. */
+/** Upper bounds of the histogram buckets, in seconds. Alert rules refer to some of them. */
 export const BUCKETS: readonly number[] = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-/** The times with one set of labels. */
+/** The histogram series for one set of labels. */
 export class Series {
   readonly #labels: Labels;
-  /** The last one is for times above all bounds. */
+  /** Count per bucket. The last bucket holds durations above all bounds. */
   readonly #counts = new Float64Array(BUCKETS.length + 1);
   #seconds = 0;
 

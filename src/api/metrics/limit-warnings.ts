@@ -13,7 +13,7 @@ const SLOW = 'Look for slow requests in the log, or send fewer at once';
 const SLOW_READERS = 'Look for clients that hang or have a slow link';
 const FLOOD = 'Look for a program that floods this port';
 
-/** By the name of the limit: what has happened, and what to do. */
+/** For each limit, the warning's description of the problem and its advice. */
 const ADVICE = {
   clientConnections:
     'too many connections are open. Look for clients that leak them, or raise ' +
@@ -61,7 +61,7 @@ interface Reached {
 }
 
 export class LimitWarnings {
-  /** Refusals since the start. */
+  /** Refusals by each limit since startup. */
   readonly totals = new Map<LimitName, number>();
   readonly #self: ReplicaId;
   readonly #logger: { readonly info: WriteLine; readonly warn: WriteLine };
@@ -91,7 +91,7 @@ export class LimitWarnings {
     this.#logger.warn(fields, text);
   }
 
-  /** Call it about once a second. */
+  /** Logs refusal counts and clears resolved warnings. Call it about once a second. */
   tick(nowMs: number): void {
     for (const [name, reached] of this.#reached) {
       const { fields, loggedAtMs, refusedAtMs, text, unlogged } = reached;

@@ -12,14 +12,14 @@ export interface Metric {
   read(): readonly Sample[];
 }
 
-/** By name. */
+/** Metrics by name. */
 export type MetricTable = Readonly<Record<string, Metric>>;
 
 /** A request that has ended. `kind` is the name of a route or a method, and never from a client. */
 export interface TimedRequest {
   readonly port: 'client' | 'etcd';
   readonly kind: string;
-  /** When its last byte arrived. */
+  /** When the request's last byte arrived. */
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -27,7 +27,7 @@ export interface TimedRequest {
 /** A metric that is shown under a second name. */
 export interface Renaming {
   readonly from: string;
-  /** `undefined` leaves a series out. */
+  /** Maps a series' labels for the renamed metric. Returning `undefined` omits the series. */
   readonly labelsOf?: (labels: Partial<Labels>) => Labels | undefined;
 }
 
@@ -45,7 +45,7 @@ export class MetricSet {
       const collect = (): void => {
         const samples = metric.read();
         added.reset();
-        // Otherwise a value that is not known would be shown as 0.
+        // Remove the sample, or an unknown value would be exported as 0.
         if (samples.length === 0 && labelNames.length === 0) added.remove();
         for (const [labels, value] of samples) added.inc(labels, value);
       };
@@ -67,7 +67,7 @@ export class MetricSet {
     return [...histograms, await this.#registry.metrics()].join('\n');
   }
 
-  /** Only these metrics, under their second names. */
+  /** Renders only the given metrics, under their aliases. */
   async textOfRenamed(renamings: Readonly<Record<string, Renaming>>): Promise<string> {
     const texts: string[] = [];
     for (const [name, { from, labelsOf = () => ({}) }] of Object.entries(renamings)) {
@@ -115,7 +115,7 @@ export class Metrics extends MetricSet {
     'Time from the last byte of a request to its response, by port and kind. ' +
       'Streams, and requests that wait for a change or a lock, are left out.',
   );
-  /** By port and kind. */
+  /** Request duration series, cached by port and kind. */
   readonly #series = { client: new Map<string, Series>(), etcd: new Map<string, Series>() };
 
   constructor(onRequest?: (request: TimedRequest) => void) {
@@ -123,7 +123,7 @@ export class Metrics extends MetricSet {
     this.#onRequest = onRequest;
   }
 
-  /** Call it for every request whose time the replica decides, and not the client. */
+  /** Records a request's latency. Not for requests whose duration the client controls. */
   timeRequest(request: TimedRequest): void {
     const { fromMs, kind, port, toMs } = request;
     let series = this.#series[port].get(kind);

@@ -20,21 +20,21 @@ import { RecentTimes } from './traffic.ts';
 export interface MonitorOptions extends Omit<EventLoopOptions, 'onDelay'> {
   readonly self: ReplicaId;
   readonly logger: { readonly info: WriteLine; readonly warn: WriteLine };
-  /** `undefined` while no replica is running. */
+  /** The Paxos core's state; `undefined` while no replica is running. */
   readonly core: () => Pick<CoreState, 'election' | 'membership' | 'role'> | undefined;
 }
 
 const SLOW_REQUEST_MS = 500;
 const SLOW_SYNC_MS = 250;
-/** Shorter waits are ordinary, and explain nothing. */
+/** Minimum wait that is recorded as a possible cause of slowness. Shorter ones are normal. */
 const LONG_MS = 100;
 const REVIEW_MS = 1_000;
-/** How far back the line of an election looks for trouble at this replica. */
+/** How far before an election its log line looks for local stalls and slow syncs. */
 const BEFORE_ELECTION_MS = 2_000;
 
 export class Monitor implements Meter {
   readonly metrics = new Metrics((request) => this.#onRequest(request));
-  /** For all timers of the replica. */
+  /** The scheduler for all of the replica's timers. It measures event loop delay. */
   readonly scheduler: MeasuredScheduler;
   readonly recentSyncs: RecentTimes;
   readonly #options: MonitorOptions;
@@ -125,7 +125,7 @@ export class Monitor implements Meter {
     if (nowMs - sinceMs >= LONG_MS) this.#longWaits.add(sinceMs, nowMs);
   }
 
-  /** Call it when a message arrives, before the core has it. */
+  /** Tracks handovers and heartbeat round trips. Call it before the core gets the message. */
   hear(from: ReplicaId, message: PeerMessage): void {
     this.#elections.hear(message);
     if (message.type !== 'heard') return;
@@ -143,7 +143,7 @@ export class Monitor implements Meter {
     this.#logs.elections.add(nowMs, () => this.#electionLine(elected, nowMs));
   }
 
-  /** Says how many lines were left out at the end. */
+  /** Logs the final counts of suppressed lines at shutdown. */
   close(): void {
     for (const log of Object.values(this.#logs)) log.tick(Infinity);
   }

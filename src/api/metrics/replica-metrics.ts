@@ -75,7 +75,7 @@ export function certificateMetrics(read: () => Readonly<Record<string, Validity>
   };
 }
 
-/** These have no value while the host runs no replica. */
+/** Metrics of the running replica. They have no value while the host runs none. */
 export function runningMetrics(host: { readonly replica: Replica | undefined }): MetricTable {
   const late = 'After a start or a snapshot it is absent until the state has been read once.';
   return {

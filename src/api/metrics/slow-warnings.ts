@@ -1,13 +1,13 @@
-/** The warnings that the disk or the processor is too slow. Neither makes a replica unready. */
+/** Warnings that the disk or the CPU is too slow. Neither makes a replica unready. */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 
 export type Resource = 'disk' | 'processor';
 
-/** A warning begins when this much of the window was lost, and ends below half of that. */
+/** A warning starts when delays take this much of the window, and clears below half of that. */
 export const LOST_MS = 3_000;
 export const WINDOW_MS = 30_000;
 
-/** The web UI knows these by their first words. */
+/** The warning for a slow disk or CPU. The web UI recognizes it by its first words. */
 export function slowWarning(resource: Resource, self: ReplicaId): string {
   return resource === 'disk'
     ? `the disk of replica ${self} is too slow: syncs of its log take 100 ms or more, and ` +

@@ -3,18 +3,18 @@
 interface Span {
   readonly fromMs: number;
   readonly toMs: number;
-  /** How much of it counts, from 0 to 1. */
+  /** The fraction of the span that counts as delay, from 0 to 1. */
   readonly share: number;
 }
 
-/** Longer than a request may take by default, and than a warning looks back. */
+/** How long spans are kept: longer than the default request timeout and the warnings' window. */
 const KEPT_MS = 60_000;
 
 export class Spans {
-  /** In order, and without overlaps. */
+  /** The recorded spans, in time order and without overlaps. */
   readonly #spans: Span[] = [];
 
-  /** `toMs` never decreases. Time that is added twice counts once. */
+  /** Records a span. `toMs` must never decrease. Overlapping time counts once. */
   add(fromMs: number, toMs: number, share = 1): void {
     const spans = this.#spans;
     let startMs = fromMs;
@@ -30,7 +30,7 @@ export class Spans {
     while ((spans[0]?.toMs ?? toMs) < toMs - KEPT_MS) spans.shift();
   }
 
-  /** How much of the time since `sinceMs` they take. */
+  /** The weighted time that the spans cover since `sinceMs`. */
   msSince(sinceMs: number): number {
     let sum = 0;
     for (let at = this.#spans.length - 1; at >= 0; at -= 1) {

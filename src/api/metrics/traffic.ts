@@ -7,7 +7,7 @@ import type { Times, TrafficReport } from '../../transport/messages/report-schem
 export type TrafficKind = 'reads' | 'writes';
 
 interface Span {
-  /** Counts from the start of the process. */
+  /** The span's sequence number, counted from the start of the process. */
   readonly index: number;
   readonly counts: Uint32Array;
 }
@@ -56,14 +56,14 @@ export class Traffic {
 
 export class RecentTimes {
   readonly #startMs: number;
-  /** A ring: a new span takes the place of the one from 15 minutes before. */
+  /** A ring buffer in which a new span overwrites the one from 15 minutes earlier. */
   readonly #spans = Array.from<Span | undefined>({ length: SPANS });
 
   constructor(startMs: number) {
     this.#startMs = startMs;
   }
 
-  /** Runs for every read and write, so it must be cheap. */
+  /** Records one duration. It runs for every read and write, so it must be cheap. */
   add(fromMs: number, toMs: number): void {
     const counts = this.countsOf(this.#indexAt(toMs));
     const doublings = Math.log2(Math.max(1, (toMs - fromMs) / SHORTEST_MS));
@@ -75,7 +75,7 @@ export class RecentTimes {
     return summaryOf(sumOf(this.indexesUpTo(nowMs).map((index) => this.countsOf(index))));
   }
 
-  /** Of the spans that are kept, the oldest first. */
+  /** The indexes of the retained spans, oldest first. */
   indexesUpTo(nowMs: number): readonly number[] {
     const last = this.#indexAt(nowMs);
     const length = Math.min(SPANS, last + 1);
@@ -107,7 +107,7 @@ function summaryOf(counts: Uint32Array): Times {
   return { count, p50Ms: timeOfRank(counts, count * 0.5), p99Ms: timeOfRank(counts, count * 0.99) };
 }
 
-/** The end of the first bucket up to which there are this many requests. */
+/** The upper bound of the first bucket at which the cumulative count reaches `rank`. */
 function timeOfRank(counts: Uint32Array, rank: number): number {
   let seen = 0;
   const bucket = counts.findIndex((count) => (seen += count) >= rank);

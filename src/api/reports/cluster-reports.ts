@@ -12,7 +12,7 @@ import type { Traffic } from '../metrics/traffic.ts';
 
 export interface ReportSources {
   readonly figures: () => Figures;
-  /** `undefined` if the peer did not answer in time. */
+  /** Fetches a peer's report; `undefined` if the peer did not respond in time. */
   readonly askPeer: (peer: ReplicaId, done: (report: Report | undefined) => void) => void;
 }
 
@@ -29,13 +29,13 @@ interface ClusterReportsOptions {
 
 /** However many clients ask, the peers are asked at most this often. */
 export const REUSE_MS = 1_000;
-/** These lack the route. They would count each request as refused, which raises an alert. */
+/** Versions without the report route. They would count requests as refused, raising an alert. */
 const OLD_VERSION = /^0\.[1-3]\./;
 
 export class ClusterReports {
   readonly #options: ClusterReportsOptions;
   #latest: Promise<readonly MemberReport[]> | undefined;
-  /** Infinite while the peers are being asked. */
+  /** When the cached reports expire. Infinite while the peers are being asked. */
   #staleAtMs = 0;
 
   constructor(options: ClusterReportsOptions) {
@@ -56,7 +56,7 @@ export class ClusterReports {
     };
   }
 
-  /** By id. Always has this replica, even while it knows no members. */
+  /** All members' reports, sorted by id. Includes this replica even while it knows no members. */
   all(): Promise<readonly MemberReport[]> {
     const { clock } = this.#options;
     if (this.#latest === undefined || clock.nowMs() >= this.#staleAtMs) {
@@ -84,7 +84,7 @@ export class ClusterReports {
   }
 }
 
-/** Of a port that has no process around it. */
+/** Empty report sources, for a port that runs without a full server around it. */
 export const NO_SOURCES: ReportSources = {
   figures: () => ({
     keys: null,

@@ -18,7 +18,7 @@ export class PastEvents {
   readonly #wallMs: () => number;
   #events: readonly PastEvent[] = [];
   #role: Pick<RoleEvent, 'role' | 'leader'> = { role: 'follower', leader: undefined };
-  /** A member is `unheard` from the start until it first answers, which is no news. */
+  /** Each member's reachability. It is `unheard` until its first response, which logs no event. */
   #members = new Map<ReplicaId, 'unheard' | 'reachable' | 'unreachable'>();
 
   constructor(wallMs: () => number) {
@@ -26,7 +26,7 @@ export class PastEvents {
     this.#add({ event: 'started' });
   }
 
-  /** The oldest first. */
+  /** The retained events, oldest first. */
   get all(): readonly PastEvent[] {
     return this.#events;
   }
@@ -36,7 +36,7 @@ export class PastEvents {
     if (facts !== undefined) this.#add(facts);
   }
 
-  /** Call it regularly, because no event says that a member has fallen silent. */
+  /** Records member changes. Must be polled, since no event says that a member went silent. */
   review(members: readonly Pick<MemberStatus, 'id' | 'reachable'>[]): void {
     // A replica that starts or repairs itself knows no members.
     if (members.length === 0) return;
@@ -70,7 +70,7 @@ export class PastEvents {
   #add({ reason, ...others }: Facts): void {
     const facts = { ...others, reason: reason?.slice(0, MAX_REASON_CHARS) };
     const event = { ...facts, at: new Date(this.#wallMs()).toISOString() };
-    // What fails again and again must not push out the event that explains it.
+    // Skip repeats, so that a recurring failure does not evict the event that explains it.
     const last = this.#events.at(-1);
     if (JSON.stringify({ ...last, at: event.at }) === JSON.stringify(event)) return;
     this.#events = [...this.#events, event].slice(-KEPT_EVENTS);

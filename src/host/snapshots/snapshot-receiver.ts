@@ -69,7 +69,7 @@ export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
   #staging: Staging | undefined;
   #from: ReplicaId;
-  /** Requests without a response, in a row. */
+  /** Consecutive chunk requests that got no response. */
   #failures = 0;
   /** How often the transfer has started from the beginning. */
   #beginnings = 0;
@@ -132,7 +132,7 @@ export class SnapshotReceiver {
     if (this.#staging !== undefined) this.#ask(this.#staging);
   }
 
-  /** Calls no callback any more. */
+  /** Stops the transfer. No more callbacks are called. */
   stop(): void {
     this.#isEnded = true;
     this.#askAgainAtMs = undefined;

@@ -23,14 +23,14 @@ import type { SnapshotLimits } from '../../replica/limits.ts';
 import type { Clock } from '../../replica/ports.ts';
 
 export interface SnapshotSenderOptions {
-  /** Returns `undefined` if there is no state yet. */
+  /** Opens a consistent view of the state; `undefined` if there is no state yet. */
   readonly openView: (watchScan: WatchScan) => StateView | undefined;
   readonly watchDisk: WatchScan;
   /** Estimates the size of a snapshot; `undefined` if that is unknown, or not for this peer. */
   readonly expectedBytes?: (to: ReplicaId) => number | undefined;
   readonly clock: Clock;
   readonly limits: SnapshotLimits;
-  /** 32 random hexadecimal digits. */
+  /** Generates a snapshot id: 32 random hexadecimal digits. */
   readonly drawId: () => string;
   /** A peer has requested a chunk of the state at this slot. */
   readonly onSent: (to: ReplicaId, slot: Slot) => void;
@@ -127,7 +127,7 @@ export class SnapshotSender {
   }
 
   /**
-   * Answers when the read rate allows it, or with `undefined` if too many peers are being served.
+   * Serves a chunk when the rate limit allows, or `undefined` if too many peers are being served.
    */
   serve(from: ReplicaId, request: SnapshotRequest, done: Done): void {
     if (this.#isClosed || this.#isHung(this.#options.clock.nowMs())) return done(undefined);

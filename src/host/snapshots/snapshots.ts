@@ -31,7 +31,7 @@ export interface SnapshotsOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly limits: ReplicaLimits;
-  /** 32 hexadecimal digits. */
+  /** Generates a snapshot id: 32 hexadecimal digits. */
   readonly drawId: () => string;
   /** A read of the state begins. Call the returned function when it has ended. */
   readonly watchDisk: () => () => void;
@@ -51,15 +51,15 @@ export interface SnapshotsOptions {
 /** A search for any peer that has a state above this slot. */
 interface Rebuild {
   readonly above: Slot;
-  /** Asked after the current members: a replica that was removed still has its state. */
+  /** Former members, asked after the current ones: a removed replica still has its state. */
   readonly former: readonly ReplicaId[];
-  /** Called each time when all of them were asked and none had such a state. */
+  /** Called after each round in which no peer had a recent enough state. */
   readonly onNoneFound: () => void;
   next: number;
   againAtMs: number;
 }
 
-/** Roughly what a snapshot adds to each key and its value. */
+/** Approximate snapshot overhead per entry, on top of its key and value. */
 const ENTRY_BYTES = 60;
 
 export class Snapshots {

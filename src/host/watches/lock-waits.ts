@@ -28,7 +28,7 @@ interface LockStore {
 
 export class LockWaits {
   readonly #store: () => LockStore;
-  /** By the key of the lock's record. */
+  /** Waiting clients, by the key of the lock's record. */
   readonly #waits = new Map<Key, Set<LockWait>>();
 
   constructor(store: () => LockStore) {
@@ -41,7 +41,7 @@ export class LockWaits {
     return size;
   }
 
-  /** `done` is called at most once, perhaps at once. The returned function ends the wait. */
+  /** Calls `done` once `waiter` holds the lock, perhaps at once. Returns a cancel function. */
   add(name: Key, waiter: CommandId, done: (held: HeldLock) => void): () => void {
     const key = lockKey(name);
     const wait = { waiter, done };
@@ -51,7 +51,7 @@ export class LockWaits {
     return () => this.#end(key, wait);
   }
 
-  /** These system keys were written; `undefined`: another state has replaced the old one. */
+  /** Rechecks the locks among the written system keys; all of them if the state was replaced. */
   applied(keys: readonly Key[] | undefined): void {
     if (this.#waits.size === 0) return;
     for (const key of keys ?? [...this.#waits.keys()]) if (this.#waits.has(key)) this.#look(key);

@@ -1,4 +1,4 @@
-/** Finds the watches that a changed key concerns. */
+/** Finds the watches that match a changed key. */
 import { isInRange, keyAfter, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
@@ -37,7 +37,7 @@ export interface Concerned<Watch> {
   readonly changes: readonly ChangedItem[];
 }
 
-/** To look at more changes than these in one turn could delay a heartbeat. */
+/** Maximum changes matched against watches in one turn. More could delay a heartbeat. */
 export const STEP_CHANGES = 10_000;
 
 interface Indexed {
@@ -114,7 +114,7 @@ export class WatchIndex<Watch extends Indexed> {
   }
 
   #sortInto(found: Map<ReadonlySet<Watch>, ChangedItem[]>, changes: readonly ChangedItem[]): void {
-    // Neighbours among very many changes mostly concern the same watches.
+    // Adjacent changes mostly match the same watches, so reuse the previous lookup.
     const deciding = this.#byKey.size === 0 ? Math.max(0, ...this.#lengths.keys()) : Infinity;
     let start: Key | undefined;
     let watching: readonly ReadonlySet<Watch>[] = [];
@@ -132,7 +132,7 @@ export class WatchIndex<Watch extends Indexed> {
     }
   }
 
-  /** Runs for each of up to 100,000 changes, so it is not a generator. */
+  /** The watches indexed under a key or its prefixes. No generator: it may run 100,000 times. */
   #watching(key: Key): readonly ReadonlySet<Watch>[] {
     const watches = this.#byKey.size === 0 ? undefined : this.#byKey.get(key);
     const found = watches === undefined ? [] : [watches];
@@ -169,7 +169,7 @@ function* concernedAmong<Watch extends Indexed>(
   return concerned;
 }
 
-/** Returns whether nothing was at the place before. */
+/** Adds a watch under a key or prefix. Returns whether it is the first one there. */
 function addTo<Watch>(places: Map<Key, Set<Watch>>, place: Key, watch: Watch): boolean {
   const there = places.get(place);
   if (there !== undefined) {
@@ -180,7 +180,7 @@ function addTo<Watch>(places: Map<Key, Set<Watch>>, place: Key, watch: Watch): b
   return true;
 }
 
-/** Returns whether the place has become empty. */
+/** Removes a watch from a key or prefix. Returns whether it was the last one there. */
 function deleteFrom<Watch>(places: Map<Key, Set<Watch>>, place: Key, watch: Watch): boolean {
   const there = places.get(place);
   if (there === undefined || !there.delete(watch) || there.size > 0) return false;

@@ -35,7 +35,7 @@ import {
 export interface WatchedStore {
   readonly revision: number;
   readonly compactedRevision: number;
-  /** Later changes are in memory, and `changes` calls back for them before it returns. */
+  /** Changes above this revision are in memory, and `changes` delivers them synchronously. */
   readonly flushedRevision: number;
   changes(query: ChangesQuery, done: ChangesDone): void;
 }
@@ -51,7 +51,7 @@ export type WatchResult =
 export interface WatchedChanges {
   readonly type: 'changes';
   readonly changes: readonly ChangedItem[];
-  /** These are a piece of one revision, and the next pull has more of it. */
+  /** True if the changes are only part of one revision, which the next pull continues. */
   readonly isPartial?: boolean;
 }
 
@@ -62,7 +62,7 @@ export type PullDone = (error: Error | undefined, result: WatchResult) => void;
 export interface Watch {
   /** All changes up to this revision have been reported. It also rises while a pull is waiting. */
   readonly upTo: number;
-  /** One call at a time. `done` is called once, in a later turn, but never after `close`. */
+  /** Pulls changes, one call at a time. Calls `done` once, in a later turn, never after `close`. */
   pull(done: PullDone): void;
   close(): void;
 }
@@ -76,16 +76,16 @@ export interface WatchesOptions {
     Partial<Pick<ReplicaLimits, 'changedKeys'>>;
 }
 
-/** The limits of one read. It always includes all changes of its last revision. */
+/** Size limits of one read of changes. It still includes all changes of its last revision. */
 const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
-/** Replaces `CHANGES` within a revision that is read in pieces. */
+/** Maximum changes per read within a revision that is read in pieces. */
 const PIECE_CHANGES = 2_048;
-/** Taking this many watches out of the waiting ones uses up a turn. */
+/** Maximum watches removed from the waiting index in one turn. */
 const MANY_WATCHES = 4_096;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
 const EVERYTHING: KeyRange = rangeOfPrefix('');
-/** No history reaches back so far. A store answers at once, and says where its own begins. */
+/** A query older than any history. The store responds at once with its oldest revision. */
 const BEFORE_ALL: ChangesQuery = {
   after: -1,
   range: EVERYTHING,
@@ -105,7 +105,7 @@ export class Watches {
   /** Watches that must read from the disk, in the order in which they asked. */
   readonly #behind = new Set<OpenWatch>();
   #reads = 0;
-  /** The last revision that was too large to read whole. Watches take turns at it, as at the disk. */
+  /** The last revision too large to read whole. Watches queue for it as they do for disk reads. */
   #oversized = 0;
   /** The waiting watches have seen all changes up to this revision. */
   #upTo = 0;
@@ -113,7 +113,7 @@ export class Watches {
   #isReporting = false;
   /** The read in progress does not include the previous items of the changed keys. */
   #lacksBefore = false;
-  /** The watches for the changes up to this revision are being found. Otherwise 0. */
+  /** The revision up to which changes are being matched against watches; 0 when idle. */
   #takingUpTo = 0;
   #isDeferred = false;
 
@@ -294,8 +294,8 @@ export class Watches {
     const concerned = yield* this.#take(changes.changes);
     this.#takingUpTo = 0;
     this.#upTo = changes.upTo;
-    // Many changes are reported in another turn than the one that finds their watches.
-    // Twice: what is deferred after a read from the disk still runs in the same turn.
+    // Deliver a large set of changes in a later turn than the one that matched them. Yield twice,
+    // because the first callback deferred after a disk read still runs in the same turn.
     if (changes.changes.length > STEP_CHANGES) yield* [Infinity, Infinity];
     for (const { watches, changes: theirs } of concerned) {
       const bytes = bytesOf(theirs);
@@ -306,7 +306,7 @@ export class Watches {
     }
   }
 
-  /** Takes the watches that the changes concern out of the waiting ones. */
+  /** Removes the watches that match the changes from the waiting index, and returns them. */
   *#take(changes: readonly ChangedItem[]): Generator<number, readonly Concerned<OpenWatch>[]> {
     const search = this.#waiting.concernedBy(changes);
     let step = search.next();
@@ -323,7 +323,7 @@ export class Watches {
     return step.value;
   }
 
-  /** Limited per turn: many watches, or large values for a few, would delay the heartbeats. */
+  /** Notifies watches up to a per-turn limit, so many watches or big values delay no heartbeat. */
   #reportSome(reports: Generator<number>): void {
     let { watchBytesPerTurn: bytes, watchesPerTurn: watches } = this.#options.limits;
     for (; watches > 0 && bytes > 0; watches -= 1) {
@@ -348,7 +348,7 @@ class OpenWatch implements Watch {
   readonly #watches: Watches;
   readonly #range: KeyRange;
   #upTo: number;
-  /** Present in the middle of a revision. It is valid only for `cursorStore`. */
+  /** The position within a partly read revision. Valid only for `cursorStore`. */
   #cursor: number | undefined;
   cursorStore: WatchedStore | undefined;
   #done: PullDone | undefined;

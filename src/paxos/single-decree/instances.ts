@@ -4,7 +4,7 @@
  */
 import type { Message, Party } from './messages.ts';
 
-/** From 1. */
+/** Identifies a Paxos instance. Counted from 1. */
 type InstanceNumber = number;
 
 /** A message between two parties that take part in several instances. */

@@ -50,7 +50,7 @@ export function stepLearner(learner: Learner, input: LearnerInput): readonly Lea
   }
 }
 
-/** 2b (PMS 2.3). */
+/** Counts a phase 2b vote, and learns the value once a quorum has voted in its ballot (PMS 2.3). */
 function onAccepted(learner: Learner, from: Party, vote: ToLearner): readonly LearnerEffect[] {
   const { ballot, value } = vote;
   if (!learner.acceptors.includes(from.id)) return [];

@@ -36,7 +36,7 @@ export interface Vote {
   readonly value: Value;
 }
 
-/** 1a. */
+/** Phase 1a: a proposer asks acceptors to promise its ballot. */
 export interface Prepare {
   readonly type: 'prepare';
   readonly ballot: Ballot;
@@ -49,7 +49,7 @@ export interface PromiseMessage {
   readonly accepted?: Vote;
 }
 
-/** 2a. */
+/** Phase 2a: a proposer asks acceptors to accept a value in its ballot. */
 export interface Accept {
   readonly type: 'accept';
   readonly ballot: Ballot;

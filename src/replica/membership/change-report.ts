@@ -12,9 +12,7 @@ import type {
 import type { MemberStatus } from '../peers.ts';
 import { firstVersionOf, newestLevelOf } from './level-versions.ts';
 
-/**
- * Wall clocks decide nothing, but a larger difference makes logs of two replicas hard to compare.
- */
+/** Clock skew that causes a warning. Skew is safe, but makes replicas' logs hard to compare. */
 const MAX_SKEW_MS = 1_000;
 
 export interface CheckedChange {
@@ -23,7 +21,7 @@ export interface CheckedChange {
   readonly next: Membership;
   /** The current members, as the leader sees them. */
   readonly members: readonly MemberStatus[];
-  /** The answer of the replica that joins or moves, if one does. */
+  /** The probe response of the replica that joins or changes its address, if any. */
   readonly probed: Probed | undefined;
   /** The leader's version. */
   readonly version: string;

@@ -1,7 +1,4 @@
-/**
- * Handing leadership to another replica: which one is the best successor, and an operator's
- * request.
- */
+/** Leadership transfer: picks the best successor, and handles an operator's transfer request. */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type CoreState, leaderOf } from '../../paxos/core-state.ts';
 import { isVoter } from '../../paxos/membership.ts';
@@ -40,7 +37,7 @@ export function hasVoted({ learner, role }: CoreState, { id }: MemberStatus): bo
   return role.name === 'leader' && role.recentVotes.get(learner.chosenUpTo)?.has(id) === true;
 }
 
-/** Such a member still votes, but does not campaign. */
+/** Whether the member is behind the trimmed log. It still votes, but does not campaign. */
 export function needsSnapshot({ acceptor }: CoreState, { chosenUpTo }: MemberStatus): boolean {
   return chosenUpTo < acceptor.floor;
 }
@@ -67,7 +64,7 @@ export class LeadershipTransfer {
     this.#network = network;
   }
 
-  /** Works on any replica. `done` is called when replica `to` leads or the deadline has passed. */
+  /** Starts a transfer from any replica. Calls `done` when `to` leads or the deadline passes. */
   start(request: TransferRequest): void {
     if (this.#loop.isStopped) {
       request.done({ type: 'notApplied', reason: 'closing' });

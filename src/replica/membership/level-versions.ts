@@ -13,7 +13,7 @@ const KNOWN_SINCE: readonly { readonly level: Level; readonly since: readonly nu
   { level: 2, since: [0, 2, 0] },
 ];
 
-/** A replica that has not reported its version counts as an old one. */
+/** The highest cluster level that a version supports. An unknown version gets the first level. */
 export function newestLevelOf(version: string): Level {
   const numbers = /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number);
   if (numbers === undefined) return FIRST_LEVEL;

@@ -45,7 +45,7 @@ export class MembershipChange {
     return this.#current === undefined && this.#waiting.length === 0;
   }
 
-  /** `done` is called once. */
+  /** Queues a membership change. Its `done` is called once. */
   start(request: ChangeRequest): void {
     if (this.#loop.isStopped) {
       request.done({ type: 'notApplied', reason: 'closing' });
@@ -86,7 +86,7 @@ export class MembershipChange {
     else this.#end({ type: 'refused', reason: 'another membership change came first; try again' });
   }
 
-  /** The next leader may inherit the stop command of this one, or not. */
+  /** After stepping down, the outcome is unknown: the next leader may inherit the stop command. */
   onRole({ role }: RoleChange): void {
     if (role !== 'leader') this.#end({ type: 'unknown', reason: 'steppedDown' });
   }

@@ -19,7 +19,7 @@ import {
 } from '../../paxos/membership.ts';
 import type { RequestedChange } from '../../transport/membership-request.ts';
 
-/** Text for the operator. */
+/** Why a membership change is refused, as a message for the operator. */
 type Refusal = string;
 
 const UPGRADE_FIRST =
@@ -32,7 +32,7 @@ export function planChange(
   incarnation: Incarnation | undefined,
 ): Membership | Refusal {
   if ('address' in order && order.address.peerUrl.startsWith('https:')) {
-    // Older versions refuse a membership with such an address, and would be left behind.
+    // Older versions refuse a membership with an HTTPS peer URL, and would be left behind.
     if (levelOf(membership) < PEERS_WITH_TLS) return UPGRADE_FIRST;
   }
   const changed = changeOf(membership, order, incarnation);
@@ -154,7 +154,7 @@ function readmit(
   return withMember(membership, { ...old, incarnation: to, role });
 }
 
-/** Puts the member in the place of the one with its id. */
+/** Replaces the member that has the same id. */
 function withMember(membership: Membership, member: Member): Changed {
   const members = membership.members.map((one) => (one.id === member.id ? member : one));
   return { members, quorums: quorumsFor(membership, members) };
@@ -179,7 +179,7 @@ function raise(membership: Membership, level: Level): Changed | Refusal {
   return `the cluster is already at level ${levelOf(membership)}`;
 }
 
-/** A member that was about to replace the removed one now just joins. */
+/** Removes a member. One that was about to replace it becomes an ordinary joining member. */
 function without(members: readonly Member[], id: ReplicaId): readonly Member[] {
   return members
     .filter((one) => one.id !== id)

@@ -50,7 +50,7 @@ export interface MembershipRequestsOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly version: string;
-  /** In ms since 1970. */
+  /** Wall clock time, in ms since 1970. */
   readonly wallMs: () => number;
 }
 
@@ -162,7 +162,7 @@ export class MembershipRequests {
     });
   }
 
-  /** The level that an order would raise the cluster to. All members know the present one. */
+  /** The level that a change raises the cluster to; `undefined` if it raises nothing. */
   #higherLevel(order: RequestedChange): Level | undefined {
     const present = levelOf(this.#options.loop.core.membership);
     return order.type === 'level' && order.level > present ? order.level : undefined;

@@ -3,13 +3,13 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Membership, votersOf } from '../../paxos/membership.ts';
 
 export interface MissingVoters {
-  /** Voters that this replica does not hear. */
+  /** Voters that this replica has not heard from recently. */
   readonly silent: ReadonlySet<ReplicaId>;
   /** Voters that answer, but may have forgotten votes and so do not vote. */
   readonly suspect: ReadonlySet<ReplicaId>;
 }
 
-/** `undefined` if every voter answers and votes. */
+/** The operator's warning about missing voters; `undefined` if all are reachable and can vote. */
 export function missingVotersWarning(
   membership: Membership,
   { silent, suspect }: MissingVoters,
@@ -43,7 +43,7 @@ function more(count: number): string {
   return count === 1 ? 'one more voter is' : `${count} more voters are`;
 }
 
-/** `replica 3`, `replicas 2 and 3`, `replicas 2, 3 and 5`. */
+/** Formats ids as `replica 3`, `replicas 2 and 3` or `replicas 2, 3 and 5`. */
 function replicas(ids: readonly ReplicaId[]): string {
   const last = ids.at(-1);
   if (ids.length === 1) return `replica ${last}`;

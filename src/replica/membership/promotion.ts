@@ -6,7 +6,7 @@ import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
 import type { MembershipRequests } from './membership-requests.ts';
 
-/** Try again this often, in ms: the reason for a refusal may disappear by itself. */
+/** Retry interval for promotions, since the reason for a refusal may go away by itself. */
 const EVERY_MS = 500;
 const DEADLINE_MS = 5_000;
 

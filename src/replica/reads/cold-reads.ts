@@ -1,6 +1,7 @@
 /**
- * Reads that could be granted, except that their items are not in memory. To read those at once would
- * hold up the event loop, and with it the heartbeats, for as long as the disk likes.
+ * Reads that are ready to be granted, but whose items are not in memory. Reading those
+ * synchronously would block the event loop, and with it the heartbeats, for as long as the disk
+ * takes.
  *
  * Such a read is granted later, at the revision of that moment. It stays linearizable, because that
  * state is as new as its read index requires, and older than its response.
@@ -9,9 +10,9 @@ import type { Key } from '../../kv/key.ts';
 import { ChurnSet } from '../churn-map.ts';
 import type { State } from '../../storage/state/state.ts';
 
-/** Only one load runs at a time: the log needs the same few threads, and values may be large. */
+/** Reads per load. Loads run one at a time: the log shares the threads, and values may be big. */
 const READS_PER_LOAD = 64;
-/** A load takes no further read at this size, so that its records fit into a small cache together. */
+/** Size at which a load takes no more reads, so that all of its records fit in a small cache. */
 const LOAD_BYTES = 2 * 1024 * 1024;
 
 export interface ColdRead {
@@ -26,7 +27,7 @@ export interface Loading {
 export class ColdReads<Read extends ColdRead> {
   readonly #loading: Loading;
   readonly #grant: (read: Read) => void;
-  /** Oldest first. */
+  /** Reads that are waiting for the disk, oldest first. */
   readonly #reads = new ChurnSet<Read>();
   #isLoading = false;
 
@@ -56,7 +57,7 @@ export class ColdReads<Read extends ColdRead> {
     for (const read of this.#reads) if (!isKept(read)) this.#reads.delete(read);
   }
 
-  /** An item that has left memory again is not waited for twice: the cache may be too small for it. */
+  /** Loads the next batch. Evicted items are not awaited twice: the cache may be too small. */
   #loadNext(): void {
     const { loop, store } = this.#loading;
     const batch: Read[] = [];

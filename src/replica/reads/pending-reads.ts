@@ -11,20 +11,20 @@ import { ColdReads, type Loading } from './cold-reads.ts';
 
 /** The pause before the next round after a refusal, since the leader may not be known yet. */
 const REFUSED_PAUSE_MS = 20;
-/** The highest factor by which the time to wait for an answer grows. */
+/** Maximum backoff factor for the timeout of a read round. */
 const MAX_BACKOFF = 32;
 
 export interface ReadRequest {
   readonly minRevision: number;
   readonly deadlineAtMs: number;
-  /** Returned with the grant. */
+  /** The consistency level to report in the read's grant. */
   readonly consistency: ReadOptions['consistency'];
   readonly keys?: ReadOptions['keys'];
   readonly requiresLeader?: boolean | undefined;
   readonly settle: (grant: ReadGrant) => void;
 }
 
-/** How far the store is. */
+/** The store's applied slot and revision. */
 export interface Position {
   readonly appliedUpTo: Slot;
   readonly revision: number;
@@ -170,7 +170,7 @@ export class PendingReads {
     }
   }
 
-  /** `reason`: why a request may still be waiting. */
+  /** Refuses the reads whose deadline has passed, with the given reason. */
   expire(nowMs: number, reason: 'deadline' | 'noLeader'): void {
     this.refuse(reason, (request) => request.deadlineAtMs <= nowMs);
   }

@@ -59,7 +59,7 @@ export class ReadLease {
     };
   }
 
-  /** Call it only within a turn of the loop. */
+  /** Tells the core if the machine was suspended. Call it only within a turn of the loop. */
   tick(): void {
     if (!this.#isOn) return;
     const aheadMs = this.#aheadMs();

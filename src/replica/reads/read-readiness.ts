@@ -10,7 +10,7 @@ import type { CoreState } from '../../paxos/core-state.ts';
 const MAX_LAG_MS = 2_000;
 /** A follower is not ready if the leader has confirmed none of its heartbeat responses this long. */
 const MAX_UNHEARD_MS = 5_000;
-/** Added to that: even on a healthy link, a confirmation is up to this many heartbeats old. */
+/** Slack on `MAX_UNHEARD_MS`: a healthy link's confirmation can be this many heartbeats old. */
 const CONFIRMATION_HEARTBEATS = 3;
 
 export type ReadObstacle = 'behind' | 'unheard';
@@ -18,7 +18,7 @@ export type ReadObstacle = 'behind' | 'unheard';
 export class ReadReadiness {
   /** The announced slot that is being timed. Under load there is always a later one. */
   #goal: { readonly slot: Slot; readonly sinceMs: number } | undefined;
-  /** Holds from the start, or from a missed goal, until a goal is reached in time. */
+  /** True at startup and after a target slot is applied late, until one is applied in time. */
   #isBehind = true;
   #followsSinceMs: number | undefined;
   readonly #tickMs: number;
@@ -27,7 +27,7 @@ export class ReadReadiness {
     this.#tickMs = tickMs;
   }
 
-  /** Call it at each tick too. `extraMs`: by how much the leader timeout is raised at the moment. */
+  /** What blocks reads, if anything. Call it on each tick too. `extraMs` extends the timeout. */
   check(core: CoreState, nowMs: number, extraMs: number): ReadObstacle | undefined {
     const { election, learner } = core;
     if (election.leader === undefined) {

@@ -1,6 +1,4 @@
-/**
- * The current watchers of the core's steps. Usually there are none, and then a step costs no more.
- */
+/** The current watchers of the core's steps. Usually there are none, so steps have no overhead. */
 import type { StepWatcher } from '../ports.ts';
 
 export class StepWatchers {
@@ -10,7 +8,7 @@ export class StepWatchers {
     this.#all = first === undefined ? [] : [first];
   }
 
-  /** Never changed in place: a watcher that is removed during a step still sees its end. */
+  /** The watchers. Copy-on-write, so one that is removed during a step still sees its end. */
   get all(): readonly StepWatcher[] {
     return this.#all;
   }

@@ -5,7 +5,7 @@ import type { Epoch } from '../../paxos/membership.ts';
 import type { AcceptedTrace, WriteTrace } from '../../transport/write-trace.ts';
 import type { Clock } from '../ports.ts';
 
-/** The place of the write in the log. */
+/** The position of a traced write in the log. */
 export interface TracedPlace {
   readonly slot: Slot;
   readonly epoch: Epoch;
@@ -28,7 +28,7 @@ export class TracedWrite {
   #forwardedUs: number | undefined;
   #leaderTrace: WriteTrace | undefined;
 
-  /** The command has just arrived at this replica. */
+  /** Starts the trace's clock when the command arrives at this replica. */
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#beganAtMs = clock.nowMs();
@@ -64,7 +64,7 @@ export class TracedWrite {
     this.#chosenUs ??= this.#nowUs();
   }
 
-  /** The attempt came to nothing. The trace is that of the next one. */
+  /** Discards the timings of a failed attempt, so that the trace describes the next one. */
   restart(): void {
     this.#held.clear();
     this.#accepted.clear();
@@ -85,7 +85,7 @@ export class TracedWrite {
     this.#leaderTrace = trace;
   }
 
-  /** Everything that is known now; `undefined` if no slot is known for the write. */
+  /** The trace so far; `undefined` if no slot is known for the write. */
   trace(self: ReplicaId, isApplied: boolean): WriteTrace | undefined {
     const nowUs = this.#nowUs();
     if (this.#forwardedUs !== undefined) {

@@ -59,7 +59,7 @@ export class WriteTraces implements StepWatcher {
     };
   }
 
-  /** Call it right before the core proposes a batch that contains these writes. */
+  /** Starts tracing a slot. Call it right before the core proposes the batch with these writes. */
   propose(writes: readonly TracedWrite[], ballot: Ballot, slot: Slot, commands: number): void {
     const { loop, network, stepWatchers } = this.#options;
     const { epoch } = loop.core.membership;
@@ -78,7 +78,7 @@ export class WriteTraces implements StepWatcher {
     for (const write of this.#at(slot, ballot)) write.held(from, heldUs);
   }
 
-  /** The replica stops: watches no more steps. */
+  /** Stops watching the core's steps when the replica shuts down. */
   close(): void {
     this.#accepts.close();
     this.#bySlot.clear();

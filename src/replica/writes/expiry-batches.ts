@@ -6,7 +6,7 @@
 import { MAX_CHANGED_KEYS, MAX_SUPERSEDED_BYTES } from '../../kv/apply-context.ts';
 import type { ExpiredKey, ExpiredLease } from '../../kv/leases/lease-operations.ts';
 
-/** The keys and values of one command, unless it has a single key or lease. */
+/** Maximum key and value bytes that one command expires, unless it has a single key or lease. */
 const BATCH_BYTES = 1024 * 1024;
 
 interface Batch {
@@ -16,13 +16,13 @@ interface Batch {
 
 export class ExpiryBatches {
   readonly all: Batch[] = [];
-  /** Takes keys with a TTL of their own, and leases without keys. */
+  /** The open batch for keys with their own TTL and for leases without keys. */
   #shared: Batch | undefined;
   #sharedBytes = 0;
   #bytes = 0;
   #leasedKeys = 0;
 
-  /** The commands may share a slot, so together they do about as much as one command may. */
+  /** Whether the batches together reach one command's limits. They may all share a slot. */
   get isFull(): boolean {
     return this.#leasedKeys >= MAX_CHANGED_KEYS || this.#bytes >= MAX_SUPERSEDED_BYTES;
   }

@@ -25,14 +25,14 @@ export interface ExpiryOptions {
   readonly write: (expire: Expire, options: WriteOptions, done: () => void) => void;
 }
 
-/** If the outcome of an `Expire` command is not known after this, the leader looks again. */
+/** Timeout of an `Expire` command. The leader then checks again what is due. */
 const EXPIRE_MS = 5_000;
 const AT_ONCE = 0;
 const NEVER = Number.POSITIVE_INFINITY;
 
 export class Expiry {
   readonly #options: ExpiryOptions;
-  /** Nothing is due before this, in cluster time. */
+  /** The earliest cluster time at which a key or lease may expire. */
   #nextMs = AT_ONCE;
   #isBusy = false;
 
@@ -46,14 +46,14 @@ export class Expiry {
     this.#nextMs = Math.min(this.#nextMs, dueOf(key).untilMs);
   }
 
-  /** Waits until the state has recorded this leader's ballot: until then another one may lead. */
+  /** Expires what is due, once the state has this leader's ballot. Until then another may lead. */
   tick(nowMs: number): void {
     const { loop, store } = this.#options;
     const { role } = loop.core;
     if (this.#isBusy || role.name !== 'leader' || !isSame(store.ballot, role.ballot)) return;
     if (this.#nextMs > peekClusterTimeMs(loop.core, nowMs)) return;
     this.#isBusy = true;
-    // Skip keys below: they were due earlier, and each renewal leaves more of them in the history.
+    // Skip earlier expiry times: they are done, and each renewal leaves more in the history.
     const range = duesFrom(this.#nextMs);
     this.#nextMs = NEVER;
     store.keys({ ...range, limit: MAX_EXPIRED + 1 }, (error, keys) => {

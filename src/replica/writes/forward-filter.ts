@@ -21,7 +21,7 @@ export class ForwardFilter {
   readonly #taken = new Map<string, Taken>();
   readonly #refused = new Map<CommandId, NotDoneReason>();
 
-  /** Call it in a new ballot, which ignores the messages of earlier ballots anyway. */
+  /** Forgets all commands. Call it in a new ballot, which ignores older messages anyway. */
   clear(): void {
     this.#taken.clear();
     this.#refused.clear();
@@ -37,7 +37,7 @@ export class ForwardFilter {
     return this.#refused.get(id);
   }
 
-  /** True the first time. False for a repeated command, and for one that is too old to tell. */
+  /** Records a command id. Returns false for a duplicate, or for one that is too old to tell. */
   take(id: CommandId): boolean {
     const boot = id.slice(0, BOOT_DIGITS);
     const counter = Number.parseInt(id.slice(BOOT_DIGITS), 16);

@@ -18,15 +18,15 @@ import { ForwardFilter } from './forward-filter.ts';
 import type { Attempt, PendingWrite, PendingWrites } from './pending-writes.ts';
 import { isBelow, isSameStamp, type MarkedStore, markOf, type Stamp, stampOf } from './stamp.ts';
 
-/** What a result or an item costs in a message beside its key and value, and what all may cost. */
+/** Estimated message overhead per result or item, and the size above which a message is long. */
 const PART_BYTES = 512;
 const LONG_BYTES = 1024 * 1024;
 
-/** How much of a command travels and is written in a millisecond, on a slow network or disk. */
+/** Assumed throughput of a slow network or disk, used to scale the retry timeout. */
 const BYTES_PER_MS = 1024;
-/** The wait for an answer doubles with each repetition, up to this factor. */
+/** Maximum factor of the exponential backoff for resending a forwarded command. */
 const MAX_BACKOFF = 8;
-/** Any other refusal means that the leader has left its ballot. */
+/** Refusals that are passed on to the client. Any other means the leader has left its ballot. */
 const FINAL_REFUSALS: readonly NotDoneReason[] = [
   'overloaded',
   'diskFull',
@@ -49,7 +49,7 @@ export interface ForwardingOptions {
 export class Forwarding {
   readonly #options: ForwardingOptions;
   readonly #filter = new ForwardFilter();
-  /** The last leader that has said that it leads no more. */
+  /** The stamp of the last leader that reported having stepped down. */
   #resigned: Stamp | undefined;
   #repeatedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -83,7 +83,7 @@ export class Forwarding {
     this.#repeat(stamp, nowMs);
   }
 
-  /** A fetched slot or a refusal may show that the leader who was last heard leads no more. */
+  /** Whether the last known leader is deposed, as a fetched slot or a refusal may show. */
   #isOver(ballot: Ballot, stamp: Stamp | undefined): boolean {
     const { loop, store } = this.#options;
     if (isHigher(loop.core.acceptor.promised, ballot)) return true;
@@ -91,11 +91,11 @@ export class Forwarding {
     return isBelow(stamp, markOf(store)) || isSameStamp(stamp, this.#resigned);
   }
 
-  /** If a `forward` is lost while its leader stays, no new mark will ever pass it. */
+  /** Resends unanswered commands. Without a leader change, nothing else would retry a lost one. */
   #repeat(stamp: Stamp, nowMs: number): void {
     const { limits, loop, writes } = this.#options;
     const timeoutMs = leaderTimeoutTicksOf(loop.core) * limits.tickMs;
-    /** A command waits behind those that were sent before it. */
+    /** Bytes sent up to this command. They extend its timeout, since it queues behind them. */
     let bytes = 0;
     for (const request of writes.all) {
       const { sent } = request;
@@ -109,7 +109,7 @@ export class Forwarding {
     }
   }
 
-  /** Returns whether the message may have left. */
+  /** Forwards a command to the leader. Returns false if it was certainly not sent. */
   #send(request: PendingWrite, ballot: Ballot, { sentAtMs, stamp }: Attempt): boolean {
     const { id, bytes, deadlineAtMs, trace } = request;
     this.#options.loop.noteCommand(bytes.length);
@@ -165,7 +165,7 @@ export class Forwarding {
     const isRefused = outcome.type === 'notApplied' && stamp !== undefined;
     if (isRefused && FINAL_REFUSALS.includes(outcome.reason))
       this.#filter.refuse(id, outcome.reason);
-    // If it is too long, or too much is queued for the peer, the peer applies the slot and knows.
+    // Long responses, or those to a congested peer, are dropped: the peer applies the slot anyway.
     if (trace === undefined && isLong(outcome)) return;
     network.send(from, {
       type: 'forwarded',
@@ -180,7 +180,7 @@ export class Forwarding {
   receiveForwarded(from: ReplicaId, { id, outcome, stamp, trace }: Forwarded): void {
     const { writes } = this.#options;
     const request = writes.get(id);
-    // What the leader does not know, this replica may still learn.
+    // Ignore an `unknown` outcome, since this replica may still learn the result from the log.
     if (request?.sent?.to !== from || outcome.type === 'unknown') return;
     if (outcome.type === 'applied') {
       if (trace !== undefined) request.trace?.addLeaderTrace(trace);
@@ -204,7 +204,7 @@ interface Asked {
   readonly stamp: Stamp | undefined;
 }
 
-/** `undefined` if the command cannot be decoded. Every replica must be able to decode a slot. */
+/** Decodes a forwarded command; `undefined` if invalid. Every replica must be able to decode it. */
 function commandOf(message: Forward): ClientCommand | undefined {
   try {
     const command = decodeCommand(message.command);
@@ -214,7 +214,7 @@ function commandOf(message: Forward): ClientCommand | undefined {
   }
 }
 
-/** To write and to read such an answer as a message would each hold an event loop. */
+/** Whether a response is so large that encoding or decoding it would block the event loop. */
 function isLong(outcome: WriteOutcome): boolean {
   if (outcome.type !== 'applied' || outcome.answer.type !== 'transaction') return false;
   return outcome.answer.results.reduce((sum, result) => sum + costOf(result), 0) > LONG_BYTES;

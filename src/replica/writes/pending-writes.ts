@@ -20,12 +20,12 @@ import { isBelow, type Stamp } from './stamp.ts';
 /** The queue drops the entries before its head when there are this many. */
 const COMPACT_AFTER = 1024;
 
-/** A command has left for a leader, or for this replica's own log. */
+/** One submission of a command, either to a leader or to this replica's own log. */
 export interface Attempt {
   readonly to: ReplicaId | 'log';
-  /** `undefined` below level 4, where a command has only one attempt. */
+  /** The leader's epoch and ballot; `undefined` below level 4, where there is only one attempt. */
   readonly stamp: Stamp | undefined;
-  /** When it was last sent, and how often it was repeated within its ballot. */
+  /** When the command was last sent, and how often it was resent within its ballot. */
   readonly sentAtMs: number;
   readonly repeats: number;
 }
@@ -40,9 +40,9 @@ export interface PendingWrite {
   settle: (outcome: WriteOutcome) => void;
   /** The attempt that is under way. While there is one, the command may be applied. */
   sent: Attempt | undefined;
-  /** As in kv/operation.ts. */
+  /** True if the command starts nothing that expires by cluster time (kv/operation.ts). */
   readonly isTimeless: boolean;
-  /** See `WriteOptions`. */
+  /** Fail the write early once this replica has had no leader for `noLeaderMs`. */
   readonly requiresLeader?: boolean | undefined;
   /** Present if the write is traced. */
   trace?: TracedWrite | undefined;
@@ -146,7 +146,7 @@ export class PendingWrites {
     this.settle(request, { type: 'applied', slot, answer });
   }
 
-  /** The store has reached this mark, and has answered everything that it applied up to there. */
+  /** Resubmits attempts stamped below `mark`. All that was applied up to it is already answered. */
   passed(mark: Stamp): void {
     for (const request of this.#byId.values()) {
       const stamp = request.sent?.stamp;
@@ -154,7 +154,7 @@ export class PendingWrites {
     }
   }
 
-  /** Its attempt will never be applied. A forwarded request goes back to where its client waits. */
+  /** Requeues a write whose attempt can never apply. A forwarded one is returned to its sender. */
   submitAgain(request: PendingWrite): void {
     if (request.origin !== undefined) return this.settle(request, LEADER_GONE);
     request.sent = undefined;
@@ -163,7 +163,7 @@ export class PendingWrites {
     this.#resubmitted += 1;
   }
 
-  /** That leader is gone. Without a stamp, nobody can tell what becomes of an attempt there. */
+  /** Ends unstamped attempts at a lost leader as `unknown`: nothing will reveal their fate. */
   lost(to: ReplicaId | 'log', reason: 'leaderLost' | 'steppedDown'): void {
     for (const request of this.#byId.values()) {
       const { sent } = request;
@@ -189,7 +189,7 @@ export class PendingWrites {
     }
   }
 
-  /** `reason`: why a request may still be waiting for its attempt. */
+  /** Ends writes past their deadline: unsent ones with `reason`, the others as `unknown`. */
   expire(nowMs: number, reason: 'deadline' | 'noLeader'): void {
     this.refuse(reason, ({ deadlineAtMs }) => deadlineAtMs <= nowMs);
     for (const request of this.#byId.values()) {

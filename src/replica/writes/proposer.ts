@@ -50,7 +50,7 @@ export class Proposer {
   #ballot: Ballot = ZERO_BALLOT;
   /** The traced writes of the batch that was cut last. */
   #traced: TracedWrite[] = [];
-  /** The store's mark after the last applied slot. */
+  /** The store's epoch and leader ballot after the last applied slot (stamp.ts). */
   #mark: Stamp;
 
   constructor(options: ProposerOptions) {

@@ -23,12 +23,12 @@ export interface ResponseExpiryOptions {
   readonly write: (expire: Expire, options: WriteOptions, done: () => void) => void;
 }
 
-/** If the outcome of a command is not known after this, the leader looks again. */
+/** Timeout of an `Expire` command. The leader then checks again what is due. */
 const EXPIRE_MS = 5_000;
 
 export class ResponseExpiry {
   readonly #options: ResponseExpiryOptions;
-  /** The cluster time at which to look at the state again. */
+  /** The cluster time of the next check for expired responses. */
   #nextMs = 0;
   #isBusy = false;
 
@@ -54,7 +54,7 @@ export class ResponseExpiry {
     const { keepMs } = limits.idempotency;
     const { role } = loop.core;
     const view = { item: (key: Key) => this.#item(key) };
-    // Responses from before level 5 are deleted in the same rhythm, not one by one.
+    // Responses from before level 5 are also deleted at generation boundaries, not one by one.
     const dueMs = Math.min(generationDueMs(view), generationEndMs(queueDueMs(view), keepMs));
     this.#nextMs = Math.min(dueMs, timeMs + keepMs);
     if (role.name !== 'leader' || dueMs > timeMs) {

@@ -22,14 +22,14 @@ export interface Stamp {
   readonly ballot: Ballot;
 }
 
-/** The part of the state that holds the mark. */
+/** The part of the state that holds the mark: the epoch and its highest leader ballot. */
 export interface MarkedStore {
   readonly ballot: Ballot;
-  /** Undefined if no applied slot has named a membership. */
+  /** The state's epoch. `membership` is undefined until an applied slot sets one. */
   readonly epoch: { readonly membership: Membership | undefined };
 }
 
-/** `undefined` at a level whose replicas do not know stamps. */
+/** The stamp for an attempt at this ballot; `undefined` if the cluster level has no stamps. */
 export function stampOf(membership: Membership, ballot: Ballot): Stamp | undefined {
   return levelOf(membership) >= WRITE_RESUBMISSION
     ? { epoch: membership.epoch, ballot }
@@ -40,7 +40,7 @@ export function markOf({ ballot, epoch }: MarkedStore): Stamp {
   return { epoch: epoch.membership?.epoch ?? FIRST_EPOCH, ballot };
 }
 
-/** Ballots of different epochs cannot be compared. */
+/** Orders stamps by epoch first, since ballots of different epochs cannot be compared. */
 export function isBelow(stamp: Stamp, mark: Stamp): boolean {
   if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;
   return isHigher(mark.ballot, stamp.ballot);
