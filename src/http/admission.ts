@@ -1,9 +1,9 @@
 /**
- * The checks that a request must pass before its route sees it: its host, its token, the version of
- * HTTP, the headers, the path, the method and the number of requests in flight.
+ * The checks that a request must pass before its route sees it: host, token, HTTP version, headers,
+ * path, method and the number of requests in flight.
  *
- * The token comes first, so that nobody without one learns anything from the mistakes in a request.
- * Neither does a token without a right to what the path names.
+ * The token is checked before the request is validated, so that validation errors reveal nothing to
+ * a caller who has no token, or no right to the resource in the path.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -19,7 +19,7 @@ import { asProblem, Problem } from './problem.ts';
 import type { Target } from './request/target.ts';
 import type { Route } from './route-spec.ts';
 
-/** What the router has found for a request, or why it has found nothing. */
+/** The route that matches a request, or the error to send if none does. */
 export type Routing =
   | { readonly route: Route; readonly target: Target }
   | { readonly route: undefined; readonly problem: Problem };
@@ -43,7 +43,7 @@ export function admit(arrived: Arrived, serve: (exchange: HttpExchange) => void)
 function isInDoubt({ context, routing }: Arrived, caller: Caller): boolean {
   const access = routing.route?.spec.access;
   if (access !== undefined && isPublic(access)) return false;
-  // These need a token even while access control is off.
+  // Access changes need a token even while access control is off.
   if (access === 'writeAccess' && !context.access.isOn) return true;
   return caller.isInDoubt(rightFor(routing));
 }
@@ -53,7 +53,7 @@ function rightFor(routing: Routing): Right {
   return (rules) => isAllowed(routing.route.spec.access, rules, routing.target);
 }
 
-/** Returns `undefined` if it has refused the request. */
+/** Runs the admission checks and creates the exchange. Returns `undefined` after a refusal. */
 function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExchange | undefined {
   const { context, request, response, routing } = arrived;
   try {
@@ -100,7 +100,7 @@ function checkHead(
   route: Route | undefined,
 ): RequestHeaders {
   const { httpVersion } = request;
-  // Load balancers send their probes in HTTP/1.0, and then without `Host`.
+  // Load balancers send their health checks as HTTP/1.0, without `Host`.
   if (httpVersion === '1.1' || (httpVersion === '1.0' && route?.spec.isProbe === true))
     return scanHeaders(request, limits.headerFields);
   const detail =

@@ -24,18 +24,18 @@ interface WaitingRequest {
   readonly response: ServerResponse;
 }
 
-/** One client connection. `response` and `exchange` are those of its latest request. */
+/** One client connection. `response` and `exchange` belong to its latest request. */
 export class Connection {
   response: ServerResponse | undefined;
-  /** `undefined` if the request was refused before it reached its route. */
+  /** The latest request's exchange; `undefined` if it was refused before reaching its route. */
   exchange: HttpExchange | undefined;
   /** The client sent something that is not HTTP. Whatever follows on the connection is ignored. */
   failure: Problem | undefined;
   /** The client has not sent a complete request head yet. */
   isSilent = true;
-  /** How much the client had sent when `Connections.sweep` last saw something happen. */
+  /** The socket's `bytesRead` when `Connections.sweep` last saw activity. */
   sweptBytes = 0;
-  /** When that was. */
+  /** When `Connections.sweep` last saw activity on this connection. */
   activeAtMs = 0;
   readonly waiting: WaitingRequest[] = [];
 
@@ -44,7 +44,7 @@ export class Connection {
     return response !== undefined && !response.writableFinished && !response.destroyed;
   }
 
-  /** All requests are answered, and the connection is kept open for more. */
+  /** Whether this is an idle keep-alive connection: every request has had its response. */
   get isResting(): boolean {
     return !this.isSilent && !this.isBusy && this.waiting.length === 0;
   }
@@ -66,7 +66,7 @@ export class Connections {
   readonly #open = new Set<Socket>();
   /** The open connections whose clients have not sent a complete request head, oldest first. */
   readonly #silent = new Set<Socket>();
-  /** Pipelined requests of all connections. */
+  /** Number of queued pipelined requests, across all connections. */
   #waiting = 0;
 
   constructor(limits: HttpLimits, intake: Intake, onLimit: OnLimit) {
@@ -120,8 +120,8 @@ export class Connections {
   }
 
   /**
-   * Closes connections that have been resting for `keepAliveMs`. Call it about once a second. Node
-   * can close them too, but would set two timers for each request.
+   * Closes keep-alive connections that have been idle for `keepAliveMs`. Call it about once a
+   * second. Node can close them too, but would set two timers for each request.
    */
   sweep(nowMs: number): void {
     for (const socket of this.#open) {
@@ -167,7 +167,7 @@ export class Connections {
     if (waiting.length === 1) this.#serveNextAfter(connection, serve);
   }
 
-  /** A response that needs no disk closes in the same turn, so a queue of them must take turns. */
+  /** Queues the next request via `intake`, so that instant responses cannot hog the event loop. */
   #serveNextAfter(connection: Connection, serve: RequestListener): void {
     const serveNext = (): void => {
       const next = connection.waiting.shift();

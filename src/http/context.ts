@@ -1,4 +1,4 @@
-/** What all requests on the client port share. */
+/** State and services shared by all requests on the client port. */
 import type { ServerResponse } from 'node:http';
 import type { Caller } from '../api/caller.ts';
 import type { ApiContext } from '../api/api-context.ts';
@@ -36,18 +36,18 @@ export interface HttpOptions {
   readonly replica: ReplicaApi;
   readonly limits: HttpLimits;
   readonly clock: Clock;
-  /** The start of every request id. It must be different in every process. */
+  /** The prefix of every request id. It must be different in every process. */
   readonly bootNonce: string;
-  /** Never receives keys, values, headers or URLs. */
+  /** The error log. Never pass it keys, values, headers or URLs. */
   readonly logger?: HttpLogger;
   readonly logLevel: LevelOfLog;
   /** The version of this program. */
   readonly version: string;
-  /** If absent, each page is made when it is first asked for. */
+  /** The API documentation pages. By default they are generated on first request. */
   readonly pages?: ApiPages;
   /** The folder of the web UI at `/ui/`; if absent, there is none. */
   readonly webUiFolder?: string;
-  /** Absent if the etcd port is off. */
+  /** Returns the URL of the etcd port. Absent if that port is off. */
   readonly etcdUrl?: (() => string) | undefined;
   /** More limits to show in `GET /v1/limits`. */
   readonly otherLimits?: OtherLimits;
@@ -67,7 +67,7 @@ export type Caching = 'no-store' | 'no-cache' | 'max-age=31536000, immutable';
 
 /** The documentation of the API, ready to be served. */
 export interface ApiPages {
-  /** `texts` are empty until these steps have ended. */
+  /** Generates the pages. `texts` holds empty strings until this generator has finished. */
   readonly preparation: Steps<void>;
   readonly texts: { readonly openApi: string; readonly docs: string };
   /** The `Content-Security-Policy` of `docs`. */
@@ -108,7 +108,7 @@ export class HttpContext implements ApiContext {
   listStreams = 0;
   /** Open watches. Each one ends its stream when the server closes. */
   readonly watches = new Set<{ end(): void }>();
-  /** Open streams of `GET /v1/events`, which end in the same way. */
+  /** Open streams of `GET /v1/events`. Each one ends when the server closes. */
   readonly eventReaders = new Set<{ end(): void }>();
   /** Gives the remaining time to live of an item. */
   readonly ttlOf: TtlOf;
@@ -116,7 +116,7 @@ export class HttpContext implements ApiContext {
   readonly resumePoints: ResumePoints;
   /** Requests that are waiting. Each one stops waiting when the server closes. */
   readonly waits = new Set<{ readonly exchange: OpenExchange; end(): void }>();
-  /** All responses that are streams, until they end. */
+  /** All streaming responses that are still open. */
   readonly streams = new Set<OpenExchange>();
   /** The `Keep-Alive` header: how long a connection stays open without a request. */
   readonly keepAlive: string;
@@ -166,7 +166,7 @@ export class HttpContext implements ApiContext {
     return `${this.#bootNonce}-${this.#requests}`;
   }
 
-  /** Whoever has lost the right to a stream, or to wait for a response, loses it at once. */
+  /** Disconnects streams and waiting requests whose callers have lost access. */
   #endLostRequests(): void {
     const waiting = [...this.waits].map(({ exchange }) => exchange);
     for (const exchange of [...this.streams, ...waiting]) {
@@ -174,7 +174,7 @@ export class HttpContext implements ApiContext {
     }
   }
 
-  /** The headers of a response that says nothing about the cluster. */
+  /** Response headers that reveal neither the revision nor the leader. */
   privateHeadOf(requestId: string, caching: Caching = 'no-store'): string[] {
     const replica = ['Synod-Replica', this.#replicaId, 'Request-Id', requestId];
     return ['Cache-Control', caching, ...replica];

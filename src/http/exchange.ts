@@ -20,7 +20,7 @@ const NO_HEADERS: readonly string[] = [];
 const NO_PIECES: readonly Uint8Array[] = [];
 const REPLAYED = ['Idempotency-Replayed', 'true'];
 
-/** What admission.ts has found out about a request. */
+/** A request that has passed admission.ts, with its parsed headers, route and caller. */
 export type Admitted = Pick<
   HttpExchange,
   'context' | 'request' | 'response' | 'headers' | 'route' | 'target' | 'caller'
@@ -37,7 +37,7 @@ export class HttpExchange {
   readonly caller: Caller;
   /** Bytes of the body that count against `heldBodyBytes` until the request is answered. */
   #heldBytes = 0;
-  /** `undefined` if the request does not count as traffic. */
+  /** When the request began; `undefined` if it is excluded from traffic and latency metrics. */
   #startMs: number | undefined;
   /** When the last byte of the request arrived. */
   #arrivedAtMs: number;
@@ -72,17 +72,17 @@ export class HttpExchange {
     return this.#isReading;
   }
 
-  /** Marks the response as the stored response to an earlier attempt; `undefined`: it is a new one. */
+  /** Marks the response as a replay of a stored one. `undefined` marks it as new. */
   replay(replay: Replay | undefined): void {
     this.#replay = replay;
   }
 
-  /** Adds the steps of the write to the response; `null`: they were requested, but are not known. */
+  /** Adds the write's trace to the response. `null` means requested but unavailable. */
   trace(trace: WriteTrace | null): void {
     this.#trace = trace;
   }
 
-  /** Why a read may no longer be answered. This request came before access control was turned on. */
+  /** Returns a 401 for a read if access control was turned on after the request arrived. */
   protected lostRight(): Problem | undefined {
     return this.caller.hasLostAccess() && this.isRead ? unauthorized() : undefined;
   }
@@ -95,7 +95,7 @@ export class HttpExchange {
     return SAFE_METHODS.has(this.request.method ?? '');
   }
 
-  /** Names for the audit what the request changes. */
+  /** Tells the audit log what the request is about to change. */
   willChange(_subject: Subject): void {}
 
   /** Lets caches store the response and revalidate it, by its `ETag` or its URL. */
@@ -103,7 +103,7 @@ export class HttpExchange {
     this.#caching = caching;
   }
 
-  /** For a request whose time says nothing about the replica, because the client decides it. */
+  /** Excludes the request from traffic and latency metrics: the client controls its duration. */
   leaveOutOfTraffic(): void {
     this.#startMs = undefined;
   }
@@ -117,7 +117,7 @@ export class HttpExchange {
     this.#isReading = false;
   }
 
-  /** Call this with the last byte of the body, because Node says so only a moment later. */
+  /** Marks the body as complete. Call it on the last byte, as Node reports the end only later. */
   endBody(): void {
     this.#isReading = false;
     this.#hasBody = true;
@@ -143,8 +143,8 @@ export class HttpExchange {
   }
 
   /**
-   * `headers` are headers, as name, value, name, value. Use `latin1` for a body of one byte a
-   * character: Node then sends the headers and the body in one piece, without encoding the body.
+   * Sends the response. `headers` alternates names and values. Use `latin1` for a body with one
+   * byte per character: Node then sends headers and body in one write, without encoding the body.
    */
   respond(
     status: number,
@@ -200,7 +200,7 @@ export class HttpExchange {
     context.streams.add(this);
     response.once('close', () => context.streams.delete(this));
     response.writeHead(200, head);
-    // The head has not been sent yet.
+    // The headers are still buffered, so a caller who has lost access receives nothing.
     if (this.caller.hasLostAccess()) response.destroy();
   }
 
@@ -209,7 +209,7 @@ export class HttpExchange {
     this.#release();
   }
 
-  /** `json` is an object as text, or the end of one that begins with the bytes in `before`. */
+  /** Sends a JSON object: the already encoded chunks in `before`, if any, followed by `json`. */
   respondJson(
     status: number,
     revision: number,
@@ -227,7 +227,7 @@ export class HttpExchange {
     else this.respond(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
   }
 
-  /** The stored response was too long to keep in full. This is what was kept of it. */
+  /** Replays a stored response that was too long to keep. The body has only the revision. */
   #respondCut(status: number, revision: number, headers: readonly string[]): void {
     const json = `{"revision":${revision},"truncated":true}`;
     this.respond(status, revision, ['Content-Type', 'application/json', ...headers], json);
@@ -269,8 +269,8 @@ export class HttpExchange {
   }
 
   /**
-   * The stored response to an earlier attempt has no trace, because the trace was that of the earlier
-   * attempt.
+   * The write's trace as JSON. A replayed response has none, because an earlier attempt did the
+   * write.
    */
   #traceJson(): Json | undefined {
     if (this.#trace === undefined || this.#replay !== undefined) return undefined;
@@ -287,15 +287,15 @@ export class HttpExchange {
     const { spec } = this.route;
     const toMs = clock.nowMs();
     if (spec.isTraffic === true) traffic.add(this.isRead ? 'reads' : 'writes', this.#startMs, toMs);
-    // The time of a body that never arrived in full is the client's.
+    // Record no latency if the body never fully arrived: that time is the client's.
     if (this.#awaitsBody) return;
     metrics.timeRequest({ port: 'client', kind: spec.id, fromMs: this.#arrivedAtMs, toMs });
   }
 }
 
 /**
- * Ends the response with its body. `response.end(body)` would give the socket a second, empty piece,
- * and a write of several pieces costs more than a write of one.
+ * Writes the body and ends the response. `response.end(body)` would pass the socket a second, empty
+ * chunk, and writing several chunks is slower than writing one.
  */
 function endWith(
   response: ServerResponse,
@@ -303,7 +303,7 @@ function endWith(
   encoding: 'latin1' | 'utf8',
 ): void {
   const { socket } = response;
-  // Otherwise Node holds the piece back until the end of the turn.
+  // Cork and uncork explicitly, or Node buffers the chunk until the next tick.
   socket?.cork();
   response.write(body, encoding);
   socket?.uncork();
@@ -356,7 +356,7 @@ export function refuseRequest(
   endAfterRest(request, response, context.limits.lingerMs);
 }
 
-/** Says whether the connection stays open after the response, and for how long. */
+/** Adds the `Connection: close` or `Keep-Alive` header. */
 function addPersistence(
   head: string[],
   { keepAlive }: HttpContext,
@@ -367,7 +367,7 @@ function addPersistence(
   else if (shouldKeepAlive) head.push('Keep-Alive', keepAlive);
 }
 
-/** A client that speaks HTTP/1.0 reads until the connection closes. */
+/** Whether to close the connection after the response. HTTP/1.0 clients read until it closes. */
 function isLast({ isClosing }: HttpContext, { httpVersion }: IncomingMessage): boolean {
   return isClosing || httpVersion === '1.0';
 }

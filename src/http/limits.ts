@@ -14,37 +14,37 @@ import {
 export interface HttpLimits extends ApiLimits {
   readonly keyBytes: number;
   readonly contentTypeBytes: number;
-  /** Revisions in one `If-Match` or `If-None-Match`. */
+  /** Maximum number of revisions in one `If-Match` or `If-None-Match`. */
   readonly conditionTags: number;
   readonly jsonBytes: number;
-  /** Size of the JSON of a transaction. */
+  /** Maximum size of a transaction's JSON body. */
   readonly transactionBytes: number;
-  /** Guards and actions of a transaction, in both branches and in inner transactions. */
+  /** Maximum guards and actions in a transaction, counting both branches and nested ones. */
   readonly transactionParts: number;
-  /** Guards and actions on a range that one run of a transaction can come to. */
+  /** Maximum range guards and range actions on any one path through a transaction. */
   readonly transactionRanges: number;
-  /** Total size of the keys and values that one transaction reads. */
+  /** Maximum total size of the keys and values that one transaction returns. */
   readonly resultBytes: number;
   readonly jsonDepth: number;
   readonly jsonMembers: number;
   readonly queryParameters: number;
-  /** Keys that one command changes. */
+  /** Maximum number of keys that one command changes. */
   readonly changedKeys: number;
-  /** From level 5: keys that one command deletes by ranges without `prev`, or reads in range guards. */
+  /** From level 5: maximum keys a command range-deletes without `prev`, or range guards read. */
   readonly deletedKeys: number;
-  /** Keys that a transaction reads in lists that count, sort or filter; below level 5 also in guards. */
+  /** Maximum keys a transaction scans to count, sort or filter; below level 5, for guards too. */
   readonly scannedKeys: number;
   readonly listItems: number;
   readonly listItemsByDefault: number;
-  /** Leases on one page of a list. */
+  /** Maximum number of leases or locks on one page. */
   readonly leaseItems: number;
-  /** Slots in one response of `GET /v1/log`. */
+  /** Maximum number of slots in one response of `GET /v1/log`. */
   readonly logItems: number;
-  /** Size of a page of keys, leases, tokens or the log. A page has at least one item, whatever its size. */
+  /** Size limit for a page of keys, leases, tokens or log entries. One item is always allowed. */
   readonly listBytes: number;
-  /** Lists that are being streamed at the same time. */
+  /** Maximum number of lists being streamed at once. */
   readonly listStreams: number;
-  /** Open streams of `GET /v1/events`. They do not count as requests in flight. */
+  /** Maximum open streams of `GET /v1/events`. They do not count as requests in flight. */
   readonly eventReaders: number;
   /**
    * Interval between heartbeats of a watch or of `GET /v1/events`. A client that reads nothing for
@@ -56,8 +56,8 @@ export interface HttpLimits extends ApiLimits {
   /** How long a read may wait for a change. */
   readonly waitMs: number;
   /**
-   * Reads that are waiting for a change. Beyond the limit, a read is answered at once. They count
-   * as requests in flight.
+   * Maximum number of long polls. Beyond it, a read gets its response at once. Long polls count as
+   * requests in flight.
    */
   readonly waitingReads: number;
   /**
@@ -70,9 +70,7 @@ export interface HttpLimits extends ApiLimits {
    */
   readonly lingerMs: number;
   readonly headerFields: number;
-  /**
-   * Size of the chunk extensions of one body. Node defines this limit; it cannot be changed here.
-   */
+  /** Maximum size of the chunk extensions in one body. Node fixes this limit. */
   readonly chunkExtensionBytes: number;
   /** Like `pipelinedRequests`, on all connections together. */
   readonly allPipelinedRequests: number;

@@ -57,7 +57,7 @@ export class UnsentResponses {
   readonly #clock: Clock;
   readonly #memory: MemoryBudget;
   readonly #shares = new WeakMap<ServerResponse, Share>();
-  /** By when each must be read, in the order in which they were written. */
+  /** The deadline for the client to read each response, in the order they were written. */
   readonly #untilMs = new Map<Share, number>();
 
   constructor(limits: HttpLimits, clock: Clock, memory: MemoryBudget) {
@@ -72,7 +72,7 @@ export class UnsentResponses {
     return bytes;
   }
 
-  /** It is opened by the first call, and closed with the response. */
+  /** The response's share of the memory budget. Opened on first use, closed with the response. */
   shareOf(response: ServerResponse): Share {
     const known = this.#shares.get(response);
     if (known !== undefined) return known;
@@ -88,8 +88,8 @@ export class UnsentResponses {
   }
 
   /**
-   * Call this after the response was ended. The kernel has taken most responses by then, and they cost
-   * nothing here.
+   * Charges an ended response to the memory budget until it is sent. Most responses are already in
+   * the kernel's buffer by then, and are not tracked.
    */
   watch(response: ServerResponse, bytes: number): void {
     if (response.writableFinished || response.destroyed || isWithKernel(response)) return;

@@ -29,7 +29,7 @@ export function refuseBrokenStream(
     afterResponses(connection, () => writeAndClose(context, socket, problem));
 }
 
-/** Returns whether the current request was waiting for a body that will never be complete. */
+/** Refuses the current request if its body can no longer arrive. Returns whether it did. */
 export function refuseBrokenBody(
   context: HttpContext,
   connection: Connection,
@@ -51,7 +51,7 @@ export function endIdle(context: HttpContext, connection: Connection, socket: Du
   else socket.destroy();
 }
 
-/** Earlier requests that arrived completely are served and answered first. */
+/** Calls `run` once all earlier complete requests on the connection have had their responses. */
 function afterResponses(connection: Connection, run: () => void): void {
   if (connection.isBusy) {
     connection.response?.once('close', () => afterResponses(connection, run));
@@ -71,7 +71,7 @@ function problemOf(code: string, { chunkExtensionBytes, headerBytes }: HttpLimit
           'bytes are allowed (`headerBytes`)',
       );
     case 'HPE_CHUNK_EXTENSIONS_OVERFLOW': {
-      // Node stops counting here, so this is the least it can be.
+      // Node stops counting at the limit, so the reported size is a lower bound.
       const actual = chunkExtensionBytes + 1;
       return tooLarge('value_too_large', 'chunkExtensionBytes', chunkExtensionBytes, actual);
     }
@@ -92,7 +92,7 @@ function writeAndClose(
     socket.destroy();
     return;
   }
-  // Nobody has checked who sent this.
+  // The sender is unauthenticated, so hide cluster details if access control is on.
   const isPrivate = context.access.isOn;
   const requestId = isPrivate ? randomUUID() : context.nextRequestId();
   const leader = isPrivate ? undefined : context.leaderUrl;

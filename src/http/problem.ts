@@ -90,13 +90,13 @@ export type Json =
   | { readonly [name: string]: Json };
 
 interface ProblemOptions {
-  /** More fields for the JSON. */
+  /** Extra fields for the error's JSON body. */
   readonly extra?: Readonly<Record<string, Json>>;
   /** More headers for the response, as name, value, name, value. */
   readonly headers?: readonly string[];
   /**
-   * For somebody who may know nothing about the cluster: the response has neither a revision nor a
-   * leader, and this id, because the usual ones count the requests of all clients.
+   * Set to hide cluster details from the caller. The response omits the revision and the leader,
+   * and uses this request id, because the usual sequential ids reveal the request count.
    */
   readonly privateId?: string;
 }
@@ -126,12 +126,12 @@ export class Problem {
     return this.#options.privateId;
   }
 
-  /** A copy whose response says nothing about the cluster. */
+  /** Returns a copy of the problem whose response hides cluster details. */
   privately(privateId: string): Problem {
     return new Problem(this.code, this.detail, { ...this.#options, privateId });
   }
 
-  /** A copy with more fields. */
+  /** Returns a copy of the problem with extra JSON fields. */
   with(extra: Readonly<Record<string, Json>>): Problem {
     const options = { ...this.#options, extra: { ...this.extra, ...extra } };
     return new Problem(this.code, this.detail, options);
@@ -142,17 +142,14 @@ export class Problem {
     return this.status === 504 || this.status === 500 ? 'unknown' : 'not_applied';
   }
 
-  /**
-   * Whether the same request may succeed if it is sent again, and cannot be applied twice, whatever
-   * it does.
-   */
+  /** Whether a retry may succeed and is safe, even if the request is not idempotent. */
   get retryable(): boolean {
     const { code, status } = this;
     return status === 503 || status === 429 || status === 408 || code === 'lock_held';
   }
 }
 
-/** For `catch`. Anything but a problem is a bug, and is thrown again. */
+/** Narrows a caught value to a `Problem`. Anything else is a bug, and is rethrown. */
 export function asProblem(thrown: unknown): Problem {
   if (thrown instanceof Problem) return thrown;
   throw thrown;
@@ -166,7 +163,7 @@ export const PROBLEM_TYPE = 'application/problem+json';
  */
 const UNDECIDED: ReadonlySet<number> = new Set([408, 429, 503, 507]);
 
-/** `hasIdempotencyKey` says that the request has an `Idempotency-Key`, so that it cannot be applied twice. */
+/** Serializes a problem. With an `Idempotency-Key`, a retry cannot apply the write twice. */
 export function renderProblem(
   problem: Problem,
   requestId: string,
@@ -189,7 +186,7 @@ export function renderProblem(
   });
 }
 
-/** What a limit applies to, and what it counts. */
+/** The subject and unit of each limit, for error messages. */
 const LIMITED: Readonly<Record<string, readonly [what: string, unit: string]>> = {
   chunkExtensionBytes: ['the body', 'bytes of chunk extensions'],
   contentTypeBytes: ['the `Content-Type`', 'bytes'],

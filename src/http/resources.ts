@@ -11,7 +11,7 @@ import { transactionRoutes } from './transactions/routes.ts';
 import { watchRoutes } from './watches/routes.ts';
 import { webUiRoutes } from './web-ui/routes.ts';
 
-/** In the order of `/openapi.json`. */
+/** The route plugins, in the order in which `/openapi.json` lists them. */
 export const RESOURCES = [
   keyRoutes,
   listRoutes,

@@ -27,17 +27,17 @@ export const METHODS = ['GET', 'HEAD', 'PUT', 'DELETE', 'POST', 'OPTIONS'] as co
 
 /** The right that a request needs while access control is on (access/route-rule.ts). */
 export type RouteRule =
-  /** Needs no token. */
+  /** The route needs no token. */
   | 'anyone'
-  /** Needs no token, but with `verbose` the right to read the cluster. */
+  /** The route needs no token, but `?verbose` needs the right to read the cluster. */
   | 'status'
   | 'anyToken'
-  /** The key or the lock in the path. */
+  /** The next four rules need a right to the key or lock named in the path. */
   | 'readKey'
   | 'writeKey'
   | 'readLock'
   | 'useLock'
-  /** At least one key. */
+  /** The next three rules need a right to at least one key. The route checks which keys. */
   | 'readKeys'
   | 'transact'
   | 'writeKeys'
@@ -56,7 +56,7 @@ export interface PathParameter {
   readonly schema: Readonly<Record<string, unknown>>;
   /** This `:name` may span several segments of the path, as a `*` does. */
   readonly hasSlashes?: true;
-  /** `?key64=BASE64URL` may stand for this `*` and the slash before it. */
+  /** Whether `?key64=BASE64URL` may replace the path's trailing `/*`. */
   readonly hasKey64?: true;
 }
 
@@ -103,7 +103,7 @@ export interface ResponseSpec {
 
 /** A request that succeeds, for the documentation and its tests. */
 export interface Example {
-  /** Including the question mark. */
+  /** The example's query string, including the question mark. */
   readonly query?: string;
   /** The variable part of the path. */
   readonly rest?: string;
@@ -119,7 +119,7 @@ export interface RouteSpec {
   readonly summary: string;
   readonly description: string;
   readonly access: RouteRule;
-  /** A health check: it is served also under overload, and in HTTP/1.0. */
+  /** Marks a health check, which is served even under overload and over HTTP/1.0. */
   readonly isProbe?: true;
   readonly isServedUnderOverload?: true;
   /** Counts as a read or a write in `GET /v1/traffic`. */
@@ -141,7 +141,7 @@ export interface RouteSpec {
 /** A route as a plugin has registered it. */
 export interface Route {
   readonly method: Method;
-  /** As OpenAPI writes it: `/v1/kv/{key}`. */
+  /** The path in OpenAPI syntax, such as `/v1/kv/{key}`. */
   readonly path: string;
   readonly spec: RouteSpec;
 }
@@ -165,7 +165,7 @@ export const COMMON_PROBLEMS = [
   'headers_too_large',
 ] as const satisfies Codes;
 
-/** For any request except the probes. */
+/** Overload errors, which any request except a health check can get. */
 const LOAD_PROBLEMS = ['overloaded'] as const satisfies Codes;
 
 export const NO_BODY_PROBLEMS = ['invalid_body'] as const satisfies Codes;
@@ -185,10 +185,10 @@ export const CONDITION_PROBLEMS = [
   'condition_failed',
 ] as const satisfies Codes;
 
-/** For a write that is not about a single key, and therefore refuses conditions. */
+/** The error for `If-Match` or `If-None-Match` on a write that is not about a single key. */
 export const UNSUPPORTED_CONDITION_PROBLEMS = ['invalid_condition'] as const satisfies Codes;
 
-/** Nothing was done. */
+/** Errors that guarantee that the request was not applied. */
 export const NOT_DONE = [
   ...LOAD_PROBLEMS,
   'no_leader',
@@ -198,7 +198,7 @@ export const NOT_DONE = [
   'closing',
 ] as const satisfies Codes;
 
-/** The write may have been applied. */
+/** Errors after which the write may or may not have been applied. */
 export const OUTCOME_UNKNOWN = [
   'timed_out',
   'interrupted',
@@ -223,7 +223,7 @@ export const WRITE_PROBLEMS = [
   'idempotency_full',
 ] as const satisfies Codes;
 
-/** For a read that this replica serves from its own data, without asking the others. */
+/** Errors of a read that this replica serves from its own data, without asking the others. */
 export const LOCAL_READ_PROBLEMS = [
   ...COMMON_PROBLEMS,
   ...NO_BODY_PROBLEMS,
@@ -234,7 +234,7 @@ export const READ_HEADERS = ['Max-Staleness', 'Min-Revision', 'Prefer'] as const
 
 export const WRITE_HEADERS = ['Fence', 'Idempotency-Key', 'Prefer'] as const;
 
-/** For a write to a single key. */
+/** Request headers that a single-key write supports. */
 export const KEY_WRITE_HEADERS = ['If-Match', 'If-None-Match', ...WRITE_HEADERS] as const;
 
 /** The headers that say how consistent a read was. */
@@ -242,5 +242,5 @@ export const CONSISTENCY_HEADERS = ['Synod-Consistency', 'Synod-Staleness'] as c
 
 export const NDJSON = 'application/x-ndjson';
 
-/** For examples. */
+/** The `Content-Type` header for example requests with a JSON body. */
 export const JSON_TYPE = { 'Content-Type': 'application/json' } as const;

@@ -1,11 +1,11 @@
 /**
- * How our routes stand on fastify's. A plugin registers one like this:
+ * Adapts our routes to fastify. A plugin registers one like this:
  *
  *     app.put('/v1/kv/*', route(PUT, servePut));
  *
- * Fastify's router finds it, with one difference from the usual: the variable part of a path stays
- * as it was sent. The router would decode it as UTF-8, but a key is bytes, and a mistake in its
- * encoding is for the route to explain.
+ * Fastify's router matches it as usual, except that the path parameter is left undecoded. The
+ * router would decode it as UTF-8, but keys are bytes, and the route reports encoding errors
+ * itself.
  */
 import type {
   FastifyInstance,
@@ -60,17 +60,17 @@ export function crash(error: unknown): void {
   });
 }
 
-/** `*`, `:name`, or `:name(.+)` for one that must not be empty. */
+/** Matches the parameter in a route pattern: `*`, `:name`, or the non-empty `:name(.+)`. */
 const PARAMETER = /\*|:\w+(?:\(\.\+\))?/;
-/** Matches no route. */
+/** A path that matches no route. */
 const NOWHERE = '/-';
 
-/** What the plugins have registered. Fastify's hook `onRoute` fills it. */
+/** The registered routes, collected by fastify's `onRoute` hook. */
 export class RouteTable {
   readonly routes: Route[] = [];
-  /** Paths that mean a key if the query has `key64`. */
+  /** Paths that address a single key when the query has `key64`. */
   readonly #key64Paths = new Set<string>();
-  /** What stands around each parameter that has slashes; the longest `after` first. */
+  /** Path prefix and suffix of each parameter that may contain slashes, longest suffix first. */
   readonly #spans: { readonly before: string; readonly after: string }[] = [];
 
   add({ config, method: given, url }: RouteOptions): Route {
@@ -94,8 +94,8 @@ export class RouteTable {
   }
 
   /**
-   * What the router gets to see of a URL: its path, encoded once more, so that decoding it gives
-   * what the client sent.
+   * Returns the path to give fastify's router. It is percent-encoded a second time, so that the
+   * router's decoding restores what the client sent.
    */
   pathForRouter(raw: string): string {
     const url = splitUrl(raw);
@@ -111,7 +111,7 @@ export class RouteTable {
   }
 }
 
-/** What the request asks of the route that the router has found for it. */
+/** Extracts the path parameter and the query from a routed request. */
 export function targetOf({ originalUrl, params }: FastifyRequest, { spec }: Route): Target {
   const url = splitUrl(originalUrl);
   const { pathParameter: parameter } = spec;
@@ -128,7 +128,7 @@ export function whyUnrouted(app: FastifyInstance, request: FastifyRequest): Prob
   if (originalUrl.includes('#'))
     return new Problem('invalid_target', 'the URL must not contain #: write it as %23');
   const allowed = METHODS.filter((one) => app.findRoute({ method: one, url }) !== null).join(', ');
-  // The root has a health check and a way to the web UI, but is not a resource.
+  // `/` serves only a health check and a redirect to the web UI, so other methods get a 404.
   if (allowed === '' || url === '/')
     return new Problem('route_not_found', 'there is no such path: /docs lists all paths');
   return new Problem('method_not_allowed', `this path supports ${allowed}, not ${method}`, {

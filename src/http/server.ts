@@ -1,5 +1,5 @@
 /**
- * The client port. A request takes this way:
+ * The client port. A request passes through these stages:
  *
  *     Node's HTTP parser      refuses what is not HTTP/1.1                 parser-errors.ts
  *     the connection          has one request served at a time             connections.ts
@@ -46,7 +46,7 @@ export interface HttpServer {
   load(): HttpLoad;
 }
 
-/** What the client port is holding right now. */
+/** The client port's current load: requests in flight and buffered bytes. */
 interface HttpLoad {
   readonly requests: number;
   readonly bodyBytes: number;
@@ -103,7 +103,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
     forceCloseConnections: 'idle',
     genReqId: () => '',
   });
-  // The handlers read the bodies.
+  // Turn off fastify's body parsing, because the handlers read bodies themselves.
   for (const method of app.supportedMethods)
     app.addHttpMethod(method, { hasBody: false, overrideExisting: true });
   addAdmission(app, { connections, context, table });
@@ -130,7 +130,7 @@ function noSchemas(): never {
   throw new Error('a route has a schema of fastify');
 }
 
-/** Puts `admit` before the handler of every route, and before the response that there is none. */
+/** Runs `admit` before every route's handler, and for requests that match no route. */
 function addAdmission(
   app: FastifyInstance,
   {
@@ -152,7 +152,7 @@ function addAdmission(
         request.exchange = exchange;
         connection.exchange = exchange;
         serve();
-        // The request may have waited, for this replica or for those before it on the connection.
+        // The connection may have failed while the request waited for catch-up or earlier requests.
         if (socket.destroyed) exchange.abandon();
         else if (connection.failure !== undefined) refuseBrokenBody(context, connection, socket);
       });
@@ -181,10 +181,10 @@ function buildNodeServer(
     headersTimeout: limits.headersMs,
     requestTimeout: limits.receiveMs,
     connectionsCheckingInterval: CONNECTIONS_CHECK_MS,
-    // `Connections.sweep` closes them instead.
+    // `Connections.sweep` closes idle keep-alive connections instead of Node.
     keepAliveTimeout: 0,
     maxHeaderSize: limits.headerBytes,
-    // `admit` checks it, and responds with a problem.
+    // `admit` checks `Host` itself, so that the error is in our format.
     requireHostHeader: false,
     insecureHTTPParser: false,
     joinDuplicateHeaders: false,
@@ -219,8 +219,8 @@ function probeIn(failure: TlsFailure): string | undefined {
 }
 
 /**
- * The whole response to a client that cannot be served because of TLS. Health checks get their status
- * nevertheless, and nothing else: those of Kubernetes and Docker cannot show a certificate.
+ * The raw HTTP response to a client that fails the TLS requirements. Health checks still get their
+ * status, and nothing else, because Kubernetes and Docker probes cannot present a certificate.
  */
 function refuseTls(context: HttpContext, refusal: TlsRefusal): string {
   const probe = probeIn(refusal);
@@ -233,7 +233,7 @@ function refuseTls(context: HttpContext, refusal: TlsRefusal): string {
     refusal.type === 'plainText'
       ? 'this port speaks TLS: use https://'
       : `this port needs a certificate from its clients: ${refusal.why}`;
-  // Nobody has checked who sent this, and the usual ids tell how many requests there were.
+  // The sender is unauthenticated, and a sequential id would reveal the request count.
   const requestId = context.access.isOn ? randomUUID() : context.nextRequestId();
   const body = renderProblem(new Problem('malformed_request', detail), requestId, undefined);
   return (
@@ -243,7 +243,7 @@ function refuseTls(context: HttpContext, refusal: TlsRefusal): string {
 }
 
 function setLimits(server: Server, limits: HttpLimits): void {
-  // Long enough for any request to get its response.
+  // The idle timeout must be long enough for any request to get its response.
   server.timeout = Math.max(limits.idleSocketMs, limits.requestMs + RESPONSE_MARGIN_MS);
   server.maxRequestsPerSocket = 0;
   // Node would silently drop headers above this count. `headerFields` refuses the request instead.

@@ -16,15 +16,15 @@ export function withRight(exchange: HttpExchange, right: Right, serve: () => voi
   });
 }
 
-/** A read of keys is refused if the caller may read none of them. Otherwise it leaves those out. */
+/** The right to read at least part of a range. The response omits the unreadable keys. */
 export function mayReadSome(range: KeyRange): Right {
   return (rules) => mayReadRange(rules, range) !== 'none';
 }
 
 /**
- * Calls `change` if the caller may still change the cluster, or refuses the request. Such a change is
- * not a command in the log, so its sender is not judged again when it takes effect. This replica may
- * not know yet that the token was revoked, so it catches up first.
+ * Calls `change` if the caller may still change the cluster, or refuses the request. Cluster
+ * changes are not client commands, so the sender is not checked again when they take effect. This
+ * replica may not know yet that the token was revoked, so it catches up first.
  */
 export function whileAllowed(exchange: HttpExchange, change: () => void): void {
   const { caller, context } = exchange;

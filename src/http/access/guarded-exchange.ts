@@ -1,7 +1,7 @@
 /**
- * A request while access control is on, one with a token, or one whose change is recorded. Its response
- * tells the audit how it ended. A read whose caller has lost the right to it is refused after all. A
- * write was judged again when it was applied, so its response stays.
+ * The exchange for requests that are authenticated or audited. It records the outcome in the audit
+ * log, and refuses a read whose caller has lost access in the meantime. A write's response is sent
+ * regardless, because its rights were checked again when it was applied.
  */
 import type { Caller, Subject } from '../../api/caller.ts';
 import type { Caching } from '../context.ts';
@@ -11,7 +11,7 @@ import type { Route } from '../route-spec.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
 
-/** Changes of access are recorded also while it is off, because they decide who gets in later. */
+/** Access changes are audited even with access control off: they decide who gets in later. */
 export function isAudited(caller: Caller, { spec }: Route): boolean {
   return caller.isAudited || spec.access === 'writeAccess';
 }

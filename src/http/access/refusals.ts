@@ -1,4 +1,4 @@
-/** The responses to requests without the right to be served. None of them depends on the store. */
+/** Error responses for requests that access control denies. None depends on the store. */
 import type { Caller, Denial } from '../../api/caller.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { Problem } from '../problem.ts';
@@ -23,7 +23,7 @@ export function denied(denial: Denial): Problem {
   }
 }
 
-/** For a right that a route needs beyond its `access`. A token that was admitted is not called invalid. */
+/** The error for lacking a right beyond the route's `access`: 403 with a token, else 401. */
 export function lacksRight({ token }: Caller): Problem {
   return token === undefined ? unauthorized() : forbidden();
 }

@@ -1,7 +1,7 @@
 /**
- * What a route needs, as far as its method and path tell. `isAllowed` decides it before the body is
- * read. Routes about several keys check the rest themselves: reads leave out what the token may not
- * read (further-rights.ts), and writes are checked as a whole (request/write.ts).
+ * Authorizes a request by its method and path, before the body is read. Routes on several keys
+ * check the rest themselves: reads omit what the token may not read (further-rights.ts), and writes
+ * are checked as a whole (request/write.ts).
  */
 import { auditedName, auditedRange } from '../../api/access/audited-names.ts';
 import { hasKeys } from '../../api/caller.ts';
@@ -25,7 +25,7 @@ import { rangeWithin } from '../request/range.ts';
 import { bytesIn, type Target } from '../request/target.ts';
 import type { RouteRule } from '../route-spec.ts';
 
-/** Whether a request without a token gets a response. */
+/** Whether the route can be used without a token. */
 export function isPublic(rule: RouteRule): boolean {
   return rule === 'anyone' || rule === 'status';
 }
@@ -75,7 +75,7 @@ export function namesInTarget(rule: RouteRule, target: Target): readonly string[
   return bytes === undefined || bytes === '' ? [] : [auditedName(bytes)];
 }
 
-/** Nobody has checked the query yet. What is not valid in it is left out. */
+/** The key or range in an unvalidated query, for the audit log. Invalid parts are omitted. */
 function keysIn(query = ''): string {
   const [key, prefix, start, end] = ['key', 'prefix', 'start', 'end'].map((name) => {
     const [, is64, text = ''] = new RegExp(`(?:^|&)${name}(64)?=([^&]*)`).exec(query) ?? [];
@@ -85,7 +85,7 @@ function keysIn(query = ''): string {
   return key === undefined ? auditedRange(rangeWithin({ prefix, start, end })) : auditedName(key);
 }
 
-/** `undefined` if the path has no valid name, which the route will explain. */
+/** Checks access to the name in the path. `undefined` if it is invalid: the route says why. */
 function mayUseName(
   target: Target,
   may: (rules: Rules, name: string) => boolean,

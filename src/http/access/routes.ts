@@ -1,9 +1,9 @@
 /**
- * `/v1/access`: whether clients need a token, the tokens, and what each may do. The text of a token
- * is made here and shown once; the cluster only learns its hash.
+ * `/v1/access`: turns access control on or off, and manages tokens and their rules. A token's
+ * secret is generated here and shown once; the cluster stores only its hash.
  *
  * Repeating a change does no harm, so none of these requests takes an `Idempotency-Key`. If the
- * response to the creation of a token is lost, its name is taken: renewing it gives a new text.
+ * response to creating a token is lost, the name stays taken: renew the token to get a new secret.
  */
 import { randomBytes } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
@@ -78,7 +78,7 @@ const TOKEN_IN_PATH: PathParameter = {
 const SECRET_BYTES = 32;
 const RULES = '"rules":[{"allow":"write","keys":"web/"},{"allow":"read","cluster":true}]';
 
-/** What all changes have in common. */
+/** Spec fields shared by all routes that change access control. */
 const change = {
   tag: 'Access',
   access: 'writeAccess',
@@ -248,7 +248,7 @@ function serveAccess(exchange: HttpExchange): void {
   );
 }
 
-/** The fields `tokens` and, if the page is full before the last of them, `next`. */
+/** Yields the JSON field `tokens`, and the `next` cursor if they do not all fit on the page. */
 function* jsonTokens(
   tokens: readonly (Token & { readonly createdRevision: number })[],
   maxBytes: number,
@@ -265,7 +265,7 @@ function* jsonTokens(
   return yield ']';
 }
 
-/** While clients need no token, everybody may do everything. */
+/** Reports the caller's rules. With access control off, every caller has the admin's rules. */
 function serveSelf(exchange: HttpExchange): void {
   const { caller, context } = exchange;
   expectNoInput(exchange);
@@ -336,8 +336,8 @@ function serveDeleteToken(exchange: HttpExchange): void {
 }
 
 /**
- * While access control is off, no request needs a token. But what is decided here holds when it is
- * on, so these requests do.
+ * Parses the options of an access change. These requests need a token even while access control is
+ * off, because their effects still apply once it is turned on.
  */
 function parseChange(exchange: HttpExchange): WriteOptions {
   const { caller, context } = exchange;

@@ -1,4 +1,4 @@
-/** The JSON about access control: tokens and their rules. */
+/** Request and response schemas for access control: tokens and their rules. */
 import { z } from 'zod';
 import { MAX_RATE_PER_SECOND, MAX_RULES } from '../../kv/access/access-operations.ts';
 import { isTokenName } from '../../kv/access/rules.ts';

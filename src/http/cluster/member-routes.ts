@@ -64,7 +64,7 @@ const ADDRESS = '"peerUrl":"http://127.0.0.1:7631","clientUrl":"http://127.0.0.1
 
 const reportContent = { 'application/json': { type: 'json', schema: changeReportSchema } } as const;
 
-/** What all changes have in common. */
+/** Spec fields shared by all routes that change the membership. */
 const change = {
   tag: 'Cluster',
   access: 'writeCluster',
@@ -200,7 +200,7 @@ function servePromote(exchange: HttpExchange): void {
   withoutBody(exchange, { type: 'promote', id: parseMemberId(exchange) });
 }
 
-/** The body names the new member. */
+/** Replaces the member in the path with the one in the body. */
 function serveReplace(exchange: HttpExchange): void {
   const id = parseMemberId(exchange);
   withBody(exchange, REPLACE, ({ id: by, ...address }) => ({ type: 'replace', id, by, address }));

@@ -192,7 +192,7 @@ function serveLeaderTransfer(exchange: HttpExchange): void {
   });
 }
 
-/** Reported from the view of this replica. A transfer does not change the quorums. */
+/** Responds to a dry run of a leadership transfer from local state. Quorums do not change. */
 function explainTransfer(exchange: HttpExchange, to: ReplicaId, status: ReplicaStatus): void {
   const { epoch, leader, revision } = status;
   const deciders = exchange.context.replica.deciders();

@@ -1,4 +1,4 @@
-/** The JSON about the cluster, its members and its compaction. */
+/** Request and response schemas for cluster status, membership and compaction. */
 import { z } from 'zod';
 import { clientUrlProblem, peerUrlProblem } from '../../config/member-url.ts';
 import { REPORT } from '../../transport/messages/report-schema.ts';
@@ -138,7 +138,7 @@ const MAX_QUORUM = 64;
 const id = z.int().min(1).max(MAX_ID).describe('the id of a replica');
 const quorum = z.int().min(1).max(MAX_QUORUM);
 
-/** The URL is stored exactly as it was written. */
+/** Schema that validates a member's URL without normalizing it. */
 function memberUrl(problemOf: (text: string) => string | undefined) {
   return z.string().superRefine((text, context) => {
     const message = problemOf(text);

@@ -100,7 +100,7 @@ export const GET = {
   example: { rest: 'greeting', query: '?meta' },
 } as const satisfies RouteSpec;
 
-/** Up to this size, the value is sent in one piece with the headers, which is faster. */
+/** Values up to this size are sent in the same write as the headers, which is faster. */
 const JOINED_VALUE_BYTES = 16_384;
 
 interface GetRequest {
@@ -114,7 +114,7 @@ interface GetRequest {
   readonly options: ConsistencyOptions;
 }
 
-/** At worst: `\u0001`. */
+/** Worst-case growth of a value in JSON: one byte can become `\u0001`. */
 const JSON_BYTES_PER_BYTE = 6;
 
 export function serveGet(exchange: HttpExchange): void {
@@ -129,7 +129,7 @@ export function serveGet(exchange: HttpExchange): void {
   });
 }
 
-/** Responds at once, or when the key has changed. */
+/** Responds with the current item. A long poll first waits for the key to change. */
 function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
   const { condition, key, options, waitMs } = get;
   const { capacity, unsent } = exchange.context;
@@ -152,8 +152,8 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
     if (hasChanged && options.consistency !== 'local') {
       return serveCurrent(exchange, get, { ...grant, revision });
     }
-    // The grant from before the wait cannot tell how old the data is now, or that nothing has
-    // changed.
+    // Get a new read grant. The one from before the wait proves neither how fresh the data is now,
+    // nor that the key is unchanged.
     readWith(exchange, options, (now) => {
       if (hasChanged) serveCurrent(exchange, get, now);
       else respondWithLease(exchange, get, now, itemOf(exchange, key));
@@ -161,7 +161,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
   });
 }
 
-/** The value is read again, because it would be memory outside the budget while it waits. */
+/** Waits for memory, then rereads the value: holding it meanwhile would bypass the budget. */
 function serveWhenRoom(
   exchange: HttpExchange,
   get: GetRequest,
@@ -172,7 +172,7 @@ function serveWhenRoom(
   whenRoom(exchange, { bytes, deadlineMs }, () => serveLater(exchange, get, grant));
 }
 
-/** Any state from the grant on is as good a response, so the leader is not asked again. */
+/** Retries the read later without asking the leader: any state since the grant is valid. */
 function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
   const maxStalenessMs = grant.consistency === 'local' ? get.options.maxStalenessMs : Infinity;
   const options = {
@@ -188,7 +188,7 @@ function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): vo
   );
 }
 
-/** The response has the requested revision in `Synod-Revision`. */
+/** Reads the key at a past revision, and reports that revision in `Synod-Revision`. */
 function serveOlder(
   exchange: HttpExchange,
   get: GetRequest & { readonly revision: number },
@@ -215,7 +215,7 @@ function serveOlder(
   });
 }
 
-/** If the item cannot be read, the client gets its response before the error ends the replica. */
+/** Reads the item. On a storage error, responds before rethrowing, which stops the replica. */
 function itemOf(exchange: HttpExchange, key: Key): Item | undefined {
   try {
     return exchange.context.replica.store.item(key);
@@ -238,7 +238,7 @@ function parseGet(exchange: HttpExchange): GetRequest {
   return { key, meta, revision, condition, waitMs, options };
 }
 
-/** Only the time that the item has left is of a later moment, and that is an estimate anyway. */
+/** Loads the item's lease, then responds. The delay affects only the TTL, which is an estimate. */
 function respondWithLease(
   exchange: HttpExchange,
   get: GetRequest,
@@ -270,8 +270,8 @@ function respondWithItem(
   const ttlMs = item.lifetime === undefined ? undefined : exchange.context.ttlOf(item);
   if (ttlMs !== undefined) headers.push('Synod-Ttl', formatDuration(ttlMs));
   if (item.lifetime?.type === 'lease') headers.push('Synod-Lease', `${item.lifetime.lease}`);
-  // The `ETag` belongs to the value. It does not change while the remaining time in the JSON counts
-  // down.
+  // JSON with a TTL is not cacheable: the TTL counts down while the `ETag`, which identifies the
+  // value, stays the same.
   if (!get.meta || ttlMs === undefined) exchange.allowCaching();
   if (!isMet(get.condition, item)) {
     exchange.respondEmpty(304, revision, headers);

@@ -8,14 +8,14 @@ import { jsonKey, jsonKeyField } from '../request/key-encoding.ts';
 import { jsonLifetimeFields, type TtlOf } from '../leases/time-left.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 
-/** A longer value is turned into JSON slice by slice. */
+/** Values longer than this are serialized to JSON in slices of this size. */
 const SLICE_BYTES = 96 * 1024;
 
 export function jsonItem(key: Key, item: Item, ttl: TtlOf): string {
   return `{${jsonKeyField(key)},${jsonValueFields(item.value)}${jsonAfterValue(item, ttl)}`;
 }
 
-/** The same for `respondInPieces`. */
+/** Like `jsonItem`, but serializes a large value lazily, for `respondInPieces`. */
 export function itemTexts(key: Key, item: Item, ttl: TtlOf): Texts {
   if (item.value.length <= SLICE_BYTES) return jsonItem(key, item, ttl);
   return [`{${jsonKeyField(key)},`, valueTexts(item.value), jsonAfterValue(item, ttl)];
@@ -28,7 +28,7 @@ function jsonAfterValue(item: Item, ttl: TtlOf): string {
   );
 }
 
-/** An array of items, or of their keys alone. */
+/** Serializes a list as a JSON array of items, or of keys where the items were not requested. */
 export function jsonListed(listed: readonly ListedItem[], ttl: TtlOf): Texts {
   const texts = withCommas(listed, ({ item, key }) =>
     item === undefined ? jsonKey(key) : itemTexts(key, item, ttl),
@@ -36,7 +36,7 @@ export function jsonListed(listed: readonly ListedItem[], ttl: TtlOf): Texts {
   return ['[', texts, ']'];
 }
 
-/** `,"prev":...`, or an empty string if the client did not ask for it. */
+/** The JSON fragment `,"prev":...`, or an empty string if the client did not ask for `prev`. */
 export function jsonPrevField(key: Key, prev: Item | null | undefined, ttl: TtlOf): Texts {
   if (prev === undefined) return '';
   return [',"prev":', prev === null ? 'null' : itemTexts(key, prev, ttl)];
@@ -48,7 +48,7 @@ export function jsonValueFields(value: Uint8Array): string {
   return `"value":"${bytes.toString('base64')}","encoding":"base64"`;
 }
 
-/** The same for `respondInPieces`. */
+/** Like `jsonValueFields`, but yields the JSON in slices, for `respondInPieces`. */
 export function* valueTexts(value: Uint8Array): Iterable<string> {
   const encoding = isUtf8(value) ? 'utf8' : 'base64';
   const decoder = new StringDecoder(encoding);

@@ -1,4 +1,4 @@
-/** A key, or the name of a lock, as the variable part of a path. */
+/** Parses the key or lock name in a request's path. */
 import type { Key } from '../../kv/key.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem, tooLarge } from '../problem.ts';

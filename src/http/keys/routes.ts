@@ -1,4 +1,4 @@
-/** Single keys. A key is the whole rest of the path, and may contain slashes. */
+/** Routes for single keys. The key is the whole rest of the path, and may contain slashes. */
 import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
 import { expectNoBody } from '../request/body.ts';

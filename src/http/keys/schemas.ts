@@ -1,4 +1,4 @@
-/** The JSON about keys and items, and the responses to reads and writes of keys. */
+/** Schemas for keys, items, and the responses to single-key reads and writes. */
 import { z } from 'zod';
 import {
   COMPONENTS,
@@ -25,7 +25,7 @@ export function keyed<Shape extends z.ZodRawShape>(shape: Shape) {
   return withRules(z.object({ ...KEY_SHAPE, ...shape }), [exactlyOne('key', 'key64')]);
 }
 
-/** A key alone. */
+/** Schema for a key without its value or metadata. */
 export const keyNameSchema = z
   .union([z.string(), z.object({ key64: z.string().meta({ pattern: BASE64URL }) })])
   .describe('A key: a string or, if it is not UTF-8, its bytes in base64url.')

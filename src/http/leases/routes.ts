@@ -371,11 +371,11 @@ class LeasePage {
 interface LeaseReading {
   readonly grant: Granted;
   readonly deadline: Deadline;
-  /** Of the leases before this one. */
+  /** Bytes of JSON already held for the earlier leases on this page. */
   readonly keptBytes: number;
 }
 
-/** Looks at up to `listItemsByDefault` keys of the lease, and names those that the caller may read. */
+/** Serializes a lease. Scans up to `listItemsByDefault` of its keys and lists the readable ones. */
 function jsonLease(
   exchange: HttpExchange,
   id: LeaseId,

@@ -1,4 +1,4 @@
-/** The JSON in requests and responses about leases. */
+/** Request and response schemas for leases. */
 import { z } from 'zod';
 import {
   closedObject,

@@ -5,10 +5,10 @@ import type { Item } from '../../kv/item.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 
-/** In ms; `undefined` if the item stays until it is deleted. */
+/** Returns an item's remaining TTL in ms, or `undefined` if the item does not expire. */
 export type TtlOf = (item: Item) => number | undefined;
 
-/** The time is an estimate, because the leader advances cluster time. */
+/** The remaining TTL is an estimate, because it is the leader that advances cluster time. */
 export function ttlOf(replica: ReplicaApi): TtlOf {
   return ({ lifetime }) => {
     if (lifetime === undefined) return undefined;
@@ -27,7 +27,7 @@ export function remainingMs(replica: ReplicaApi, untilMs: number): number {
   return Math.max(0, Math.floor(untilMs - replica.clusterTimeMs()));
 }
 
-/** `,"ttl":...` and the lease if there is one, or an empty string. */
+/** The JSON fields `ttl` and, if any, `lease`. Empty for an item that does not expire. */
 export function jsonLifetimeFields(item: Item, ttl: TtlOf): string {
   const { lifetime } = item;
   const ms = lifetime === undefined ? undefined : ttl(item);

@@ -90,7 +90,7 @@ function checkBounds(bounds: Bounds, all: boolean): void {
     throw invalid('all', 'can only be used with an empty `prefix` or `start`');
 }
 
-/** Every level of the cluster can delete a prefix. For the rest it takes a transaction. */
+/** A plain prefix delete works at every cluster level. Bounds or `prev` need a transaction. */
 function deletionOf(bounds: Bounds, prev: boolean): DeleteRange | Transaction {
   if (!prev && !hasEnds(bounds)) return { type: 'deleteRange', prefix: bounds.prefix ?? '' };
   const action = { type: 'deleteKeys', ...rangeOfAction(bounds), prev } as const;
@@ -102,7 +102,7 @@ function respondWithDeletedKeys(
   { results, revision }: TransactionDone,
 ): void {
   const [result] = results;
-  // A stored response that was too long has no results. The exchange then says that it is cut.
+  // A replayed response that was too long to store has no results, and is sent as `truncated`.
   const { deleted, prev } = result?.type === 'deleted' ? result : { deleted: 0, prev: undefined };
   const before = prev === undefined ? '' : [',"prev":', jsonListed(prev, exchange.context.ttlOf)];
   respondInPieces(exchange, revision, [

@@ -4,7 +4,7 @@ import { invalid, MAX_WHOLE, type Query } from '../request/query.ts';
 import type { Parameters } from '../route-spec.ts';
 import { quoteBytes } from '../request/quoting.ts';
 
-/** No key has revision 0, and to the state machine 0 means that there is no bound. */
+/** Revision bounds start at 1: no key has revision 0, which the state machine reads as no bound. */
 const BOUND = { type: 'whole', min: 1, max: MAX_WHOLE } as const;
 
 export const LIST_OPTION_PARAMETERS = {
@@ -47,7 +47,7 @@ interface Asked extends Readonly<Filter> {
   readonly descending?: boolean | undefined;
 }
 
-/** Leaves out what changes nothing, since each option makes the list read more keys. */
+/** Builds list options without the no-op ones, since any option makes the list scan more keys. */
 export function listOptionsOf(asked: Asked): ListOptions {
   const { descending = false, order: by = 'key' } = asked;
   const { maxCreateRevision = 0, maxRevision = 0, minCreateRevision = 0, minRevision = 0 } = asked;

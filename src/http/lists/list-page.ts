@@ -27,11 +27,11 @@ import { problemOf, type RangeRead, readRange, scanOf } from './range-reads.ts';
 export interface ListRequest {
   readonly prefix: Key;
   readonly start: Key;
-  /** Exclusive; `undefined` means the end of all keys. */
+  /** Exclusive end of the range; `undefined` means no upper bound. */
   readonly end: Key | undefined;
-  /** Keys that have this after the prefix are grouped into one entry of `prefixes`. */
+  /** Keys that contain this delimiter after the prefix are grouped into entries of `prefixes`. */
   readonly delimiter: Key | undefined;
-  /** The most items and prefixes on one page. */
+  /** Maximum number of items and prefixes on one page. */
   readonly limit: number;
   readonly shape: 'items' | 'keys' | 'count';
   readonly listOptions: ListOptions;
@@ -46,7 +46,7 @@ export interface ListRequest {
   readonly options: ConsistencyOptions;
 }
 
-/** A list that is being answered. */
+/** A list request in progress. */
 interface Reading {
   readonly exchange: HttpExchange;
   readonly list: ListRequest;
@@ -177,7 +177,7 @@ function collectSortedPage(
   });
 }
 
-/** Calls `done` with `undefined` for the first page, and not at all if it refuses the cursor. */
+/** Looks up the cursor's entry (`undefined` on the first page). A bad cursor skips `done`. */
 function findCursorEntry(reading: Reading, done: (entry: Selected | undefined) => void): void {
   const { exchange, list } = reading;
   const key = list.cursor?.next;
@@ -227,7 +227,7 @@ class ListPage {
     return this.#list.limit - this.#items.length - this.#prefixes.length;
   }
 
-  /** Returns where to continue reading for this page. */
+  /** Adds scanned entries to the page. Returns the next key to scan, or `undefined` to stop. */
   take(page: ItemPage): Key | undefined {
     const { filter } = this.#list.listOptions;
     for (const { key, item } of page.entries) {
@@ -256,7 +256,7 @@ class ListPage {
     return this.room === 0 || this.#bytes >= this.#maxBytes;
   }
 
-  /** The key up to and including the delimiter, which stands for all keys that begin like this. */
+  /** The key's group: its prefix up to and including the delimiter, if it has one. */
   #groupOf(key: Key): Key | undefined {
     const { delimiter, prefix } = this.#list;
     if (delimiter === undefined || !hasPrefix(key, prefix)) return undefined;

@@ -16,10 +16,10 @@ import { problemOf, scanOf } from './range-reads.ts';
 
 interface StreamedList {
   readonly start: Key;
-  /** Exclusive; `undefined` means the end of all keys. */
+  /** Exclusive end of the range; `undefined` means no upper bound. */
   readonly end: Key | undefined;
   readonly revision: number;
-  /** The most lines; `undefined` for no limit. */
+  /** Maximum number of lines to send; `undefined` for no limit. */
   readonly limit: number | undefined;
   readonly keysOnly: boolean;
   readonly filter: RevisionFilter | undefined;
@@ -48,7 +48,7 @@ class ListStream {
   readonly #list: StreamedList;
   #left: number;
   #hasBegun = false;
-  /** The client must read before the next page is read. */
+  /** Backpressure: the response must drain before the next page is read. */
   #isFull = false;
   #isOver = false;
 
@@ -84,7 +84,7 @@ class ListStream {
     );
   }
 
-  /** Returns where to continue. */
+  /** Sends one page. Returns the next key to scan, or `undefined` to stop. */
   #write(page: ItemPage): Key | undefined {
     const { context, response } = this.#exchange;
     if (!this.#hasBegun) this.#begin();
@@ -115,7 +115,7 @@ class ListStream {
     this.#exchange.beginStream(revision, ['Content-Type', NDJSON, ...headers]);
   }
 
-  /** After a stop, it sends a problem if nothing was sent yet. Otherwise it cuts off the connection. */
+  /** Ends the stream. A failed scan sends an error, or disconnects if the response has begun. */
   #end(stop: ScanStop | undefined): void {
     const { context, response } = this.#exchange;
     if (this.#isOver) return;

@@ -1,4 +1,4 @@
-/** The range scan (api/range-scan.ts) for a request of this port. */
+/** Runs range scans (api/range-scan.ts) for HTTP requests. */
 import type { Deadline } from '../../api/deadline.ts';
 import { RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
 import type { Rules } from '../../kv/access/rules.ts';
@@ -10,9 +10,9 @@ export interface RangeRead extends Omit<Walk, 'keptIn' | 'keysOnly'> {
   /** Leaves out the keys that these rules hide; `undefined` reads all of them. */
   readonly rules?: Rules | undefined;
   readonly deadline: Deadline;
-  /** The size of all that the request has kept of its pages. Absent if it keeps nothing. */
+  /** Total bytes that the request retains from the scanned pages. Absent if it retains none. */
   keptBytes?(): number;
-  /** Not called if the request is refused. */
+  /** Called when the scan is complete. Not called if the request is refused. */
   done(): void;
 }
 
@@ -24,7 +24,7 @@ export function scanOf(
   return new RangeScan({ capacity, replica, deadline, rules, withLeases: true, isAbandoned });
 }
 
-/** Walks over the range, and refuses the request if the scan stops. */
+/** Scans the range, and sends an error response if the scan is aborted. */
 export function readRange(exchange: HttpExchange, read: RangeRead): void {
   if (read.end !== undefined && read.start >= read.end) return read.done();
   const keptIn = read.keptBytes && exchange.context.unsent.shareOf(exchange.response);

@@ -215,7 +215,7 @@ function parseListOptions(query: ListQuery, isStream: boolean): ListOptions {
   return { ...listOptions, count: query.flag('withCount') };
 }
 
-/** Adds nothing for a plain list, whose cursors must stay valid on replicas of older versions. */
+/** Order and filter for the cursor digest. Empty for a plain list, to match older replicas. */
 function digestParts({ filter, order }: ListOptions): readonly string[] {
   return filter === undefined && order === undefined ? [] : [JSON.stringify([order, filter])];
 }

@@ -1,4 +1,4 @@
-/** The JSON about ranges of keys. */
+/** Response schemas for lists, counts and range deletes. */
 import { z } from 'zod';
 import { cutSchema, deleteDoneSchema, itemSchema, keyNameSchema, next } from '../keys/schemas.ts';
 import { COMPONENTS, revision } from '../openapi/building-blocks.ts';

@@ -18,7 +18,7 @@ interface SortedPageOptions {
   readonly order: ListOrder;
   readonly filter: RevisionFilter | undefined;
   readonly limit: number;
-  /** The page ends with the entry that reaches this size. About twice as much is held. */
+  /** The page ends with the entry that reaches this size. Sorting buffers about twice as much. */
   readonly maxBytes: number;
   readonly keysOnly: boolean;
   /** The last entry of the previous page. */
@@ -29,7 +29,7 @@ export class SortedPage {
   readonly #options: SortedPageOptions;
   #entries: Selected[] = [];
   #bytes = 0;
-  /** Neither this entry nor a later one fits: those before it fill the page. */
+  /** The first entry, in sort order, that is known not to fit on the page. */
   #cutAt: Selected | undefined;
 
   constructor(options: SortedPageOptions) {
@@ -49,13 +49,13 @@ export class SortedPage {
     this.#push(needsValue ? entry : { key: entry.key, item: withoutValue(entry.item) });
   }
 
-  /** Call it now and then while keys are added. */
+  /** Drops entries that cannot fit on the page. Call it periodically while adding keys. */
   *trim(): Steps<void> {
     const { limit, maxBytes } = this.#options;
     if (this.#entries.length >= 2 * limit || this.#bytes > 2 * maxBytes) yield* this.#cut();
   }
 
-  /** Call it when all keys of the range were added. */
+  /** Returns the sorted page. Call it after adding every key of the range. */
   *finish(): Steps<{ readonly entries: readonly Selected[]; readonly more: boolean }> {
     yield* this.#cut();
     return { entries: this.#entries, more: this.#cutAt !== undefined };

@@ -64,7 +64,7 @@ export const LOCKS = {
 
 interface PageRequest {
   readonly prefix: Key;
-  /** The first name. */
+  /** The lock name at which the page starts, inclusive. */
   readonly from: Key;
   readonly limit: number;
   readonly digest: string;
@@ -100,7 +100,7 @@ export function lockJson(exchange: HttpExchange, name: Key, lock: Lock, lease: L
   );
 }
 
-/** Finds one lock more than the page takes: the next page begins with it. */
+/** Collects a page of locks, plus one more to serve as the cursor of the next page. */
 function collect(exchange: HttpExchange, request: PageRequest): void {
   const { deadline, from, grant, limit, prefix } = request;
   const { rules } = exchange.caller;

@@ -176,15 +176,15 @@ interface QueuePlace {
   readonly name: Key;
   /** The command that joined the queue. */
   readonly waiter: CommandId;
-  /** Defined if the client may repeat the request. */
+  /** The request's idempotency key, if it has one. */
   readonly idempotency: IdempotencyKey | undefined;
-  /** Defined if the client stays in the queue after this request. */
+  /** The ticket for resuming the wait, if the client stays queued after this request. */
   readonly ticket: string | undefined;
 }
 
 /**
- * A client gets a ticket this soon if it has none, since a broken connection would cost its position.
- * So does a replayed request, because its place may be about to expire.
+ * Maximum wait before a client gets its first ticket, without which a broken connection loses its
+ * queue position. Also applies to a replayed request, whose queue entry may be about to expire.
  */
 const FIRST_TICKET_MS = 1_000;
 
@@ -200,7 +200,7 @@ function serveAcquire(exchange: HttpExchange): void {
       limits.waitMs,
       stays && ticket === undefined ? FIRST_TICKET_MS : Infinity,
     );
-    // The place must stay in the queue until the wait here is certainly over.
+    // The queue entry must outlast this request's wait, so add a margin.
     const queuedMs = waitMs === 0 ? 0 : waitMs + limits.requestMs;
     const operation = {
       type: 'lockAcquire',
@@ -250,7 +250,7 @@ function waitInQueue(exchange: HttpExchange, waitMs: number, place: QueuePlace):
   });
 }
 
-/** The client may get the lock at the last moment. Then the response says so. */
+/** Leaves the lock's queue. Responds with success if the client has got the lock by then. */
 function leaveQueue(exchange: HttpExchange, place: QueuePlace): void {
   leave(exchange, place, false, (outcome) => {
     const reply = replyOf(outcome);
@@ -270,7 +270,7 @@ function leave(
 ): void {
   const deadlineMs = context.limits.requestMs;
   const operation = { type: 'lockLeave', name, waiter, givesBack } as const;
-  // The client may have lost its token while it waited.
+  // Leave the queue as the admin, since the client's token may have been revoked while it waited.
   const by = context.access.isOn ? { name: ADMIN } : undefined;
   context.replica.write(operation, { deadlineMs, idempotency, by }, (outcome) => done(outcome));
 }
@@ -314,7 +314,7 @@ function serveLock(exchange: HttpExchange): void {
   readLock(exchange, name, options);
 }
 
-/** If the lock's lease is not in memory, both are read again, so that they are of one revision. */
+/** Reads a lock and its lease at one revision. Rereads both if the lease is not in memory. */
 function readLock(exchange: HttpExchange, name: Key, options: ConsistencyOptions): void {
   readWith(exchange, options, (grant) => {
     const { replica } = exchange.context;

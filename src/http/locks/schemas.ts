@@ -1,4 +1,4 @@
-/** The JSON in requests and responses about locks. */
+/** Request and response schemas for locks. */
 import { z } from 'zod';
 import type { LockTicket } from '../../kv/leases/lease-operations.ts';
 import { deleted, id, name, remaining, ttl } from '../leases/schemas.ts';

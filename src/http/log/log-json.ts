@@ -72,7 +72,7 @@ function jsonLeaseOperation(operation: LeaseOperation): string {
   }
 }
 
-/** Hides the commands about what these rules do not let their owner read. */
+/** Serializes a log entry, hiding commands on anything that `rules` do not allow reading. */
 export function jsonLogEntry(entry: LogEntry, rules: Rules | undefined): Texts {
   const { round, leader } = entry.ballot;
   return [
@@ -158,7 +158,7 @@ function jsonOperationFields(operation: Operation): Texts {
   }
 }
 
-/** Neither hashes nor rules: `GET /v1/access` shows the rules to those who may see them. */
+/** Serializes an access change without hashes or rules. `GET /v1/access` shows the rules. */
 function jsonAccessOperation(operation: AccessOperation): string {
   const op = `"op":"${operation.type}"`;
   if (operation.type === 'accessBegin') return op;
@@ -240,8 +240,8 @@ function jsonWantsPrev({ prev }: { readonly prev?: boolean }): string {
 }
 
 /**
- * The stored key of a token begins with its name (request/write.ts), which not everybody may read.
- * While access control was off, a command did not say whether it came with a token.
+ * Serializes an idempotency key, hiding its token-name prefix (request/write.ts) from callers who
+ * may not list tokens. With access control off, commands do not record whether they had a token.
  */
 function jsonIdempotency(
   idempotency: IdempotencyKey | undefined,
@@ -260,7 +260,7 @@ function jsonCondition(condition: Condition | undefined): string {
   return condition === undefined ? '' : `,"condition":${JSON.stringify(condition)}`;
 }
 
-/** Whether the rules allow to read everything that the operation contains. */
+/** Whether the rules allow reading everything that the operation contains. */
 function maySee(rules: Rules, operation: Operation): boolean {
   if (operation.type === 'accessBegin') return mayReadAccess(rules);
   if (operation.type === 'expire') {
@@ -270,7 +270,7 @@ function maySee(rules: Rules, operation: Operation): boolean {
   return mayDo(asWrites(rules), { operation });
 }
 
-/** Everybody may use a range without keys, but its bounds can be the names of hidden keys. */
+/** Checks the bounds of empty ranges, which need no rights but could reveal hidden key names. */
 function maySeeEmptyRanges(rules: Rules, transaction: Transaction): boolean {
   const { guards, otherwise = [], whenMet } = transaction;
   const mayName = (start: Key, end: Key | undefined): boolean =>
@@ -284,7 +284,7 @@ function maySeeEmptyRanges(rules: Rules, transaction: Transaction): boolean {
   );
 }
 
-/** Whoever may read something may see how it was written. */
+/** Treats read rules as write rules: a caller who may read something may see the writes to it. */
 function asWrites(rules: Rules): Rules {
   return rules.map((rule) => ({ ...rule, allow: 'write' }));
 }

@@ -1,4 +1,4 @@
-/** The JSON of the log. */
+/** Response schemas for `/v1/log`. */
 import { z } from 'zod';
 import { quorums } from '../cluster/schemas.ts';
 import { KEY_SHAPE } from '../keys/schemas.ts';

@@ -15,7 +15,7 @@ import { describeValue } from '../request/quoting.ts';
 type Json = Readonly<Record<string, unknown>>;
 
 export interface Rule {
-  /** Describes what is wrong, to follow the name of the object; `undefined` if nothing is. */
+  /** Returns the validation error, worded to follow the object's name, or `undefined` if valid. */
   breach(value: Json): string | undefined;
   readonly schema: Json;
 }
@@ -102,7 +102,7 @@ export function notWith(name: string, ...others: readonly string[]): Rule {
   };
 }
 
-/** `breach` says what is wrong if the object has none of the fields. */
+/** Requires at least one of the fields. `breach` is the error message if all are missing. */
 export function atLeastOne(names: readonly string[], breach: string): Rule {
   return {
     breach: (value) => (countOf(value, names) === 0 ? breach : undefined),
@@ -132,13 +132,13 @@ export const LEASE_ID = '^[1-9]\\d{0,15}$';
 export const durationText = z.string().meta({ pattern: '^\\d+(ms|s)$', description: 'a duration' });
 
 interface TextRule {
-  /** Follows `must be` in errors. */
+  /** Describes a valid value. Error messages put it after "must be". */
   readonly rule: string;
   readonly example: string;
   readonly pattern: string;
 }
 
-/** Text that is parsed; durations become ms. */
+/** Schema for a string that `parse` converts to a value, such as a duration to ms. */
 export function parsedText<Value>(
   parse: (text: string) => Value | undefined,
   { example, pattern, rule }: TextRule,

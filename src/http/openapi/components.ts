@@ -34,7 +34,7 @@ function withoutIds({ $id: _id, $schema: _dialect, ...schema }: Json): Json {
   return schema;
 }
 
-/** Throws if the schema has no name. */
+/** Returns the `$ref` to a schema. Throws if the schema is not registered in `COMPONENTS`. */
 export function refOf(schema: z.ZodType): RefJson {
   const name = COMPONENTS.get(schema)?.id;
   if (name === undefined) throw new Error('a schema of the API has no name');
@@ -64,7 +64,7 @@ function headerParameters(): Readonly<Record<string, ParameterJson>> {
   );
 }
 
-/** Takes a tenth of the time that loading the program takes, so it is called only when needed. */
+/** Builds the OpenAPI components. Called lazily, as it costs a tenth of the program's load time. */
 export function* makeComponents() {
   return { schemas: yield* jsonSchemas(), headers: headers(), parameters: headerParameters() };
 }

@@ -13,7 +13,7 @@ import type {
   ResponseJson,
 } from './openapi-types.ts';
 
-/** Supports light and dark mode, and narrow screens. */
+/** The stylesheet of `/docs`. Supports light and dark mode, and narrow screens. */
 const PAGE_STYLE = `
 :root { color-scheme: light dark; --ink: #1c2430; --dim: #56616f; --paper: #fff; --wash: #f3f5f8;
   --line: #d8dee6; --link: #0b57a4; --get: #0a6640; --put: #8a4b00; --post: #0b57a4; --delete: #a3242b; }
@@ -83,7 +83,7 @@ function sourceOf(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }
 
-/** Allows the style and the script of the page, and nothing else. */
+/** The Content-Security-Policy of `/docs`: allows only the page's own style and script. */
 export const DOCS_POLICY =
   `default-src 'none'; style-src ${sourceOf(PAGE_STYLE)}; script-src ${sourceOf(DOCS_SCRIPT)}; ` +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -96,7 +96,7 @@ interface Listed {
   readonly alike: readonly string[];
 }
 
-/** What these methods return, compared with GET. */
+/** Notes on how the responses to HEAD and OPTIONS differ from the response to GET. */
 const ALIKE: Readonly<Record<string, string>> = {
   head: '`HEAD` returns only the headers.',
   options: '`OPTIONS` returns only the status.',

@@ -112,7 +112,7 @@ const TOKEN_SCHEME = {
   scheme: 'bearer',
   description: 'A token; not needed while access control is off.',
 };
-/** Without a token, a request works while access control is off. */
+/** OpenAPI security requirement. `{}` makes the token optional, since access control may be off. */
 const TOKEN_NEEDED = [{ token: [] }, {}];
 
 const RIGHTS: Readonly<Record<RouteRule, string>> = {
@@ -229,7 +229,7 @@ export function bodyOf(body: RequestBody, limits: HttpLimits): BodyJson {
   return { required: true, description: most, content };
 }
 
-/** The example as a line for a shell. */
+/** Formats a route's example as a curl command. */
 function curlOf(method: Method, path: string, { example }: RouteSpec): string {
   const parts = ['curl --fail', ...verbOf(method, example)];
   for (const [name, value] of Object.entries(example.headers ?? {})) {
@@ -288,14 +288,14 @@ interface SharedHeaders {
 }
 
 const DEFAULT_HEADERS: SharedHeaders = { always: COMMON_HEADERS, sometimes: [LEADER_HEADER] };
-/** Without a token, nobody learns the revision and the leader. */
+/** Headers of public routes. Revision and leader are optional: seeing them may need a token. */
 const PUBLIC_HEADERS: SharedHeaders = {
   always: PRIVATE_HEADERS,
   sometimes: ['Synod-Revision', LEADER_HEADER],
 };
 const REFUSAL_HEADERS: SharedHeaders = { always: PRIVATE_HEADERS, sometimes: [] };
 
-/** Refusals because of the token or the host. */
+/** Status codes of requests that are refused because of their token or host. */
 const ACCESS_STATUSES: ReadonlySet<number> = new Set([401, 403, 421, 429]);
 
 type Responses = Readonly<Record<string, ResponseJson>>;

@@ -70,7 +70,7 @@ export const COMMON_HEADERS = [
   'Request-Id',
   'Cache-Control',
 ] as const;
-/** Headers of a response to somebody who may know nothing about the store. */
+/** Response headers for callers who are not allowed to learn anything about the store. */
 export const PRIVATE_HEADERS = ['Synod-Replica', 'Request-Id', 'Cache-Control'] as const;
 /** A header of every response from a replica that knows the leader. */
 export const LEADER_HEADER = 'Synod-Leader';

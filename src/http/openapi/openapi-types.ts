@@ -57,7 +57,7 @@ export interface OpenApiDocument {
   readonly info: { readonly title: string; readonly version: string; readonly description: string };
   readonly servers: readonly { readonly url: string; readonly description: string }[];
   readonly tags: readonly { readonly name: string; readonly description: string }[];
-  /** By path, then by method in lower case. */
+  /** The operations, keyed by path and then by lower-case method. */
   readonly paths: Readonly<Record<string, Readonly<Record<string, OperationJson>>>>;
   readonly components: {
     readonly schemas: Readonly<Record<string, Json>>;

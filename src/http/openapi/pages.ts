@@ -7,8 +7,8 @@ import { DOCS_POLICY, renderDocs } from './docs-page.ts';
 import { describeApiInSteps, EXAMPLE_SERVER } from './document.ts';
 
 /**
- * The pages are made when one is first asked for, which few replicas ever are. Together they take a
- * tenth of the time of a start.
+ * Generates the documentation pages on first request. Few replicas ever serve them, and they would
+ * add a tenth to the startup time.
  */
 export function pagesOf(
   routes: readonly Route[],
@@ -25,10 +25,10 @@ export function pagesOf(
   return { preparation: prepare(), texts, docsPolicy: DOCS_POLICY };
 }
 
-/** Has nothing that means something to HTML, JSON, or a shell within quotes. */
+/** Matches hosts that need no escaping in HTML, JSON or a quoted shell argument. */
 const PLAIN_HOST = /^[\w.:[\]-]+$/;
 
-/** Puts the address at which the reader has reached this replica into the examples of a page. */
+/** Rewrites a page's examples to use the address at which the client reached this replica. */
 export function forReader(page: string, { headers, request }: HttpExchange): string {
   const { host = '' } = headers;
   if (!PLAIN_HOST.test(host)) return page;

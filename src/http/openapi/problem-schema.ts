@@ -1,11 +1,11 @@
-/** The JSON of a problem (problem.ts). */
+/** The schema of error responses (problem.ts). */
 import { z } from 'zod';
 import { COMPONENTS, revision, slot } from './building-blocks.ts';
 import { TRACE_FIELD } from '../response/trace-schema.ts';
 
 const whole = z.int().min(0);
 
-/** Includes the fields that only some problems have. */
+/** One schema covers all errors, so fields specific to some of them are optional. */
 export const problemSchema = z
   .object({
     type: z.string().meta({ pattern: '^urn:synod:problem:' }),

@@ -9,7 +9,7 @@ import { invalidJson, parseJsonInSteps } from './strict-json.ts';
 import { parseQuery } from './query.ts';
 
 const NO_BYTES = new Uint8Array(0);
-/** Such a body costs no more than the headers did, so it never waits for a later turn. */
+/** Bodies up to this size cost no more than the headers, so they are handled without yielding. */
 const SMALL_BYTES = 1024;
 
 interface BodyLimit {
@@ -34,8 +34,8 @@ export function readBody(
   }
   if (headers.expectContinue) response.writeContinue();
   exchange.startReading();
-  // A small body mostly arrives together with the headers, and Node's parser is still at work on it.
-  // To read it in one piece afterwards costs much less than the events of a stream.
+  // A small body usually arrives with the headers, but Node has not parsed it yet. One `read` on
+  // the next tick is much cheaper than stream events.
   process.nextTick(() => {
     if (exchange.isDone) return;
     const first: Buffer | null = request.read();
@@ -46,7 +46,7 @@ export function readBody(
   });
 }
 
-/** `first` has been read already. */
+/** Reads the body chunk by chunk. `first` is the chunk that was already read, if any. */
 function readPieces(
   exchange: HttpExchange,
   limit: BodyLimit,
@@ -57,7 +57,7 @@ function readPieces(
   let bytes = 0;
   const pieces: Buffer[] = [];
   const refuse = (problem: Problem): void => {
-    // The pieces no longer count against `heldBodyBytes`, but the request lingers.
+    // Free the chunks now: the request lingers, but they stop counting against `heldBodyBytes`.
     pieces.length = 0;
     exchange.endReading();
     exchange.refuse(problem);
@@ -69,7 +69,7 @@ function readPieces(
       refuse(tooManyBytes(limit, bytes));
     } else if (exchange.hold(piece.length)) {
       pieces.push(piece);
-      // Node reads up to 2 MB of each connection in one turn.
+      // Pause after each chunk, or Node reads up to 2 MB per connection in one event loop turn.
       request.pause();
       exchange.context.intake.run(request.socket, () => request.resume());
     } else {
@@ -92,7 +92,7 @@ function readPieces(
   if (first !== null) take(first);
 }
 
-/** Does the next step on a body of this size: in a later turn, if this one is used up. */
+/** Runs `step`, but defers it if the body is large and this event loop turn's budget is spent. */
 export function soon(exchange: HttpExchange, bytes: number, step: () => void): void {
   if (bytes <= SMALL_BYTES) return step();
   exchange.context.intake.run(exchange.request.socket, () => {
@@ -105,23 +105,23 @@ function tooManyBytes(limit: BodyLimit, actual: number): Problem {
 }
 
 /**
- * A body where none belongs could be a mistake, or a second request that is hidden from a proxy, so
- * it is never ignored.
+ * Refuses a request that has an unexpected body. It could be a mistake or an attempt at request
+ * smuggling, so it is never ignored.
  */
 export function expectNoBody({ headers }: HttpExchange): void {
   if (headers.contentLength === 0 && !headers.chunked) return;
   throw new Problem('invalid_body', 'this request must not have a body');
 }
 
-/** For a route that takes neither query parameters nor a body. */
+/** Refuses the request if it has query parameters or a body. */
 export function expectNoInput(exchange: HttpExchange): void {
   parseQuery(exchange, {});
   expectNoBody(exchange);
 }
 
 /**
- * Call this if a request has no body. Otherwise Node starts to read it after the response, to discard
- * what is left of it, and does not notice earlier that there is nothing.
+ * Tells Node early that a request's empty body is consumed. Otherwise Node starts to drain the body
+ * after the response, only to find that there is none.
  */
 export function skipBody({ request }: HttpExchange): void {
   request.read(0);
@@ -129,12 +129,12 @@ export function skipBody({ request }: HttpExchange): void {
 
 const JSON_TYPE = /^application\/json[ \t]*(?:;[ \t]*charset="?utf-8"?[ \t]*)?$/i;
 
-/** For a body with limits of its own. */
+/** Limits for a JSON body that override `jsonBytes` and `jsonMembers`. */
 type JsonBounds = BodyLimit & { readonly fields: number };
 
 /**
- * Calls `done` with what the schema made of the body; not at all if the request was refused. `done`
- * may check more, and throw a problem.
+ * Reads a JSON body, validates it, and passes the result to `done`, unless the request is refused.
+ * `done` may validate further, and throw a problem.
  */
 export function readJson<Schema extends z.ZodType>(
   exchange: HttpExchange,
@@ -183,7 +183,7 @@ function unsupported(contentType: string | undefined): Problem {
 
 type Issue = z.core.$ZodIssue;
 
-/** How the default messages of zod begin. */
+/** Matches zod's default error messages, to tell them from ours. */
 const GENERIC = /^(?:Invalid|Too|Unrecognized)/;
 
 /**
@@ -235,15 +235,13 @@ function fieldPathOf(path: readonly PropertyKey[]): string {
   return place;
 }
 
-/** `known` lists the fields that exist. */
+/** The error message for unknown fields. `known` lists the valid ones. */
 function describeUnknownFields(names: readonly string[], subject: string, known: string): string {
   const what = names.length === 1 ? 'is not a field' : 'are not fields';
   return `${names.map((name) => quoteName(name)).join(', ')} ${what} of ${subject} (${known})`;
 }
 
-/**
- * For a union of objects that one field tells apart. `message` lists the values of that field.
- */
+/** The error message for a discriminated union. `message` lists the valid discriminator values. */
 function describeUnion({ input, message, path }: Issue, subject: string): string {
   const name = path.at(-1);
   const given: unknown =

@@ -8,7 +8,7 @@ import { parseWhole } from './numbers-and-durations.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notSupported, SAFE_METHODS } from './headers.ts';
 
-/** One tag, and the comma or the end after it. Lists may have empty elements (RFC 9110, 5.6.1). */
+/** Matches one entity tag and its separator. Lists may have empty elements (RFC 9110, 5.6.1). */
 const TAG = /[ \t]*(?:(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"[ \t]*)?(?:,|$)/y;
 
 /**

@@ -9,7 +9,7 @@ import { quoteBytes, wrongHeader } from './quoting.ts';
 import { prefersLeader } from './prefer-header.ts';
 
 export interface ConsistencyOptions extends ReadOptions {
-  /** Older data is refused. */
+  /** The read is refused if the replica's data is staler than this. */
   readonly maxStalenessMs: number;
 }
 
@@ -19,7 +19,7 @@ const CONSISTENCIES: ReadonlyMap<string, ReadOptions['consistency']> = new Map([
   ['local', 'local'],
 ]);
 
-/** `keys`: those whose items the route will get from the store. */
+/** Parses a read's consistency options. `keys` lists the keys that the route is going to read. */
 export function parseReadOptions(
   exchange: HttpExchange,
   query: Query<keyof typeof READ_PARAMETERS>,
@@ -47,7 +47,7 @@ export function parseReadOptions(
   return { ...options, minRevision };
 }
 
-/** Infinite if the header is absent. */
+/** Parses `Max-Staleness` into ms. Returns infinity if the header is absent. */
 function parseMaxStaleness(header: string | undefined): number {
   if (header === undefined) return Number.POSITIVE_INFINITY;
   const ms = parseDuration(header);
@@ -58,7 +58,7 @@ function parseMaxStaleness(header: string | undefined): number {
   );
 }
 
-/** For a read at an older revision: a local read waits until this replica has applied it. */
+/** Options for reading at `revision`: a local read waits until this replica has applied it. */
 export function optionsAt(
   options: ConsistencyOptions,
   revision: number | undefined,
@@ -84,8 +84,8 @@ export function readWith(
 }
 
 /**
- * A read that waited in vain for `Min-Revision` is told so, in case this cluster never had that
- * revision.
+ * The error for a refused read. A timeout while waiting for `Min-Revision` gets its own message,
+ * because this cluster may never have had that revision.
  */
 function refusedRead(
   { context }: HttpExchange,

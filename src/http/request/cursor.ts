@@ -56,7 +56,7 @@ export function parseCursor(
   return { revision, next };
 }
 
-/** For a cursor whose revision the store has not reached. */
+/** The error for a cursor whose revision is ahead of the store, as happens after a restore. */
 export function restoredSinceCursor(): Problem {
   return new Problem(
     'invalid_cursor',

@@ -15,8 +15,8 @@ import { quoteName } from './quoting.ts';
 export interface RequestHeaders {
   host: string | undefined;
   /**
-   * The HTTP parser has checked it: only digits, only once, and never together with
-   * `Transfer-Encoding`.
+   * `Content-Length`, already validated by the HTTP parser: only digits, only once, and never
+   * together with `Transfer-Encoding`.
    */
   contentLength: number;
   chunked: boolean;
@@ -70,7 +70,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
 
 export const KNOWN_HEADERS: readonly string[] = [...RULES.keys()];
 
-/** As most clients write them: `If-Match` and `if-match`. Other spellings take longer to look up. */
+/** Fast lookup for the usual spellings of header names, such as `If-Match` and `if-match`. */
 const USUAL_SPELLINGS: ReadonlyMap<string, Rule> = new Map(
   [...RULES].flatMap(([name, rule]) => [
     [name, rule],
@@ -202,7 +202,7 @@ function takeMinRevision(headers: RequestHeaders, value: string, isWrite: boolea
   headers.minRevision = value;
 }
 
-/** The key is used as it is: with quotes, it is a different key. */
+/** The idempotency key is taken verbatim, so surrounding quotes are part of it. */
 function takeIdempotencyKey(headers: RequestHeaders, value: string, isWrite: boolean): void {
   if (!isWrite)
     throw new Problem(
@@ -269,7 +269,7 @@ function refuseOnWrite(isWrite: boolean, name: string): void {
   if (isWrite) throw notSupported(name);
 }
 
-/** Must be percent-encoded within a name. */
+/** Characters that must be percent-encoded in the lock name of a `Fence` header. */
 const SEPARATORS = /[=, ]/;
 
 /**
@@ -303,7 +303,7 @@ export function isMediaType(text: string): boolean {
 
 const BEARER = /^Bearer +([\x21-\x7e]+) *$/i;
 
-/** The token in `Authorization`. A request with two tokens could mean either, so it has none. */
+/** The bearer token in `Authorization`. A repeated header is ambiguous, and counts as no token. */
 export function bearerOf({ headers, rawHeaders }: IncomingMessage): string | undefined {
   if (headers.authorization === undefined) return undefined;
   let found: string | undefined;

@@ -7,18 +7,18 @@ export interface JsonLimits {
   readonly jsonMembers: number;
 }
 
-/** No request has so many. JSON.parse takes long for each name that it has not seen. */
+/** Limit on distinct field names, as JSON.parse is slow on new ones. No request needs more. */
 export const MAX_DIFFERENT_NAMES = 1000;
 
-/** So much text is read in one step. */
+/** Number of characters to parse between yields. */
 const STEP_CHARS = 16_384;
 /** A field or an element costs about as much as this many characters. */
 const CHARS_OF_MEMBER = 32;
-/** So much is searched for the end of a string. */
+/** Number of characters to scan between yields while looking for the end of a string. */
 export const SCANNED_CHARS = 16 * STEP_CHARS;
 
 const SPACE = /[ \t\n\r]*/y;
-/** A piece of a string that splits no escape. JSON.parse then checks what is inside. */
+/** Matches a chunk of a string without splitting an escape. JSON.parse validates the chunk. */
 const PIECE = /(?:[^\\]|\\u.{4}|\\.){1,8192}/gs;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
@@ -35,8 +35,8 @@ export function readJsonTokens(text: string, limits: JsonLimits): Steps<unknown>
 }
 
 /**
- * Where the string that starts at `from` has its last quote, or the end of the text. `undefined` if
- * the next quote may be escaped.
+ * Returns the index of the closing quote of the string at `from`, or the input's length if there is
+ * none. Returns `undefined` if the next quote may be escaped.
  */
 export function endOfPlainString(text: string, from: number): number | undefined {
   const quote = text.indexOf('"', from + 1);
@@ -44,7 +44,7 @@ export function endOfPlainString(text: string, from: number): number | undefined
   return text.charCodeAt(quote - 1) === BACKSLASH ? undefined : quote;
 }
 
-/** The same for any string. */
+/** Like `endOfPlainString`, but handles escaped quotes, and yields during long strings. */
 export function* endOfString(text: string, from: number): Steps<number> {
   for (let at = from + 1; ;) {
     const until = Math.min(at + SCANNED_CHARS, text.length);
@@ -54,7 +54,7 @@ export function* endOfString(text: string, from: number): Steps<number> {
   }
 }
 
-/** If there is none, where to go on: at `until`, or after an escape that begins before it. */
+/** The index of the next unescaped quote before `until`, or else the index at which to resume. */
 function quoteBefore(text: string, from: number, until: number): number {
   let at = from;
   while (at < until && text.charCodeAt(at) !== QUOTE)
@@ -62,7 +62,7 @@ function quoteBefore(text: string, from: number, until: number): number {
   return at;
 }
 
-/** `undefined` if the text is not JSON. */
+/** Like JSON.parse, but returns `undefined` for invalid JSON. */
 export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -14,8 +14,8 @@ const HIGH = /[\x80-\xff]/;
 const NOT_ASCII = /[^\x20-\x7e]/;
 
 /**
- * `undefined` if a percent sign is not followed by two hexadecimal digits. `plusIsSpace` is for
- * queries, where forms write a space as a plus.
+ * Percent-decodes to a byte string; `undefined` if a percent sign lacks its two hex digits.
+ * `plusIsSpace` is for queries, where forms write a space as a plus.
  */
 export function percentDecode(raw: string, plusIsSpace: boolean): string | undefined {
   if (!raw.includes('%') && !(plusIsSpace && raw.includes('+'))) return raw;
@@ -45,7 +45,7 @@ export function isUtf8Bytes(bytes: string): boolean {
   return !HIGH.test(bytes) || isUtf8(Buffer.from(bytes, 'latin1'));
 }
 
-/** A byte string that is known to be UTF-8, as JSON with quotes. */
+/** Converts a byte string that is valid UTF-8 to a JSON string literal. */
 export function jsonOfUtf8(bytes: string): string {
   if (PLAIN.test(bytes)) return `"${bytes}"`;
   return JSON.stringify(Buffer.from(bytes, 'latin1').toString('utf8'));
@@ -58,7 +58,7 @@ export function jsonKeyField(key: string): string {
   return `"key64":"${Buffer.from(key, 'latin1').toString('base64url')}"`;
 }
 
-/** Any byte string as a field. The name ends in `64` if the bytes are not UTF-8. */
+/** Serializes a byte string as a JSON field. If not UTF-8, it is base64url under `<name>64`. */
 export function jsonBytesField(name: string, bytes: string): string {
   if (isUtf8Bytes(bytes)) return `"${name}":${jsonOfUtf8(bytes)}`;
   return `"${name}64":"${Buffer.from(bytes, 'latin1').toString('base64url')}"`;
@@ -69,7 +69,7 @@ export function isAscii(text: string): boolean {
   return !NOT_ASCII.test(text);
 }
 
-/** The key alone, for lists with `keys`: a string or, if it is not UTF-8, an object. */
+/** Serializes a key for a keys-only list: a string, or a `key64` object if it is not UTF-8. */
 export function jsonKey(key: string): string {
   return isUtf8Bytes(key) ? jsonOfUtf8(key) : `{${jsonKeyField(key)}}`;
 }

@@ -21,7 +21,7 @@ export function parseLifetime(
   return lifetimeOf(ttlMs, id);
 }
 
-/** At most one of the arguments is defined. */
+/** Builds a key's lifetime from a TTL or a lease. At most one of them may be given. */
 export function lifetimeOf(
   ttlMs: number | undefined,
   lease: LeaseId | undefined,

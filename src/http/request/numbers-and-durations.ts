@@ -15,7 +15,7 @@ const UNIT_MS: ReadonlyMap<string, number> = new Map([
 
 export const DURATION_PATTERN = DURATION.source;
 
-/** In ms; `undefined` if the text is not a duration. */
+/** Parses a duration into ms. Returns `undefined` if it is invalid. */
 export function parseDuration(text: string): number | undefined {
   const match = DURATION.exec(text);
   if (match === null) return undefined;
@@ -32,7 +32,7 @@ export function parseWhole(text: string): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** In seconds if that is a whole number, otherwise in ms. */
+/** Formats a duration as whole seconds if possible, otherwise as ms. */
 export function formatDuration(ms: number): string {
   return ms > 0 && ms % MS_PER_S === 0 ? `${ms / MS_PER_S}s` : `${ms}ms`;
 }

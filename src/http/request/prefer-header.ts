@@ -40,7 +40,7 @@ export function prefersToStayQueued({ headers: { prefer } }: HttpExchange): bool
   return prefer !== undefined && STAY_QUEUED.test(prefer);
 }
 
-/** At most `maxMs`; 0 if the client does not want to wait. */
+/** Parses `Prefer: wait` into ms, capped at `maxMs`. Returns 0 if it is absent. */
 export function parseWaitMs(prefer: string | undefined, maxMs: number): number {
   const match = prefer === undefined ? null : WAIT.exec(prefer);
   if (match === null) return 0;

@@ -24,7 +24,7 @@ const TRACE = {
     'Adds `trace` and `Server-Timing` to the response: what happened to the write, and when.',
 } as const satisfies Parameter;
 
-/** For every write. */
+/** Query parameters common to all writes. */
 export const WRITE_PARAMETERS = { timeout: TIMEOUT, trace: TRACE } as const;
 
 export const LIFETIME_PARAMETERS = {
@@ -73,7 +73,7 @@ export const PREV = {
   description: 'Adds `prev` to the response: what the key had before, or null.',
 } as const satisfies Parameter;
 
-/** The values are those of `ReadOptions`. */
+/** The `consistency` parameter. Its values must match `ReadOptions['consistency']`. */
 const CONSISTENCY = {
   type: 'choice',
   values: ['linearizable', 'lease', 'local'],
@@ -103,7 +103,7 @@ export class Query<Name extends string = string> {
     return this.#values.has(name);
   }
 
-  /** One character a byte. */
+  /** The parameter's decoded value as a byte string, with one character per byte. */
   text(name: Name): string | undefined {
     return this.#values.get(name);
   }
@@ -127,7 +127,7 @@ export class Query<Name extends string = string> {
     throw invalid(name, `contains ${quoteBytes(unknown)}, which is not one of ${known}`);
   }
 
-  /** Checked against the bounds in the table. */
+  /** Parses an integer parameter, and checks it against the bounds in the route's spec. */
   whole(name: Name): number | undefined {
     const text = this.#values.get(name);
     if (text === undefined) return undefined;

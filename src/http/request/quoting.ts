@@ -6,12 +6,12 @@ function shortened(text: string): string {
   return text.length > MAX_CHARS ? `${text.slice(0, MAX_CHARS)}...` : text;
 }
 
-/** The name of a field, a parameter or a header. */
+/** Puts a field, parameter or header name in backticks, for an error message. */
 export function quoteName(name: string): string {
   return `\`${shortened(name)}\``;
 }
 
-/** A JSON value, such as `the number 30`. */
+/** Describes a JSON value for an error message, such as `the number 30`. */
 export function describeValue(value: unknown): string {
   if (typeof value === 'number') return `the number ${value}`;
   if (typeof value === 'string') return `the string ${quoteText(value)}`;
@@ -23,7 +23,7 @@ export function quoteText(text: string): string {
   return JSON.stringify(shortened(text));
 }
 
-/** For text with one character a byte, as in URLs and headers. */
+/** Quotes a byte string from a URL or header, decoding it as UTF-8. */
 export function quoteBytes(bytes: string): string {
   return quoteText(Buffer.from(bytes, 'latin1').toString('utf8'));
 }

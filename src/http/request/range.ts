@@ -18,7 +18,7 @@ export const RANGE_PARAMETERS = {
   end64: { type: 'text', description: 'In place of `end`, if it is not UTF-8: in base64url.' },
 } as const satisfies Parameters;
 
-/** As the client gave them; `undefined` for those that it left out. */
+/** A range's bounds as the client sent them. Omitted bounds are `undefined`. */
 export interface Bounds {
   readonly prefix: Key | undefined;
   readonly start: Key | undefined;
@@ -65,7 +65,7 @@ export function rangeWithin({ end, prefix = '', start = '' }: Bounds): KeyRange 
   };
 }
 
-/** The range as an action of a transaction has it. */
+/** Converts bounds to the `start` and optional `end` of a transaction action. */
 export function rangeOfAction(bounds: Bounds): { readonly start: Key; readonly end?: Key } {
   const { end, start } = rangeWithin(bounds);
   return end === undefined ? { start } : { start, end };

@@ -22,9 +22,9 @@ import {
   SCANNED_CHARS,
 } from './json-tokens.ts';
 
-/** JSON.parse would need a whole turn of the event loop for a million escapes. */
+/** Maximum escapes to give JSON.parse: a million would take up a whole event loop turn. */
 const MAX_ESCAPES = 250_000;
-/** UTF-8 has no surrogates, so they can only come from such an escape. */
+/** Matches an escaped surrogate, the only way that valid UTF-8 input can produce a lone one. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
 
 /** Returns what JSON.parse does, or throws a problem. `__proto__` is a field like any other. */
@@ -32,7 +32,7 @@ export function parseJson(bytes: Uint8Array, limits: JsonLimits): unknown {
   return runToEnd(parseJsonInSteps(bytes, limits));
 }
 
-/** No step goes through the text more than once. */
+/** Like `parseJson`, but yields between passes over the input. */
 export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<unknown> {
   if (!isUtf8(bytes)) throw invalidJson('the body is not UTF-8');
   if (bytes.length === 0) throw invalidJson('the body is empty: send JSON');
@@ -72,14 +72,14 @@ const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
-/** Outside of strings. JSON.parse would need a whole turn for a million digits. */
+/** Maximum characters outside strings to give JSON.parse, which stalls on a million digits. */
 const MAX_COUNTED_CHARS = 100_000;
-/** Each of them may begin a string, whose end must be searched. */
+/** Characters to count between yields. Each may open a string, whose end must then be found. */
 const COUNTED_IN_STEP = 16_384;
 
 /**
- * The number of fields in all objects, counted before anything is made of the text. `undefined` if
- * the text may be beyond the limits, or takes too long to count.
+ * Counts the fields of all objects without parsing the JSON. Returns `undefined` if the input may
+ * exceed the limits, or takes too long to count.
  */
 function* countNames(
   text: string,
@@ -87,7 +87,7 @@ function* countNames(
 ): Steps<number | undefined> {
   let names = 0;
   let depth = 0;
-  /** At least the number of fields and elements. */
+  /** An upper bound on the number of fields and elements. */
   let parts = 0;
   let [start, end] = [0, 0];
   const different = new Set<string>();

@@ -3,13 +3,13 @@ import { parseKey64, percentDecode } from './key-encoding.ts';
 
 export interface Url {
   readonly path: string;
-  /** Without the question mark; `undefined` if there is none. */
+  /** The query string without the question mark; `undefined` if there is none. */
   readonly query: string | undefined;
   /** The path and the query, for redirects. */
   readonly origin: string;
 }
 
-/** What a request asks of its route. */
+/** The parts of the URL that a route handler uses: the path parameter and the query. */
 export interface Target extends Omit<Url, 'path'> {
   /** The variable part of the path: a key, a name, a slot or an id. Empty if there is none. */
   readonly rest: string;
@@ -28,7 +28,7 @@ export function splitUrl(raw: string): Url {
   return { path: origin.slice(0, mark), query: origin.slice(mark + 1), origin };
 }
 
-/** The target of a URL whose `key64` stands for the rest of the path; `undefined` if it has none. */
+/** Builds a target whose key comes from `?key64=`; `undefined` if the query has no `key64`. */
 export function key64Target({ origin, query = '' }: Url): Target | undefined {
   const match = KEY64.exec(query);
   if (match === null) return undefined;

@@ -12,9 +12,7 @@ export interface Wait<Found> {
    * immediately.
    */
   begin(found: (what: Found) => void): () => void;
-  /**
-   * Called with `undefined` if the time is up, the server closes, or too many requests are waiting.
-   */
+  /** Called with the result, or with `undefined` on timeout, shutdown or too many waiters. */
   done(what: Found | undefined): void;
   /** Called instead of `done` if the client is gone. */
   abandoned?(): void;
@@ -81,9 +79,7 @@ interface ChangeWait {
   readonly waitMs: number;
 }
 
-/**
- * Calls `done` once, unless the client is gone. If too many reads are waiting, it does so at once.
- */
+/** Long-polls a key. Calls `done` once unless the client left; immediately if too many wait. */
 export function waitForChange(
   exchange: HttpExchange,
   { after, key, waitMs }: ChangeWait,
@@ -105,7 +101,7 @@ export function waitForChange(
 
 const PAUSE_MS = 500;
 
-/** Whether the same read may be granted later. */
+/** Whether a read that was refused for this reason may succeed on a retry. */
 export function isTemporary(reason: NotDoneReason): boolean {
   return reason !== 'removed';
 }

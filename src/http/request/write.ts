@@ -22,9 +22,9 @@ import { prefersLeader } from './prefer-header.ts';
 /** Options of any write. */
 export interface WriteOptions {
   readonly deadlineMs: number;
-  /** Whether the response should show the steps of the write. */
+  /** Whether the response should include a trace of the write. */
   readonly trace: boolean;
-  /** Absent if the request has none. */
+  /** The request body, if any. It is part of the idempotency hash. */
   readonly body?: Uint8Array;
 }
 
@@ -103,7 +103,7 @@ export function write(
  */
 function keyOfOwner(key: string, token = ADMIN): string {
   if (token === ADMIN) return key;
-  // The name of a user may have colons itself.
+  // User names may contain colons, so `name:key` would be ambiguous for them.
   const isUser = token.startsWith(USER_MARK);
   const own = isUser ? JSON.stringify([token, key]) : `${token}:${key}`;
   return !isUser && own.length <= MAX_IDEMPOTENCY_KEY_BYTES
@@ -146,7 +146,7 @@ function idempotencyKeysOf(
   return queries.map((query) => ({ key, hash: hashOf(exchange, query, body) }));
 }
 
-/** `asked` is the result of `withoutIgnoredParameters`, or the whole path and query. */
+/** Hashes a request. `asked` is its path and query, with or without the ignored parameters. */
 function hashOf({ headers, request }: HttpExchange, asked: string, body: Uint8Array): Uint8Array {
   const { contentType, fence, ifMatch, ifNoneMatch } = headers;
   const fenceText = fence === undefined ? undefined : `${fence.name}=${fence.fence}`;

@@ -2,7 +2,7 @@
 
 export type StreamFormat = 'events' | 'lines';
 
-/** The text of one event. `json` is its data; in the format of lines, the data is all there is. */
+/** Formats one event. NDJSON carries only `json`; server-sent events add the name and the id. */
 export function eventText(format: StreamFormat, event: string, json: string, id?: number): string {
   if (format === 'lines') return `${json}\n`;
   const last = id === undefined ? '' : `id: ${id}\n`;

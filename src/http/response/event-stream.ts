@@ -9,13 +9,13 @@ import { NDJSON } from '../route-spec.ts';
 import type { StreamFormat } from './event-format.ts';
 
 export interface StreamSource {
-  /** The client has read everything. The source calls `send` when it has more. */
+  /** Called when the client is ready for more. The source calls `send` once it has data. */
   pull(stream: EventStream): void;
   /** Text to send before the first event. */
   begin?(format: StreamFormat): string;
   /** Text to send with a heartbeat; may be empty. */
   beat(format: StreamFormat): string;
-  /** The stream has ended, for whatever reason. */
+  /** Called when the stream has ended, for whatever reason. */
   close(): void;
 }
 
@@ -28,10 +28,10 @@ interface StreamOptions {
 }
 
 const CONTENT_TYPE = { events: 'text/event-stream', lines: NDJSON } as const;
-/** For how many heartbeats a client may read nothing. */
+/** A client that reads nothing for this many heartbeats is disconnected. */
 const STALLED_HEARTBEATS = 2;
 
-/** Chosen by the `Accept` header. */
+/** Chooses the stream's format from the `Accept` header. */
 export function formatOf({ headers }: HttpExchange): StreamFormat {
   return headers.accept?.includes(NDJSON) === true ? 'lines' : 'events';
 }
@@ -77,7 +77,7 @@ export class EventStream {
     const head = [...type, ...headers, ...closing];
     this.#exchange.beginStream(context.replica.store.revision, head);
     this.#exchange.endStream();
-    // Even heartbeats do not get through: the client is gone or reads nothing.
+    // The socket times out only if even heartbeats stall: the client is gone or not reading.
     request.socket.setTimeout(STALLED_HEARTBEATS * watchHeartbeatMs);
     request.socket.once('timeout', () => context.onLimit('watchHeartbeatMs', 'client'));
     response.flushHeaders();
@@ -88,7 +88,7 @@ export class EventStream {
     this.#source.pull(this);
   }
 
-  /** Asks the source for more as soon as the client has read this. */
+  /** Sends a chunk, and pulls more from the source as soon as backpressure allows. */
   send(text: string | Uint8Array): void {
     if (this.#write(text)) this.#source.pull(this);
   }

@@ -1,12 +1,12 @@
-/** JSON that may be long. It is made piece by piece (room.ts sends it). */
+/** Builds large JSON responses in chunks, which room.ts sends. */
 import type { Steps } from '../../api/turns.ts';
 
-/** Texts to be joined. A generator among them makes its texts only when they are needed. */
+/** Nested strings to concatenate. Generators among them are evaluated lazily. */
 export type Texts = string | Iterable<Texts>;
 
 const PIECE_CHARACTERS = 64 * 1024;
 
-/** The elements of an array, without its brackets. */
+/** Yields the comma-separated elements of a JSON array, without the brackets. */
 export function* withCommas<One>(
   list: readonly One[],
   jsonOf: (one: One, at: number) => Texts,
@@ -17,7 +17,7 @@ export function* withCommas<One>(
   }
 }
 
-/** Adds one piece a step, and returns the rest, which is never empty. */
+/** Encodes `texts` into `pieces`, one chunk per step. Returns the tail, which is never empty. */
 export function* encodePieces(texts: Texts, pieces: Uint8Array[]): Steps<string> {
   const open: Iterator<Texts, unknown>[] = [[texts].values()];
   let text = '';

@@ -23,7 +23,7 @@ import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/memory-pressure.
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
-/** Answered with 503 or 507: nothing was done. */
+/** Error code and message for each reason why a request was definitely not applied. */
 const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> = {
   noLeader: [
     'no_leader',
@@ -54,7 +54,7 @@ function needsLevel(level: Level): string {
   );
 }
 
-/** Answered with 504: the write may have been applied. */
+/** Error code and message for each reason why a write's outcome is unknown (status 504). */
 const UNKNOWN: Readonly<Record<UnknownReason, readonly [ProblemCode, string]>> = {
   deadline: [
     'timed_out',
@@ -122,14 +122,14 @@ type Reply =
   | { readonly type: 'done'; readonly answer: Done }
   | { readonly type: 'refused'; readonly problem: Problem; readonly revision?: number };
 
-/** The outcome is that of an earlier attempt, at this revision of the store. */
+/** Marks a replay of an earlier attempt's response. `revision` is the store's current one. */
 export interface Replay {
   readonly revision: number;
-  /** The response was too long, and what it had read was not kept. */
+  /** Whether the stored response was too long, and so lacks the data that the request read. */
   readonly isCut: boolean;
 }
 
-/** `operation` tells which level of the cluster was needed, if that is why it was refused. */
+/** Maps a write's outcome to a reply. `operation` lets an error name the cluster level needed. */
 export function replyOf(outcome: WriteOutcome, operation?: Operation): WriteReply {
   switch (outcome.type) {
     case 'applied':
@@ -327,7 +327,7 @@ function notANumber(action: number | undefined): Problem {
   return new Problem('not_a_number', detail, action === undefined ? {} : { extra: { action } });
 }
 
-/** `headers` are headers that the response has as well. */
+/** The 404 for a missing key. `headers` are added to the response. */
 export function keyNotFound(headers: readonly string[] = []): Problem {
   return new Problem('key_not_found', 'there is no such key', { headers });
 }

@@ -6,7 +6,7 @@ import { Problem } from '../problem.ts';
 import { write } from '../request/write.ts';
 import { encodePieces, type Texts } from './json-pieces.ts';
 
-/** Calls `done` when the request has so many bytes; not at all if it is refused. */
+/** Reserves `bytes` of the memory budget and calls `done`, or refuses the request on timeout. */
 export function whenRoom(
   exchange: HttpExchange,
   { bytes, deadlineMs }: { readonly bytes: number; readonly deadlineMs: number },
@@ -21,7 +21,7 @@ export function whenRoom(
   });
 }
 
-/** For a page that is not read by a range scan. `read` calls `ended` as soon as it has the page. */
+/** Reserves memory for a page read outside a range scan. `read` calls `ended` once it is read. */
 export function readPageWhenRoom(
   exchange: HttpExchange,
   deadlineMs: number,
@@ -37,7 +37,7 @@ export function readPageWhenRoom(
   );
 }
 
-/** Like `write`, for one whose response may have values. */
+/** Like `write`, but first reserves memory if the response may contain values. */
 export function writeWhenRoom(
   ...[exchange, operation, options, done]: Parameters<typeof write>
 ): void {
@@ -56,7 +56,7 @@ function noRoom(): Problem {
   );
 }
 
-/** Responds with the JSON object in `texts`; before it returns, if that is short. */
+/** Responds with the JSON object in `texts`, encoded in chunks. A short one is sent at once. */
 export function respondInPieces(
   exchange: HttpExchange,
   revision: number,
@@ -73,7 +73,7 @@ export function respondInPieces(
     if (step.done === true)
       return exchange.respondJson(status, revision, step.value, headers, pieces);
     const share = unsent.shareOf(exchange.response);
-    // The client has gone, but the request must still end, and a write be audited.
+    // The client is gone, but responding still releases the request and audits a write.
     if (share.isClosed) return exchange.respondJson(status, revision, '{}');
     bytes += pieces.at(-1)?.length ?? 0;
     const missingBytes = bytes - share.keptBytes;

@@ -1,4 +1,4 @@
-/** The JSON of a trace (trace-json.ts). Times are in ms, with three decimals. */
+/** The schema of a write's trace (trace-json.ts). Times are in ms, with three decimals. */
 import { z } from 'zod';
 import { ballot, COMPONENTS, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
 
@@ -34,7 +34,7 @@ export const traceSchema = z
   .describe('The steps of a write, in ms since it reached the leader.')
   .register(COMPONENTS, { id: 'Trace' });
 
-/** A field of the response to any write. */
+/** The optional `trace` field, shared by the response schemas of writes. */
 export const TRACE_FIELD = {
   trace: z
     .union([traceSchema, z.null()])

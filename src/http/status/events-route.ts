@@ -82,7 +82,7 @@ class ReplicaEvents implements StreamSource {
     });
   }
 
-  /** Lines of JSON have no comments to keep the connection alive, so they get an event. */
+  /** NDJSON has no comment syntax for keep-alives, so it gets a heartbeat event instead. */
   beat(format: StreamFormat): string {
     return format === 'lines' ? '{"event":"heartbeat"}\n' : '';
   }

@@ -1,4 +1,4 @@
-/** The events of `GET /v1/events`: those of host/replica-events.ts, with a time. */
+/** Schemas for `GET /v1/events`: the events of host/replica-events.ts, plus a timestamp. */
 import { z } from 'zod';
 import { ballot, COMPONENTS, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
 

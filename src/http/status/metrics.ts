@@ -1,4 +1,4 @@
-/** The metrics of the client port. They appear among those of the replica, on both ports. */
+/** The client port's metrics. Both ports export them together with the replica's metrics. */
 import { counter, gauge, labelled, type MetricTable } from '../../api/metrics/metrics.ts';
 import type { HttpContext } from '../context.ts';
 

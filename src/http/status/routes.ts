@@ -1,4 +1,4 @@
-/** What a replica says about itself: health, figures, limits, events, and its API. */
+/** Routes that describe this replica: health, metrics, limits, events and API documentation. */
 import type { FastifyInstance } from 'fastify';
 import { mayReadCluster } from '../../kv/access/rules.ts';
 import { withRight } from '../access/further-rights.ts';
@@ -222,7 +222,7 @@ function serveLimits(exchange: HttpExchange): void {
   exchange.respondJson(200, context.replica.store.revision, JSON.stringify(limits));
 }
 
-/** The status is for everybody, but the reasons are only for those who may read the cluster. */
+/** Anyone may see a probe's status, but `?verbose` needs the right to read the cluster. */
 function withVerbose(exchange: HttpExchange, serve: (verbose: boolean) => void): void {
   const verbose = parseQuery(exchange, probe.query).flag('verbose');
   expectNoBody(exchange);
@@ -276,7 +276,7 @@ function serveOpenApi(exchange: HttpExchange): void {
   );
 }
 
-/** Like the web UI, it ignores the query. */
+/** Serves `/docs`. Like the web UI, it ignores the query string. */
 function serveDocs(exchange: HttpExchange): void {
   expectNoBody(exchange);
   exchange.allowCaching();

@@ -1,4 +1,4 @@
-/** The JSON about limits, probes and problems. */
+/** Schemas for limits, the log level, health checks, traffic and the OpenAPI document. */
 import { z } from 'zod';
 import { LOG_LEVELS } from '../../config/log-levels.ts';
 import { TRAFFIC } from '../../transport/messages/report-schema.ts';

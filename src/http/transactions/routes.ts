@@ -71,7 +71,7 @@ const TRANSACT = {
   },
 } as const satisfies RouteSpec;
 
-/** The most JSON fields and elements that one guard or action needs. */
+/** Maximum number of JSON fields and elements that one guard or action needs. */
 const FIELDS_OF_PART = 16;
 
 function serveTransaction(exchange: HttpExchange): void {

@@ -37,7 +37,7 @@ const key = {
 };
 const oneKey = exactlyOne('key', 'key64');
 
-/** Unlike a key, it may be empty. */
+/** A prefix or range bound. Unlike a key, it may be empty. */
 const bound = z.string().optional();
 const bound64 = z
   .string()
@@ -67,7 +67,7 @@ const content = {
     .describe('the encoding of `value`; utf8 unless given'),
 };
 
-/** Checked when the value is decoded. */
+/** Documents the base64 rule in the JSON Schema. It is enforced when the value is decoded. */
 const valueInBase64: Rule = {
   breach: () => undefined,
   schema: {
@@ -161,7 +161,7 @@ const put = withRules(
 const get = withRules(closedObject({ op: z.literal('get'), ...key }), [oneKey]);
 const deleteKey = withRules(closedObject({ op: z.literal('delete'), ...key, prev }), [oneKey]);
 
-/** Otherwise a single unset variable in a script could delete everything. */
+/** An empty prefix needs `all`, or one unset variable in a script could delete everything. */
 const allWithEmptyPrefix: Rule = {
   breach: ({ all, prefix, prefix64 }) =>
     all !== true && (prefix === '' || prefix64 === '')

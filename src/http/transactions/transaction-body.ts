@@ -62,7 +62,7 @@ interface Branch {
   readonly writes: BranchWrites;
 }
 
-/** `path` is empty for the outermost transaction, and such as `then[2].` for an inner one. */
+/** `path` prefixes field names in errors: empty at the top level, like `then[2].` when nested. */
 function readTransaction(json: TransactionJson, path: string, outer: Branch): Transaction {
   const { limits, writes } = outer;
   const guards = (json.if ?? []).map((guard, at) =>
@@ -125,7 +125,7 @@ function readAction(json: SimpleActionJson, part: Part, limits: TransactionLimit
     case 'get':
       return { type: 'get', key: part.key(json) };
     case 'deletePrefix':
-      // Every level of the cluster knows this action, but it cannot return what it deletes.
+      // `deletePrefix` works at every cluster level, but cannot return the deleted items.
       if (json.prev === true) return readDeleteKeys(json, part);
       return { type: 'deletePrefix', prefix: part.bound(json.prefix, json.prefix64) ?? '' };
     case 'deleteRange':
@@ -212,7 +212,7 @@ class Part {
     };
   }
 
-  /** With its ends swapped, a guard or a deletion would skip every key unnoticed. */
+  /** Like `bounds`, but refuses a reversed range, which would silently match no key. */
   orderedBounds(json: BoundsJson): Bounds {
     const bounds = this.bounds(json);
     return isReversed(bounds) ? this.refuse('has an `end` that comes before its `start`') : bounds;
@@ -258,8 +258,8 @@ class Part {
 }
 
 /**
- * Whether `bytes` were made of the whole text. Node leaves out characters that are not base64. But it
- * also accepts those of base64url, and takes others for what their low byte stands for.
+ * Whether `text`, which Node decoded to `bytes`, is strict base64. Node's decoder skips invalid
+ * characters, accepts base64url, and truncates other characters to their low byte.
  */
 function isBase64(text: string, bytes: Uint8Array): boolean {
   const padding = text.endsWith('==') ? 2 : Number(text.endsWith('='));

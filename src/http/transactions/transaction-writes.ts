@@ -4,13 +4,13 @@ import type { Key } from '../../kv/key.ts';
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
-/** What one branch writes. */
+/** The keys and ranges that one branch of a transaction writes. */
 export class BranchWrites {
   readonly #outer: BranchWrites | undefined;
   readonly #keys = new Set<Key>();
   readonly #ranges: KeyRange[] = [];
 
-  /** `outer` is the branch that contains this one's transaction. */
+  /** `outer` is the enclosing branch, if this one belongs to a nested transaction. */
   constructor(outer?: BranchWrites) {
     this.#outer = outer;
   }

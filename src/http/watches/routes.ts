@@ -86,14 +86,14 @@ const WATCH = {
   example: { query: '?prefix=user/&since=0', endless: true },
 } as const satisfies RouteSpec;
 
-/** Makes a browser connect again after a second. */
+/** An event stream body that tells a browser to reconnect after one second. */
 const ASK_AGAIN = 'retry: 1000\n: this replica is not ready yet\n\n';
 
 type WatchQuery = Query<keyof typeof WATCH.query>;
 
 interface WatchRequest {
   readonly watched: Watched;
-  /** `undefined` starts with the current revision. */
+  /** The revision after which the watch starts; `undefined` means the current one. */
   readonly since: number | undefined;
   readonly prev: boolean;
   readonly format: StreamFormat;
@@ -191,7 +191,7 @@ function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
   });
 }
 
-/** What the headers can say about the consistency before anything was read. */
+/** The consistency to report in headers that are sent before any read has been granted. */
 function unreadConsistency({
   consistency,
 }: ConsistencyOptions): Pick<Granted, 'consistency' | 'stalenessMs'> {

@@ -1,4 +1,4 @@
-/** The JSON of a watch. */
+/** The schema of watch events. */
 import { z } from 'zod';
 import { ITEM_SHAPE, keyed, prevSchema } from '../keys/schemas.ts';
 import { COMPONENTS, revision } from '../openapi/building-blocks.ts';

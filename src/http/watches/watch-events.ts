@@ -1,5 +1,5 @@
 /**
- * The text of the events of watches. It is made once, and shared by all watches that send the same
+ * Serializes watch events. The result is cached, and shared by all watches that send the same
  * changes.
  */
 import type { WatchResult } from '../../host/watches/watches.ts';
@@ -25,7 +25,7 @@ function eventOf({ isExpired, item }: Change): 'put' | 'delete' | 'expire' {
   return isExpired ? 'expire' : 'delete';
 }
 
-/** With more changes than this, the text of each would make every garbage collection slow. */
+/** Larger batches skip the per-change JSON cache, which would slow down garbage collection. */
 const SHARED_CHANGES = 4096;
 
 export class WatchEventTexts {

@@ -35,9 +35,9 @@ export function streamWatch(
 }
 
 /**
- * Starts the stream although the replica cannot tell yet whether it has the revision to start from.
- * A browser gives up a watch for good at any status but 200. `reads` are tried until one of them
- * can tell.
+ * Starts the stream before the replica knows whether it has the starting revision, because a
+ * browser never reconnects after a status other than 200. `reads` are retried in turn until one is
+ * granted.
  */
 export function streamWatchOnceReady(
   exchange: HttpExchange,
@@ -154,7 +154,7 @@ class WatchedChanges implements StreamSource, Resumable {
     return this.#sentUpTo;
   }
 
-  /** The next heartbeat may come too late for a short history. */
+  /** Sends a bookmark early: the resume point may be compacted before the next heartbeat. */
   renewResumePoint(): void {
     if (this.#sending === undefined && this.#watch.upTo > this.#sentUpTo) this.#stream?.beat();
   }
@@ -179,11 +179,11 @@ class WatchedChanges implements StreamSource, Resumable {
     });
   }
 
-  /** Changes that many watches get together count for the first of them. */
+  /** Starts sending a batch. Of the watches that share it, only the first is charged its memory. */
   #take(changes: readonly Change[], isPartial: boolean, stream: EventStream): void {
     const { caller, context, response } = this.#exchange;
     const bytes = memoryOfChanges(changes);
-    // The later pieces of a revision reuse the memory of its first.
+    // Later chunks of a revision reuse the memory reserved for its first chunk.
     if (!this.#isPartial && bytes > PIECE_BYTES && !context.watchEventTexts.has(changes)) {
       const share = context.unsent.shareOf(response);
       const missingBytes = bytes - share.keptBytes;
@@ -196,7 +196,7 @@ class WatchedChanges implements StreamSource, Resumable {
     if (rules === undefined) return this.#sendNext(stream);
     const steps = mapInSteps(changes, (one) => (mayReadKey(rules, one.key) ? one : undefined));
     context.capacity.turns.run(steps, (readable) => {
-      // They are shared if the client may read all of them.
+      // Keep the original array if nothing was filtered out, so that its cached JSON is shared.
       if (readable.length < changes.length) this.#sending = { changes: readable, sent: 0 };
       if (readable.length > 0) return this.#sendNext(stream);
       // A bookmark will tell the client how far the watch is.
@@ -206,7 +206,7 @@ class WatchedChanges implements StreamSource, Resumable {
     });
   }
 
-  /** Forgets the changes until there is memory for them. */
+  /** Drops the changes, waits for memory, and then reads them again. */
   #readAgain(bytes: number, after: number, stream: EventStream): void {
     const { context, response } = this.#exchange;
     this.#watch.close();
@@ -241,7 +241,7 @@ class WatchedChanges implements StreamSource, Resumable {
     return resumePointText(format, this.#sentUpTo);
   }
 
-  /** Sends a bookmark if there were only changes of other keys. */
+  /** The heartbeat's bookmark. Server-sent events get one only if the revision has advanced. */
   beat(format: StreamFormat): string {
     // While a revision is only partly sent, a bookmark must not include it.
     const upTo = this.#sending === undefined ? this.#watch.upTo : this.#sentUpTo;

@@ -16,20 +16,20 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['.js', 'text/javascript; charset=utf-8'],
 ]);
 const START = 'index.html';
-/** The course as one file. It holds the only copy of the scripts that it shares with the web UI. */
+/** The Paxos course as one file. It has the only copy of the scripts it shares with the web UI. */
 export const COURSE = 'learn.html';
 const INNER_SCRIPT = /<script type="text\/plain" data-file="([\w-]+\.js)">(.*?)<\/script>/gs;
-/** The bundler puts a hash of the content into the name, so the content never changes. */
+/** Matches file names with a content hash from the bundler. These files are immutable. */
 const HASHED_NAME = /-[\w-]{8}\.(?:css|html|js)$/;
 const TAG_LENGTH = 16;
-/** Higher levels take many times as long, and save a few percent. */
+/** Higher Brotli levels take many times as long, and save only a few percent. */
 const BROTLI_LEVEL = 9;
 
 const compressors = { br: promisify(brotliCompress), gzip: promisify(gzip) };
 
 export class WebUiFile {
   readonly type: string;
-  /** The same for all codings, and therefore weak. */
+  /** The file's ETag. It is weak because all content encodings share it. */
   readonly tag: string;
   readonly isImmutable: boolean;
   readonly #bytes: Buffer;
@@ -66,8 +66,8 @@ export class WebUiFiles {
   }
 
   /**
-   * Rejects if the files cannot be read, and tries again next time: a build may be about to make
-   * them. Only names of the folder's own files are found, so no name leads out of it.
+   * Finds a file by name among those loaded from the folder, which rules out path traversal.
+   * Rejects if they cannot be read, and retries on the next call, since a build may be under way.
    */
   async find(name: string): Promise<WebUiFile | undefined> {
     this.#files ??= readFiles(this.#folder);
@@ -83,7 +83,7 @@ export class WebUiFiles {
 async function readFiles(folder: string | undefined): Promise<ReadonlyMap<string, WebUiFile>> {
   if (folder === undefined) throw new Error('this server has no folder for the web UI');
   const names = await readdir(folder);
-  // The bundler writes it last.
+  // The bundler writes index.html last, so without it the build is incomplete.
   if (!names.includes(START)) throw new Error(`${folder} has no ${START}`);
   const files = new Map<string, WebUiFile>();
   const add = (name: string, bytes: Buffer): void => {
@@ -104,7 +104,7 @@ async function readFiles(folder: string | undefined): Promise<ReadonlyMap<string
   return files;
 }
 
-/** The best coding that a client takes, by its `Accept-Encoding`. */
+/** Picks the best content encoding that the client's `Accept-Encoding` allows. */
 export function codingFor(accepted: string | readonly string[] | undefined): Coding {
   const offers = String(accepted ?? '')
     .toLowerCase()

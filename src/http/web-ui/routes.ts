@@ -1,6 +1,6 @@
 /**
- * The web UI at `/ui/`: the cluster to look at, and Paxos to learn. Pages ignore the query, because
- * mail programs and chats add their own parameters to links.
+ * Serves the web UI at `/ui/`: the cluster dashboard and the Paxos course. Pages ignore the query
+ * string, because mail and chat programs add their own parameters to links.
  */
 import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
@@ -84,7 +84,7 @@ const FILE = {
   example: {},
 } as const satisfies RouteSpec;
 
-/** Scripts, styles, connections and frames from this replica only; `data:` for small pictures. */
+/** Content-Security-Policy of the web UI: same-origin resources only, plus `data:` images. */
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; frame-src 'self'; " +
   "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -100,13 +100,13 @@ const SECURITY = [
   ['X-Content-Type-Options', 'nosniff'],
 ].flat();
 
-/** The way is relative, so that it also works behind a proxy that adds a path of its own. */
+/** Redirects to `ui/`. The URL is relative, so it works behind a proxy that adds a path prefix. */
 function serveRedirect(exchange: HttpExchange): void {
   expectNoBody(exchange);
   exchange.respond(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
 }
 
-/** A load balancer would take a redirect for a sign of health. */
+/** Redirects only browsers from `/`, since a load balancer would count a redirect as healthy. */
 function serveHome(exchange: HttpExchange): void {
   if (exchange.request.headers.accept?.includes('text/html') !== true) {
     throw notFound('there is no such path: /docs lists all paths, and /ui/ is the web UI');
@@ -145,7 +145,7 @@ function respondWithFile(exchange: HttpExchange, file: WebUiFile): void {
   const headers = ['Content-Type', file.type, ...shared, ...SECURITY];
   headers.push('Content-Security-Policy', SANDBOX.test(target.rest) ? SANDBOX_POLICY : POLICY);
   if (coding !== 'identity') headers.push('Content-Encoding', coding);
-  // It has its scripts inside, which the policy forbids, so browsers save it instead of showing it.
+  // Serve the course as a download, because the Content-Security-Policy blocks its inline scripts.
   if (target.rest === COURSE)
     headers.push('Content-Disposition', 'attachment; filename="paxos.html"');
   file.coded(coding).then(
