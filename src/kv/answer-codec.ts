@@ -22,7 +22,7 @@ import { readIncrement, writeIncrement } from './numeric-value.ts';
 import { unreachable } from './unreachable.ts';
 
 const FORMAT = 1;
-/** The index is the number on disk, so add new types at the end. */
+/** The index is the type code on disk, so add new types at the end. */
 const TYPES = [
   'put',
   'deleted',
@@ -53,7 +53,7 @@ const RESULTS = [
   'listed',
   'transaction',
 ] as const satisfies readonly ActionResult['type'][];
-/** Added to the number of a result if its optional field, `prev` or `count`, follows at its end. */
+/** Flag added to a result's type code when its optional `prev` or `count` field follows. */
 const WITH_OPTIONAL = 16;
 
 /** How an optional item is written: it was not requested, it did not exist, or it follows. */
@@ -69,7 +69,7 @@ export function encodeAnswer(answer: KeptAnswer): Uint8Array {
   return writer.finish();
 }
 
-/** Throws if the bytes are malformed. */
+/** Decodes a stored command result. Throws if the bytes are malformed. */
 export function decodeAnswer(bytes: Uint8Array): KeptAnswer {
   const reader = new ByteReader(bytes, 'answer');
   const format = reader.readByte();

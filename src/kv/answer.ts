@@ -96,7 +96,7 @@ export type ActionResult =
   | {
       readonly type: 'listed';
       readonly items: readonly ListedItem[];
-      /** Whether the limit has cut something off. */
+      /** Whether the limit truncated the list. */
       readonly more: boolean;
       /** The number of all keys in the range, if the client asked for it. */
       readonly count?: number;
@@ -111,7 +111,7 @@ export type ActionResult =
 
 export interface ListedItem {
   readonly key: Key;
-  /** Absent if only keys were requested. */
+  /** The key's item. Absent if only keys were requested. */
   readonly item?: Item;
 }
 
@@ -151,7 +151,7 @@ interface ResultTooLarge {
   readonly type: 'resultTooLarge';
   readonly revision: number;
   readonly max: number;
-  /** A lower bound, because counting stops at the limit. */
+  /** The result's size. A lower bound, because counting stops at the limit. */
   readonly actual: number;
 }
 
@@ -160,7 +160,7 @@ interface TooManyKeys {
   readonly type: 'tooManyKeys';
   readonly revision: number;
   readonly max: number;
-  /** A lower bound, because counting stops at the limit. */
+  /** The number of keys to change. A lower bound, because counting stops at the limit. */
   readonly actual: number;
 }
 
@@ -168,11 +168,11 @@ interface TooManyKeys {
 interface TooManyScanned extends OfRevision {
   readonly type: 'tooManyScanned';
   readonly max: number;
-  /** A lower bound, because counting stops at the limit. */
+  /** The number of keys to scan. A lower bound, because counting stops at the limit. */
   readonly actual: number;
 }
 
-/** A put should keep the value or lifetime of a key that does not exist. Nothing was changed. */
+/** A put asked to keep the value or lifetime of a missing key. Nothing was changed. */
 interface KeyAbsent extends OfRevision {
   readonly type: 'keyAbsent';
   /** The index, from 0, of the outermost action that is or contains the put. */
@@ -255,7 +255,7 @@ interface IdempotencyMismatch {
   readonly revision: number;
 }
 
-/** There is no room to keep another answer. Nothing was done. */
+/** The storage for idempotent responses is full. Nothing was done. */
 interface IdempotencyFull {
   readonly type: 'onceFull';
   readonly revision: number;

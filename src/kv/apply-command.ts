@@ -52,9 +52,9 @@ export function applyCommand(
 }
 
 /**
- * The operation, if it only puts, deletes or increments one key and nothing surrounds it. Unless the
- * key has a limited lifetime, `applyToKey` then does the same as `applyCommand`. Most commands are
- * like this, and to apply them in steps would cost several times as much.
+ * Fast path: returns the operation if it is on one key, with no idempotency key, fence or lifetime.
+ * Unless the stored key has a lifetime, `applyToKey` is then equivalent to `applyCommand`. Most
+ * commands qualify, and running them through generators would cost several times as much.
  */
 export function plainOperation({
   fence,
@@ -108,7 +108,7 @@ function* fencedSteps(
   return yield* withLifetimes(view, applied, lifetimes, context);
 }
 
-/** Whether the lock is free, has another holder by now, or never had this fence. */
+/** Whether a fencing token is stale: its lock is free, or is held under a different one. */
 function isStale(view: Items, fence: Fence | undefined): fence is Fence {
   return fence !== undefined && lockOf(view, fence.name)?.fence !== fence.fence;
 }

@@ -1,4 +1,4 @@
-/** What an operation is applied to, what it returns, and how much it may do. */
+/** The inputs, results and limits of applying an operation. */
 import type { KeptAnswer } from './answer.ts';
 import type { CommandId } from './command-id.ts';
 import type { Item } from './item.ts';
@@ -8,7 +8,7 @@ import type { LeadersBallot } from './leases/lease-operations.ts';
 import type { LeaseId, Lifetime } from './lifetime.ts';
 import type { PackedKeys } from './range-deletes/packed-keys.ts';
 
-/** When an operation takes place. */
+/** The revision and cluster time at which an operation is applied. */
 export interface Moment {
   /** The store's revision before the command. A change creates the next one. */
   readonly revision: number;
@@ -26,7 +26,7 @@ export interface ApplyContext extends Moment {
    * where every kept answer creates a revision.
    */
   readonly deferredAnswers?: number;
-  /** Whether responses are stored as from cluster level 5 on (responses/generations.ts). */
+  /** Whether responses use the layout of cluster level 5 and up (responses/generations.ts). */
   readonly hasGenerations?: boolean;
 }
 
@@ -35,13 +35,13 @@ export interface View {
   item(key: Key): Item | undefined;
   /** The first `limit` keys of the range, in byte order. Call it through `scanned`. */
   scan(range: KeyRange, limit: number): readonly Key[];
-  /** False if the key's value is only on the disk (used-values.ts). Absent if none ever is. */
+  /** Whether the key's value is in memory (used-values.ts). Absent if all values always are. */
   isInMemory?(key: Key): boolean;
-  /** A cheap lower bound of the keys in the range. It may differ by replica, so it only saves work. */
+  /** A cheap lower bound on the range's key count. Varies by replica: use it only to save work. */
   minKeysIn?(range: KeyRange): number;
   /**
-   * Counts a step as if these bytes had been yielded, and returns true, unless a pause is due. A
-   * yield passes through every generator above it, which takes longer than to delete a key.
+   * A cheap alternative to `yield bytes`: counts the work and returns true, unless a pause is due.
+   * A real yield passes through every enclosing generator, which costs more than deleting a key.
    */
   goesOn?(bytes: number): boolean;
 }
@@ -52,11 +52,11 @@ export interface Write {
   readonly item: Item | undefined;
   /** True if the key is deleted because its time to live has ended. */
   readonly isExpired?: boolean;
-  /** Makes this the delete of a whole range, whose first key is `key`. No store sees such a write. */
+  /** Set for a range delete whose first key is `key`. Expanded before it reaches a store. */
   readonly bulk?: BulkDelete;
 }
 
-/** See range-deletes/bulk-deletes.ts. */
+/** A range delete, packed into a single write (range-deletes/bulk-deletes.ts). */
 interface BulkDelete {
   readonly range: KeyRange;
   readonly keys: PackedKeys;
@@ -66,7 +66,7 @@ interface BulkDelete {
 
 /** The writes of one revision, which may be too many for an array. */
 export interface Writes extends Iterable<Write> {
-  /** An upper bound. */
+  /** An upper bound on the number of writes. */
   readonly length: number;
 }
 
@@ -77,7 +77,7 @@ export interface LifetimeChange {
   readonly after: Lifetime | undefined;
 }
 
-/** Must be written atomically. No two writes have the same key. */
+/** An operation's writes and result. The writes have distinct keys, and must commit atomically. */
 export interface Applied {
   readonly writes: readonly Write[];
   /** Writes that need no revision of their own (deferred-writes.ts). `writes` is then empty. */
@@ -93,8 +93,8 @@ export interface ApplyLimits {
   /** Maximum number of keys that one operation may change. */
   readonly changedKeys: number;
   /**
-   * Maximum number of further keys that it may delete by ranges without `prev`. Absent below
-   * cluster level 5, where every delete counts toward `changedKeys` and `MAX_SUPERSEDED_BYTES`.
+   * Maximum additional keys that an operation may range-delete without `prev`. Absent below cluster
+   * level 5, where every delete counts toward `changedKeys` and `MAX_SUPERSEDED_BYTES`.
    */
   readonly deletedKeys?: number;
 }
@@ -111,7 +111,7 @@ export interface RangeRead {
   readonly limit: number;
 }
 
-/** Keys whose values will be used in this order. The caller may leave out those after a long one. */
+/** Keys whose values to prefetch, in order of use. The caller may stop after a large value. */
 export interface ValueRead {
   readonly keys: readonly Key[];
 }
@@ -129,7 +129,7 @@ export function* scanned(view: View, range: KeyRange, limit: number): Applying<r
   return view.scan(range, limit);
 }
 
-/** Not configurable, because the states of replicas with different limits would differ. */
+/** The key limit is not configurable: replicas with different limits would diverge. */
 export const MAX_CHANGED_KEYS = 100_000;
 /** `deletedKeys` as a multiple of `changedKeys`. */
 export const DELETED_PER_CHANGED = 10;

@@ -79,7 +79,7 @@ export function isOnOneKey(operation: Operation): operation is KeyOperation {
   return type === 'put' || type === 'delete' || type === 'increment';
 }
 
-/** `before`: what the operation's key holds. */
+/** Applies a put, delete or increment. `before` is the key's current item. */
 export function applyToKey(
   view: Pick<View, 'item'>,
   before: Item | undefined,
@@ -158,7 +158,7 @@ function* bulkDeleteSteps(
   return { writes, answer, released: deletes.released };
 }
 
-/** Below level 5. Reads one key more than the limit, to know whether there are too many. */
+/** Deletes a prefix below cluster level 5. Scans one key past the limit to detect an excess. */
 function* deleteRangeSteps(
   view: View,
   prefix: Key,

@@ -3,28 +3,28 @@
  * that it allocates only once. A reader does not trust its input: it throws instead of reading past
  * the end, and never allocates memory just because a length field says so.
  *
- * A count is written in groups of 7 bits, lowest first, in as few bytes as possible. Longer forms
+ * A count is a varint: groups of 7 bits, lowest first, in as few bytes as possible. Longer forms
  * are rejected. So whatever a codec accepts, it would have written in exactly the same bytes.
  */
 
 const NONE: readonly string[] = [];
 /** Strings are built in pieces of at most this many characters. */
 const PIECE_CHARS = 1024;
-/** The characters of the piece that is being read. A new array would have to grow many times. */
+/** Scratch buffer for decoding strings. Reused, since a new array would have to grow many times. */
 const codes: number[] = [];
 const MORE = 0x80;
-/** The value of the lowest bit in the last group. The largest count has 53 bits, in 8 groups. */
+/** The weight of a varint's last 7-bit group. The largest count has 53 bits, in 8 groups. */
 const MAX_SCALE = MORE ** 7;
 
-/** Longer arrays have memory of their own. */
+/** Arrays up to this size come from a shared pool. Longer ones get their own buffer. */
 const MAX_SHARED_BYTES = 2_048;
 const SHARED_BYTES = 16_384;
 let shared = new ArrayBuffer(SHARED_BYTES);
 let sharedUsed = 0;
 
 /**
- * Cuts short arrays from a larger piece of memory. Memory of its own would cost an array of 300
- * bytes four times as much, more than filling it.
+ * Allocates short arrays from a shared pool. For 300 bytes, a separate buffer costs four times as
+ * much, which is more than filling it does.
  */
 function arrayOf(length: number): Uint8Array {
   if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
@@ -132,7 +132,7 @@ export class ByteWriter implements ByteSink {
     return this.#bytes;
   }
 
-  /** For a writer whose length was an upper bound. Throws if that was too low. */
+  /** Like `finish`, when the allocated length was an upper bound. Throws if it was exceeded. */
   finishEarly(): Uint8Array {
     return this.#at < this.#bytes.length ? this.#bytes.subarray(0, this.#at) : this.finish();
   }
@@ -194,7 +194,7 @@ export class ByteReader {
     return text;
   }
 
-  /** V8 passes a plain array as arguments much faster than a view of the bytes. */
+  /** Copies bytes to a plain array first: V8 spreads that much faster than a typed array. */
   #readPiece(length: number): string {
     const bytes = this.#bytes;
     const at = this.#at;

@@ -87,7 +87,7 @@ export function encodeCommand(command: ClientCommand): Uint8Array {
 
 const NO_PARTS: Transaction = { type: 'transaction', guards: [], whenMet: [] };
 
-/** Counting the exact bytes of up to 10,000 parts would take as long as writing them. */
+/** Allocates by an upper bound: measuring up to 10,000 parts costs as much as writing them. */
 function encodeTransaction(command: ClientCommand, transaction: Transaction): Uint8Array {
   const headBytes = lengthOf({ ...command, operation: NO_PARTS });
   const writer = new ByteWriter(headBytes + mostBytesOf(transaction));
@@ -96,8 +96,8 @@ function encodeTransaction(command: ClientCommand, transaction: Transaction): Ui
 }
 
 /**
- * The length of a put that asks for nothing else. Most commands are such puts, and adding up three
- * lengths is cheaper than counting every byte. `undefined` for all other commands.
+ * The encoded length of a plain put, or `undefined` for any other command. Most commands are plain
+ * puts, and adding three lengths is cheaper than a counting pass.
  */
 function plainPutLength({ by, fence, idempotency, operation }: ClientCommand): number | undefined {
   if (operation.type !== 'put' || idempotency !== undefined || fence !== undefined)
@@ -292,7 +292,7 @@ function readOperation(reader: ByteReader, shape: number): Operation {
   return withCondition(lifetime === undefined ? put : { ...put, lifetime }, condition);
 }
 
-/** Fields that are not asked for are left out. */
+/** Adds `condition` to the operation, and omits the field if there is no condition. */
 function withCondition<T extends Put | Delete | Increment>(
   operation: T,
   condition: Condition | undefined,

@@ -10,7 +10,7 @@ export type CommandId = string;
 export const COMMAND_ID_BYTES = 16;
 
 const DIGITS = '0123456789abcdef';
-/** The characters of the id that is being read. Joining strings would leave a tree of 16 parts. */
+/** Scratch buffer for decoding an id. Concatenation would leave V8 a rope of 16 strings. */
 const codes = Array.from({ length: 2 * COMMAND_ID_BYTES }, () => 0);
 
 export function isCommandId(text: string): boolean {

@@ -10,13 +10,13 @@ import type { Key } from './key.ts';
 
 /** After this many deferred answers, the next one creates a revision. */
 export const MAX_DEFERRED_ANSWERS = 256;
-/** A longer answer creates a revision at once. */
+/** A stored response longer than this is not deferred: it creates a revision at once. */
 export const MAX_DEFERRED_ANSWER_BYTES = 1_024;
 
 export interface DeferredWrites {
   /** Number of answers kept since the last revision. */
   readonly answers: number;
-  /** `undefined` deletes the key. */
+  /** The deferred item for each key. `undefined` deletes the key. */
   readonly writes: ReadonlyMap<Key, Item | undefined>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Tells the operations that came with level 3 of the cluster (paxos/cluster-level.ts) from older
- * ones. A replica of an older version could not decode them, so they must not enter its log.
+ * Detects operations that need cluster level 3 (paxos/cluster-level.ts). Older replicas cannot
+ * decode them, so they must stay out of the log below that level.
  */
 import { MAX_TTL_MS } from './lifetime.ts';
 import { needsWholeRange } from './list-selection.ts';

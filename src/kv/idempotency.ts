@@ -39,7 +39,7 @@ export interface IdempotencyLimits {
   readonly bytes: number;
 }
 
-/** Not configurable, because the states of replicas with different limits would differ. */
+/** Idempotency limits are not configurable: replicas with different limits would diverge. */
 export const DEFAULT_IDEMPOTENCY_LIMITS: IdempotencyLimits = {
   keepMs: 600_000,
   entries: 10_000_000,
@@ -47,10 +47,10 @@ export const DEFAULT_IDEMPOTENCY_LIMITS: IdempotencyLimits = {
 };
 
 export const MAX_IDEMPOTENCY_KEY_BYTES = 255;
-/** One command deletes at most this many expired responses of each layout. */
+/** One command deletes at most this many expired responses from each of the two storage layouts. */
 const MAX_EXPIRED_RESPONSES = 2_048;
 
-/** Holds the stored responses of both layouts (responses/), and nothing else. */
+/** The key range that holds the stored responses of both layouts (responses/), and nothing else. */
 export const RESPONSE_RECORDS = { start: systemKey('o'), end: systemKey('r') } as const;
 
 /** Like `Applied`, for a request with an idempotency key. */
@@ -79,7 +79,7 @@ export function isDecided({ type }: KeptAnswer): boolean {
   return type !== 'tooManyLeases' && type !== 'tooManyWaiters' && type !== 'lockLeft';
 }
 
-/** Adds what stores the answer to the writes of a request, or refuses the request. */
+/** Adds the writes that store the response for retries. Refuses the request if storage is full. */
 export function* keepAnswer(
   view: View,
   idempotency: IdempotencyKey,

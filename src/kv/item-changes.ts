@@ -1,4 +1,4 @@
-/** The item that a write leaves under a key, and changes of its lifetime. */
+/** Computes the item that a write produces, and the change to the key's lifetime. */
 import type { LifetimeChange, Moment, View } from './apply-context.ts';
 import { type Item, withLifetime } from './item.ts';
 import type { Key } from './key.ts';
@@ -22,9 +22,7 @@ export function itemAfter(
   return lifetime === undefined ? item : withLifetime(item, lifetime);
 }
 
-/**
- * Keeps the lifetime of the item. `undefined` if the value is not a number or the sum is not exact.
- */
+/** Increments an item, keeping its lifetime. `undefined` unless value and sum are safe integers. */
 export function incremented(
   before: Item | undefined,
   by: number,
@@ -39,7 +37,7 @@ export function incremented(
   return { item, number };
 }
 
-/** `'gone'` if the lease has ended or never existed. */
+/** Resolves a requested lifetime. Returns `'gone'` if its lease has ended or never existed. */
 export function lifetimeOf(
   view: Pick<View, 'item'>,
   requested: RequestedLifetime | undefined,
@@ -51,7 +49,7 @@ export function lifetimeOf(
   return livingLease(view, requested.lease) === undefined ? 'gone' : requested;
 }
 
-/** `undefined` if the key has no limited lifetime, neither before nor after. */
+/** The change to a key's lifetime; `undefined` if it has no TTL or lease before or after. */
 export function lifetimeChange(
   key: Key,
   before: Item | undefined,

@@ -11,7 +11,7 @@ import { type Lifetime, readLifetime, writeLifetime } from './lifetime.ts';
 
 export interface Item {
   readonly value: Uint8Array;
-  /** Each character is one byte, as in a key, because HTTP header fields are bytes too. */
+  /** The content type, as a byte string like a key, because HTTP headers are bytes too. */
   readonly contentType: string;
   /**
    * The revision that created the key. A key that is deleted and written again is created again.
@@ -21,19 +21,19 @@ export interface Item {
   readonly revision: number;
   /** Number of writes since the key was created, starting at 1. */
   readonly version: number;
-  /** Absent if the key lives until it is deleted. */
+  /** The key's lease or expiry time. Absent if the key lives until it is deleted. */
   readonly lifetime?: Lifetime | undefined;
 }
 
-/** What is known about an item without reading it. */
+/** The metadata of an item that is available without a disk read. */
 export interface ItemFacts extends Omit<Item, 'value' | 'contentType'> {
   readonly contentType?: string;
 }
 
 /**
- * An item whose value is read from the disk whenever it is used, and so is its content type unless
- * the facts have it. Most writes need only the rest of the item that they replace. Use it at once:
- * later, the value may be deleted. To copy it, call `readItem`: spreading it would lose the value.
+ * A lazy item: each access reads the value from disk, and the content type too unless it is known.
+ * Most writes need only the metadata of the item they replace. Use it at once, since the value may
+ * be deleted later. To copy it, call `readItem`: spreading it would lose the value.
  */
 export class UnreadItem implements Item {
   readonly createRevision: number;
@@ -75,12 +75,12 @@ export function withLifetime(item: Item, lifetime: Lifetime): Item {
   return { value, contentType, createRevision, revision, version, lifetime };
 }
 
-/** The same item, which can be kept. */
+/** Loads an `UnreadItem`, so that it is safe to retain. Returns other items unchanged. */
 export function readItem(item: Item): Item {
   return item instanceof UnreadItem ? item.read() : item;
 }
 
-/** The same item with an empty value, which can be kept. */
+/** Returns a copy of the item with an empty value. The copy is safe to retain. */
 export function withoutValue(item: Item, contentType = item.contentType): Item {
   const { createRevision, lifetime, revision, version } = item;
   const rest = { value: NO_BYTES, contentType, createRevision, revision, version };

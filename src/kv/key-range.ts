@@ -38,9 +38,9 @@ export function keyAfter(key: Key): Key {
 }
 
 /**
- * The same keys, with bounds that are no longer than a key, as a command needs them. Clients
- * continue after a key by adding a byte to it. `undefined` if the range starts after the last
- * possible key.
+ * Returns an equivalent range whose bounds fit the key length limit, as commands require. A bound
+ * can be longer because clients resume after a key by appending a byte. Returns `undefined` if the
+ * range starts after the last possible key.
  */
 export function withShortBounds({ end, start }: KeyRange): KeyRange | undefined {
   const from = shortBound(start);

@@ -12,12 +12,12 @@ export const MAX_KEY_BYTES = 1024;
 const MAX_BYTE = 0xff;
 const MAX_ASCII = 0x7f;
 
-/** Whether the store accepts this key: only bytes, and neither too few nor too many. */
+/** Whether the string is a valid key: a byte string within the length limits. */
 export function isKey(text: string): boolean {
   return text.length >= MIN_KEY_BYTES && isPrefix(text);
 }
 
-/** Whether a key can begin with this text. Like `isKey`, but it may be empty. */
+/** Whether the string is a valid key prefix. Like `isKey`, but allows the empty string. */
 export function isPrefix(text: string): boolean {
   return text.length <= MAX_KEY_BYTES && isWithinCodes(text, MAX_BYTE);
 }

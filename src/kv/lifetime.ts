@@ -17,10 +17,10 @@ export type RequestedLifetime =
   | { readonly type: 'lease'; readonly lease: LeaseId }
   | { readonly type: 'ttl'; readonly ttlMs: number };
 
-/** Ten years. */
+/** The maximum TTL: ten years. */
 export const MAX_TTL_MS = 315_360_000_000;
 
-/** The time to live of a lease may be longer: as long as etcd allows. */
+/** The maximum TTL of a lease. It exceeds `MAX_TTL_MS` in order to match etcd's limit. */
 export const MAX_LEASE_TTL_MS = 9_000_000_000_000;
 
 const LEASE = 1;

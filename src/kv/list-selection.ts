@@ -10,20 +10,20 @@ import { KEY_BYTES, type Pausable, runToEnd } from './pausable.ts';
 export interface ListOptions {
   /** Whether to count all keys of the range, whatever the limit and the filter. */
   readonly count?: boolean;
-  /** Absent for ascending keys. */
+  /** The sort order. Absent means ascending by key. */
   readonly order?: ListOrder;
   readonly filter?: RevisionFilter;
 }
 
 export const ORDERS = ['key', 'version', 'createRevision', 'revision', 'value'] as const;
 
-/** Items that are equal in this order come by ascending keys. */
+/** The sort order of a list. Ties are broken by ascending key. */
 export interface ListOrder {
   readonly by: (typeof ORDERS)[number];
   readonly descending: boolean;
 }
 
-/** All bounds are inclusive, and 0 means that there is none. */
+/** Filters a list by revision. Bounds are inclusive, and 0 means no bound. */
 export interface RevisionFilter {
   readonly minRevision: number;
   readonly maxRevision: number;
@@ -36,12 +36,12 @@ export interface Selected {
   readonly item: Item;
 }
 
-/** Whether the first keys of the range are not enough to answer. */
+/** Whether the list must scan its whole range, because it counts, sorts or filters. */
 export function needsWholeRange({ count, filter, order }: ListOptions): boolean {
   return count === true || order !== undefined || filter !== undefined;
 }
 
-/** Holds at most twice as many entries as the limit, however many are added. */
+/** Selects a list's first `limit` entries, holding at most twice that many in memory. */
 export class ListSelection {
   readonly #limit: number;
   readonly #options: ListOptions;
@@ -56,13 +56,13 @@ export class ListSelection {
     this.#options = options;
   }
 
-  /** Call it for each key of the range. Without an order, the keys must come in ascending order. */
+  /** Adds one key of the range. Without a sort order, keys must be added in ascending order. */
   add(entry: Selected): void {
     const steps = this.addInSteps(entry);
     if (steps !== undefined) runToEnd(steps);
   }
 
-  /** Like `add`. If it returns steps, they must be done before the next call. */
+  /** Like `add`, but may return a generator, which must be run to its end before the next call. */
   addInSteps(entry: Selected): Pausable<void> | undefined {
     const { filter, order } = this.#options;
     this.#count += 1;
@@ -75,12 +75,12 @@ export class ListSelection {
     return this.#entries.length >= 2 * this.#limit ? this.#trim() : undefined;
   }
 
-  /** How many keys were added, with those that the filter took out. */
+  /** How many keys were added, including those that the filter rejected. */
   get count(): number {
     return this.#count;
   }
 
-  /** Whether the limit has cut something off. */
+  /** Whether the limit truncated the list. */
   get more(): boolean {
     return this.#passed > this.#limit;
   }
@@ -108,7 +108,7 @@ export class ListSelection {
   }
 }
 
-/** What a comparison costs beside the values that it looks at, and what one step may cost. */
+/** Sorting costs, in bytes: the fixed cost of a comparison, and the budget between yields. */
 const COMPARISON_BYTES = 64;
 const STEP_BYTES = 32 * KEY_BYTES;
 

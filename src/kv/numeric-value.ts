@@ -11,7 +11,7 @@ const NUMBER = /^(?:0|-?[1-9][0-9]*)$/;
 const PLUS = 0;
 const MINUS = 1;
 
-/** `undefined` if the value is not such a number. */
+/** Parses a value as a decimal safe integer. Returns `undefined` if it is not one. */
 export function numberIn(value: Uint8Array): number | undefined {
   if (value.length === 0 || value.length > MAX_DIGITS) return undefined;
   const text = Reflect.apply(String.fromCharCode, undefined, value);

@@ -31,7 +31,7 @@ export interface Put {
   readonly key: Key;
   readonly value: Uint8Array;
   readonly contentType: string;
-  /** Absent if the key lives until it is deleted. */
+  /** The key's lease or TTL. Absent if the key lives until it is deleted. */
   readonly lifetime?: RequestedLifetime | undefined;
   readonly condition?: Condition;
   /** Whether the answer should include the previous item. */
@@ -118,13 +118,13 @@ export interface ClientCommand {
   readonly idempotency?: IdempotencyKey | undefined;
   /** If set, the command only takes effect while this lock still has this fence. */
   readonly fence?: Fence | undefined;
-  /** Who sends it. Absent if access control is off, and in commands that leaders order. */
+  /** The command's sender. Absent if access control is off, and in a leader's own commands. */
   readonly by?: Sender | undefined;
 }
 
 /**
- * Whether the command surely begins nothing that ends by cluster time: no time to live, no lease and
- * no wait for a lock. The answer to an idempotency key is kept for a time too.
+ * Whether the command is certain to start no timer in cluster time: no TTL, lease or lock wait, and
+ * no idempotency key, whose stored response expires too.
  */
 export function isTimeless({
   idempotency,

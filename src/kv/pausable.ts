@@ -5,7 +5,7 @@
  */
 export type Pausable<Result> = Generator<number, Result, void>;
 
-/** Does all the work at once. */
+/** Runs a generator to completion without pausing, and returns its result. */
 export function runToEnd<Result>(steps: Generator<unknown, Result, void>): Result {
   for (;;) {
     const step = steps.next();
@@ -13,15 +13,15 @@ export function runToEnd<Result>(steps: Generator<unknown, Result, void>): Resul
   }
 }
 
-/** What a key costs, whatever the size of its value. */
+/** The fixed cost of processing one key, in bytes, on top of the size of its value. */
 export const KEY_BYTES = 1_024;
 const PAUSE_BYTES = 32 * KEY_BYTES;
 
-/** Adds up small steps, because a pause takes as long as some of them. */
+/** Batches cheap steps, because yielding costs as much as several of them. */
 export class Pace {
   #bytes = 0;
 
-  /** After a step on one key that read or replaced a value of this size. */
+  /** Records a step on one key that read or replaced a value of this size. */
   add(valueBytes: number): void {
     this.#bytes += KEY_BYTES + valueBytes;
   }
@@ -30,7 +30,7 @@ export class Pace {
     return this.#bytes >= PAUSE_BYTES;
   }
 
-  /** What to yield after the steps so far, of which there must be one. */
+  /** Returns the accumulated cost to yield, and resets it. Needs at least one earlier `add`. */
   take(): number {
     const bytes = this.#bytes - KEY_BYTES;
     this.#bytes = 0;

@@ -6,8 +6,8 @@ import type { Key } from './key.ts';
 import { systemItem, systemKey } from './system-records.ts';
 
 /**
- * From now on no replica serves reads below this revision, or watches that begin with a change
- * below it. Each replica deletes that history when it likes. Creates no revision.
+ * Compacts the MVCC history: no replica serves reads below this revision any more, or watches that
+ * begin with a change below it. Each deletes that history in its own time. Creates no revision.
  */
 export interface Compact {
   readonly type: 'compact';
@@ -22,11 +22,11 @@ export interface FirstRevision {
   readonly type: 'firstRevision';
 }
 
-/** Holds the revision of the last compaction. */
+/** The system key that holds the revision of the last compaction. */
 export const COMPACTION_KEY: Key = systemKey('x');
 const FIRST_REVISION_KEY: Key = systemKey('f');
 
-/** `item` is what `COMPACTION_KEY` holds. */
+/** Decodes the compaction revision from the item under `COMPACTION_KEY`. */
 export function compactedRevisionIn(item: Item): number {
   return new ByteReader(item.value, 'compaction').readCount();
 }

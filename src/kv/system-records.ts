@@ -9,10 +9,10 @@ import type { Key } from './key.ts';
 const SYSTEM = '\u0100';
 const SYSTEM_CODE = SYSTEM.charCodeAt(0);
 
-/** Comes after all keys of clients and before all system keys. */
+/** A sentinel that sorts after all client keys and before all system keys. */
 export const END_OF_KEYS: Key = SYSTEM;
 
-/** `name` is a byte string. */
+/** Builds a system key from `name`, which must be a byte string. */
 export function systemKey(name: string): Key {
   return SYSTEM + name;
 }

@@ -1,7 +1,7 @@
 /**
- * Which values a command is about to use. A put needs none, since the store knows the rest of each
- * item without reading it. The others are named before they are used, so that the caller can fetch
- * them from the disk without blocking. A value that was not named is only slower to get.
+ * Prefetch hints: a command announces the values it is about to use, so that the caller can load
+ * them from disk without blocking. A plain put needs none, since an item's metadata is available
+ * without a read. A missing hint only makes the access slower.
  */
 import type { Applying, LifetimeChange, ValueRead, View } from './apply-context.ts';
 import type { Key } from './key.ts';
@@ -11,7 +11,7 @@ import type { Action, Guard } from './transactions/transaction.ts';
 
 type Memory = Pick<View, 'isInMemory'>;
 
-/** A read also names the values of so many later steps, so that few reads are enough. */
+/** A prefetch covers the values of this many steps, to keep the number of reads low. */
 const STEPS_AHEAD = 128;
 const NONE: readonly Key[] = [];
 
@@ -20,12 +20,12 @@ export function areInMemory(view: Memory, keys: readonly Key[]): boolean {
   return true;
 }
 
-/** For a few short values, such as system records. */
+/** Prefetches values unless all are in memory. Meant for a few short ones, like system records. */
 export function* loaded(view: Memory, keys: readonly Key[]): Applying<void> {
   if (!areInMemory(view, keys)) yield { keys };
 }
 
-/** What to yield before the step at this index. `undefined` if that step can go ahead. */
+/** The prefetch to yield before step `at`; `undefined` if that step's values are in memory. */
 export function readBefore<Step>(
   view: Memory,
   steps: readonly Step[],
@@ -45,7 +45,7 @@ export function usedByGuard({ end, key, type }: Guard): readonly Key[] {
   return type === 'value' && end === undefined ? [key] : NONE;
 }
 
-/** Also for a put, delete or increment on its own. Steps on many keys name theirs as they go. */
+/** Keys whose values a single-key action or operation reads. Range actions prefetch as they go. */
 export function usedByAction(action: Action | { readonly type: 'branch' }): readonly Key[] {
   if (action.type === 'put') {
     const lease = leaseRecordOf(action.lifetime);

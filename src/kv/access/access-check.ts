@@ -1,8 +1,8 @@
 /**
- * Whether a command may take effect. The port of a replica has checked its sender already, but the
- * token may have been revoked since, and the command may come from a replica that did not know of
- * it. So this is decided again when the command is applied, in the order of the log: a write that
- * comes after the revocation of its token has no effect.
+ * Authorizes a command when it is applied. The receiving replica has already checked the sender,
+ * but the token may have been revoked since, or that replica may not have known of the revocation.
+ * Checking again in log order guarantees that a write ordered after its token's revocation has no
+ * effect.
  */
 import type { ClientCommand, Delete, Increment, Operation, Put } from '../operation.ts';
 import type { Action, Guard, Transaction } from '../transactions/transaction.ts';
@@ -26,7 +26,7 @@ import { rulesOfUser, USER_MARK } from './users.ts';
 
 type Command = Pick<ClientCommand, 'operation' | 'fence' | 'by'>;
 
-/** Called for every command. Without access control, commands have no sender. */
+/** Checks each command against its sender's rights. With access control off, there is no sender. */
 export function isForbidden(access: AccessState, command: Command): boolean {
   const { by } = command;
   if (by === undefined) return access.isOn === true && !isOfReplica(command.operation);
@@ -52,7 +52,7 @@ function holderOf(
   return user && { issuedRevision: user.issuedRevision, rules: rulesOfUser(user, roles) };
 }
 
-/** Replicas order these by themselves. */
+/** Whether replicas propose this operation on their own, without a sender. */
 function isOfReplica({ type }: Operation): boolean {
   return type === 'expire' || type === 'accessBegin' || type === 'firstRevision';
 }

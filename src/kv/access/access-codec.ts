@@ -23,7 +23,7 @@ import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import { readUsersChange, writeUsersChange } from './users-codec.ts';
 import { MAX_USER_NAME_BYTES, USER_MARK } from './users.ts';
 
-/** The index is the number in the log, so add new types at the end. */
+/** The index is the type code in the log, so add new types at the end. */
 const TYPES = [
   'accessBegin',
   'accessSwitch',
@@ -36,7 +36,7 @@ const TYPES = [
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
-/** The index is the number on disk, so add new types at the end. None has fields of its own. */
+/** Access results without extra fields. The index is the code on disk, so only append. */
 export const ACCESS_ANSWERS = [
   'accessChanged',
   'tokenExists',
@@ -47,7 +47,7 @@ export const ACCESS_ANSWERS = [
 
 const ANSWER_TYPES: ReadonlySet<string> = new Set(ACCESS_ANSWERS);
 
-/** The index is the number in the log and on disk. */
+/** The kinds of rule. The index is the kind's code in the log and on disk. */
 const KINDS = ['keys', 'locks', 'leases', 'cluster', 'access'] as const;
 const WRITE_UNIT = KINDS.length;
 

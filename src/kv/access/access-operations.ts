@@ -15,13 +15,13 @@
 import type { Rules } from './rules.ts';
 import type { UsersChange } from './users.ts';
 
-/** Who sends a command, as the port of a replica has found out. */
+/** The sender of a command, as authenticated by the replica that received it. */
 export interface Sender {
-  /** That of a token, or `user:` and that of a user. */
+  /** The token's name, or `user:NAME` for a user. */
   readonly name: string;
   /**
-   * The revision in which the text of the token was issued, so that nobody can keep writing with a
-   * text that was replaced. Absent for the admin.
+   * The revision at which the token's secret was issued, so that a replaced secret can no longer
+   * write. Absent for the admin.
    */
   readonly issuedRevision?: number;
 }
@@ -35,7 +35,7 @@ interface AccessSwitch {
   readonly isOn: boolean;
 }
 
-/** What can be changed while the text of the token stays the same. */
+/** A named token's rules and rate limit, which can change without a new secret. */
 interface Grant {
   readonly name: string;
   readonly rules: Rules;
@@ -51,7 +51,7 @@ interface TokenChange extends Grant {
   readonly type: 'tokenChange';
 }
 
-/** Replaces the text of the token. */
+/** Replaces the token's secret. */
 interface TokenRenew {
   readonly type: 'tokenRenew';
   readonly name: string;
@@ -63,7 +63,7 @@ interface TokenDelete {
   readonly name: string;
 }
 
-/** Needs cluster level 4. */
+/** Changes etcd users or roles. Needs cluster level 4. */
 interface ChangeUsers {
   readonly type: 'usersChange';
   readonly change: UsersChange;
@@ -78,7 +78,7 @@ export type AccessOperation =
   | TokenDelete
   | ChangeUsers;
 
-/** Not configurable, because the states of replicas with different limits would differ. */
+/** Token limits are not configurable: replicas with different limits would diverge. */
 export const MAX_TOKENS = 4_096;
 export const MAX_RULES = 100;
 export const MAX_RATE_PER_SECOND = 1_000_000;

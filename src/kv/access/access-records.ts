@@ -21,14 +21,14 @@ import type { Users } from './users.ts';
 /** A token in the replicated state. */
 export interface IssuedToken extends Token {
   readonly createdRevision: number;
-  /** The revision in which its text was issued: when it was created or last renewed. */
+  /** The revision at which the token's secret was issued, on creation or the last renewal. */
   readonly issuedRevision: number;
 }
 
 export interface AccessState extends Users {
-  /** `undefined` until a leader with an admin token or an admin has decided it. */
+  /** Whether access control is on; `undefined` until `accessBegin` or an admin first sets it. */
   readonly isOn: boolean | undefined;
-  /** By name. */
+  /** All tokens, keyed by name. */
   readonly tokens: ReadonlyMap<string, IssuedToken>;
 }
 
@@ -52,20 +52,20 @@ export const NO_ACCESS_CONTROL: AccessState = {
 export const ACCESS_KEY: Key = systemKey('a');
 const TOKENS = systemKey('t');
 const MAX_NAME_BYTES = 64;
-/** The index is the byte on disk. */
+/** The states of the access control switch. The index is the byte stored on disk. */
 const SWITCH = [undefined, false, true] as const;
 
 export function tokenKey(name: string): Key {
   return TOKENS + name;
 }
 
-/** Reads everything. Throws if the store does. */
+/** Loads the whole access control state from the store. Storage errors propagate. */
 export function readAccess(store: Pick<View, 'item'>): AccessState {
   const { isOn, names } = accessIn(store);
   const tokens = new Map<string, IssuedToken>();
   for (const name of names) {
     const item = store.item(tokenKey(name));
-    // A record that the disk has lost is found by the scrub. Until then, nobody has the token.
+    // The scrub will detect a record lost on disk. Until then, the token is invalid.
     if (item === undefined) continue;
     tokens.set(name, { ...decodeToken(item.value), name, createdRevision: item.createRevision });
   }

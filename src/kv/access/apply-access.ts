@@ -38,7 +38,7 @@ export function* accessSteps(
   return yield* done(view, values, revision);
 }
 
-/** Pauses after each record, because deleting a role may change every user. */
+/** Turns records into writes. Yields after each, since deleting a role may change every user. */
 function* done(view: Items, values: Values, revision: number): Pausable<Applied> {
   const next = revision + 1;
   const writes: Write[] = [];
@@ -62,7 +62,7 @@ function change(
     return isOn === undefined ? [[ACCESS_KEY, encodeAccess({ isOn: true, names })]] : NOTHING;
   }
   if (operation.type === 'accessSwitch') {
-    // Until access control begins, anybody can send this, and must not prevent it from beginning.
+    // Treat undecided as off: anyone can send "off" then, and it must not block `accessBegin`.
     const isSame = (isOn ?? false) === operation.isOn;
     return isSame ? NOTHING : [[ACCESS_KEY, encodeAccess({ isOn: operation.isOn, names })]];
   }

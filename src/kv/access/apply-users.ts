@@ -1,4 +1,4 @@
-/** What a change of users or roles writes, or why it is refused. The outcomes are those of etcd. */
+/** Computes the writes for a change to users or roles, or refuses it. Outcomes match etcd's. */
 import type { Applying, View } from '../apply-context.ts';
 import { KEY_BYTES } from '../pausable.ts';
 import { unreachable } from '../unreachable.ts';
@@ -120,7 +120,7 @@ function addRole(view: View, name: string): Outcome {
   ];
 }
 
-/** Its users lose it, so that a later role with this name gives them nothing. */
+/** Deletes a role and revokes it from its users, so that reusing the name grants them nothing. */
 function* deleteRole(view: View, role: string): Applying<Outcome> {
   const { roles, users } = directoryIn(view);
   const values: Values[number][] = [

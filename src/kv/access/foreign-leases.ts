@@ -37,7 +37,7 @@ function leasesIn(part: Operation | Action): readonly LeaseId[] {
     : [];
 }
 
-/** Skips what a rule covers, so a lease with many keys under one prefix takes two scans. */
+/** Whether the lease has an unwritable key. Skips writable ranges: one prefix takes two scans. */
 function* hasForeignKey(view: View, rules: Rules, id: LeaseId): Applying<boolean> {
   let range = heldRange(id);
   for (;;) {

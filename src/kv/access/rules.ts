@@ -14,7 +14,7 @@ export type Right = 'read' | 'write';
 export type Rule =
   /** Keys with this prefix. The empty prefix matches all keys. */
   | { readonly allow: Right; readonly keys: Key }
-  /** Only users have these (users.ts). */
+  /** A rule on a key range. Only etcd users have range rules (users.ts). */
   | { readonly allow: Right; readonly range: KeyRange; readonly withoutRead?: true }
   /** Locks whose name has this prefix. The empty prefix matches all locks. */
   | { readonly allow: Right; readonly locks: Key }
@@ -35,14 +35,14 @@ export type Rules = readonly Rule[];
 
 export interface Token {
   readonly name: string;
-  /** The SHA-256 of the token's text, in lower-case hex digits. The text itself is not kept. */
+  /** The SHA-256 of the token's secret, in lower-case hex. The secret itself is not stored. */
   readonly hash: string;
   readonly rules: Rules;
-  /** Absent if the number of requests is not limited. */
+  /** The token's rate limit, in requests per second. Absent if unlimited. */
   readonly ratePerSecond?: number;
 }
 
-/** The name that the token from the configuration has in reports. No other token can have it. */
+/** The name under which the configured admin token is reported. No other token can have it. */
 export const ADMIN = 'admin';
 /** The admin may do everything. */
 export const ADMIN_RULES: Rules = [
@@ -57,10 +57,10 @@ export function isTokenName(text: string): boolean {
   return /^[a-z0-9-]{1,64}$/.test(text) && text !== ADMIN;
 }
 
-/** The keys that some rules allow: sorted, with gaps between them. */
+/** The key ranges that a list of rules allows, sorted and merged so that none touch. */
 type Spans = readonly { readonly start: Key; readonly end: Key }[];
 
-/** A transaction asks about up to 10,000 keys, so each list of rules is sorted only once. */
+/** Caches the sorted ranges of each rule list, since a transaction checks up to 10,000 keys. */
 const SPANS = new WeakMap<Rules, Readonly<Record<Right, Spans>>>();
 
 export function mayReadKey(rules: Rules, key: Key): boolean {
@@ -71,7 +71,7 @@ export function mayWriteKey(rules: Rules, key: Key): boolean {
   return key < endOfSpanAt(spansOf(rules).write, key);
 }
 
-/** The first key after this writable one that the rules do not allow to write. */
+/** The exclusive end of the writable range that contains `key`, which must be writable. */
 export function endOfWritable(rules: Rules, key: Key): Key {
   return endOfSpanAt(spansOf(rules).write, key);
 }

@@ -1,4 +1,4 @@
-/** The hash of a token's text: hex digits in memory, and 32 bytes in the log and on disk. */
+/** Codec for the hash of a token's secret: hex in memory, 32 bytes in the log and on disk. */
 import type { ByteReader, ByteSink } from '../bytes.ts';
 
 const HASH_BYTES = 32;

@@ -24,8 +24,8 @@ import {
 import type { Permission, Role, User, Users } from './users.ts';
 
 /**
- * The names stay encoded, each with its length. They can add up to 2 MB, and to make strings of them
- * would be most of the work of adding a user.
+ * The names of all users and roles, left in their length-prefixed encoding. They can total 2 MB, so
+ * decoding them would be most of the cost of adding a user.
  */
 export interface Directory {
   readonly users: readonly EncodedName[];
@@ -35,16 +35,16 @@ export interface Directory {
 type EncodedName = Uint8Array;
 
 /**
- * A role as a change of one permission sees it. Its permissions stay encoded. They can add up to 2 MB,
- * and to make strings of them would be most of the work of the change.
+ * A role, split around the one permission being granted or revoked. The others stay encoded: they
+ * can total 2 MB, so decoding them would be most of the cost of the change.
  */
 export interface RoleAround {
   readonly permission: Permission;
-  /** Those with other bounds, in the order of their keys. */
+  /** The role's encoded permissions on other ranges, sorted by key. */
   readonly others: readonly Uint8Array[];
-  /** Where the permission belongs among the others: after those with the same key. */
+  /** The index in `others` at which to insert the permission: after those with the same key. */
   readonly place: number;
-  /** Where the role has a permission with the same bounds, if it has one. */
+  /** The index of the role's existing permission on the same range, if any. */
   readonly grantedAt: number | undefined;
 }
 
@@ -54,7 +54,7 @@ export const DIRECTORY_KEY: Key = systemKey('U');
 const USERS = systemKey('u');
 const ROLES = systemKey('r');
 
-/** How a new record of a role differs from the one before, so that `usersAfter` need not decode it. */
+/** Maps a new role record to the edit that produced it, so `usersAfter` need not decode it. */
 const ROLE_CHANGES = new WeakMap<Uint8Array, (before: Role) => Role>();
 
 export function userKey(name: string): Key {
@@ -124,7 +124,7 @@ export function* roleAround(record: Uint8Array, permission: Permission): Pausabl
   return { permission, others, place, grantedAt };
 }
 
-/** The record of the role with the permission, or without it. */
+/** Encodes the role's record after granting or revoking the permission. */
 export function changeRole(role: RoleAround, isGranted: boolean): Uint8Array {
   const { grantedAt, others, permission, place } = role;
   const record = encodeRole(
@@ -137,7 +137,7 @@ export function changeRole(role: RoleAround, isGranted: boolean): Uint8Array {
   return record;
 }
 
-/** A record that the disk has lost is found by the scrub. Until then, it gives nobody a right. */
+/** Loads all users and roles. A record lost on disk grants nothing; the scrub will detect it. */
 export function readUsers(store: Items): Users {
   const { roles, users } = directoryIn(store);
   const found = <Value>(

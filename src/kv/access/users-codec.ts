@@ -12,7 +12,7 @@ import { unreachable } from '../unreachable.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import { MAX_USER_NAME_BYTES, type Password, type Permission, type UsersChange } from './users.ts';
 
-/** The index is the number in the log, so add new types at the end. */
+/** The index is the type code in the log, so add new types at the end. */
 const TYPES = [
   'userAdd',
   'userPassword',
@@ -26,11 +26,11 @@ const TYPES = [
   'enable',
 ] as const satisfies readonly UsersChange['type'][];
 
-/** The index is the number in the log and on disk, and in etcd's messages. */
+/** The index is the permission's code in the log, on disk and in etcd's messages. */
 export const PERMISSION_TYPES = ['read', 'write', 'readwrite'] as const;
 
 const MAX_RECIPE_BYTES = 128;
-/** Clients end a range after the longest key by adding a byte to it. */
+/** A bound may be one byte longer than a key, as clients append a byte to end just after one. */
 export const MAX_BOUND_BYTES = MAX_KEY_BYTES + 1;
 
 /** Throws if `readUsersChange` would reject the change. */

@@ -8,35 +8,35 @@ import { keyAfter, type KeyRange, prefixEnd } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import { ADMIN_RULES, type Rule, type Rules } from './rules.ts';
 
-/** Kept as its client wrote it, because it is listed and revoked in that form. */
+/** An etcd permission, kept as the client sent it, since it is listed and revoked in that form. */
 export interface Permission {
   /** Unlike in a rule, `write` does not include reading. */
   readonly allow: 'read' | 'write' | 'readwrite';
   readonly key: Key;
-  /** Empty for one key, and a zero byte for all keys from `key` on. */
+  /** Exclusive end of the range. Empty means only `key`; a zero byte means no upper bound. */
   readonly rangeEnd: Key;
 }
 
 export interface Password {
-  /** How the text of the user's token is derived from the password (etcd/auth/passwords.ts). */
+  /** How the user's token secret is derived from the password (etcd/auth/passwords.ts). */
   readonly recipe: string;
-  /** The SHA-256 of that text, in lower-case hex digits. */
+  /** The SHA-256 of the derived secret, in lower-case hex. */
   readonly hash: string;
 }
 
 export interface User {
-  /** Absent if only a client certificate can act as this user. */
+  /** The user's password. Absent if the user can authenticate only with a client certificate. */
   readonly password?: Password | undefined;
   /** The revision in which the user was added or got this password. */
   readonly issuedRevision: number;
-  /** Sorted. */
+  /** The names of the user's roles, sorted. */
   readonly roles: readonly string[];
 }
 
-/** Sorted by key. */
+/** A role is a list of permissions, sorted by key. */
 export type Role = readonly Permission[];
 
-/** Both by name. */
+/** All users and roles, each keyed by name. */
 export interface Users {
   readonly users: ReadonlyMap<string, User>;
   readonly roles: ReadonlyMap<string, Role>;
@@ -52,16 +52,16 @@ export type UsersChange =
   | { readonly type: 'userDelete'; readonly user: string }
   | { readonly type: 'userGrant' | 'userRevoke'; readonly user: string; readonly role: string }
   | { readonly type: 'roleAdd' | 'roleDelete'; readonly role: string }
-  /** A revocation ignores `allow`. */
+  /** Grants or revokes a role's permission. Revoking matches on the range and ignores `allow`. */
   | {
       readonly type: 'roleGrant' | 'roleRevoke';
       readonly role: string;
       readonly permission: Permission;
     }
-  /** Turns access control on, but only if somebody can still manage it then. */
+  /** Turns access control on, provided that the root user exists and has the root role. */
   | { readonly type: 'enable' };
 
-/** The index is the number on disk, so add new reasons at the end. */
+/** The index is the reason's code on disk, so add new reasons at the end. */
 export const USERS_REFUSALS = [
   'userExists',
   'userAbsent',
@@ -79,11 +79,11 @@ export type UsersRefusal = (typeof USERS_REFUSALS)[number];
 
 /** The role that may do everything, and the user who keeps it while access control is on. */
 export const ROOT = 'root';
-/** Before the name of a user, where that of a token could stand. No token has a colon in its name. */
+/** The prefix that tells user names from token names, which never contain a colon. */
 export const USER_MARK = 'user:';
 export const OPEN_END: Key = '\0';
 
-/** Not configurable, because the states of replicas with different limits would differ. */
+/** User and role limits are not configurable: replicas with different limits would diverge. */
 export const MAX_USERS = 4_096;
 export const MAX_ROLES = 4_096;
 export const MAX_ROLES_OF_USER = 100;
@@ -92,7 +92,7 @@ export const MAX_USER_NAME_BYTES = 255;
 
 const LEASES_OF_USER: Rule = { allow: 'write', leases: true, ownKeysOnly: true };
 
-/** The same list for as long as the roles are the same, since rules.ts sorts each list once. */
+/** Caches each user's rule list until a role changes, since rules.ts sorts each new list. */
 const RULES = new WeakMap<User, { readonly granted: readonly Role[]; readonly rules: Rules }>();
 
 export function rulesOfUser(user: User, roles: Users['roles']): Rules {
@@ -115,6 +115,6 @@ function ruleOf(permission: Permission): Rule {
 
 export function rangeOfPermission({ key, rangeEnd }: Permission): KeyRange {
   if (rangeEnd === '') return { start: key, end: keyAfter(key) };
-  // No key is empty, so etcd's clients write "all keys" as those from a zero byte on.
+  // Keys are never empty, so etcd clients use a zero byte to mean "from the first key".
   return { start: key === '\0' ? '' : key, end: rangeEnd === OPEN_END ? undefined : rangeEnd };
 }

@@ -22,7 +22,7 @@ import {
   MAX_EXPIRED,
 } from './lease-operations.ts';
 
-/** The index is the number in the log, so add new types at the end. */
+/** The index is the type code in the log, so add new types at the end. */
 const TYPES = [
   'leaseGrant',
   'leaseRenew',
@@ -34,11 +34,11 @@ const TYPES = [
   'expire',
 ] as const satisfies readonly LeaseOperation['type'][];
 
-/** The number of a `leaseGrant` that names its lease. */
+/** The type code of a `leaseGrant` with a client-chosen id. */
 const NAMED_GRANT = 64;
-/** The number of an `expire` of stored responses. */
+/** The type code of an `expire` of stored responses. */
 const EXPIRE_RESPONSES = 65;
-/** The number of a `lockAcquire` with a ticket. */
+/** The type code of a `lockAcquire` with a ticket. */
 const ACQUIRE_WITH_TICKET = 66;
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
@@ -196,7 +196,7 @@ function readName(reader: ByteReader): Key {
 
 export type LeaseAnswerType = LeaseAnswer['type'];
 
-/** The index is the number on disk, so add new types at the end. */
+/** The index is the type code on disk, so add new types at the end. */
 export const LEASE_ANSWERS = [
   'leaseGranted',
   'leaseRenewed',

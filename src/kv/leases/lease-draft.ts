@@ -35,7 +35,7 @@ export class LeaseDraft {
   readonly view: View;
   readonly context: ApplyContext;
   readonly #changes = new Map<Key, Uint8Array | undefined>();
-  /** Clients' keys that are deleted because their lease or their own time has ended. */
+  /** Deletes of client keys whose lease has ended or whose TTL has expired. */
   readonly #gone: Write[] = [];
   /** Total size of the deleted values. */
   goneBytes = 0;
@@ -133,7 +133,7 @@ export class LeaseDraft {
     this.delete(leaseDueKey(untilMs, id));
   }
 
-  /** Changes the time at which a lease is due. */
+  /** Moves a lease's entry in the expiry index to a new time. */
   moveDue(id: LeaseId, fromMs: number, toMs: number): void {
     this.delete(leaseDueKey(fromMs, id));
     this.set(leaseDueKey(toMs, id), NOTHING);
@@ -168,7 +168,7 @@ export class LeaseDraft {
     this.delete(heldKey(id, key));
   }
 
-  /** The cluster time in `ms` milliseconds. */
+  /** The cluster time `ms` milliseconds from now. */
   after(ms: number): number {
     return Math.ceil(this.context.timeMs + ms);
   }

@@ -37,7 +37,7 @@ export interface EndLimits extends ApplyLimits {
 
 type Items = Pick<View, 'item'>;
 
-/** Returns the number of deleted keys. */
+/** Expires the operation's keys and leases that are still due. Returns how many keys it deleted. */
 export function* expire(draft: LeaseDraft, operation: Expire, limits: EndLimits): Applying<number> {
   const { context, view } = draft;
   let budget = limits.changedKeys - operation.keys.length;
@@ -117,7 +117,7 @@ export function* endLease(
   return gone;
 }
 
-/** Gives the lock to the first waiting client whose wait has not ended. Removes those before it. */
+/** Passes the lock to the first waiter that has not timed out, and removes those ahead of it. */
 function* passLock(draft: LeaseDraft, name: Key, { leases }: EndLimits): Applying<void> {
   for (const ticket of yield* ticketsOf(draft.view, name, leases)) {
     yield 0;
@@ -140,7 +140,7 @@ export function* takeLock(
   draft.setLock(name, { fence: draft.next, lease, owner });
 }
 
-/** The keys of the clients that wait for the lock, in their order. */
+/** The record keys of the lock's waiters, in queue order. */
 export function* ticketsOf(view: View, name: Key, limits: LeaseLimits): Applying<readonly Key[]> {
   const tickets = yield* scanned(view, waitersRange(name), limits.waiters);
   yield* loaded(view, tickets);

@@ -38,7 +38,7 @@ export interface LockAcquire {
   readonly ttlMs: number;
   /** How long to wait in the queue, in cluster time; 0 means not to wait. */
   readonly waitMs: number;
-  /** Continues an earlier wait. From level 5 on. */
+  /** The ticket of an earlier wait to resume. Needs cluster level 5. */
   readonly ticket?: LockTicket;
 }
 
@@ -61,13 +61,13 @@ export interface LockLeave {
   readonly givesBack: boolean;
 }
 
-/** The command must name the lock's fence. */
+/** Renews a lock's lease. The command must carry the lock's fencing token. */
 interface LockRenew {
   readonly type: 'lockRenew';
   readonly name: Key;
 }
 
-/** The command must name the lock's fence. */
+/** Releases a lock. The command must carry the lock's fencing token. */
 interface LockRelease {
   readonly type: 'lockRelease';
   readonly name: Key;
@@ -79,7 +79,7 @@ export interface LeadersBallot {
   readonly leader: number;
 }
 
-/** Ends leases and keys whose time is up. Only the leader orders it. */
+/** Ends expired leases and keys. Only the leader proposes this operation. */
 export interface Expire {
   readonly type: 'expire';
   /** The operation has no effect if another ballot leads when it is applied. */
@@ -90,13 +90,13 @@ export interface Expire {
   readonly responses?: true;
 }
 
-/** Has no effect if the lease was renewed in the meantime. */
+/** A lease to expire. It is skipped if it was renewed in the meantime. */
 export interface ExpiredLease {
   readonly lease: LeaseId;
   readonly renewals: number;
 }
 
-/** A key with a time to live of its own. Has no effect if the key was written in the meantime. */
+/** A key whose own TTL has expired. It is skipped if it was written in the meantime. */
 export interface ExpiredKey {
   readonly key: Key;
   readonly revision: number;
@@ -112,7 +112,7 @@ export type LeaseOperation =
   | LockRelease
   | Expire;
 
-/** The command only takes effect while the lock has this fence. */
+/** A fencing token. The command takes effect only while the lock is held under this number. */
 export interface Fence {
   readonly name: Key;
   readonly fence: number;
@@ -124,7 +124,7 @@ export interface LeaseLimits {
   readonly waiters: number;
 }
 
-/** Not configurable, because the states of replicas with different limits would differ. */
+/** Lease limits are not configurable: replicas with different limits would diverge. */
 export const DEFAULT_LEASE_LIMITS: LeaseLimits = { leases: 1_000_000, waiters: 1_024 };
 
 /** Maximum number of leases and keys in one `Expire`. */

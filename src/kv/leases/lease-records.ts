@@ -1,6 +1,6 @@
 /**
  * The records that the store keeps about leases, locks and keys with a limited lifetime, under
- * system keys (system-records.ts). Numbers in these keys have 8 bytes, highest first, so that they
+ * system keys (system-records.ts). Numbers in these keys are 8 bytes, big-endian, so that they
  * sort by value.
  *
  *   'l' lease                    a lease
@@ -18,7 +18,7 @@ import { type Key, MAX_KEY_BYTES } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
 import { unprefixed, systemKey } from '../system-records.ts';
 
-/** Why a lease has ended although some of its keys still have to be deleted. */
+/** Why a lease ended. Recorded while some of its keys are still waiting to be deleted. */
 export type Ending = 'expired' | 'revoked';
 
 export interface Lease {
@@ -43,7 +43,7 @@ export interface Lock {
 export interface Waiter {
   readonly owner: CommandId;
   readonly ttlMs: number;
-  /** The cluster time from which the client no longer waits. */
+  /** The cluster time at which the client's wait times out. */
   readonly untilMs: number;
 }
 
@@ -77,7 +77,7 @@ export function leaseOfKey(key: Key): LeaseId {
   return numberIn(unprefixed(key), 1);
 }
 
-/** All leases from this id on. */
+/** The range of lease records with ids from `from` upwards. */
 export function leasesRange(from: LeaseId): KeyRange {
   return { start: leaseKey(from), end: prefixEnd(LEASES) };
 }
@@ -86,7 +86,7 @@ export function heldKey(lease: LeaseId, key: Key): Key {
   return systemKey(`k${numberText(lease)}${key}`);
 }
 
-/** The client's key in a record of the lease's keys. */
+/** Extracts the client's key from the system key that attaches it to a lease. */
 export function keyOfHeld(held: Key): Key {
   return unprefixed(held).slice(1 + NUMBER_BYTES);
 }
@@ -104,7 +104,7 @@ export function keyDueKey(untilMs: number, key: Key): Key {
   return DUES + numberText(untilMs) + KEY_TAG + key;
 }
 
-/** Everything that is due at this time or later. */
+/** The range of the expiry index that covers leases and keys due at `untilMs` or later. */
 export function duesFrom(untilMs: number): KeyRange {
   return { start: DUES + numberText(untilMs), end: prefixEnd(DUES) };
 }
@@ -121,7 +121,7 @@ export function dueOf(key: Key): Due {
   return { type: 'lease', untilMs, lease: numberIn(rest, 1) };
 }
 
-/** The client's key whose lease or due time this system record holds, if it is such a record. */
+/** The client key whose lease or expiry this system record tracks, if any. */
 export function keyOfLifetimeRecord(record: Key): Key | undefined {
   if (record.startsWith(HELD)) return keyOfHeld(record);
   const due = isDueKey(record) ? dueOf(record) : undefined;

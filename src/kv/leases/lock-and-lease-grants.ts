@@ -36,7 +36,7 @@ export function* leaseSteps(
   return { writes, answer: { revision, ...answer } };
 }
 
-/** All that the operation may read, but for the queue of a lock. */
+/** Prefetches every record that the operation may read, except a lock's queue. */
 function* loadRecords(view: View, operation: LeaseOperation): Applying<void> {
   if ('name' in operation) {
     yield* loaded(view, [LEASE_COUNTERS, lockKey(operation.name)]);
@@ -141,7 +141,7 @@ function* acquire(
   const { id: owner } = draft.context;
   const lock = draft.lock(name);
   if (lock !== undefined && lock.owner === ticket?.waiter) {
-    // The client counts the time to live from this request.
+    // Renew the lease, because the client counts the TTL from this request.
     renew(draft, lock.lease);
     draft.setLock(name, { ...lock, owner });
     return heldBy(draft, lock);

@@ -29,7 +29,7 @@ export class BulkDeletes {
   readonly released = new Map<LeaseId, number>();
   readonly #view: View;
   readonly #maxKeys: number;
-  /** The record of each lease is rewritten, which costs as much as any other changed key. */
+  /** Maximum leases affected. Rewriting a lease's record costs as much as changing a key. */
   readonly #maxLeases: number;
   #keys = 0;
 
@@ -39,7 +39,7 @@ export class BulkDeletes {
     this.#maxLeases = changedKeys;
   }
 
-  /** Skips the keys in `changed`, for which the command has other writes. */
+  /** Deletes a range, except for the keys in `changed`, which the command writes separately. */
   *delete(
     range: KeyRange,
     changed?: ReadonlyMap<Key, unknown>,
@@ -83,7 +83,7 @@ export class BulkDeletes {
   }
 }
 
-/** One write for each key. A key that a transaction has written again is not deleted first. */
+/** Expands bulk deletes into one write per key, skipping keys that have a write of their own. */
 export function expanded(writes: readonly Write[]): Writes {
   const single = new Set<Key>();
   let length = 0;

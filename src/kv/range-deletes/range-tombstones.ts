@@ -1,7 +1,7 @@
 /**
  * The ranges that a transaction or a slot has deleted, but whose keys are still in the store. A range
  * tombstone hides its keys, and the system records of their lifetimes. Keys that were written after
- * the delete are the caller's business.
+ * the delete must be tracked by the caller.
  */
 import type { RangeRead } from '../apply-context.ts';
 import { keyAfter, type KeyRange } from '../key-range.ts';
@@ -17,7 +17,7 @@ interface Tombstone {
 const PAGE_KEYS = 1024;
 
 export class RangeTombstones {
-  /** Ascending, with a gap between any two. */
+  /** The tombstones in ascending order, merged so that none overlap or touch. */
   readonly #all: Tombstone[] = [];
 
   get isEmpty(): boolean {

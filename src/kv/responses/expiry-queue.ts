@@ -30,7 +30,7 @@ const QUEUE: Key = systemKey('q');
 interface Counters {
   readonly entries: number;
   readonly bytes: number;
-  /** No answer expires before this time. */
+  /** No stored response expires before this cluster time. */
   readonly dueMs: number;
 }
 
@@ -46,7 +46,7 @@ export function* findInQueue(view: View, key: string): Applying<Uint8Array | und
   return view.item(recordKey)?.value;
 }
 
-/** Also deletes up to `MAX_DUE` expired responses, and an earlier one under the same key. */
+/** Stores a response, replacing any under the same key. Deletes up to `MAX_DUE` expired ones. */
 export function* insertIntoQueue(
   view: View,
   own: NewResponse,
@@ -80,7 +80,7 @@ export function* insertIntoQueue(
   return { changes, entries, bytes };
 }
 
-/** Deletes up to `limit` expired responses. The counters go with the last of all. */
+/** Deletes up to `limit` expired responses, and the counters once the queue is empty. */
 export function* expireQueue(view: View, timeMs: number, limit: number): Applying<RecordChange[]> {
   const { due, nextMs } = yield* headOfQueue(view, timeMs, limit);
   if (queueDueMs(view) > timeMs) return [];
@@ -88,7 +88,7 @@ export function* expireQueue(view: View, timeMs: number, limit: number): Applyin
     [queued, undefined],
     [queuedRecordKey(keyOfQueued(queued)), undefined],
   ]);
-  // Nothing is inserted any more, so only the time is kept up to date.
+  // From level 5 on the queue gets no inserts, so only `dueMs` is updated, not the totals.
   const counters =
     nextMs === undefined ? undefined : encodeCounters({ ...countersOf(view), dueMs: nextMs });
   return [...changes, [QUEUE_COUNTERS, counters]];
@@ -100,7 +100,7 @@ export function queueDueMs(view: Pick<View, 'item'>): number {
   return entries === 0 ? Infinity : dueMs;
 }
 
-/** Up to `limit` expired keys of the queue, and when the one after them expires, if it was read. */
+/** Returns up to `limit` expired queue keys, and the next entry's expiry time if it was read. */
 function* headOfQueue(
   view: View,
   timeMs: number,

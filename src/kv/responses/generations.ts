@@ -22,13 +22,13 @@ import type { Insertion, NewResponse, RecordChange } from './stored-response.ts'
 export const GENERATION_LIST: Key = systemKey('g');
 export const GENERATION_RECORDS = { start: systemKey('p'), end: systemKey('q') } as const;
 
-/** Per retention period. More would free memory sooner, but a request is looked up in each. */
+/** Generations per retention period. More would free memory sooner, but a lookup checks each. */
 const GENERATIONS = 10;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
 interface Generation {
-  /** All its responses have expired at this cluster time. */
+  /** The cluster time by which all responses in the generation have expired. */
   readonly endMs: number;
   entries: number;
   bytes: number;
@@ -58,7 +58,7 @@ export function* findInGenerations(
   return undefined;
 }
 
-/** One of these records exists if a response is stored under the key. Needs no read. */
+/** Record keys of which one exists if `key` has a stored response. Computed without a read. */
 export function candidateRecords(key: string, timeMs: number, keepMs: number): readonly Key[] {
   const fingerprint = fingerprintOf(key);
   const records: Key[] = [];
@@ -69,7 +69,7 @@ export function candidateRecords(key: string, timeMs: number, keepMs: number): r
   return records;
 }
 
-/** The totals leave out generations that have ended, whether or not they are deleted yet. */
+/** Stores a response. The returned totals exclude expired generations, even if not yet deleted. */
 export function* insertIntoGeneration(
   view: View,
   { encoded, key, untilMs }: NewResponse,
@@ -120,7 +120,7 @@ export function generationDueMs(view: Pick<View, 'item'>): number {
   return generationsOf(view)[0]?.endMs ?? Infinity;
 }
 
-/** Where the response to `key` is or belongs: under `shortKey`, unless another one has taken that. */
+/** The record key for the response to `key`: `shortKey`, or `shortKey + key` after a collision. */
 function* resolveCollision(view: View, shortKey: Key, key: string): Applying<Key> {
   yield* loaded(view, [shortKey]);
   const item = view.item(shortKey);
@@ -135,14 +135,14 @@ function prefixOf(endMs: number): Key {
   return GENERATION_RECORDS.start + numberText(endMs);
 }
 
-/** FNV-1a. Part of the format. */
+/** The 32-bit FNV-1a hash of an idempotency key. It is part of the on-disk format. */
 function fingerprintOf(key: string): string {
   let hash = FNV_OFFSET;
   for (let at = 0; at < key.length; at += 1) hash = Math.imul(hash ^ key.charCodeAt(at), FNV_PRIME);
   return String.fromCharCode(hash >>> 24, (hash >>> 16) & 0xff, (hash >>> 8) & 0xff, hash & 0xff);
 }
 
-/** Oldest first, because cluster time never goes back. */
+/** Reads the list of generations. It is sorted oldest first, as cluster time never goes back. */
 function generationsOf(view: Pick<View, 'item'>): Generation[] {
   const item = view.item(GENERATION_LIST);
   if (item === undefined) return [];

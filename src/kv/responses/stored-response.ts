@@ -9,7 +9,7 @@ import { ByteReader, ByteWriter, countLength } from '../bytes.ts';
 import type { Key } from '../key.ts';
 
 export const HASH_BYTES = 32;
-/** Larger answers are kept without the data that they returned. */
+/** Responses larger than this are stored without the data that they returned. */
 export const MAX_KEPT_BYTES = 65_536;
 
 export interface StoredResponse {
@@ -29,7 +29,7 @@ export interface NewResponse {
 /** A change of a system record. `undefined` deletes it. */
 export type RecordChange = readonly [key: Key, value: Uint8Array | undefined];
 
-/** What stores a new response, and the number and size of all responses with it. */
+/** The changes that store a new response, and the resulting count and size of all responses. */
 export interface Insertion {
   readonly changes: readonly RecordChange[];
   readonly entries: number;

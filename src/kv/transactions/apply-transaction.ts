@@ -39,7 +39,7 @@ export function* transactionSteps(
   limits: ApplyLimits,
 ): Applying<Applied> {
   const { revision } = context;
-  // A range that can be deleted can also be guarded. Lists then have a budget of their own.
+  // From level 5 on, guards may scan as many keys as a range delete. Lists get their own budget.
   const budget = new ScanBudget(limits, limits.deletedKeys);
   const ofLists = limits.deletedKeys === undefined ? budget : new ScanBudget(limits);
   const branch = yield* chooseBranch(view, transaction, budget);
@@ -81,7 +81,7 @@ interface Chosen {
   readonly count?: number;
 }
 
-/** Does the actions of a transaction. A method returns `undefined` if it must be refused. */
+/** Executes a transaction's actions. Methods return `undefined` if the transaction is refused. */
 class Actions {
   readonly overlay: Overlay;
   readonly #around: TransactionContext;
@@ -186,7 +186,7 @@ class Actions {
     return deletedResult(before === undefined ? 0 : 1, gone);
   }
 
-  /** Reads one key more than the limit, which is enough to know that there are too many. */
+  /** Deletes a range. Scans at most one key past the limit, which is enough to detect an excess. */
   *#deleteKeys(range: KeyRange, wantsPrev: boolean): Applying<ActionResult | undefined> {
     const { overlay } = this;
     const { limits, view } = this.#around;
@@ -243,7 +243,7 @@ class Actions {
     return { keys: keys.slice(0, limit), more: keys.length > limit };
   }
 
-  /** Holds values only to sort by them. */
+  /** Scans a whole range to count, filter or sort it. Retains values only to sort by value. */
   *#select(list: List): Applying<Chosen | undefined> {
     const { overlay } = this;
     const { budget, view } = this.#around;
@@ -303,7 +303,7 @@ function deletedResult(deleted: number, prev: readonly ListedItem[] | undefined)
   return prev === undefined ? { type: 'deleted', deleted } : { type: 'deleted', deleted, prev };
 }
 
-/** What an item, or a key without one, adds to the size of the results, apart from the key. */
+/** The bytes that one entry counts toward `MAX_RESULT_BYTES`, excluding its key's length. */
 function bytesOf(item: Item | undefined): number {
   if (item === undefined) return RESULT_KEY_BYTES;
   return valueLength(item) + item.contentType.length + RESULT_ITEM_BYTES;

@@ -1,4 +1,4 @@
-/** Judges the guards of a transaction, and of the inner ones in the branches that they choose. */
+/** Evaluates the guards of a transaction, and of nested transactions in the chosen branches. */
 import { type Applying, scanned, type View } from '../apply-context.ts';
 import { compareBytes } from '../bytes.ts';
 import { type Item, valueLength } from '../item.ts';
@@ -9,7 +9,7 @@ import { readBefore, usedByGuard } from '../used-values.ts';
 import type { ScanBudget } from './scan-budget.ts';
 import type { Action, Comparison, Guard, NumberGuard, Transaction } from './transaction.ts';
 
-/** What a transaction will do, now that its guards are judged. */
+/** The branch of a transaction that its guards have selected. */
 export interface Branch {
   readonly type: 'branch';
   /** The indexes, from 0, of the guards that do not hold. */
@@ -19,7 +19,7 @@ export interface Branch {
 
 export type Step = Exclude<Action, Transaction> | Branch;
 
-/** `view` is the store before the transaction. The result means nothing if the budget runs out. */
+/** Evaluates guards on the state before the transaction. The result is invalid if over budget. */
 export function* chooseBranch(
   view: View,
   transaction: Transaction,

@@ -30,9 +30,9 @@ export class Overlay {
   /** The changes and the bulk deletes, in the order of their actions. */
   readonly #writes: Write[] = [];
   #bulk: BulkDeletes | undefined;
-  /** How many of the changed keys hold no item now. */
+  /** How many of the changed keys are currently deleted. */
   #deleted = 0;
-  /** Limited lifetimes that changed keys had before. */
+  /** The leases or expiry times that changed keys had before the transaction. */
   readonly #lifetimes = new Map<Key, Lifetime>();
   /** Whether a changed key has or had a limited lifetime. */
   #hasLifetimes = false;
@@ -54,7 +54,7 @@ export class Overlay {
     return this.#bulk?.tombstones.hides(key) === true ? undefined : this.#view.item(key);
   }
 
-  /** Needs `deletedKeys` in the limits. Returns the number of deleted keys. */
+  /** Deletes a range in bulk, and returns the number of keys. Requires `limits.deletedKeys`. */
   *deleteInBulk(range: KeyRange): Applying<number | Excess> {
     this.#bulk ??= new BulkDeletes(this.#view, this.#limits);
     const result = yield* this.#bulk.delete(range, this.#changes);
@@ -117,7 +117,7 @@ export class Overlay {
     return { writes, lifetimes, released };
   }
 
-  /** `before`: what the key held before the transaction. */
+  /** Records the size and lifetime of `before`, the key's item from before the transaction. */
   #supersede({ item, key }: Write, before: Item): void {
     const isCounted = item !== undefined || this.#limits.deletedKeys === undefined;
     if (isCounted) this.#supersededBytes += valueLength(before);

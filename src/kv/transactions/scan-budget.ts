@@ -13,7 +13,7 @@ export interface Walk {
   scan(range: KeyRange, limit: number): Applying<readonly Key[]>;
   /** Whether the next visit will use the key's value. */
   usesValue(): boolean;
-  /** Returns the size of the value that it read, or steps that are still to do. */
+  /** Visits a key. Returns the size of the value read, or a generator with the remaining work. */
   visit(key: Key): number | Pausable<void>;
 }
 
@@ -21,7 +21,7 @@ const MAX_PAGE_KEYS = 16_384;
 
 export class ScanBudget {
   readonly max: number;
-  /** For the guards on single keys, which have no budget. */
+  /** Paces the single-key guards, which do not count against the scan budget. */
   readonly pace = new Pace();
   readonly #pageKeys: number;
   #used = 0;

@@ -33,7 +33,7 @@ import {
   type Transaction,
 } from './transaction.ts';
 
-/** The index is the number in the log, so add new types at the end. */
+/** The index is the type code in the log, so add new types at the end. */
 const GUARDS = ['revision', 'version', 'value', 'exists', 'createRevision', 'lease'] as const;
 const COMPARISONS: readonly Comparison[] = ['=', '!=', '<', '>'];
 const COMPARISON_UNIT = 4;
@@ -52,7 +52,7 @@ const ACTIONS = [
 const OPTION_UNIT = 16;
 const NONE = 0;
 const SOME = 1;
-/** No part has more bytes than this beside its strings and its value. A list with a filter has most. */
+/** Size bound for a guard or action without its strings and value. A filtered list is largest. */
 const PART_BYTES = 64;
 
 /** An upper bound for what `writeTransaction` writes. */

@@ -9,7 +9,7 @@ import type { ListOptions } from '../list-selection.ts';
 
 export type Comparison = '=' | '!=' | '<' | '>';
 
-/** All numbers of an absent key are 0, and its value equals nothing. */
+/** A condition on a key. An absent key has revisions, version and lease 0, and equals no value. */
 export type Guard = NumberGuard | ValueGuard | ExistsGuard;
 
 interface GuardedKeys {
@@ -58,13 +58,13 @@ export interface PutAction {
   readonly key: Key;
   readonly value: Uint8Array;
   readonly contentType: string;
-  /** Absent if the key lives until it is deleted. */
+  /** The key's lease or TTL. Absent if the key lives until it is deleted. */
   readonly lifetime?: RequestedLifetime | undefined;
   /** Whether the result should include the previous item. */
   readonly prev?: boolean;
-  /** Keeps the value and content type of the key, which must exist. Those above are ignored. */
+  /** Keeps the key's value and content type, ignoring the put's own. The key must exist. */
   readonly keepValue?: boolean;
-  /** Keeps the lifetime of the key, which must exist. The one above is ignored. */
+  /** Keeps the key's lifetime, ignoring `lifetime`. The key must exist. */
   readonly keepLifetime?: boolean;
 }
 
@@ -83,9 +83,9 @@ export interface DeletePrefix {
 
 export interface DeleteKeys {
   readonly type: 'deleteKeys';
-  /** Inclusive. */
+  /** Inclusive start of the range. */
   readonly start: Key;
-  /** Exclusive. Absent if the range goes up to the last key. */
+  /** Exclusive end of the range. Absent if there is no upper bound. */
   readonly end?: Key;
   /** Whether the result should include the deleted items. */
   readonly prev?: boolean;
@@ -98,15 +98,15 @@ export interface Get {
 
 export interface List extends ListOptions {
   readonly type: 'list';
-  /** Inclusive. */
+  /** Inclusive start of the range. */
   readonly start: Key;
-  /** Exclusive. Absent if the range goes up to the last key. */
+  /** Exclusive end of the range. Absent if there is no upper bound. */
   readonly end?: Key;
-  /** From 0 to `ALL_ITEMS`. */
+  /** Maximum number of items to return, from 0 to `ALL_ITEMS`. */
   readonly limit: number;
   /** Return only keys, without their items. */
   readonly keysOnly: boolean;
-  /** Return items whose values are empty. */
+  /** Return each item's metadata, with an empty value. */
   readonly withoutValues?: boolean;
 }
 
@@ -117,8 +117,8 @@ export interface IncrementAction {
 }
 
 /**
- * A transaction can also be an action of another one. Its guards are then judged together with
- * those of the outermost one, before anything is written.
+ * A transaction can be nested as an action of another. Its guards are then evaluated together with
+ * the outermost transaction's, before anything is written.
  */
 export interface Transaction {
   readonly type: 'transaction';
@@ -131,10 +131,10 @@ export interface Transaction {
   readonly otherwise?: readonly Action[];
 }
 
-/** Maximum number of guards and actions in one transaction, with those of inner ones. */
+/** Maximum number of guards and actions in one transaction, including nested transactions. */
 export const MAX_TRANSACTION_PARTS = 10_000;
 
-/** Maximum number of transactions around an action. */
+/** Maximum nesting depth of transactions. */
 export const MAX_TRANSACTION_DEPTH = 128;
 
 /**
@@ -144,8 +144,8 @@ export const MAX_TRANSACTION_DEPTH = 128;
 export const MAX_TRANSACTION_RANGES = 256;
 
 /**
- * Guards on ranges, and lists that count, sort or filter, look at every key of their range. Together
- * they may look at this many times as many keys as a command may change.
+ * A transaction's scan budget, as a multiple of `changedKeys`. Lists that count, sort or filter
+ * scan their whole range. So do range guards, which share this budget below cluster level 5.
  */
 export const SCANNED_PER_CHANGED = 2;
 
@@ -158,10 +158,10 @@ export const MAX_RESULT_BYTES = 4 * 1024 * 1024;
 export const RESULT_ITEM_BYTES = 160;
 export const RESULT_KEY_BYTES = 32;
 
-/** The highest limit of a list that every level of the cluster knows. */
+/** The highest list limit that every cluster level supports. */
 export const MAX_LISTED_ITEMS = 10_000;
 
-/** So many items never fit into the results, so a list with this limit is complete or refused. */
+/** A limit too high for any result to reach, so a list that uses it is complete or refused. */
 export const ALL_ITEMS = MAX_RESULT_BYTES / RESULT_KEY_BYTES;
 
 /** The highest number of guards and actions that scan a range, whichever branches are taken. */
@@ -184,7 +184,7 @@ export function isOnRange(action: Action): action is List | DeletePrefix | Delet
   return type === 'list' || type === 'deletePrefix' || type === 'deleteKeys';
 }
 
-/** The number of guards and actions, with those of inner transactions. */
+/** The number of guards and actions, including those of nested transactions. */
 export function countParts({ guards, otherwise = [], whenMet }: Transaction): number {
   let count = guards.length + whenMet.length + otherwise.length;
   for (const branch of [whenMet, otherwise]) {
