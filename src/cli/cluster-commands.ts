@@ -1,4 +1,4 @@
-/** The commands for the cluster, as the help shows them. */
+/** Declares the cluster commands, with their options and help. */
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import { declare, runs, withoutCluster } from './command-tree.ts';
 

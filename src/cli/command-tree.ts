@@ -1,4 +1,4 @@
-/** How a command is declared. Its code is only loaded when it runs, so that each one starts quickly. */
+/** Helpers for declaring commands. Implementations load lazily, to keep startup fast. */
 import type { OptionValues } from 'commander';
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import type { Output } from './output.ts';
@@ -14,21 +14,21 @@ export interface Call<Options> {
   readonly options: Options;
 }
 
-/** Resolves with the exit status, if it is not 0. */
+/** A command's implementation. Resolves to the exit status, or to nothing for 0. */
 type Run<Options> = (call: Call<Options>) => Promise<number | void>;
 
 export interface Declaration {
-  /** The name and what follows it: `get KEY`. */
+  /** The command's name and arguments, such as `get KEY`. */
   readonly usage: string;
-  /** At most 50 characters, so that the list of all commands fits into a terminal. */
+  /** A summary of at most 50 characters, so that the command list fits in a terminal. */
   readonly summary: string;
-  /** More about it, for its own help. */
+  /** Extra detail for the command's own help page. */
   readonly description?: string;
-  /** Without `synod`, and what each does. */
+  /** Example command lines, without the leading `synod`, each with an explanation. */
   readonly examples: readonly (readonly [command: string, what: string])[];
 }
 
-/** Adds a command. `arguments` are those of commander, such as `<key>` and `[value]`. */
+/** Adds a command. `parameters` use commander's syntax, such as `<key>` and `[value]`. */
 export function declare(
   parent: StrictCommand,
   { description, examples, summary, usage }: Declaration,
@@ -71,7 +71,7 @@ export function runs<Options extends OptionValues>(
   });
 }
 
-/** For a command that needs no cluster and no context. */
+/** Sets the action of a command that needs no cluster and no context. */
 export function runsAlone(
   command: StrictCommand,
   run: (out: Output) => Promise<void>,
@@ -88,10 +88,10 @@ export function runsAlone(
   });
 }
 
-/** Set for the programs that `synod` runs, and never read by it. */
+/** Variables that `synod` sets for the programs it runs, but never reads itself. */
 const PASSED_ON = /^SYNOD_(EVENT|KEY|VALUE|FENCE)$/;
 
-/** For a command that asks no replica. An alias may give `--endpoints` to all, so that is not an error. */
+/** Marks an offline command. `--endpoints` only warns, since a shell alias may always pass it. */
 export function withoutCluster(command: StrictCommand): StrictCommand {
   return command.hook('preAction', () => {
     const root = command.scope;

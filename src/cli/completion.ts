@@ -1,4 +1,4 @@
-/** `synod completion`: the script for a shell, and the answers to the questions that it asks. */
+/** `synod completion`: prints a shell's completion script, and serves the script's queries. */
 import tab from '@bomb.sh/tab/commander';
 import type { RootCommand } from '@bomb.sh/tab';
 import { Client } from '../client/client.ts';
@@ -19,7 +19,7 @@ const KEY_ARGUMENTS = new Map([
   ['export', 'prefix'],
 ]);
 const MAX_KEYS = 100;
-/** People wait for this with a finger on the key. */
+/** The key lookup timeout is short, because the user has just pressed Tab. */
 const RESPONSE_MS = 500;
 
 export function printScript(program: StrictCommand, wanted: string | undefined): void {
@@ -48,7 +48,7 @@ async function offerKeys(completion: RootCommand, words: readonly string[]): Pro
   if (argument === undefined) return;
   const keys = await keysWith(typed);
   argument.handler = (complete) => {
-    // The shell lists them on the terminal as they are.
+    // Skip unprintable keys, because the shell shows completions unescaped.
     for (const key of keys) if (printable(key) === key) complete(key, '');
   };
 }

@@ -13,7 +13,7 @@ export interface Context extends CredentialFiles {
 }
 
 export interface Contexts {
-  /** `LOCAL` if none is in use. */
+  /** The name of the current context, or `LOCAL` if none is selected. */
   readonly current: string;
   readonly contexts: readonly Context[];
 }
@@ -35,7 +35,7 @@ export function readContexts(environment: NodeJS.ProcessEnv): Contexts {
     if (isContexts(json)) return json;
     throw new Error('it is not a list of contexts');
   } catch (error) {
-    // A service may have no home, or one that it may not enter.
+    // A service account may have no home directory, or no access to it.
     const code = isObject(error) ? String(error['code']) : '';
     const isAbsent = /^(ENOENT|ENOTDIR|ERR_SYSTEM_ERROR)$/.test(code);
     if (isAbsent || (code === 'EACCES' && !isVisible(file)))
@@ -72,13 +72,13 @@ export function writeContexts(environment: NodeJS.ProcessEnv, contexts: Contexts
   renameSync(draft, file);
 }
 
-/** The list with this context in the place of any other of its name. */
+/** Returns the contexts with this one added, replacing any of the same name. */
 export function withContext({ contexts }: Contexts, context: Context): readonly Context[] {
   const others = contexts.filter(({ name }) => name !== context.name);
   return [...others, context].toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** `undefined` for `LOCAL`. */
+/** Looks up a context. Returns `undefined` for `LOCAL`, and throws for an unknown name. */
 export function contextNamed({ contexts }: Contexts, name: string): Context | undefined {
   const found = contexts.find((context) => context.name === name);
   if (found !== undefined || name === LOCAL) return found;

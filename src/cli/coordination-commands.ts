@@ -1,4 +1,4 @@
-/** The commands for locks and leases, as the help shows them. */
+/** Declares the lock and lease commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import { declare, runs } from './command-tree.ts';
 

@@ -16,11 +16,11 @@ export interface CredentialFiles extends TlsFiles {
   readonly tokenFile?: string | undefined;
 }
 
-/** The first two as `connect` takes them. */
+/** Loaded credentials. `token` and `fetch` can be passed straight to `connect`. */
 export interface Opened {
   readonly token: (() => string) | undefined;
   readonly fetch: Fetch;
-  /** For a connection that is not the client's. */
+  /** Returns the PEM strings, for connections that do not go through the client. */
   readonly tls: () => ReturnType<typeof readTlsFiles>;
 }
 
@@ -51,7 +51,7 @@ export class Credentials {
     return (this.files.cacert ?? this.files.cert) !== undefined;
   }
 
-  /** For a program that the CLI runs, which may change its directory. */
+  /** Credential variables for a child program. Paths are absolute, in case it changes directory. */
   get environment(): Readonly<Record<string, string>> {
     const names = ['tokenFile', 'cacert', 'cert', 'key'] as const;
     return Object.fromEntries(
@@ -78,7 +78,7 @@ export class Credentials {
       cacert: options.cacert === undefined ? VARIABLES.cacert : '--cacert',
     };
     const tokenName = options.tokenFile === undefined ? VARIABLES.tokenFile : '--token-file';
-    // To load the platform's `fetch` takes longer than all the rest of a command.
+    // Use our own `fetch`: the platform's takes longer to load than a whole command takes to run.
     const tls = this.#latest([cacert, cert, key], () => {
       const pems = readTlsFiles(this.files, names);
       return { pems, send: fetchWith(pems) };
@@ -93,7 +93,7 @@ export class Credentials {
     };
   }
 
-  /** A file that is half written, or a new certificate beside the old key, changes nothing. */
+  /** Reloads changed files. Keeps the old value if they are half written or do not match. */
   #latest<T>(named: readonly (string | undefined)[], read: () => T): () => T {
     const files = named.filter((file) => file !== undefined);
     let seen = versionOf(files);
@@ -113,14 +113,14 @@ export class Credentials {
   }
 }
 
-/** Changes whenever one of the files does. It never changes if one is a pipe, which can be read once. */
+/** A fingerprint that changes with the files. Constant if any is a pipe, which cannot be reread. */
 function versionOf(files: readonly string[]): string {
   try {
     const all = files.map((file) => statSync(file, { bigint: true }));
     if (!all.every((one) => one.isFile())) return 'pipe';
     return all.map(({ ctimeNs, ino, mtimeNs, size }) => [ino, size, mtimeNs, ctimeNs]).join();
   } catch {
-    // Reading them says why.
+    // The read that follows reports the actual error.
     return 'missing';
   }
 }

@@ -1,22 +1,22 @@
-/** A request as a command for curl, for those who want to see or to keep it. */
+/** Formats a request as a curl command, for `--curl`. */
 import { isUtf8 } from 'node:buffer';
 import { onTerminal } from '../process/terminal-text.ts';
 import { msIn } from '../client/environment.ts';
 import { shellCommand, shellWord } from './shell-words.ts';
 
 export interface CurlOptions {
-  /** The text of the token is never shown. */
+  /** The printed command reads the token from this file, so the token is never shown. */
   readonly tokenFile?: string | undefined;
   readonly cacert?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
-  /** These two only if the user gave them. */
+  /** `timeout` and `idempotencyKey` are set only if the user passed them. */
   readonly timeout?: string | undefined;
   readonly idempotencyKey?: string | undefined;
 }
 
 const TOKEN = 'authorization';
-/** Each request of the CLI has a new one. A second run of the printed command must be a new write. */
+/** Generated idempotency keys are omitted, so each run of the printed command is a new write. */
 const IDEMPOTENCY_KEY = 'idempotency-key';
 
 export function curlCommand(url: string, init: RequestInit, options: CurlOptions): string {

@@ -1,4 +1,4 @@
-/** Which cluster a command goes to: options win over variables, and those over the context. */
+/** Resolves the target cluster: options override environment variables, which override contexts. */
 import { endpointsIn, FILE_VARIABLES, withScheme } from '../client/environment.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { type Context, contextNamed, readContexts } from './contexts.ts';
@@ -12,7 +12,7 @@ export interface DestinationOptions extends CredentialFiles {
 export interface Destination {
   readonly endpoints: readonly string[];
   readonly credentials: Credentials;
-  /** `undefined` if none is used. */
+  /** The context in use, if any. */
   readonly context: Context | undefined;
 }
 
@@ -21,13 +21,13 @@ export function destinationOf(
   variables: NodeJS.ProcessEnv,
   note: (text: string) => void,
 ): Destination {
-  // `--context` names another cluster than the one that the variables describe.
+  // With `--context`, ignore the environment variables, which describe a different cluster.
   const environment = options.context === undefined ? variables : {};
   const given = options.endpoints ?? (environment['SYNOD_ENDPOINTS']?.trim() || undefined);
   const saved = readContexts(variables);
   const named = options.context ?? (variables['SYNOD_CONTEXT'] || undefined);
   const found = contextNamed(saved, named ?? saved.current);
-  // Its token goes to other addresses than its own only if the option says so.
+  // A context's token goes only to its own endpoints, unless `--context` is given explicitly.
   const isOwn = (one: string): boolean => found?.endpoints.includes(originOf(one)) === true;
   const applies = given === undefined || options.context !== undefined;
   const context = applies || endpointsIn(given).every(isOwn) ? found : undefined;

@@ -3,7 +3,7 @@
  * functions, because they take milliseconds to make and most commands never need them.
  */
 
-/** The most common case. */
+/** Fast path for printable ASCII, the most common case. */
 const PLAIN = /^[ -~]*$/;
 const HALF_WIDTH_KATAKANA = /^[\uFF61-\uFFDC]$/;
 
@@ -12,7 +12,7 @@ export function displayWidth(text: string): number {
   let width = 0;
   for (const { segment } of new Intl.Segmenter().segment(text)) {
     const [first = ''] = segment;
-    // Combining marks, joiners and variation selectors take none.
+    // Combining marks, joiners and variation selectors have zero width.
     if (!/^[\p{Mn}\p{Me}\p{Cf}\p{Cc}]$/u.test(first)) width += isWide(segment, first) ? 2 : 1;
   }
   return width;

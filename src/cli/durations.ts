@@ -27,7 +27,7 @@ export function roundedDuration(text: string): string {
   return shown.map(({ count, unit }) => `${count} ${unit}`).join(' ');
 }
 
-/** `option` is named if the text is wrong. */
+/** Parses a positive duration into milliseconds. `option` is used in the error message. */
 export function parseDuration(option: string, text: string): number {
   const ms = msIn(text);
   if (ms > 0) return ms;

@@ -1,4 +1,4 @@
-/** Standard input and files that people wrote. */
+/** Reads standard input and user-supplied text files. */
 import { readFileSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import { messageOf } from '../config/unknown-values.ts';
@@ -10,7 +10,7 @@ export async function readInput(): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** `-` or nothing is standard input. */
+/** Reads a text file, or standard input if `file` is `-` or omitted. */
 export async function readTextFile(file: string | undefined): Promise<string> {
   if (file !== undefined && file !== '-' && file !== '/dev/stdin') {
     try {
@@ -34,8 +34,8 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /**
- * Knows the encoding by the first two bytes: editors and shells on Windows add a byte order mark, and
- * some write UTF-16.
+ * Detects the encoding from the first two bytes: Windows editors and shells add a byte order mark,
+ * and some write UTF-16.
  */
 export function decoderFor([first, second]: Uint8Array): TextDecoder {
   const isLittle = (first === 0xff && second === 0xfe) || second === 0;
@@ -43,7 +43,7 @@ export function decoderFor([first, second]: Uint8Array): TextDecoder {
   return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal: true });
 }
 
-/** The file that an option names. */
+/** Reads the file named by an option. Errors mention the option. */
 export function readNamed(option: string, file: string): string {
   try {
     const bytes = readFileSync(file);

@@ -1,4 +1,4 @@
-/** The commands for keys, as the help shows them. */
+/** Declares the key commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import { declare, runs } from './command-tree.ts';
 

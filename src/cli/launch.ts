@@ -1,4 +1,4 @@
-/** Every entry into the CLI. `npm run build` bundles the rest of it into `dist/cli`. */
+/** The launcher shared by all CLI entry points. The build bundles the rest into `dist/cli`. */
 import { cachedRequire } from '../process/cached-require.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 import type * as Start from './start.ts';
@@ -6,7 +6,7 @@ import type * as Start from './start.ts';
 const { fileURLToPath } = process.getBuiltinModule('url');
 const DIST = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The files in `aliases` name the command for which they stand in a checkout. */
+/** Starts the CLI. The checkout scripts in `aliases` pass the command that they stand for. */
 export function launchCli(alias?: string): void {
   keepDebuggerClosed();
   const load = cachedRequire(`${DIST}cli`, `${DIST}compile-cache`);

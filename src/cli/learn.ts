@@ -56,7 +56,7 @@ export async function learn(name: string | undefined, options: LearnOptions): Pr
   }
 }
 
-/** For help and completion. */
+/** Adds the scenarios to the command's help and shell completion. */
 export function listScenarios(command: StrictCommand): void {
   command.registeredArguments[0]?.choices(NAMES);
   command.addHelpText(
@@ -75,7 +75,7 @@ To cause single faults: synod fault --help`,
   );
 }
 
-/** Throws `UsageError`. */
+/** Validates the arguments of `synod learn`. Throws `UsageError` if they are invalid. */
 export function requestOf(name: string | undefined, options: LearnOptions): LearnRequest {
   const { data, force = false, lang, print = false, save } = options;
   if (name !== undefined && !NAMES.includes(name)) {

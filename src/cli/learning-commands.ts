@@ -5,7 +5,7 @@ import { type StrictCommand, StrictOption } from '../process/command-line/strict
 import { declare } from './command-tree.ts';
 import type { LearnOptions } from './learn.ts';
 
-/** The arguments follow from the usage. `fault-actions.ts` gives them their meaning. */
+/** A fault subcommand. Its arguments are derived from `usage`, and parsed in `fault-actions.ts`. */
 type FaultDeclaration = readonly [
   usage: string,
   summary: string,
@@ -145,7 +145,7 @@ function declareFault(
   [usage, summary, example, description]: FaultDeclaration,
 ): StrictCommand {
   const [name = '', ...words] = usage.toLowerCase().split(' ');
-  // commander only counts them, and wants the required ones first.
+  // commander only counts the arguments, and needs the required ones first.
   const parameters = [
     ...words.filter((word) => !word.startsWith('[')).map((word) => `<${word}>`),
     ...words.filter((word) => word.startsWith('[')).map((word) => word.replace(/]*$/, ']')),

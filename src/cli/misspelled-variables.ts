@@ -1,9 +1,9 @@
-/** With `SYNOD_ENDPOINT`, a command would go to a cluster on this machine, and say nothing. */
+/** Catches typos like `SYNOD_ENDPOINT`, which would silently send commands to the local cluster. */
 import { nearestName } from '../config/nearest-name.ts';
 
 const KNOWN = ['ENDPOINTS', 'CONTEXT', 'TIMEOUT', 'TOKEN_FILE', 'CACERT', 'CERT', 'CERT_KEY'];
 
-/** Only warns, and only of names that are close: the shell may also have the settings of a replica. */
+/** Warns only about near misses, because the environment may also hold a replica's settings. */
 export function variableWarnings(environment: NodeJS.ProcessEnv): readonly string[] {
   return Object.keys(environment).flatMap((variable) => {
     const [, name] = /^SYNOD_(.+)/.exec(variable) ?? [];

@@ -1,12 +1,12 @@
 /** Options that cannot be honoured together. */
 import { UsageError } from '../process/exit-status.ts';
 
-/** `dryRun` is `--dry-run`. */
+/** Converts an option name to its flag: `dryRun` becomes `--dry-run`. */
 export function flagOf(name: string): string {
   return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 
-/** Refuses `name` beside any of `others`. */
+/** Throws if the option `name` is combined with any of `others`. */
 export function refuseBeside<Options extends object>(
   options: Options,
   name: keyof Options & string,

@@ -16,7 +16,7 @@ const GAP = '  ';
 type Colour = 'bold' | 'red' | 'green';
 const CODES: Readonly<Record<Colour, string>> = { bold: BOLD, red: RED, green: GREEN };
 
-/** What is written to: `process.stdout`, or a test. */
+/** An output stream: `process.stdout`, `process.stderr` or a test double. */
 export interface Sink {
   readonly isTTY?: boolean | undefined;
   readonly columns?: number | undefined;
@@ -29,7 +29,7 @@ export class Output {
   readonly #notes: Sink;
   readonly #isColoured: boolean;
 
-  /** `environment`: `NO_COLOR` of any length but 0 turns colours off. */
+  /** A non-empty `NO_COLOR` in `environment` turns colours off. */
   constructor(data: Sink, notes: Sink, environment: Readonly<Record<string, string | undefined>>) {
     this.#data = data;
     this.#notes = notes;
@@ -37,17 +37,17 @@ export class Output {
     this.#isColoured = data.isTTY === true && noColour === '' && terminal !== 'dumb';
   }
 
-  /** People read the data, not a program. */
+  /** Whether standard output is a terminal. */
   get isTerminal(): boolean {
     return this.#data.isTTY === true;
   }
 
-  /** People see the notes. */
+  /** Whether standard error is a terminal. */
   get hasNotesOnTerminal(): boolean {
     return this.#notes.isTTY === true;
   }
 
-  /** Resolves when there is room for more, so that a slow reader does not fill the memory. */
+  /** Writes data with backpressure, so that a slow reader does not exhaust memory. */
   async bytes(bytes: string | Uint8Array): Promise<void> {
     if (this.#data.write(this.isTerminal ? onTerminal(Buffer.from(bytes).toString()) : bytes))
       return;
@@ -60,12 +60,12 @@ export class Output {
     this.#data.write(`${this.isTerminal ? onTerminal(text) : text}\n`);
   }
 
-  /** A name or a value in a list, where it must not begin another line or column. */
+  /** Escapes a name or value so that it cannot start a new line or column. */
   cell(text: string): string {
     return this.isTerminal ? printable(text) : text.replaceAll(/[\t\n]/g, printable);
   }
 
-  /** One line: columns for a program, or parts of a sentence for people. */
+  /** Prints one line of fields, separated by spaces on a terminal and by tabs otherwise. */
   fields(...fields: readonly string[]): void {
     this.line(this.#joined(fields));
   }
@@ -80,13 +80,13 @@ export class Output {
     this.line(JSON.stringify(value));
   }
 
-  /** A duration of the API: rounded for people, exact for programs. */
+  /** Formats an API duration: rounded on a terminal, exact otherwise. */
   duration(value: unknown): string {
     const text = wordOf(value);
     return this.isTerminal ? roundedDuration(text) : text;
   }
 
-  /** A write succeeded. */
+  /** Reports a successful write, with its revision and elapsed time. */
   done(revision: number, startMs: number, ...details: readonly string[]): void {
     const ms = (performance.now() - startMs).toFixed(1);
     this.fields('ok', ...details, `revision ${revision}`, `${ms} ms`);
@@ -97,7 +97,7 @@ export class Output {
     for (const line of this.#lines(pairs)) this.line(line);
   }
 
-  /** `hasHead: false` is for the further pages of a long table. */
+  /** Prints a table. Pass `hasHead: false` for the pages after the first. */
   table(
     head: readonly string[],
     rows: readonly (readonly string[])[],
@@ -121,7 +121,7 @@ export class Output {
     return this.#isColoured ? `${CODES[colour]}${text}${PLAIN}` : text;
   }
 
-  /** For people, and no part of the data. */
+  /** Prints a message for the user on standard error, apart from the data. */
   note(text: string): void {
     this.#notes.write(`${this.hasNotesOnTerminal ? onTerminal(text) : text}\n`);
   }

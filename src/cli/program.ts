@@ -38,10 +38,10 @@ const GROUPS: readonly [string, (program: StrictCommand, calledAs: CalledAs) => 
   ['Learning:', addLearningCommands],
 ];
 
-/** These only print, so they have nothing left to do when a reader such as `head` has left. */
+/** Commands that only print, and so can exit once a reader such as `head` closes the pipe. */
 const PRINTERS = new Set(['get', 'ls', 'history', 'watch', 'log', 'events']);
 
-/** With the `firstWord` of a command line, it leaves out the groups after the one of that command. */
+/** Builds the command tree. With `firstWord`, stops after the group that has that command. */
 export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string): StrictCommand {
   const program = new StrictCommand('synod')
     .usage('COMMAND [ARGUMENTS] [OPTIONS]')
@@ -52,7 +52,7 @@ export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string)
         const text = Help.prototype.formatHelp.call(helper, command, helper);
         return command.parent === null ? withOptionsLast(text) : text;
       },
-      // Of several forms, the first is enough in a list.
+      // The command list shows only the first of several usage forms.
       subcommandTerm: (command) => `${command.name()} ${command.usage().split(' | ')[0]}`.trim(),
       styleTitle: (title) => title.replace('Global Options', 'Common options'),
     })
@@ -61,7 +61,7 @@ export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string)
     })
     .helpCommand(false);
   addGlobalOptions(program);
-  // What users of etcd, Consul and Redis type.
+  // Hints for commands that users of etcd, Consul and Redis type out of habit.
   program.advice
     .set('keys', 'to list keys:  synod ls PREFIX')
     .set('endpoint', 'to check the replicas:  synod status, or synod health')
@@ -98,7 +98,7 @@ export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string)
   return program.addHelpText('after', EXAMPLES);
 }
 
-/** Whoever asks for help wants to know the commands first. */
+/** Moves the options to the end of the help, so that the commands come first. */
 function withOptionsLast(help: string): string {
   const parts = help.trimEnd().split('\n\n');
   const at = parts.findIndex((part) => part.startsWith('Options:'));
@@ -138,7 +138,7 @@ export function runCli(words: readonly string[], calledAs: CalledAs): Promise<vo
   return runProgram('synod', () => runCommand(program, words));
 }
 
-/** Throws `UsageError` if the words are wrong. */
+/** Parses and runs a command line. Throws `UsageError` if it is invalid. */
 export async function runCommand(program: StrictCommand, words: readonly string[]): Promise<void> {
   if (words[0] === 'complete') {
     return (await import('./completion.ts')).completeWith(program, words);

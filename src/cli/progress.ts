@@ -1,4 +1,4 @@
-/** Shows how far long work has come: a line that changes on a terminal, and one now and then elsewhere. */
+/** Progress reporting: a line updated in place on a terminal, and an occasional line otherwise. */
 import type { Output } from './output.ts';
 
 const TERMINAL_MS = 200;
@@ -9,7 +9,7 @@ const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'];
 export interface Work {
   /** What is counted, such as `keys`. `bytes` are shown in larger units. */
   readonly unit: string;
-  /** `undefined` if nobody knows. */
+  /** The total amount of work, if known. */
   readonly total?: number | undefined;
 }
 
@@ -34,7 +34,7 @@ export class Progress {
     else this.#out.note(text);
   }
 
-  /** Removes the line that changes. */
+  /** Clears the progress line. */
   end(): void {
     if (this.#out.hasNotesOnTerminal) this.#out.progress('');
   }

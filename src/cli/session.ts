@@ -1,6 +1,6 @@
 /**
- * What every client command shares: the connection to the cluster, the output, and what becomes of
- * errors. Its settings come from options, and from variables of the environment.
+ * State shared by all client commands: the cluster connection, output and error reporting. It is
+ * configured from options and environment variables.
  */
 import { type Client, connect, pagesOf, SynodError } from '../client/client.ts';
 import { unsent } from '../client/attempt.ts';
@@ -28,7 +28,7 @@ export interface SessionOptions extends DestinationOptions {
   readonly timeout?: string;
   readonly json?: boolean;
   readonly curl?: boolean;
-  /** Only of the commands that write. */
+  /** Only write commands have `--idempotency-key`. */
   readonly idempotencyKey?: string;
 }
 
@@ -39,18 +39,18 @@ export type Send<Result, More = object> = (
 ) => Promise<Result>;
 
 export interface Write {
-  /** Given by the user, to repeat an earlier write. */
+  /** An idempotency key that the user supplied to retry an earlier write. */
   readonly idempotencyKey?: string | undefined;
-  /** Begins the message when it failed: `not written`. */
+  /** The prefix of the failure message, such as `not written`. */
   readonly undone: string;
   /** The command that shows whether a write happened. Without it, the advice is to repeat it. */
   readonly check?: readonly string[];
 }
 
 const DEFAULT_TIMEOUT_MS = 10_000;
-/** While every replica refuses connections. A cluster that is just starting may need a moment. */
+/** How long to retry while all replicas refuse connections, in case the cluster is starting. */
 const REFUSED_MS = 2_000;
-/** To find out the number of a replica, for a message. */
+/** Timeout for looking up a replica's id for an error message. */
 const NAME_MS = 300;
 const SAFE = 'it is safe to repeat this';
 const REFUSALS = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'EHOSTUNREACH', 'ENETUNREACH']);
@@ -76,25 +76,25 @@ export class Session {
   readonly out: Output;
   readonly options: SessionOptions;
   readonly endpoints: readonly string[];
-  /** `undefined` if none is used. */
+  /** The context in use, if any. */
   readonly context: Context | undefined;
   readonly timeoutMs: number;
   readonly hasDefaultTimeout: boolean;
   readonly tokenFile: string | undefined;
   readonly #credentials: Credentials;
   #client: Client | undefined;
-  /** Gives up early if every replica refuses connections. */
+  /** The client for short requests. It gives up early if every replica refuses connections. */
   #asker: Client | undefined;
   /** Where the last request went. */
   #lastEndpoint = '';
   /** The `Idempotency-Key` of the last write. */
   #lastKey = '';
-  /** The endpoints that refused a connection, after the last one that did not. */
+  /** The endpoints that have refused a connection since the last response. */
   readonly #unreachable = new Set<string>();
   #refusedUntilMs = 0;
   /** `#refusedUntilMs` of the last outage that was reported. */
   #notedMs = 0;
-  /** An attempt of the present request got further than a refused connection. */
+  /** Whether any attempt of the current request may have reached a replica. */
   #mayHaveArrived = false;
   #wasReached = false;
   #nobodyAnswers = new AbortController();
@@ -122,34 +122,34 @@ export class Session {
     return this.options.json === true;
   }
 
-  /** For a connection to another port of the cluster. */
+  /** Returns the TLS settings and token, for connecting to another port of the cluster. */
   secrets(): { readonly tls: ReturnType<Opened['tls']>; readonly token: string | undefined } {
     const { tls, token } = this.#credentials.open();
     return { tls: tls(), token: token?.() };
   }
 
-  /** The CLI only prints its request. */
+  /** Whether `--curl` is set, so the request is printed instead of sent. */
   get isCurl(): boolean {
     return this.options.curl === true;
   }
 
-  /** Any request of this command got as far as a connection. */
+  /** Whether any request of this command has connected to a replica. */
   get wasReached(): boolean {
     return this.#wasReached || this.#mayHaveArrived;
   }
 
-  /** For what lasts long, such as a watch or a lock. It survives the restart of a cluster. */
+  /** The client for long-running work such as watches and locks. It survives a cluster restart. */
   get client(): Client {
     this.#client ??= this.connectTo(this.endpoints);
     return this.#client;
   }
 
-  /** Releases what a command holds, also one that failed. Otherwise it would be renewed for ever. */
+  /** Releases the command's locks and leases, even after a failure, or they would renew forever. */
   async close(): Promise<void> {
     await this.#client?.close();
   }
 
-  /** `givesUp`: if every replica refuses connections for a while. */
+  /** With `givesUp`, the client fails once every replica has refused connections for a while. */
   connectTo(endpoints: readonly string[], { givesUp = false } = {}): Client {
     const credentials = this.#credentials.open();
     return connect(endpoints, {
@@ -178,14 +178,14 @@ export class Session {
     return this.reach(() => send(this.#asking(), { signal: this.#nobodyAnswers.signal }));
   }
 
-  /** All pages of a list. They are of one revision, whichever replicas send them. */
+  /** Iterates over a listing's pages, all at one revision whichever replicas serve them. */
   pages<Page extends { readonly next?: string | null }>(
     send: Send<Page, { readonly cursor: string | undefined }>,
   ): AsyncIterable<Page> {
     return pagesOf((cursor) => this.read((client, call) => send(client, { ...call, cursor })));
   }
 
-  /** Says whether the write may have happened if it fails. */
+  /** Sends a write. On failure, the error says whether the write may have been applied. */
   async write<Result>(
     write: Write,
     send: Send<Result, Pick<Write, 'idempotencyKey'>>,
@@ -210,12 +210,12 @@ export class Session {
     return this.#asker;
   }
 
-  /** Explains it if no replica can be reached. `hasKey`: the user gave an `Idempotency-Key`. */
+  /** Runs `send`, explaining an unreachable cluster. `hasKey`: the user gave an idempotency key. */
   async reach<T>(send: () => Promise<T>, hasKey = false): Promise<T> {
     this.#wasReached = this.wasReached;
     this.#mayHaveArrived = false;
     if (this.#nobodyAnswers.signal.aborted) {
-      // The next backup of a schedule may find the replicas again.
+      // Reset after giving up, since the next scheduled backup may reach the replicas again.
       this.#nobodyAnswers = new AbortController();
       this.#unreachable.clear();
     }
@@ -223,7 +223,7 @@ export class Session {
       return await send();
     } catch (error) {
       if (!(error instanceof SynodError) || !this.#isNobodyThere()) throw error;
-      // With the user's key, the client also doubts what earlier commands did.
+      // With a user's idempotency key, the outcome is unknown even if this command sent nothing.
       const isUndone = error.outcome === 'not_applied' || (hasKey && !this.#mayHaveArrived);
       if (isUndone) throw this.#nobody();
       throw error;
@@ -267,7 +267,7 @@ export class Session {
     this.#unreachable.add(endpoint);
   }
 
-  /** Called instead of an attempt. */
+  /** Aborts before an attempt if all replicas have refused connections for `REFUSED_MS`. */
   #endIfNobodyIsThere({ signal }: PlainRequest): void {
     if (!this.#isNobodyThere() || performance.now() < this.#refusedUntilMs) return;
     if (signal) unsent.add(signal);
@@ -275,7 +275,7 @@ export class Session {
     throw new Error('every replica refuses connections');
   }
 
-  /** A command that would wait for ever must not look as if it worked. */
+  /** Warns once per outage, so a command that retries forever does not seem to be working. */
   #noteIfNobodyIsThere(): void {
     if (!this.#isNobodyThere() || performance.now() < this.#refusedUntilMs) return;
     if (this.#notedMs !== this.#refusedUntilMs)
@@ -313,7 +313,7 @@ export class Session {
     });
   }
 
-  /** `replica 2`, if a replica says at once who has this address. */
+  /** Names an endpoint, such as `replica 2`. Falls back to the URL if the lookup is slow. */
   async #replicaAt(endpoint: string): Promise<string> {
     const ask = async (one: string): Promise<string> => {
       const { members } = await this.connectTo([one]).cluster.status({ timeoutMs: NAME_MS });
@@ -368,7 +368,7 @@ function isRefused(error: unknown): boolean {
   return reason instanceof Error && 'code' in reason && REFUSALS.has(String(reason.code));
 }
 
-/** `undone` begins the message. */
+/** Maps a client error to a message and exit status. `undone` is the message's prefix. */
 export function failureOf(error: SynodError, undone: string): CommandError {
   const { code, outcome, retryable, status } = error;
   const detail = error.detail.replace('GET /v1/access/self', '"synod access self"');
@@ -398,7 +398,7 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   return retryable ? failed(EXIT.notDone, undefined, [SAFE]) : failed(EXIT.failed);
 }
 
-/** The port for peers answers with a `reason`. All problems of the API have a `code`. */
+/** Detects a wrong port: peer port errors have a `reason`, and API errors always have a `code`. */
 function isFromOtherPort({ code, problem, status }: SynodError): boolean {
   return code === `status_${status}` && (status === 404 || 'reason' in problem);
 }

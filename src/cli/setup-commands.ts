@@ -1,4 +1,4 @@
-/** The commands that set up a cluster and remember it, as the help shows them. */
+/** Declares `synod init` and `synod context`, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import type * as ContextCommands from './cluster/context.ts';
 import { declare, type Declaration, runs, runsAlone } from './command-tree.ts';

@@ -1,4 +1,4 @@
-/** Words as a shell takes them back. */
+/** Quotes arguments for a POSIX shell. */
 
 const PLAIN = /^[\w@%+=:,./-]+$/;
 

@@ -9,7 +9,7 @@ export interface TlsFiles {
   readonly key?: string | undefined;
 }
 
-/** How the user named each file. */
+/** The option or variable that named each file, for error messages. */
 export type TlsNames = Readonly<Record<keyof TlsFiles, string>>;
 
 interface TlsTexts {
@@ -19,8 +19,8 @@ interface TlsTexts {
 }
 
 /**
- * Refuses files that cannot be used. A connection would fail later with an error that names no
- * file, or that blames the certificate of the replica. A string for `named` begins the options.
+ * Reads and validates the TLS files up front. A connection would fail later with an error that
+ * names no file, or blames the replica's certificate. A string `named` is the options' prefix.
  */
 export function readTlsFiles({ cacert, cert, key }: TlsFiles, named: string | TlsNames): TlsTexts {
   const names =

@@ -1,6 +1,6 @@
 /**
- * Finds arguments and variables that are not UTF-8. Node puts U+FFFD in place of such bytes, so only
- * the system can tell them from a U+FFFD that was meant.
+ * Finds arguments and environment variables that are not UTF-8. Node replaces invalid bytes with
+ * U+FFFD, so only the raw bytes from the OS can tell them from an intended U+FFFD.
  */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ const ADVICE = [
   'put such an argument of a COMMAND into a script, and rename such a file',
 ];
 
-/** `words` are the last arguments of this process. */
+/** Rejects arguments that are not UTF-8. `words` must be the tail of this process's arguments. */
 export function refuseUndecoded(words: readonly string[]): void {
   if (!words.some((word) => word.includes(REPLACEMENT))) return;
   const given = isFromNpx() ? undefined : originals('cmdline')?.slice(-words.length);
@@ -25,7 +25,7 @@ export function refuseUndecoded(words: readonly string[]): void {
   );
 }
 
-/** Their names. */
+/** Returns the names of the environment variables that are not valid UTF-8. */
 export function undecodedVariables(): readonly string[] {
   const suspects = Object.entries(process.env).filter(([, text]) => text?.includes(REPLACEMENT));
   const given = suspects.length === 0 ? [] : originals('environ');
@@ -34,7 +34,7 @@ export function undecodedVariables(): readonly string[] {
 }
 
 function isChanged(text: string | undefined, original: Buffer | undefined): boolean {
-  // Windows has text, not bytes.
+  // Windows passes arguments and variables as Unicode, not as bytes.
   if (text?.includes(REPLACEMENT) !== true || process.platform === 'win32') return false;
   return original === undefined || !isUtf8(original);
 }
@@ -44,7 +44,7 @@ function isFromNpx(): boolean {
   return /^["']?synod\b/.test(process.env['npm_lifecycle_script'] ?? '');
 }
 
-/** `undefined` where there is no /proc. */
+/** Reads the raw arguments or environment. Returns `undefined` on systems without /proc. */
 function originals(file: 'cmdline' | 'environ'): readonly Buffer[] | undefined {
   try {
     const all = readFileSync(`/proc/self/${file}`, 'latin1').split('\0').slice(0, -1);

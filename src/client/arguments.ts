@@ -1,23 +1,23 @@
 /**
- * Checks what JavaScript passes, where no compiler does. Nothing is converted by a guess, and no
- * option is ignored. Whether a number is in range is left to the server.
+ * Runtime argument checks, for JavaScript callers that have no compiler. Values are never coerced
+ * by guessing, and no option is ignored. Range checks are left to the server.
  */
 import { textOf } from './bytes.ts';
 
 export interface Kind {
-  /** Completes "it must be ...". */
+  /** Describes the expected type, for the error message "... must be ...". */
   readonly wanted: string;
   readonly accepts: (value: unknown) => boolean;
 }
 
-/** The kind of each option. */
+/** The runtime type check for each option. */
 export type Kinds<Options = Record<string, unknown>> = Readonly<Record<keyof Options, Kind>>;
 
 export function kind(wanted: string, accepts: Kind['accepts']): Kind {
   return { wanted, accepts };
 }
 
-/** Unlike `instanceof`, this is also right for objects of another frame, or of Jest. */
+/** Returns the class tag. Unlike `instanceof`, it works across frames and in Jest's sandbox. */
 function classOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
@@ -30,18 +30,18 @@ export function isBytes(value: unknown): value is Uint8Array {
   return classOf(value) === 'Uint8Array';
 }
 
-/** UTF-8 has no form for half a surrogate pair. */
+/** Accepts strings without lone surrogates, which UTF-8 cannot encode. */
 export function isText(value: unknown): value is string {
   return typeof value === 'string' && !/\p{Surrogate}/u.test(value);
 }
 
-/** Digits in a string count, as they come from the environment or a URL. */
+/** Accepts numbers, and also digit strings, as they come from the environment or a URL. */
 export function isNumeric(value: unknown): boolean {
   if (typeof value === 'string') return /^[-+]?\d+$/.test(value);
   return typeof value === 'bigint' || Number.isFinite(value);
 }
 
-/** A name goes into a URL as `String` writes it, which is also right for numbers and most Buffers. */
+/** Names go into URLs through `String()`, which also works for numbers and most Buffers. */
 function isName(value: unknown): boolean {
   if (!isBytes(value)) return isText(value) || isNumeric(value);
   return String(value) === textOf(value) && !textOf(value).includes('\uFFFD');
@@ -62,7 +62,7 @@ export function oneOf(...words: readonly string[]): Kind {
   return kind(`one of ${words.join(' ')}`, (value) => words.some((word) => word === value));
 }
 
-/** `what` begins the message: `put: the value`. */
+/** Throws a `TypeError` on a mismatch. `what` starts the message, such as `put: the value`. */
 export function check(what: string, value: unknown, { accepts, wanted }: Kind): void {
   if (!accepts(value)) throw new TypeError(`${what} must be ${wanted}, not ${described(value)}`);
 }
@@ -85,7 +85,7 @@ export function checkOptions(call: string, options: unknown, kinds: Kinds, noun 
   }
 }
 
-/** The words of etcd, Consul and Redis, and ours for them. */
+/** Maps option names from etcd, Consul and Redis to ours, for hints in error messages. */
 const FOREIGN: readonly (readonly [RegExp, string])[] = [
   [/^(ifnotexists|nx)$/i, 'ifAbsent: true'],
   [/^(ifabsent|ifnotexists|nx)$/i, 'ifRevision: 0'],
@@ -107,7 +107,7 @@ function adviceFor(name: string, names: readonly string[]): string {
   return `; use ${right}${right.endsWith('Ms') ? ', in milliseconds' : ''}`;
 }
 
-/** Never shows a string, which may be a secret. */
+/** Describes a value for an error message. Never quotes a string, which may be a secret. */
 function described(value: unknown): string {
   if (typeof value === 'string') {
     return isText(value) ? 'this string' : 'text that is not valid Unicode (half a surrogate pair)';
@@ -136,7 +136,7 @@ export function argument(what: string, wanted: Kind): Check {
   return (call, value) => check(`${call}: ${what}`, value, wanted);
 }
 
-/** An object that may be left out, like each of its fields. */
+/** Checks an options object. The object and all of its fields are optional. */
 export function options(kinds: Kinds, noun?: string): Check {
   return (call, value = {}) => checkOptions(call, value, kinds, noun);
 }

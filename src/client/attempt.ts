@@ -1,24 +1,24 @@
-/** One attempt of a request at one replica, and what its failure means. */
+/** Classifies the failure of a single request attempt against one replica. */
 import type { Cutoff } from './cutoff.ts';
 import type { Failure, Outcome } from './errors.ts';
 import { isObject, type JsonObject } from './json.ts';
 import type { BufferedResponse } from './responses.ts';
 
-/** `outcome` is that of this attempt alone. */
+/** A failed attempt. `outcome` covers this attempt only, not earlier ones. */
 export interface Failed extends Failure {
   /** No response arrived. */
   readonly isSilent: boolean;
-  /** How long the server wants to be left alone. */
+  /** How long the server asked the client to wait before retrying. */
   readonly retryAfterMs: number;
 }
 
 /**
- * The signals of the attempts that have no connection yet, so that nothing of them was sent. Only the
- * `fetch` of tls.ts tells this.
+ * The signals of attempts that have not connected yet, and so have sent nothing. Only the `fetch`
+ * in tls.ts tracks this.
  */
 export const unsent = new WeakSet<AbortSignal>();
 
-/** Nothing was sent if a connection failed with one of these. Browsers do not tell. */
+/** Connection error codes that mean nothing was sent. Browsers do not expose them. */
 const NEVER_CONNECTED: ReadonlySet<unknown> = new Set([
   'ECONNREFUSED',
   'EHOSTUNREACH',
@@ -28,14 +28,14 @@ const NEVER_CONNECTED: ReadonlySet<unknown> = new Set([
   'UND_ERR_CONNECT_TIMEOUT',
   'ConnectionRefused',
 ]);
-/** These two only happen in a handshake. Other errors of TLS can also come after the request. */
+/** Certificate errors occur only in the handshake. Other TLS errors can follow the request. */
 const BAD_CERTIFICATE = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
 const OWN_CERTIFICATE = /alert (certificate|bad certificate|unsupported certificate|unknown ca)/;
-/** OpenSSL says this of a response in plain text. Its code depends on who opened the connection. */
+/** OpenSSL's message for a plaintext response. The error code varies with who connected. */
 const NO_TLS = /:wrong version number:/;
 const MS_PER_S = 1000;
 
-/** The connection failed, or the time for the attempt was over. */
+/** Classifies an attempt that timed out or whose connection failed. */
 export function failureOf(
   error: unknown,
   { cutoff, endpoint, limitMs }: { cutoff: Cutoff; endpoint: string; limitMs: number },
@@ -76,8 +76,8 @@ function isLater(error: unknown): boolean {
 }
 
 /**
- * The server refused the request. `isFirst`: nobody can have sent it before this call, so that only
- * the outcome of the attempt counts.
+ * Classifies an error response. `isFirst` means the request cannot have been sent before this call,
+ * so only this attempt's outcome counts.
  */
 export function refusalOf(response: BufferedResponse, endpoint: string, isFirst: boolean): Failed {
   const { revision, status } = response;

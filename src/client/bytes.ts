@@ -1,6 +1,6 @@
-/** Bytes as text and in base64, with what every platform has. */
+/** UTF-8 and base64 conversions, using only APIs that every platform has. */
 
-/** In bytes: `String.fromCharCode` takes a limited number of arguments. */
+/** Chunk size in bytes, because `String.fromCharCode` takes a limited number of arguments. */
 const PIECE = 8192;
 
 export function bytesOf(value: string | Uint8Array): Uint8Array {
@@ -24,7 +24,7 @@ export function toBase64Url(bytes: Uint8Array): string {
   return toBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/** Takes both alphabets, with or without padding. */
+/** Decodes base64 or base64url, with or without padding. */
 export function fromBase64(text: string): Uint8Array {
   const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
   return Uint8Array.from(binary, (character) => character.charCodeAt(0));

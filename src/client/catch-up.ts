@@ -1,4 +1,4 @@
-/** How far a member has got with catching up, as the CLI and the web UI show it. */
+/** A member's catch-up progress, as shown by the CLI and the web UI. */
 import type { Member, MemberReport } from './routes/cluster.ts';
 
 export type CatchUp =
@@ -10,7 +10,7 @@ export type CatchUp =
       readonly expectedBytes: number | undefined;
     };
 
-/** `undefined` if the member is not known to be catching up. */
+/** Returns a member's progress, or `undefined` if it is not known to be catching up. */
 export function catchUpOf(
   member: Member,
   members: readonly Member[],
@@ -28,7 +28,7 @@ export function catchUpOf(
   return { type: 'slots', slot: member.appliedUpTo, goal };
 }
 
-/** A replica that has lost its state reports nothing, so the sender of its snapshot has to. */
+/** A replica that lost its state sends no report, so use the snapshot sender's report. */
 function snapshotSentTo(member: Member, reports: readonly MemberReport[]): CatchUp | undefined {
   for (const { id, report } of reports) {
     for (const { bytes, direction, expectedBytes, peer, slot } of report?.transfers ?? []) {

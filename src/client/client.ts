@@ -115,9 +115,9 @@ const TIMEOUT_MS = 10_000;
 /** The server remembers the responses to writes of these routes. */
 const REMEMBERED = /^\/v1\/(kv|txn|compact|leases|locks)\b/;
 
-/** Without endpoints: connects as `SYNOD_ENDPOINTS` and the other variables of the CLI say. */
+/** Connects using `SYNOD_ENDPOINTS` and the CLI's other environment variables. */
 export function connect(options?: ConnectOptions): Client;
-/** `endpoints` are the URLs of the replicas. One is enough, but more survive its end. */
+/** `endpoints` are the replicas' URLs. One is enough, but more allow failover. */
 export function connect(endpoints: string | readonly string[], options?: ConnectOptions): Client;
 export function connect(
   first?: string | readonly string[] | ConnectOptions,
@@ -125,7 +125,7 @@ export function connect(
 ): Client {
   if (typeof first === 'string') return new Client([first], options ?? {});
   if (isList(first)) return new Client(first, options ?? {});
-  // An explicit `undefined` is a variable that was not set.
+  // An explicit `undefined` is rejected: it probably comes from an unset variable.
   const isAlone = arguments.length === 0 || (isRecord(first) && options === undefined);
   if (!isAlone) check('connect: the first argument', first, URLS);
   const foreign = ['hosts', 'endpoints', 'servers', 'url'].find((name) => name in (first ?? {}));
@@ -164,7 +164,7 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
 }
 
 export class Client extends Store implements AsyncDisposable {
-  /** These six have a call for each route: one request each, and the JSON of the API as it is. */
+  /** The six low-level APIs: one method per route, each one request that returns the raw JSON. */
   readonly kv: Methods<typeof KV>;
   readonly leases: Methods<typeof LEASES>;
   readonly locks: Methods<typeof LOCKS>;
@@ -201,8 +201,8 @@ export class Client extends Store implements AsyncDisposable {
   }
 
   /**
-   * Any request of the API. `path` is percent-encoded and has no query. Throws for every status from
-   * 400 on, and moves on to another replica as all other calls do.
+   * Sends an arbitrary API request. `path` is percent-encoded and has no query. Throws on status
+   * 400 and above, and fails over to another replica like every other call.
    */
   async request(
     method: string,
@@ -221,7 +221,7 @@ export class Client extends Store implements AsyncDisposable {
     return this.#requests.ask(writeRequest(method, path, write, options));
   }
 
-  /** The response as it arrives, for long ones. The time limits end with its headers. */
+  /** Streams a long response. Timeouts apply only until the headers arrive. */
   async open(path: string, options: RequestOptions = {}): Promise<StreamedResponse> {
     check('open: the path', path, PATH);
     checkOptions('open', options, OPEN);
@@ -236,7 +236,7 @@ export class Client extends Store implements AsyncDisposable {
     return this.#requests.close();
   }
 
-  /** For `await using`. */
+  /** Closes the client at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

@@ -1,4 +1,4 @@
-/** A command of `GET /v1/log` in a few words, for the CLI and the web UI. */
+/** Summarizes a command from `GET /v1/log`, for the CLI and the web UI. */
 import { isObject, type JsonObject } from './json.ts';
 
 const SHOWN_ACTIONS = 3;
@@ -29,7 +29,7 @@ function bytesText(json: JsonObject, name: string): string | undefined {
   return typeof coded === 'string' ? `base64:${coded}` : undefined;
 }
 
-/** The log does not say which branch was taken, so these are the actions of both. */
+/** Lists the actions of both branches, because the log does not record which one ran. */
 function actionsText(transaction: JsonObject): string | undefined {
   const actions = actionsIn(transaction);
   if (actions.length === 0) return undefined;

@@ -1,4 +1,4 @@
-/** Ends one attempt or one stream: when its time is over, or when one of the signals aborts. */
+/** Aborts an attempt or a stream when it times out, or when any of the given signals aborts. */
 export class Cutoff {
   readonly #controller = new AbortController();
   readonly #outer: readonly AbortSignal[];
@@ -15,8 +15,8 @@ export class Cutoff {
   }
 
   /**
-   * From now on. Replaces the limit that was set before; `undefined` removes it. `longerMs` is asked
-   * when the time is over, and can add to it once.
+   * Sets a timeout from now, replacing the previous one; `undefined` clears it. `longerMs` is
+   * called on expiry and can extend the timeout once.
    */
   limit(ms: number | undefined, longerMs?: () => number): void {
     clearTimeout(this.#timer);
@@ -28,7 +28,7 @@ export class Cutoff {
     this.#timer = ms === undefined ? undefined : setTimeout(over, ms);
   }
 
-  /** Rejects when this ends, even if the work does not notice: see tls.ts. */
+  /** Awaits `work`, but rejects on abort even if the work ignores the signal: see tls.ts. */
   async race<T>(work: Promise<T>): Promise<T> {
     const { signal } = this.#controller;
     let end: (() => void) | undefined;
@@ -44,13 +44,13 @@ export class Cutoff {
     }
   }
 
-  /** Nothing is left to end. */
+  /** Clears the timer and the listeners without aborting. */
   release(): void {
     clearTimeout(this.#timer);
     for (const signal of this.#outer) removeAbortListener(signal, this.#abort);
   }
 
-  /** Ends it now. */
+  /** Aborts immediately and cleans up. */
   end(): void {
     this.release();
     this.#abort();

@@ -1,10 +1,10 @@
 /**
- * Which replica gets the next request: the leader, where it is known, because every other replica
- * would only forward to it. Only URLs that the caller gave are ever asked, so that no response can
- * send a token elsewhere.
+ * Picks the replica for the next request: the leader if known, because the others would only
+ * forward to it. Only URLs supplied by the caller are used, so no response can redirect a token
+ * elsewhere.
  */
 
-/** A replica that did not answer is asked again after this time, or if all others fail too. */
+/** How long an unresponsive replica is skipped, unless all the others fail too. */
 const AVOIDED_MS = 5_000;
 
 export class Endpoints {
@@ -23,7 +23,7 @@ export class Endpoints {
     return this.#current;
   }
 
-  /** After a failure. `isSilent`: it did not answer at all. */
+  /** Fails over to the next endpoint. `isSilent` means this one did not respond at all. */
   leave(endpoint: string, isSilent: boolean): void {
     if (isSilent) this.#silentSinceMs.set(endpoint, performance.now());
     // Another request may have moved on already.
@@ -33,7 +33,7 @@ export class Endpoints {
     this.#current = others.find((one) => !this.#isAvoided(one)) ?? others[0] ?? endpoint;
   }
 
-  /** `leader` is the URL that a response named. */
+  /** Switches to the leader URL named in a response, if it is a known, responsive endpoint. */
   follow(leader: string | null): void {
     const found = leader === null ? undefined : this.all.find((one) => isSameOrigin(one, leader));
     if (found !== undefined && !this.#isAvoided(found)) this.#current = found;
@@ -45,7 +45,7 @@ export class Endpoints {
   }
 }
 
-/** Without a slash at its end. A path is kept, for a cluster behind a proxy. */
+/** Returns the base URL with no trailing slash. Keeps the path, for a cluster behind a proxy. */
 function baseOf(text: string): string {
   if (!isUrl(text) || !/^https?:/i.test(text)) {
     throw new TypeError(

@@ -2,7 +2,7 @@
 /** The settings in `SYNOD_*` variables, which `connect()` and the CLI read alike. */
 import type { ConnectOptions } from './options.ts';
 
-/** `SYNOD_KEY` is taken: `synod watch` gives it to its program. */
+/** Variables that name files. `SYNOD_KEY` is taken: `synod watch` passes it to its program. */
 export const FILE_VARIABLES = {
   tokenFile: 'SYNOD_TOKEN_FILE',
   cacert: 'SYNOD_CACERT',
@@ -22,7 +22,7 @@ const MS: Readonly<Record<string, number>> = {
   d: 86_400_000,
 };
 
-/** `NaN` if the text is not a duration. */
+/** Parses a duration such as `10s` into milliseconds. Returns `NaN` if it is invalid. */
 export function msIn(text: string): number {
   const [, amount = '', unit = ''] = /^(\d{1,12})(ms|s|m|h|d)$/.exec(text) ?? [];
   return Number(amount) * (MS[unit] ?? Number.NaN);
@@ -36,13 +36,13 @@ export function withScheme(endpoint: string, hasTls: boolean): string {
   return `${hasTls ? 'https' : 'http'}://${whole}${port === undefined ? `:${CLIENT_PORT}` : ''}`;
 }
 
-/** Splits a list with commas. An empty one means the local cluster. */
+/** Splits a comma-separated endpoint list. An empty list means the local cluster. */
 export function endpointsIn(list = ''): readonly string[] {
   const endpoints = list.split(',').map((one) => one.trim());
   return endpoints.some((one) => one !== '') ? endpoints.filter(Boolean) : LOCAL_ENDPOINTS;
 }
 
-/** Options that are given win over the variables. */
+/** Reads connection settings from the environment. Explicit options take precedence. */
 export function fromEnvironment(given: ConnectOptions): [readonly string[], ConnectOptions] {
   const { process } = globalThis;
   if (process?.getBuiltinModule === undefined) {
@@ -67,7 +67,7 @@ export function fromEnvironment(given: ConnectOptions): [readonly string[], Conn
   return [endpointsIn(process.env['SYNOD_ENDPOINTS']), options];
 }
 
-/** The file is read for each request. While it is being replaced, the last token stays in use. */
+/** Rereads the token file per request, keeping the last token while the file is being replaced. */
 function tokenOf(read: () => string | undefined): (() => string) | undefined {
   const first = read()?.trim();
   if (first === undefined) return undefined;
@@ -80,7 +80,7 @@ function tokenOf(read: () => string | undefined): (() => string) | undefined {
       const next = read()?.trim() ?? '';
       if (isToken(next)) token = next;
     } catch {
-      // The server says so if the last one is no longer valid.
+      // Keep the last token. The server rejects it if it is no longer valid.
     }
     return token;
   };

@@ -7,7 +7,7 @@ export type Outcome = 'not_applied' | 'applied' | 'unknown';
 
 export interface Failure {
   readonly code: string;
-  /** Explains the problem to people. */
+  /** A human-readable explanation of the problem. */
   readonly detail: string;
   readonly outcome: Outcome;
   readonly retryable: boolean;
@@ -42,7 +42,7 @@ export class SynodError extends Error {
   }
 }
 
-/** Somebody else was faster: read again, then decide. */
+/** A write's condition failed, usually due to a concurrent write. Read again before retrying. */
 export class ConditionFailed extends SynodError {
   override readonly name = 'ConditionFailed';
 
@@ -64,7 +64,7 @@ export class NotAllowed extends SynodError {
   override readonly name = 'NotAllowed';
 }
 
-/** The history that is needed is no longer kept: read the present, and continue from there. */
+/** The requested history is no longer kept. Read the current state and continue from there. */
 export class HistoryGone extends SynodError {
   override readonly name = 'HistoryGone';
 
@@ -96,11 +96,11 @@ export class UnknownOutcome extends SynodError {
 
 /** The caller's signal ended the call. `cause` is the reason that the signal gave. */
 export class Aborted extends SynodError {
-  /** The name that the platform uses for this. */
+  /** Matches the name of the platform's own abort errors. */
   override readonly name = 'AbortError';
 }
 
-/** The class for a response with this status and code. */
+/** Creates the error subclass that matches the failure's status and code. */
 export function errorOf(failure: Failure): SynodError {
   const { code, outcome, status } = failure;
   if (code === 'stale_fence' || code === 'lease_expired') return new LeaseLost(failure);

@@ -1,15 +1,15 @@
-/** Reads server-sent events, as far as Synod sends them. */
+/** Parses the subset of server-sent events that Synod sends. */
 import { Unavailable } from './errors.ts';
 import type { StreamedResponse } from './responses.ts';
 
 export interface ServerEvent {
-  /** `undefined` if there is only an id. */
+  /** The event type; `undefined` if the event carries only an id. */
   readonly event: string | undefined;
   readonly data: string;
   readonly id: string | undefined;
 }
 
-/** Two heartbeats of the server, and some time for the network. */
+/** Idle timeout: two server heartbeats, plus slack for the network. */
 const SILENCE_MS = 35_000;
 
 /** Throws `Unavailable` if the stream breaks, is ended by a signal, or is silent for too long. */
@@ -29,7 +29,7 @@ export async function* serverEventsIn(
   }
 }
 
-/** Turns pieces of text into events. A piece can end anywhere. */
+/** Incremental event parser. Input chunks may be split anywhere. */
 export class EventParser {
   #rest = '';
 

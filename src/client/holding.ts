@@ -1,17 +1,17 @@
-/** The life of a lease or a lock in this client. Its holder is told before it is released. */
+/** The client-side lifecycle of a lease or lock. The holder is notified before the release. */
 import { pause } from './cutoff.ts';
 import { LeaseLost, SynodError } from './errors.ts';
 import { Renewal } from './renewal.ts';
 import type { Holder, Request, Requests } from './requests.ts';
 import { LEASES } from './routes/leases.ts';
 
-/** How something is renewed and released. */
+/** How a lease or lock is renewed and released. */
 export interface HoldingOptions {
   readonly lease: string;
   readonly keepAlive: Request;
   readonly release: Request;
   readonly ttlMs: number;
-  /** When the request was sent that began it, or renewed it last. */
+  /** Send time of the request that granted or last renewed the lease. */
   readonly sentAtMs: number;
 }
 
@@ -59,7 +59,7 @@ export class Holding implements Holder {
     return (this.#released ??= this.#release());
   }
 
-  /** Releases the lock after the work. Work that has succeeded is not told: it knows. */
+  /** Runs the work, then releases the lock. The signal is not aborted if the work succeeded. */
   async run<T>(work: () => T | Promise<T>): Promise<T> {
     const working = new AbortController();
     this.#workEnded = working.signal;
@@ -97,7 +97,7 @@ export class Holding implements Holder {
   }
 }
 
-/** If no replica takes a release, the lease ends by itself when its time is over. */
+/** Ignores a release that no replica accepted, because the lease expires on its own. */
 export function unlessUnreachable(error: unknown): void {
   if (error instanceof LeaseLost || !(error instanceof SynodError)) throw error;
 }

@@ -13,13 +13,13 @@ export class Item extends Keyed {
   readonly createRevision: number;
   /** How many times the key was written since it was created. */
   readonly version: number;
-  /** How long it still lives; `undefined` if it stays. */
+  /** The key's remaining time to live; `undefined` if it does not expire. */
   readonly ttlMs: number | undefined;
-  /** The id of its lease, if it has one. */
+  /** The id of the key's lease, if it has one. */
   readonly lease: string | undefined;
   readonly #bytes: Uint8Array | undefined;
 
-  /** `json` is an item as the API writes it. `bytes` are those of its value, if they are known. */
+  /** `json` is an item in the API's format. `bytes` is its raw value, if known. */
   constructor(json: JsonObject, bytes = decoded(json)) {
     super(json);
     this.#bytes = bytes;
@@ -36,7 +36,7 @@ export class Item extends Keyed {
     return this.#bytes ?? bytesOf(this.text);
   }
 
-  /** The value, parsed. `T` is what you expect there; nothing checks it. */
+  /** Parses the value as JSON. The type `T` is not checked at run time. */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- as `fetch` libraries do
   json<T = unknown>(): T {
     return JSON.parse(this.text);
@@ -52,7 +52,7 @@ export function itemOrUndefined(json: unknown): Item | undefined {
   return json === null ? undefined : new Item(objectOf(json));
 }
 
-/** The items that the deletion of a range has returned; none if they were not asked for. */
+/** The items returned by a range delete; empty unless `prev` was requested. */
 export function deletedItemsIn(json: JsonObject): readonly Item[] {
   if (json['prev'] === undefined) return [];
   return listIn(json, 'prev').map((item) => new Item(objectOf(item)));
@@ -70,7 +70,7 @@ export function historyEntryOf(json: unknown): HistoryEntry {
   return { revision: numberIn(entry, 'revision'), item };
 }
 
-/** From the response to a read of its value. */
+/** Builds an item from the body and headers of a raw value read. */
 export function itemOf(key: Key, response: BufferedResponse): Item {
   const { body, revision } = response;
   const header = (name: string): string | undefined => response.header(name) ?? undefined;
@@ -87,7 +87,7 @@ export function itemOf(key: Key, response: BufferedResponse): Item {
   return new Item(json, body);
 }
 
-/** A key of a list of keys: a string, or an object if it is not UTF-8. */
+/** Parses an entry of a key listing: a string, or an object if the key is not UTF-8. */
 export function keyedOf(json: unknown): Keyed {
   return new Keyed(isObject(json) ? json : { key: json });
 }
@@ -95,7 +95,7 @@ export function keyedOf(json: unknown): Keyed {
 const DURATION = /^([0-9]+)(ms|s)$/;
 const MS_PER_S = 1000;
 
-/** The API takes nine digits, which are eleven days in ms. A longer time is rounded up to seconds. */
+/** API durations have at most nine digits (11 days in ms). Longer ones round up to seconds. */
 export function apiDuration(ms: number): string {
   // JavaScript may pass a bigint.
   return ms < 1e9 ? `${ms}ms` : `${Math.ceil(Number(`${ms}`) / MS_PER_S)}s`;

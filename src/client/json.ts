@@ -1,4 +1,4 @@
-/** Reads the JSON of responses. What is not as the API says throws, and is never guessed. */
+/** Typed accessors for response JSON. They throw on anything that does not match the API. */
 import { SynodError } from './errors.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -30,7 +30,7 @@ function refuse(expected: string, value: unknown): never {
   throw wrongResponse(`expected ${expected}, but found ${JSON.stringify(value) ?? 'nothing'}`);
 }
 
-/** The request was answered with success, so a write was done, whatever the response looks like. */
+/** The error for a successful but malformed response. A write may still have been applied. */
 export function wrongResponse(detail: string): SynodError {
   return new SynodError({
     code: 'wrong_answer',

@@ -1,4 +1,4 @@
-/** The keys of a namespace: its prefix is added to what is sent, and taken off what comes back. */
+/** Namespacing: adds a prefix to keys in requests, and strips it from keys in responses. */
 import { bytesOf, fromBase64, toBase64Url } from './bytes.ts';
 import { isObject, type JsonObject, objectOf } from './json.ts';
 import type { Range } from './listing.ts';
@@ -6,7 +6,7 @@ import { EMPTY_NAME, type Key } from './names.ts';
 
 const RAW_FIELDS = ['key64', 'prefix64', 'start64', 'end64'];
 
-/** With an empty prefix, every method returns what it gets. */
+/** With an empty prefix, every method returns its input unchanged. */
 export class KeySpace {
   readonly prefix: string;
 
@@ -14,7 +14,7 @@ export class KeySpace {
     this.prefix = prefix;
   }
 
-  /** Of a lock, or a key that is text. */
+  /** Prefixes a lock name or a string key. */
   name(name: string): string {
     if (this.prefix === '') return name;
     if (name === '') throw new TypeError(EMPTY_NAME);
@@ -39,7 +39,7 @@ export class KeySpace {
     };
   }
 
-  /** A watch, a guard or an action, which has a key or a range. */
+  /** Prefixes the key or range of a watch, guard or action. */
   part<Given extends Range & { readonly key?: Key | undefined }>(part: Given): Given {
     if (this.prefix === '') return part;
     const raw = RAW_FIELDS.find((name) => name in part);
@@ -48,8 +48,8 @@ export class KeySpace {
   }
 
   /**
-   * The server refuses to delete every key without `all`, but does not know that a namespace is
-   * everything to its user. Returns the `all` to send.
+   * Requires `all` to delete a whole namespace. The server has the same guard for the whole store,
+   * but sees a namespace as an ordinary prefix. Returns the `all` to send.
    */
   confirmAll(call: string, { end, prefix, start }: Range, all?: boolean): boolean | undefined {
     if (this.prefix === '') return all;
@@ -64,7 +64,7 @@ export class KeySpace {
     return objectOf(this.prefix === '' ? json : this.#relative(json));
   }
 
-  /** A string in a list is a key. */
+  /** Strips the prefix from a list entry. A string entry is a key. */
   entry(json: unknown): unknown {
     if (this.prefix === '') return json;
     return typeof json === 'string' ? json.slice(this.prefix.length) : this.#relative(json);

@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-/** Leases and locks. They are renewed until they are released, and say when they were lost. */
+/** Leases and locks, which renew automatically until released and signal when they are lost. */
 import { type Kinds, NUMBER } from './arguments.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld } from './errors.ts';
@@ -45,19 +45,19 @@ class Held implements AsyncDisposable {
   }
 
   /**
-   * Aborts when it was lost, and before it is released: stop what you do under it. The reason is a
-   * `LeaseLost`.
+   * Aborts when the lease or lock is lost, and just before it is released. Stop any work that
+   * depends on it. The abort reason is a `LeaseLost`.
    */
   get signal(): AbortSignal {
     return this.#holding.signal;
   }
 
-  /** Throws `LeaseLost` if it was lost before. */
+  /** Releases the lease or lock. Throws `LeaseLost` if it was already lost. */
   release(): Promise<void> {
     return this.#holding.release();
   }
 
-  /** For `await using`. If no replica answers, it ends by itself when its `ttlMs` are over. */
+  /** Releases for `await using`. If no replica responds, the lease expires after `ttlMs`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.release().catch(unlessUnreachable);
   }
@@ -79,7 +79,7 @@ interface Acquired {
 }
 
 export class Lock extends Held {
-  /** Send it with every write: a write that comes too late is refused. */
+  /** The fencing token. Send it with every write, so a former holder's writes are rejected. */
   readonly fence: Fence;
   /** The id of the lease that holds the lock. It can carry keys. */
   readonly lease: string;
@@ -101,8 +101,8 @@ export async function grantLease(requests: Requests, options: GrantOptions): Pro
 }
 
 /**
- * Waits until the lock is free. Each request continues the wait of the one before with its ticket,
- * and a last one that does not wait leaves the queue. Below cluster level 5 there are no tickets.
+ * Waits until the lock is free. Each request presents the previous one's ticket to keep its queue
+ * position, and a final non-waiting request leaves the queue. Tickets need cluster level 5.
  */
 export async function acquireLock(
   requests: Requests,
@@ -152,8 +152,8 @@ async function acquireOnce(
 }
 
 /**
- * Adds a time from which the lease lasts for its whole `ttl`. After a wait, or if an earlier
- * attempt got it, that is only known after a renewal.
+ * Adds `sentAtMs`, a time from which the lease is known to last its full TTL. After a wait, or if
+ * an earlier attempt won the grant, that takes an extra renewal.
  */
 async function confirm(
   requests: Requests,
@@ -164,7 +164,7 @@ async function confirm(
   const { sentAtMs } = response;
   const isFresh = performance.now() - sentAtMs < holding.ttlMs / 3;
   if (isFresh && response.header('idempotency-replayed') === null) return { ...holding, sentAtMs };
-  // It was granted, so a failure must not say that nothing happened.
+  // The lease was granted, so a failure here must not report that nothing happened.
   const renewed = await requests.ask({
     ...holding.keepAlive,
     signal,

@@ -1,17 +1,17 @@
-/** Lists, page by page. All pages show the same revision, whichever replicas send them. */
+/** Paginated listings. All pages show the same revision, whichever replicas serve them. */
 
-/** Keys in the order of their bytes. */
+/** A range of keys, in byte order. */
 export interface Range {
   readonly prefix?: string | undefined;
-  /** Inclusive. */
+  /** The lower bound, inclusive. */
   readonly start?: string | undefined;
-  /** Exclusive. */
+  /** The upper bound, exclusive. */
   readonly end?: string | undefined;
 }
 
-/** A range, the order of its keys, and which of them are wanted. All bounds are inclusive. */
+/** A key range with a sort order and revision filters. The revision bounds are inclusive. */
 export interface Selection extends Range {
-  /** `key` unless given. Items that are equal in it come by their keys. */
+  /** The field to sort by; defaults to `key`. Ties are ordered by key. */
   readonly order?: 'key' | 'version' | 'createRevision' | 'revision' | 'value' | undefined;
   readonly descending?: boolean | undefined;
   readonly minRevision?: number | undefined;
@@ -27,7 +27,7 @@ export interface Page<Entry> {
   readonly next: string | null;
 }
 
-/** One page after the other. `read` asks for one. */
+/** Iterates over all pages. `read` fetches the page at a cursor. */
 export async function* pagesOf<One extends { readonly next?: string | null }>(
   read: (cursor: string | undefined) => Promise<One>,
 ): AsyncGenerator<One, void, undefined> {
@@ -44,7 +44,7 @@ type ReadPage = (page: {
   readonly limit: number | undefined;
 }) => Promise<Page<unknown>>;
 
-/** What a page has unless the request asks for less. */
+/** The page size, unless the request asks for fewer items. */
 const PAGE_ITEMS = 1000;
 
 export class Listing<T> implements AsyncIterable<T> {
@@ -81,7 +81,7 @@ export class Listing<T> implements AsyncIterable<T> {
     }
   }
 
-  /** Everything at once. */
+  /** Collects the whole listing into an array. */
   async toArray(): Promise<T[]> {
     const all: T[] = [];
     for await (const one of this) all.push(one);

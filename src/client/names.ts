@@ -1,8 +1,8 @@
-/** Keys and names of locks in URLs and headers. */
+/** Encodes keys and lock names for URLs and headers. */
 import { bytesOf, fromBase64, textOf, toBase64Url } from './bytes.ts';
 import type { JsonObject } from './json.ts';
 
-/** Text, or any bytes. */
+/** A key is a string or arbitrary bytes. */
 export type Key = string | Uint8Array;
 
 /** The path and the query that address a key. */
@@ -13,7 +13,7 @@ export interface KeyTarget {
 
 /** `route` is `/v1/kv` or `/v1/history`. */
 export function keyTarget(route: string, key: Key): KeyTarget {
-  // A URL has no segment `.` or `..`, encoded or not: `fetch` would leave it out.
+  // `fetch` drops the path segments `.` and `..`, even when they are percent-encoded.
   if (typeof key === 'string' && key !== '.' && key !== '..') {
     return { path: `${route}/${encodeName(key)}`, query: {} };
   }
@@ -22,7 +22,7 @@ export function keyTarget(route: string, key: Key): KeyTarget {
 
 export const EMPTY_NAME = 'a key or a name needs at least one character';
 
-/** Percent-encoded, for a path or a header. */
+/** Percent-encodes a key or name for a path or a header. */
 export function encodeName(name: string): string {
   if (name === '') throw new TypeError(EMPTY_NAME);
   try {
@@ -32,18 +32,18 @@ export function encodeName(name: string): string {
   }
 }
 
-/** A URL has no segment `.` or `..`, encoded or not. `owner` begins the error: `a lock`. */
+/** Rejects `.` and `..`, which URLs drop even if encoded. `owner` (`a lock`) starts the error. */
 export function nameSegment(owner: string, name: string): string {
   if (name === '.' || name === '..') throw new TypeError(`${owner} cannot have the name "${name}"`);
   return encodeName(name);
 }
 
-/** As a field of a JSON body. */
+/** Encodes a key as the `key` or `key64` field of a JSON body. */
 export function keyField(key: Key): { readonly key: string } | { readonly key64: string } {
   return typeof key === 'string' ? { key } : { key64: toBase64Url(key) };
 }
 
-/** Something that belongs to a key. */
+/** Base class for results that carry a key, such as items and watch events. */
 export class Keyed {
   /** A key that is not UTF-8 has U+FFFD in it. Use `keyBytes` if you have such keys. */
   readonly key: string;

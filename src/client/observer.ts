@@ -13,7 +13,7 @@ import { Watch } from './watch.ts';
 
 const POLL_MS = 500;
 
-/** Whether the key ends with the lock, belongs to its holder for now, or is left over. */
+/** The election key is on the lock's lease, is the current holder's without it, or is stale. */
 type KeyStatus = 'attached' | 'detached' | 'stale';
 
 export async function* observe(
@@ -63,7 +63,7 @@ async function keyStatus(
   call: CallOptions,
 ): Promise<KeyStatus> {
   if (item === undefined) return 'stale';
-  // As `elect` has created it.
+  // The key is unchanged since `elect` created it.
   if (item.lease !== undefined && item.version === 1) return 'attached';
   try {
     const { fence, lease } = await send(requests, LOCKS.get(lock, call));
@@ -72,7 +72,7 @@ async function keyStatus(
     return fence < item.revision ? 'detached' : 'stale';
   } catch (error) {
     if (error instanceof SynodError && error.code === 'lock_free') return 'stale';
-    // A token that may not read the lock has only the key to go by.
+    // Without permission to read the lock, trust the key alone.
     if (error instanceof SynodError && error.code === 'forbidden') return 'attached';
     throw error;
   }

@@ -1,4 +1,4 @@
-/** The options of the calls: their types, and the same for the checks at run time. */
+/** Option types for the client's methods, and the matching runtime checks. */
 import {
   checkOptions,
   FUNCTION,
@@ -21,21 +21,21 @@ import type { TracedOptions, WriteOptions } from './write.ts';
 
 /** `ca`, `cert` and `key` are for Node. */
 export interface ConnectOptions extends TlsOptions {
-  /** The text of a token, or a function that is asked for it before each request. */
+  /** An access token, or a function that is called for one before each request. */
   readonly token?: string | (() => string | Promise<string>) | undefined;
   /**
-   * How long calls are retried once a token is refused that was accepted before, so that the
-   * function has time to find its successor; 0 unless given.
+   * How long to keep retrying after a previously accepted token is rejected, so that the `token`
+   * function has time to pick up the new one. Defaults to 0.
    */
   readonly tokenGraceMs?: number | undefined;
   /** How long a call may take, with all its attempts; 10 s unless given. */
   readonly timeoutMs?: number | undefined;
-  /** Used in place of the platform's. */
+  /** A custom `fetch` to use instead of the platform's. */
   readonly fetch?: Fetch | undefined;
 }
 
 export interface ReadOptions extends CallOptions {
-  /** `linearizable` unless given. */
+  /** The read's consistency level. Defaults to `linearizable`. */
   readonly consistency?: 'linearizable' | 'lease' | 'local' | undefined;
   /** Waits until the replica has applied this revision. */
   readonly minRevision?: number | undefined;
@@ -54,9 +54,9 @@ export interface ListOptions extends RevisionOptions {
 }
 
 export interface PageOptions extends ReadOptions {
-  /** The most entries in the page. */
+  /** The maximum number of entries in the page. */
   readonly limit?: number | undefined;
-  /** `next` of the page before. Keep everything else the same. */
+  /** The previous page's `next`. Keep all other arguments the same. */
   readonly cursor?: string | undefined;
 }
 
@@ -72,17 +72,17 @@ export interface ConditionOptions extends WriteOptions {
 export interface PutOptions extends ConditionOptions {
   /** The write is executed only if the key does not exist, else `ConditionFailed` is thrown. */
   readonly ifAbsent?: boolean | undefined;
-  /** `text/plain` for text and `application/octet-stream` for bytes, unless given. */
+  /** The content type. Defaults to `text/plain`, or `application/octet-stream` for bytes. */
   readonly contentType?: string | undefined;
   /** The key is deleted after this time. */
   readonly ttlMs?: number | undefined;
-  /** The key is deleted when this lease ends: its id. */
+  /** The id of a lease. The key is deleted when that lease ends. */
   readonly lease?: string | undefined;
   /** Adds `prev` to the result. */
   readonly prev?: boolean | undefined;
 }
 
-/** `timeoutMs` is also how long it starts again while others are faster. */
+/** Options for `update`. `timeoutMs` also limits how long it retries after conflicts. */
 export type UpdateOptions = Pick<
   PutOptions,
   'contentType' | 'fence' | 'lease' | 'signal' | 'timeoutMs' | 'ttlMs'
@@ -98,9 +98,9 @@ export interface DeleteOptions extends ConditionOptions {
 }
 
 export interface DeleteRangeOptions extends WriteOptions {
-  /** Needed with an empty `prefix` or `start`, which every key passes. */
+  /** Confirms deleting with an empty `prefix` or `start`, which matches every key. */
   readonly all?: boolean | undefined;
-  /** Fills `prev` of the result. */
+  /** Returns the deleted items in `prev`. */
   readonly prev?: boolean | undefined;
 }
 
@@ -110,12 +110,12 @@ export interface RequestOptions extends CallOptions {
   readonly body?: string | Uint8Array | undefined;
   /** How long the first attempt may take; 2 s unless given. Later ones get more. */
   readonly attemptMs?: number | undefined;
-  /** As for the other writes. Changes to the cluster have none, and are retried less. */
+  /** See `WriteOptions`. Cluster changes have no idempotency key, so they are retried less. */
   readonly idempotencyKey?: string | false | undefined;
 }
 
 export const FLAG = kind('true or false', (value) => /^(true|false)$/.test(String(value)));
-/** For the client's own timers. It may be `Infinity`. */
+/** A duration for the client's own timers, which may be `Infinity`. */
 export const TIME = kind('a number', (value) => typeof value === 'number' && !Number.isNaN(value));
 export const DURATION = kind('a string such as "30s"', TEXT.accepts);
 export const FENCE = kind(
@@ -193,7 +193,7 @@ export const REQUEST: Kinds<RequestOptions & WriteOptions> = {
   attemptMs: TIME,
   ...WRITE,
 };
-/** Anything else would become a part of the replica's address. */
+/** A path needs its leading slash, or it would become part of the replica's address. */
 export const PATH = kind(
   'a string that begins with /',
   (path) => typeof path === 'string' && /^([/?]|$)/.test(path),
@@ -210,7 +210,7 @@ export const SELECTION: Kinds<Selection> = {
   minCreateRevision: NUMBER,
   maxCreateRevision: NUMBER,
 };
-/** A string is a prefix. */
+/** Validates a range argument. A string is treated as a prefix. */
 export function checkedRange<Given extends Range>(
   call: string,
   range: string | Given,

@@ -1,17 +1,17 @@
 /**
- * Keeps a lease alive until it is stopped, and tells when it was lost.
+ * Keeps a lease alive until stopped, and signals when it is lost.
  *
- * A lease lasts for its `ttl` after the server has executed a renewal, which is after the request
- * was sent. So counting from there, it certainly still lasts, if the server's clock is right.
+ * A lease's TTL runs from when the server executes a renewal, which is after the request was sent.
+ * Counting from the send time is therefore safe, as long as the server's clock is right.
  */
 import { pause } from './cutoff.ts';
 import { LeaseLost, SynodError } from './errors.ts';
 
 export interface RenewalOptions {
   readonly ttlMs: number;
-  /** When the request was sent that began the lease, by `performance.now()`. */
+  /** Send time of the request that granted the lease, from `performance.now()`. */
   readonly sentAtMs: number;
-  /** Resolves to the time when the request was sent that succeeded. */
+  /** Renews the lease. Resolves to the send time of the successful attempt. */
   readonly renew: (options: RenewOptions) => Promise<number>;
 }
 
@@ -21,13 +21,13 @@ export interface RenewOptions {
   readonly signal: AbortSignal;
 }
 
-/** Of the `ttl`, until the next renewal, so that some attempts can fail. */
+/** The fraction of the TTL after which to renew, leaving time for a few failed attempts. */
 const RENEWED_AFTER = 1 / 3;
 const ATTEMPT = 1 / 6;
-/** Of the `ttl`, because a replica's clock may run 5 % too fast. */
+/** The fraction of the TTL that is safe to rely on: a replica's clock may run 5 % fast. */
 const CERTAIN = 0.95;
 const LONGEST_ATTEMPT_MS = 2_000;
-/** Longer times overflow a timer. A lease that lasts for weeks can be renewed each day. */
+/** Caps the renewal interval at a day, because very long delays overflow a timer. */
 const LONGEST_PAUSE_MS = 86_400_000;
 
 export class Renewal {
@@ -35,7 +35,7 @@ export class Renewal {
   readonly #lost = new AbortController();
   readonly #stopping = new AbortController();
   readonly #ended: Promise<void>;
-  /** When the last request was sent that succeeded. */
+  /** Send time of the last successful grant or renewal. */
   #renewedMs: number;
 
   constructor(options: RenewalOptions) {
@@ -49,7 +49,7 @@ export class Renewal {
     return this.#lost.signal;
   }
 
-  /** Resolves when nothing is under way any more. */
+  /** Stops renewing. Resolves once no renewal is in flight. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#ended;

@@ -1,8 +1,8 @@
 /**
- * Sends a request to one replica after another until one of them can answer it.
+ * Sends a request, failing over from replica to replica until one can serve it.
  *
- * What has no effect twice is retried: reads, and writes with an `Idempotency-Key`. Any other write
- * is only retried if the attempt before certainly did nothing.
+ * Idempotent requests are retried: reads, and writes with an `Idempotency-Key`. Any other write is
+ * retried only if the previous attempt definitely had no effect.
  */
 import { type Failed, failureOf, refusalOf, unsent } from './attempt.ts';
 import { Cutoff, pause } from './cutoff.ts';
@@ -14,41 +14,41 @@ import type { PlainRequest, PlainResponse, Transport } from './transport.ts';
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 export interface CallOptions {
-  /** Ends the call. */
+  /** Aborts the call. */
   readonly signal?: AbortSignal | undefined;
-  /** For all attempts together; by default that of `connect`. */
+  /** The total timeout across all attempts. Defaults to the one passed to `connect`. */
   readonly timeoutMs?: number | undefined;
 }
 
 export interface Request extends CallOptions {
   readonly method: string;
-  /** Percent-encoded, without the query. */
+  /** The percent-encoded path, without the query. */
   readonly path: string;
-  /** `true` is a parameter without a value; `false` and `undefined` leave it out. */
+  /** Query parameters. `true` sends one without a value; `false` and `undefined` omit it. */
   readonly query?: Query | undefined;
   readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
   readonly body?: string | Uint8Array | undefined;
-  /** It has no effect if it is executed once more. */
+  /** Whether the request is idempotent, and so safe to retry. */
   readonly isRetryable: boolean;
-  /** `true`: a new one each time that this is sent, which all its attempts share. */
+  /** The idempotency key. `true` generates one per call, shared by all of its attempts. */
   readonly idempotencyKey?: string | boolean | undefined;
   /** An attempt before this call may have had an effect, because the caller chose the key. */
   readonly isContinued?: boolean | undefined;
   /** How long the first attempt may take. Each one gets twice the time of the one before. */
   readonly attemptMs?: number | undefined;
-  /** How long a replica may keep it on purpose. That time is added to the limits. */
+  /** How long a replica may deliberately hold the request. Added to the timeouts. */
   readonly waitMs?: number | undefined;
-  /** An attempt that has a connection may take all the time that is left. */
+  /** Lets an attempt use the call's whole remaining timeout once it has connected. */
   readonly isPatient?: boolean | undefined;
-  /** A status from 300 on that is a result, not a failure. */
+  /** An HTTP status of 300 or above to treat as a result rather than a failure. */
   readonly expectedStatus?: number | undefined;
-  /** It ends when `close` begins. Other requests go on while the holders of locks clean up. */
+  /** Aborts the request when `close` begins. Others continue while lock holders clean up. */
   readonly endsFirst?: boolean | undefined;
 }
 
 export interface RequestsOptions {
   readonly transport: Transport;
-  /** Called at the end. */
+  /** Closes the transport when the client closes. */
   readonly close: (() => void) | undefined;
   readonly timeoutMs: number;
   readonly token: string | (() => string | Promise<string>) | undefined;
@@ -60,11 +60,11 @@ const ATTEMPT_MS = 2_000;
 const MAX_ATTEMPT_MS = 60_000;
 const FIRST_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 500;
-/** The server knows an `Idempotency-Key` for ten minutes. */
+/** The maximum time to retry: the server remembers an `Idempotency-Key` for ten minutes. */
 const RETRIED_MS = 480_000;
-/** Another attempt would fail in the same way. */
+/** Error codes for which a retry would fail in the same way. */
 const HOPELESS: ReadonlySet<string> = new Set(['certificate', 'no_tls']);
-/** A request that failed with one of these may succeed later, or at another replica. */
+/** HTTP statuses of transient failures: a retry may succeed later, or at another replica. */
 const TEMPORARY: ReadonlySet<number | undefined> = new Set([
   undefined,
   408,
@@ -74,7 +74,7 @@ const TEMPORARY: ReadonlySet<number | undefined> = new Set([
   503,
   504,
 ]);
-/** These were decided where the write took its place in the log, so an earlier attempt did nothing. */
+/** Statuses decided at the write's log position, proving that earlier attempts had no effect. */
 const DECIDED: ReadonlySet<number | undefined> = new Set([404, 409, 410, 412, 413]);
 
 interface Outgoing {
@@ -91,7 +91,7 @@ interface Attempt<T> {
   readonly endpoint: string;
   readonly headers: PlainRequest['headers'];
   readonly limitMs: number;
-  /** Added to the limit if there is a connection by then. */
+  /** Extends the timeout if the attempt has connected by the time it expires. */
   readonly extraMs: number;
   readonly read: Read<T>;
 }
@@ -102,7 +102,7 @@ type Tried<T> =
 
 /** A lease or a lock that has not been released. */
 export interface Holder {
-  /** Aborts its signal. */
+  /** Aborts the holder's signal. */
   notify(code: 'released' | 'client_closed'): void;
   close(): Promise<void>;
 }
@@ -112,9 +112,9 @@ export class Requests {
   readonly #options: RequestsOptions;
   readonly #closing = new AbortController();
   readonly #closed = new AbortController();
-  /** Until when a refused token may be replaced. `undefined` while it is accepted. */
+  /** End of the grace period for a rejected token. `undefined` while the token is accepted. */
   #graceEndsMs: number | undefined = 0;
-  /** By each request that would end them (`targetOf`). */
+  /** Held leases and locks, keyed by each request that would release them (`targetOf`). */
   readonly #holders = new Map<string, Holder>();
 
   constructor(urls: readonly string[], options: RequestsOptions) {
@@ -130,7 +130,7 @@ export class Requests {
     return this.#closing.signal.aborted;
   }
 
-  /** Registers a holder with the requests that would end it. The result unregisters it. */
+  /** Registers a holder under the requests that release it. Returns an unregister function. */
   hold(holder: Holder, endings: readonly Request[]): () => void {
     const targets = endings.map(targetOf);
     for (const target of targets) this.#holders.set(target, holder);
@@ -142,7 +142,7 @@ export class Requests {
     };
   }
 
-  /** Tells all holders, releases what they hold, and ends everything that is under way. */
+  /** Notifies all holders, releases their leases and locks, and aborts in-flight requests. */
   async close(): Promise<void> {
     const reason = new Error('the client was closed');
     const holders = [...new Set(this.#holders.values())];
@@ -168,7 +168,7 @@ export class Requests {
     return this.#untilResponse(request, readWhole);
   }
 
-  /** Resolves when the headers have arrived. The limits of time end there; the signal does not. */
+  /** Resolves when the headers arrive. Timeouts stop applying then, but the signal still does. */
   open(request: Request): Promise<StreamedResponse> {
     return this.#untilResponse(
       { endsFirst: true, ...request },
@@ -192,7 +192,7 @@ export class Requests {
     for (let tries = 1; ; tries += 1) {
       const asked = typeof token === 'function' ? token() : token;
       const text = isPending(asked) ? await inTime(asked, { endings, outcome, untilMs }) : asked;
-      // Also after a pause, which ends early then. Nothing more is sent.
+      // Send nothing after an abort, including one that cut the backoff short.
       throwIfEnded(endings, outcome);
       const endpoint = this.#endpoints.current;
       const beganMs = performance.now();
@@ -221,7 +221,7 @@ export class Requests {
     }
   }
 
-  /** A token is replaced in the cluster first, and then in its file. */
+  /** Retries a 401 for a grace period: a token changes in the cluster before its file does. */
   #awaitsToken({ status }: Failed): boolean {
     if (status !== 401) return false;
     this.#graceEndsMs ??= performance.now() + this.#options.tokenGraceMs;
@@ -231,7 +231,7 @@ export class Requests {
   async #try<T>(request: Request, attempt: Attempt<T>): Promise<Tried<T>> {
     const { body, expectedStatus, isContinued, method, signal } = request;
     const { endpoint, extraMs, headers, read } = attempt;
-    // Outside of `try`: it is a mistake of the caller if this cannot be made.
+    // Build the URL outside `try`: a failure here is the caller's mistake.
     const url = `${endpoint}${request.path}${queryText(request.query)}`;
     const cutoff = new Cutoff(signal, this.#endOf(request));
     const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : extraMs);
@@ -242,7 +242,7 @@ export class Requests {
       const fetched = this.#options.transport(url, options);
       const response = await cutoff.race(fetched);
       this.#endpoints.follow(response.headers.get('synod-leader'));
-      // A redirect is none of the responses that a replica gives.
+      // Replicas never redirect, so a redirect counts as a failure.
       if (response.status < 300 || response.status === 304 || response.status === expectedStatus) {
         this.#graceEndsMs = undefined;
         return { type: 'succeeded', value: await read(response, sent) };
@@ -280,7 +280,7 @@ function headersOf(request: Request, token: unknown): PlainRequest['headers'] {
   for (const [name, value] of Object.entries(request.headers ?? {})) {
     if (value !== undefined) headers.set(name.toLowerCase(), value);
   }
-  // This client moves on to another replica, so one that is cut off need not keep it waiting.
+  // This client can fail over, so ask a partitioned replica to fail fast.
   const prefer = headers.get('prefer');
   headers.set('prefer', prefer === undefined ? 'require-leader' : `${prefer}, require-leader`);
   if (typeof token === 'string') headers.set('authorization', `Bearer ${token.trim()}`);
@@ -288,7 +288,7 @@ function headersOf(request: Request, token: unknown): PlainRequest['headers'] {
   const isPlain = [...headers].every(
     ([name, text]) => /^[\w-]+$/.test(name) && /^[ -~]*$/.test(text),
   );
-  // `Headers` knows what else is allowed, and throws for the rest.
+  // Leave unusual headers to `Headers`, which throws on invalid ones.
   return Object.fromEntries(isPlain ? headers : new Headers([...headers]));
 }
 
@@ -296,7 +296,7 @@ function isPending(token: unknown): token is PromiseLike<unknown> {
   return typeof token === 'object' && token !== null && 'then' in token;
 }
 
-/** A lease must be reported as lost in time, whatever the caller's function does. */
+/** Awaits the token with a timeout, so a hung callback cannot delay reporting a lost lease. */
 async function inTime(
   token: PromiseLike<unknown>,
   { endings, outcome, untilMs }: { endings: Endings; outcome: Outcome; untilMs: number },
@@ -351,7 +351,7 @@ function attemptMs(request: Request, tries: number): number {
   return Math.min(longer, Math.max(MAX_ATTEMPT_MS, request.attemptMs ?? 0));
 }
 
-/** Clients that failed together do not come back together. */
+/** Exponential backoff with jitter, or the server's `Retry-After` for a 429. */
 function pauseAfter({ retryAfterMs, status }: Failed, tries: number): number {
   if (status === 429) return retryAfterMs;
   const mostMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
@@ -360,7 +360,7 @@ function pauseAfter({ retryAfterMs, status }: Failed, tries: number): number {
 
 function outcomeOfAll({ outcome, problem, status }: Failed, before: Outcome): Outcome {
   if (before === 'not_applied' || outcome === 'applied') return outcome;
-  // A proxy sends these statuses too, and knows nothing of the log.
+  // The status alone proves nothing: it may come from a proxy that never saw the log.
   const isDecided = DECIDED.has(status) && problem?.['outcome'] !== undefined;
   return before === 'unknown' && isDecided ? outcome : before;
 }

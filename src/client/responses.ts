@@ -1,4 +1,4 @@
-/** A response: one that has arrived whole, or one that is read while it arrives. */
+/** Buffered and streamed HTTP responses. */
 import { textOf } from './bytes.ts';
 import type { Cutoff } from './cutoff.ts';
 import { wrongResponse } from './json.ts';
@@ -7,7 +7,7 @@ import { headersOf, type PlainResponse } from './transport.ts';
 export class BufferedResponse {
   readonly status: number;
   readonly body: Uint8Array;
-  /** When the attempt began that got this response, by `performance.now()`. */
+  /** Send time of the attempt that got this response, from `performance.now()`. */
   readonly sentAtMs: number;
   readonly #fields: PlainResponse['headers'];
   #headers: Headers | undefined;
@@ -24,7 +24,7 @@ export class BufferedResponse {
     return this.#headers;
   }
 
-  /** `name` is in lower case. */
+  /** Returns a response header. `name` must be lower case. */
   header(name: string): string | null {
     return this.#fields.get(name);
   }
@@ -47,7 +47,7 @@ export class BufferedResponse {
   }
 }
 
-/** Its end, or that of the loop over it, closes it. */
+/** A streamed response. It closes when the body ends or the caller stops iterating. */
 export class StreamedResponse implements AsyncIterable<Uint8Array> {
   readonly endpoint: string;
   readonly headers: Headers;
@@ -66,7 +66,7 @@ export class StreamedResponse implements AsyncIterable<Uint8Array> {
     return this.pieces();
   }
 
-  /** Also throws if nothing arrives for `silenceMs`, while the caller waits for it. */
+  /** Yields body chunks. Throws if the connection breaks or a read waits over `silenceMs`. */
   async *pieces(silenceMs?: number): AsyncGenerator<Uint8Array, void, undefined> {
     const reader = this.#body?.getReader();
     try {
@@ -80,7 +80,7 @@ export class StreamedResponse implements AsyncIterable<Uint8Array> {
       }
     } finally {
       this.#cutoff.end();
-      // Rejects if the stream has failed already.
+      // `cancel` rejects if the stream has already failed.
       reader?.cancel().catch(() => undefined);
     }
   }

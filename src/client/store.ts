@@ -1,4 +1,4 @@
-/** What can be done with keys, locks and leases: those of a whole cluster, or of a namespace. */
+/** The high-level API for keys, locks and leases, over a whole cluster or one namespace. */
 import {
   check,
   checkOptions,
@@ -83,19 +83,19 @@ export interface PutDone {
   /** How many times the key was written since it was created. */
   readonly version: number;
   readonly created: boolean;
-  /** What was there before, if `prev` was asked for and there was something. */
+  /** The previous item, if `prev` was requested and the key existed. */
   readonly prev: Item | undefined;
 }
 
 export interface DeleteDone {
-  /** How many keys there were. */
+  /** How many keys were deleted. */
   readonly deleted: number;
   readonly revision: number;
   readonly prev: Item | undefined;
 }
 
 export interface DeleteRangeDone {
-  /** How many keys there were. */
+  /** How many keys were deleted. */
   readonly deleted: number;
   readonly revision: number;
   /** The deleted items in the order of their keys; empty unless `prev` was asked for. */
@@ -104,7 +104,7 @@ export interface DeleteRangeDone {
 
 /** What `elect` resolves to. */
 export type Elected = Lock & {
-  /** What the key of the election was before, if it existed. */
+  /** The previous item under the election key, if there was one. */
   readonly prev: Item | undefined;
 };
 
@@ -114,7 +114,7 @@ const KEYS = kind(
   'an array of strings or Uint8Arrays',
   (keys) => Array.isArray(keys) && keys.every(KEY.accepts),
 );
-/** As many as share one round trip to a quorum. */
+/** Concurrent reads in `getMany`: as many as can share one quorum round trip. */
 const READS_AT_ONCE = 32;
 
 export class Store {
@@ -126,7 +126,7 @@ export class Store {
     this.#space = space;
   }
 
-  /** `undefined` if there is no such key. */
+  /** Reads a key. Resolves to `undefined` if it does not exist. */
   async get(key: Key, options: RevisionOptions = {}): Promise<Item | undefined> {
     check('get: the key', key, KEY);
     checkOptions('get', options, READ_AT);
@@ -134,7 +134,7 @@ export class Store {
     return response === undefined ? undefined : itemOf(key, response);
   }
 
-  /** The value, parsed; `undefined` if there is no such key. Nothing checks that it is a `T`. */
+  /** Reads a value as JSON; `undefined` if the key does not exist. `T` is not checked. */
   async getJson<T = unknown>(key: Key, options: RevisionOptions = {}): Promise<T | undefined> {
     const item = await this.get(key, options);
     try {
@@ -144,7 +144,7 @@ export class Store {
     }
   }
 
-  /** One entry for each key, in the same order, and all from the same revision. */
+  /** Reads several keys at one revision. The results are in the same order as `keys`. */
   async getMany(
     keys: readonly Key[],
     options: RevisionOptions = {},
@@ -184,7 +184,7 @@ export class Store {
     );
   }
 
-  /** `limit` may stand in the range, as it does in a transaction, or in the options. */
+  /** `limit` may be given in the range, as in a transaction, or in the options. */
   #selection(call: string, range: string | LimitedSelection, options: ListOptions) {
     const given: LimitedSelection = checkedRange(call, range, { ...SELECTION, limit: LIMIT });
     checkOptions(call, options, LIST);
@@ -201,7 +201,7 @@ export class Store {
     return (await this.#send(KV.count(this.#space.range(selection), options))).count;
   }
 
-  /** What the key was, the newest first, as far back as the history is kept. */
+  /** Lists the key's retained history, newest first. */
   history(key: Key, options: Omit<ListOptions, 'revision'> = {}): Listing<HistoryEntry> {
     check('history: the key', key, KEY);
     checkOptions('history', options, { limit: LIMIT, ...READ });
@@ -237,8 +237,8 @@ export class Store {
   }
 
   /**
-   * Writes what `change` makes of the present item, and resolves to the new item. If somebody else
-   * changes the key meanwhile, `change` is called again.
+   * Read-modify-write: writes the result of `change`, and resolves to the new item. If another
+   * client changes the key in between, `change` is called again.
    */
   async update(key: Key, change: Change, options: UpdateOptions = {}): Promise<Item | undefined> {
     check('update: the key', key, KEY);
@@ -284,7 +284,7 @@ export class Store {
     return this.#write(KV.deleteRange(this.#space.range(range), { ...options, all }));
   }
 
-  /** Resolves to the sum. A key that does not exist counts as 0. */
+  /** Increments the key, and resolves to the new value. A missing key counts as 0. */
   async increment(key: Key, by = 1, options: ConditionOptions = {}): Promise<number> {
     check('increment: the key', key, KEY);
     check('increment: the amount', by, NUMBER);
@@ -306,7 +306,7 @@ export class Store {
     return transactionDone(transaction, json);
   }
 
-  /** Changes as they happen. See `Watch` for what it promises. */
+  /** Streams changes as they happen. See `Watch` for the guarantees. */
   watch(options: WatchOptions): Watch {
     checkOptions('watch', options, WATCH);
     if (arguments[1] !== undefined) {
@@ -362,7 +362,7 @@ export class Store {
       const lock = new Lock(acquired);
       const { fence, lease } = lock;
       const elected = (prev: Item | undefined): Elected => {
-        // By then the key may have been written again, without the lease.
+        // Delete the key explicitly, since it may have been rewritten without the lease.
         acquired.holding.beforeRelease = () => this.delete(name, { fence });
         return Object.assign(lock, { prev });
       };
@@ -386,8 +386,8 @@ export class Store {
   }
 
   /**
-   * Who is elected, without standing for election: first at present, then after each change. The
-   * item has the `value` of `elect`, and is `undefined` while nobody is elected.
+   * Follows an election without campaigning: yields the current winner, then each change. The item
+   * holds the `value` passed to `elect`, and is `undefined` while nobody is elected.
    */
   async *observe(name: string, options: CallOptions = {}): AsyncGenerator<Item | undefined, void> {
     check('observe: the name', name, TEXT);
@@ -397,12 +397,12 @@ export class Store {
   }
 
   /**
-   * The same calls for the keys and locks whose names begin with `prefix`. It is added to what you
-   * pass, and taken off the keys that you get.
+   * Returns a store scoped to the keys and locks under `prefix`. The prefix is added to the names
+   * you pass and stripped from the keys you get back.
    */
   namespace(prefix: string): Store {
     check('namespace: the prefix', prefix, TEXT);
-    // In a program, this is a variable that was not set.
+    // An empty prefix probably comes from an unset variable.
     if (prefix === '') throw new TypeError('namespace: the prefix must not be empty');
     return new Store(this.#requests, new KeySpace(this.#space.prefix + prefix));
   }
@@ -426,7 +426,7 @@ function deletedOf(json: JsonObject): DeleteDone {
   return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
 }
 
-/** The server keeps only the start of a long response for those who ask again. */
+/** Throws on a truncated response: the server keeps only the start of a long one for retries. */
 function wholeJsonOf(response: BufferedResponse): JsonObject {
   const json = response.json();
   if (!isObject(json) || json['truncated'] !== true) return objectOf(json);

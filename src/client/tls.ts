@@ -1,17 +1,17 @@
 /// <reference types="node" />
 /**
- * `fetch` for Node, on its own HTTP client. It takes certificates, and it ends a request when it is
- * told to: that of Node 20 and 22 may forget the signal when it collects garbage
- * (https://github.com/nodejs/undici/issues/4627). The server would then believe that the client
- * still watches, or waits for a lock.
+ * A `fetch` built on `node:http`. It accepts certificates, and it aborts reliably: the built-in
+ * `fetch` of Node 20 and 22 can lose the abort signal to garbage collection
+ * (https://github.com/nodejs/undici/issues/4627). The server would then believe that the client is
+ * still watching, or waiting for a lock.
  *
- * Node's modules are asked for here and not imported, so that a bundle for browsers has none.
+ * Node's modules are loaded at run time rather than imported, to keep them out of browser bundles.
  */
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { unsent } from './attempt.ts';
 import { type Fetch, fetchOf, type PlainResponse, type Transport } from './transport.ts';
 
-/** PEM texts. */
+/** TLS certificates and keys, as PEM strings. */
 export interface TlsOptions {
   /** The CAs to trust, instead of those that Node knows. */
   readonly ca?: string | readonly string[] | undefined;
@@ -27,12 +27,12 @@ export interface NodeFetch {
 }
 
 /**
- * A request that meets the server's closing of an idle connection has an unknown outcome. Replicas
- * and most proxies close them after 60 s; Node shortens this time if `Keep-Alive` announces less.
+ * Drop idle connections first: a request that races the server's close has an unknown outcome.
+ * Replicas and most proxies close after 60 s. Node lowers this timeout if `Keep-Alive` says less.
  */
 const KEPT_OPEN = { keepAlive: true, timeout: 30_000 } as const;
 
-/** `undefined` where the platform's own is better, or the only one. */
+/** Returns `undefined` where the platform's own `fetch` is better, or is the only option. */
 export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined {
   const hasTls = ca !== undefined || cert !== undefined || key !== undefined;
   const { process } = globalThis;
@@ -48,7 +48,7 @@ export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined 
   const own = { ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
   const plain = new http.Agent(KEPT_OPEN);
   let secure: Agent | undefined;
-  // TLS takes a while to load.
+  // Load `node:https` lazily, because TLS is slow to load.
   const requestTo = (url: string, options: RequestOptions): ClientRequest => {
     if (!url.startsWith('https:')) return http.request(url, { ...options, agent: plain });
     const https = process.getBuiltinModule('node:https');
@@ -64,7 +64,7 @@ export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined 
       signal?.addEventListener('abort', abort);
       request.once('close', () => signal?.removeEventListener('abort', abort));
       request.once('response', (message) => resolve(responseOf(message)));
-      // As the platform's `fetch` does it.
+      // Wrap errors the same way as the platform's `fetch`.
       request.on('error', (cause) => reject(new TypeError('fetch failed', { cause })));
       request.end(body ?? undefined);
     });
@@ -86,7 +86,7 @@ function markUntilConnected(request: ClientRequest, signal: AbortSignal): void {
   });
 }
 
-/** Throws where there is no such `fetch`. */
+/** Returns a `fetch` with these TLS options. Throws if the platform cannot provide one. */
 export function fetchWith(options: TlsOptions): Fetch {
   const node = nodeFetch(options);
   if (node === undefined) throw new TypeError('this needs Node 20.16, 22.3 or later');
@@ -114,7 +114,7 @@ function responseOf(message: IncomingMessage): PlainResponse {
   };
 }
 
-/** By events, because the first use of a stream's iterator takes milliseconds. */
+/** Reads the body through events, because a stream's iterator takes milliseconds on first use. */
 function wholeBodyOf(message: IncomingMessage): Promise<ArrayBuffer> {
   return new Promise((resolve, reject) => {
     const pieces: Uint8Array[] = [];
@@ -126,7 +126,7 @@ function wholeBodyOf(message: IncomingMessage): Promise<ArrayBuffer> {
   });
 }
 
-/** Reads no more than is asked for. */
+/** Wraps the body in a web stream that reads on demand, preserving backpressure. */
 function bodyOf(message: IncomingMessage): ReadableStream<Uint8Array> {
   const pieces = message[Symbol.asyncIterator]();
   return new ReadableStream({

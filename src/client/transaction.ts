@@ -1,4 +1,4 @@
-/** Transactions as the caller writes them, and as the API does. */
+/** Transaction types, and their conversion to and from the API's JSON. */
 import {
   check,
   checkOptions,
@@ -38,7 +38,7 @@ export type Guard = (KeyPart | Range) & { readonly op?: '=' | '!=' | '<' | '>' }
   );
 
 interface PrevPart {
-  /** Fills `prev` of the result. */
+  /** Returns the previous item or items in the result's `prev`. */
   readonly prev?: boolean;
 }
 
@@ -72,14 +72,14 @@ export type Action =
       /** Adds `count` to the result. */
       readonly count?: boolean;
     })
-  /** Its guards are judged before anything is written. Without `else` it may do nothing. */
+  /** A nested transaction. Guards are evaluated before any write; `else` defaults to a no-op. */
   | (Transaction & { readonly op: 'txn' });
 
-/** If all guards hold, `then` is executed, else `else`: everything in it, or nothing. */
+/** Atomically runs the `then` actions if all guards hold, and the `else` actions otherwise. */
 export interface Transaction<Then extends Actions = Actions, Else extends Actions = Actions> {
   readonly if?: readonly Guard[];
   readonly then: Then;
-  /** Without it, a guard that does not hold throws `ConditionFailed`. */
+  /** The actions to run if a guard fails. If omitted, a failed guard throws `ConditionFailed`. */
   readonly else?: Else;
 }
 
@@ -91,7 +91,7 @@ interface Written {
   readonly created: boolean;
 }
 
-/** A result has `prev` if its action asked for it. For one key it is `undefined` if that was absent. */
+/** A result has `prev` if its action requested it. It is `undefined` for a missing single key. */
 export type ActionResult =
   | { readonly op: 'get'; readonly item: Item | undefined }
   | ({ readonly op: 'put'; readonly prev?: Item | undefined } & Written)
@@ -103,13 +103,13 @@ export type ActionResult =
       readonly prev?: readonly Item[];
     }
   | ({ readonly op: 'txn' } & Omit<TransactionDone, 'revision'>)
-  /** With `keys`, `items` is empty. `more`: the limit left some out. */
+  /** A list result. `items` is empty if `keys` was set; `more` means the limit cut it short. */
   | {
       readonly op: 'list';
       readonly items: readonly Item[];
       readonly keys: readonly Keyed[];
       readonly more: boolean;
-      /** All keys of the range, whatever the limit and the filter. */
+      /** The number of keys in the range, ignoring the limit and filters. */
       readonly count?: number;
     };
 
@@ -117,7 +117,7 @@ export interface TransactionDone {
   /** Whether all guards held. */
   readonly succeeded: boolean;
   readonly revision: number;
-  /** One for each action, in the same order. */
+  /** One result per action, in the same order. */
   readonly results: readonly ActionResult[];
 }
 

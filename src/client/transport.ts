@@ -1,20 +1,20 @@
 /**
- * What the client needs of `fetch`, without its classes. To load `Headers` and `Response` takes Node
- * longer than all the rest of a command of the CLI.
+ * A minimal HTTP interface without the classes of `fetch`. Node takes longer to load `Headers` and
+ * `Response` than to run the rest of a CLI command.
  */
 
-/** What is needed of the platform's `fetch`. */
+/** The part of the `fetch` signature that the client uses. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 export interface PlainRequest {
   readonly method: string;
-  /** Their names are in lower case. */
+  /** The request headers, with lower-case names. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | Uint8Array<ArrayBuffer> | null;
   readonly signal: AbortSignal | null;
 }
 
-/** A `Response` is one. Its body is read in one of the two ways, once. */
+/** A subset of `Response`. Read the body only once, through `body` or `arrayBuffer`. */
 export interface PlainResponse {
   readonly status: number;
   readonly headers: {
@@ -27,7 +27,7 @@ export interface PlainResponse {
 
 export type Transport = (url: string, request: PlainRequest) => Promise<PlainResponse>;
 
-/** A redirect could turn a write into a read, and a cache knows nothing of other clients. */
+/** No redirects, which could turn a write into a read, and no caching, which gives stale reads. */
 const FETCH_OPTIONS = { redirect: 'error', cache: 'no-store' } as const;
 const transports = new WeakMap<Fetch, Transport>();
 
@@ -45,7 +45,7 @@ export function fetchOf(transport: Transport): Fetch {
   return fetch;
 }
 
-/** For the result of `fetchOf`, that is the transport behind it. */
+/** Adapts a `fetch` to a transport, or unwraps one that was made by `fetchOf`. */
 export function transportOf(fetch: Fetch): Transport {
   const whole: Transport = (url, request) =>
     fetch(url, { ...request, headers: new Headers(request.headers), ...FETCH_OPTIONS });

@@ -1,4 +1,4 @@
-/** Read, change, and write back unless somebody else was faster. Then it starts again. */
+/** Optimistic read-modify-write: retries if another client changed the key in between. */
 import { check, KEY, kind } from './arguments.ts';
 import { bytesOf } from './bytes.ts';
 import { pause } from './cutoff.ts';
@@ -9,13 +9,13 @@ import { contentTypeOf, type PutOptions, type ReadOptions, type UpdateOptions } 
 import type { Transaction } from './transaction.ts';
 import type { WriteOptions } from './write.ts';
 
-/** Returns the new value, `null` to delete the key, or what it was given to leave it as it is. */
+/** Returns the new value, `null` to delete the key, or its argument to leave the key unchanged. */
 export type Change = (item: Item | undefined) => Changed | Promise<Changed>;
 type Changed = string | Uint8Array | Item | null | undefined;
 
 type Write<Args extends unknown[]> = (...args: Args) => Promise<{ readonly revision: number }>;
 
-/** What it needs of a store. */
+/** The store methods that `update` needs. */
 interface Keys {
   readonly get: (key: Key, options: ReadOptions) => Promise<Item | undefined>;
   readonly put: Write<[Key, string | Uint8Array, PutOptions]>;
@@ -48,7 +48,7 @@ export async function update(
     } catch (error) {
       if (!(error instanceof ConditionFailed) || performance.now() >= untilMs) throw error;
     }
-    // Clients that met each other do not come back together.
+    // Back off with jitter, so that conflicting clients do not collide again.
     await pause(Math.random() * Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** tries), signal);
   }
 }

@@ -1,9 +1,9 @@
 /**
- * A watch that continues at another replica when its stream ends, behind the last event that it gave
- * out. Every change arrives once, in order, and none is missing.
+ * A watch that resumes at another replica when its stream ends, after the last event it delivered.
+ * Every change arrives exactly once, in order.
  *
- * Only the last event of a revision has an id to continue from. If a stream breaks before it, the next
- * one sends the whole revision again, and the events that were given out already are left out.
+ * Only the last event of a revision has an id to resume from. If a stream breaks before that event,
+ * the next stream resends the whole revision, and events already delivered are skipped.
  */
 import { KEY, type Kinds, NUMBER } from './arguments.ts';
 import { toBase64 } from './bytes.ts';
@@ -37,19 +37,19 @@ export interface WatchOptions extends CallOptions {
    * again and reports the differences, instead of throwing `HistoryGone`.
    */
   readonly initial?: boolean | undefined;
-  /** Adds to each event what was there before. */
+  /** Adds the key's previous item to each event. */
   readonly prev?: boolean | undefined;
   /** How long the watch may be without a replica that serves it; for ever unless given. */
   readonly timeoutMs?: number | undefined;
 }
 
 export class WatchEvent extends Keyed {
-  /** `expire`: the time of the key, or of its lease, was over. */
+  /** The kind of change. `expire` means that the key's TTL or its lease ran out. */
   readonly type: 'put' | 'delete' | 'expire';
   readonly revision: number;
-  /** What the key is now; `undefined` if it was deleted. */
+  /** The key's new item; `undefined` if it was deleted. */
   readonly item: Item | undefined;
-  /** What it was before, if `prev` was asked for. */
+  /** The key's previous item, if `prev` was requested. */
   readonly prev: Item | undefined;
 
   constructor(type: 'put' | 'delete' | 'expire', json: JsonObject) {
@@ -76,9 +76,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #requests: Requests;
   readonly #options: WatchOptions;
   readonly #space: KeySpace;
-  /** With `initial`: the revision of each key that exists, as far as the caller was told. */
+  /** With `initial`: the revision of each existing key, as last reported to the caller. */
   readonly #known: Map<string, number> | undefined;
-  /** The keys of the events that were given out of the latest revision. */
+  /** The keys already delivered for the latest revision, to skip duplicates after a reconnect. */
   readonly #given = new Set<string>();
   #givenRevision = 0;
   #revision: number | undefined;
@@ -88,7 +88,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#onReady = resolve;
   });
   #isIterated = false;
-  /** The revision at which `ready` was asked for before the loop. The loop starts there. */
+  /** The start revision, pinned if `ready` is accessed before iteration begins. */
   #pinned: Promise<number | undefined> | undefined;
 
   /** `known`: an item that the caller has seen already. */
@@ -110,16 +110,16 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /**
-   * Everything up to this revision was given out. Give it as `since` to continue later. `undefined`
-   * until the watch has begun.
+   * The revision up to which all changes have been delivered. Pass it as `since` to resume later.
+   * `undefined` until the watch has started.
    */
   get revision(): number | undefined {
     return this.#revision;
   }
 
   /**
-   * Resolves when no later change can be missed. With `initial`, a loop that is running has taken the
-   * existing keys by then. Rejects if the watch ends before that.
+   * Resolves once no later change can be missed. With `initial`, a loop that is already iterating
+   * has received the existing keys by then. Rejects if the watch ends first.
    */
   get ready(): Promise<void> {
     if (!this.#isIterated && this.#pinned === undefined) {
@@ -129,7 +129,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#ready;
   }
 
-  /** Keeps no stream open, because the loop may never come. */
+  /** Pins the start revision, then closes the stream, because the caller may never iterate. */
   async #pin(): Promise<number | undefined> {
     for await (const { id } of this.#serverEvents()) {
       const revision = this.#revision ?? (id === undefined ? undefined : Number(id));
@@ -142,7 +142,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return undefined;
   }
 
-  /** The loop gets the error too, so nobody has to wait for `ready`. */
+  /** Rejects `ready` without an unhandled rejection, since the iterator throws the error too. */
   #fail(reason: unknown): void {
     const failed = Promise.reject(reason);
     for (const promise of [failed, this.#ready]) promise.catch(() => undefined);
@@ -186,7 +186,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** Reads the keys, and gives out what differs from `known`. Returns the revision of what it read. */
+  /** Reads the keys and yields their differences from `known`. Returns the revision read. */
   async *#differences(
     known: Map<string, number>,
     at: number | undefined,
@@ -232,13 +232,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
   async *#changes(): AsyncGenerator<WatchEvent, void, undefined> {
     for await (const event of this.#serverEvents()) {
       const found = this.#take(event);
-      // Until then, a stream that breaks would start again from a later revision.
+      // Not ready until the revision is known: a reconnect before that could skip changes.
       if (this.#revision !== undefined) this.#onReady();
       if (found !== undefined) yield found;
     }
   }
 
-  /** Those of one stream after the other. Each stream begins with the id to resume from. */
+  /** Yields server events across reconnects. Each stream begins with the id to resume from. */
   async *#serverEvents(): AsyncGenerator<ServerEvent, void, undefined> {
     while (!this.#requests.isClosed) {
       const response = await this.#open();
@@ -254,7 +254,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** `undefined` if the client was closed meanwhile. */
+  /** Opens a watch stream. Returns `undefined` if the client was closed meanwhile. */
   async #open(): Promise<StreamedResponse | undefined> {
     const { timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
     const request = watchRequest({ ...this.#options, since: this.#revision, timeoutMs });
@@ -273,7 +273,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** `undefined` if there is nothing to give out. */
+  /** Converts a server event to a watch event, or `undefined` if there is nothing to deliver. */
   #take({ data, event, id }: ServerEvent): WatchEvent | undefined {
     const found =
       event === undefined

@@ -1,8 +1,8 @@
-/** What all writes have in common: a fence, and a key under which they can be retried. */
+/** Options common to all writes: a fencing token and an idempotency key. */
 import { encodeName } from './names.ts';
 import type { CallOptions, Request } from './requests.ts';
 
-/** A lock's name and the number that its holder got. */
+/** A fencing token: a lock's name and the number issued to its holder. */
 export interface Fence {
   readonly name: string;
   readonly number: number;
@@ -12,9 +12,9 @@ export interface WriteOptions extends CallOptions {
   /** The write is executed only while this is the current fence of its lock. */
   readonly fence?: Fence | undefined;
   /**
-   * Each write gets a key of its own, so that it can be retried without taking effect twice. Give
-   * one to retry a write of an earlier call. With `false` there is none, and the write is not
-   * retried once it may have happened.
+   * By default each write gets a fresh idempotency key, so a retry cannot apply it twice. Pass your
+   * own to retry a write from an earlier call. With `false` no key is sent, and the write is not
+   * retried once it may have been applied.
    */
   readonly idempotencyKey?: string | false | undefined;
 }

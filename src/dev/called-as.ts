@@ -1,12 +1,12 @@
-/** How the user calls the commands for a local cluster, so that messages advise the same way. */
+/** How the user invokes the local cluster commands, so that hints can use the same form. */
 export interface CalledAs {
-  /** `synod` keeps the data where the user is; a checkout has one folder for it. */
+  /** An installed `synod` keeps data in the working directory; a checkout has a fixed folder. */
   readonly isInstalled: boolean;
   readonly dev: string;
   readonly fault: string;
 }
 
-/** Whoever started it with npx may not have it in the path. */
+/** The command name for hints. A user who ran npx may not have `synod` on the PATH. */
 export const SYNOD = process.env['npm_command'] === 'exec' ? 'npx synod' : 'synod';
 
 export const INSTALLED: CalledAs = {

@@ -29,7 +29,7 @@ const READY_MS = 60_000;
 const FINISH_MS = 300;
 const DRAIN_MS = 10_000;
 
-/** Does not block: otherwise a terminal paused with Ctrl-S would keep the launcher from stopping. */
+/** Non-blocking output, so a terminal paused with Ctrl-S cannot keep the launcher from stopping. */
 class Screen {
   readonly view = logView(isatty(1) && process.env['NO_COLOR'] === undefined);
   readonly output = new LogOutput(
@@ -46,11 +46,11 @@ class Screen {
   }
 
   readonly print = (text: string): void => this.output.write(`${text}\n`);
-  /** A line of the launcher itself. */
+  /** Prints a message from the launcher itself. */
   readonly report = (text: string): void => this.print(this.view.ofLauncher(text));
 }
 
-/** Resolves once the replicas are ready, or should be. They run until a signal comes. */
+/** Starts the cluster, which runs until a signal. Resolves when it is ready, or on a timeout. */
 export async function runCluster(
   flags: ClusterFlags,
   settings: ConfigSources,
@@ -104,7 +104,7 @@ export async function runCluster(
   print(greetingOf(launcher.addresses, isGuarded, calledAs));
 }
 
-/** Returns what was restored, in words. */
+/** Restores a backup into a new cluster, and returns a summary for the user. */
 async function restore(
   file: string,
   { addresses }: Launcher,

@@ -19,7 +19,7 @@ const STORIES = fileURLToPath(new URL('stories', import.meta.url));
 const FAULT = fileURLToPath(new URL('../../scripts/fault.js', import.meta.url));
 const SIGNALLED = 128;
 
-/** Sets the exit status of the process. */
+/** Runs a demo, and sets the exit status of the process. */
 export async function runDemo(name: string, data: string): Promise<void> {
   const folder = path.resolve(data);
   if (name !== 'lost-leader') return void (process.exitCode = await tell(name, ['--data', folder]));
@@ -27,7 +27,7 @@ export async function runDemo(name: string, data: string): Promise<void> {
   await showLostLeader({ data: folder }, INSTALLED);
 }
 
-/** The stories are scripts for the shell, which call `fault`. */
+/** Runs a demo's shell script, which calls `fault`. Resolves to its exit status. */
 function tell(name: string, options: readonly string[]): Promise<number> {
   const story = path.join(STORIES, `${name}.sh`);
   const env = { ...process.env, FAULT_PROGRAM: FAULT };

@@ -70,7 +70,7 @@ async function serve(folder: string, host: string, targets: readonly LinkTarget[
     );
   };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, end);
-  // The launcher has ended, possibly by SIGKILL.
+  // The IPC channel closes when the launcher exits, even by SIGKILL.
   process.once('disconnect', end);
   console.log(`links open at ${host} for ${targets.length} replicas`);
 }

@@ -189,7 +189,7 @@ function startCluster(folder: string): Promise<() => Promise<void>> {
   });
 }
 
-/** Starts a cluster for itself if none is running. */
+/** Runs the demo, starting its own cluster if none is running. */
 export async function showLostLeader(choice: ClusterChoice, calledAs: CalledAs): Promise<void> {
   const running = await findCluster(choice, calledAs);
   if (running !== undefined) return demo(running);

@@ -1,4 +1,4 @@
-/** A process that a user's program starts, and that ends by itself when their channel closes. */
+/** Spawns a child of the user's program. The child exits when the IPC channel closes. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -14,12 +14,12 @@ export interface LogEntry {
 
 export interface Child {
   readonly process: ChildProcess;
-  /** Resolves when it has ended. The error says why, and is `undefined` after status 0. */
+  /** Resolves when the process exits: to `undefined` for status 0, otherwise to an error. */
   readonly ended: Promise<Error | undefined>;
 }
 
 interface ChildOptions {
-  /** The program gets it as its argument, in JSON. */
+  /** Passed to the child as a JSON command-line argument. */
   readonly argument: object;
   readonly variables?: Readonly<Record<string, string | undefined>>;
   readonly onLog: ((entry: LogEntry) => void) | undefined;
@@ -29,8 +29,8 @@ const ERROR = 50;
 const FATAL = 60;
 const KEPT_LINES = 20;
 /**
- * `NODE_OPTIONS` may load a test runner or open a debugger, and a setting must not come unasked. With
- * the variable of `node --watch`, Node sends messages of its own over our channel.
+ * Variables hidden from the child. `NODE_OPTIONS` may load a test runner or open a debugger,
+ * settings must be explicit, and `node --watch` makes Node send its own messages over our IPC.
  */
 const NOT_INHERITED = /^(?:SYNOD_|npm_|NODE_OPTIONS$|WATCH_REPORT_DEPENDENCIES$)/;
 
@@ -41,7 +41,7 @@ export function startChild(program: string, { argument, onLog, variables }: Chil
   const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name));
   const words = ['--disable-proto=delete', program, JSON.stringify(argument)];
   const child = spawn(process.execPath, words, {
-    // Ctrl-C reaches only the program, which may still need its replicas to shut down.
+    // Detach, so Ctrl-C reaches only the parent, which may need its replicas during shutdown.
     detached: true,
     env: { ...Object.fromEntries(inherited), ...variables },
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
@@ -80,13 +80,13 @@ export function findProgram(program: string): string {
   );
 }
 
-/** What a process writes when it has no log is an error. */
+/** Parses a log line. Output that is not a JSON log entry is treated as an error. */
 function entryOf(line: string): LogEntry {
   try {
     const json: unknown = JSON.parse(line);
     if (isObject(json)) return { ...json, level: Number(json['level']), msg: String(json['msg']) };
   } catch {
-    // It is plain text.
+    // The line is plain text, not JSON.
   }
   return { level: ERROR, msg: line };
 }

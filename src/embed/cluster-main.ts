@@ -1,6 +1,6 @@
 /**
- * The process of `startCluster`. It runs the replicas and the links between them, and deletes their
- * data when it is told to end or the program is gone. Its argument has the options.
+ * The child process behind `startCluster`. It runs the replicas and their links, and deletes their
+ * data when it is stopped or its parent exits. The options arrive as a JSON argument.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ const LIMITS = { diskReserveBytes: 0 };
 const options: ClusterOptions = JSON.parse(process.argv[2] ?? '');
 const directory = mkdtempSync(path.join(tmpdir(), 'synod-cluster-'));
 const isolated = new Set<number>();
-/** What the replicas wrote instead of a log, such as a mistake in the settings. */
+/** Fatal messages and non-log output from the replicas, such as configuration errors. */
 const errors = new Set<string>();
 let replicas: readonly ReplicaProcess[] = [];
 let links: Links | undefined;
@@ -109,7 +109,7 @@ async function end(): Promise<never> {
 
 keepDebuggerClosed();
 process.once('exit', () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
-// The program has ended, and with it the reader of the log.
+// Ignore write errors: they mean that the parent, which reads the log, has exited.
 process.stdout.on('error', () => undefined);
 for (const event of ['disconnect', 'SIGTERM', 'SIGINT']) process.on(event, () => void end());
 let queue = Promise.resolve();

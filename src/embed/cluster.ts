@@ -1,11 +1,11 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-/** A cluster for tests, as the program sees it. Its work is done in `cluster-main.ts`. */
+/** The caller's handle on a test cluster. The cluster itself runs in `cluster-main.ts`. */
 import { type Client, connect } from '../client/client.ts';
 import { isObject, listIn, numberIn, objectOf, textIn } from '../client/json.ts';
 import { type Child, findProgram, type LogEntry, startChild } from './child-process.ts';
 
 export interface ClusterOptions {
-  /** 1 unless given. Their ids count from 1. */
+  /** The number of replicas; defaults to 1. Their ids start at 1. */
   readonly replicas?: number | undefined;
   /** Opens an etcd port on each replica. */
   readonly etcd?: boolean | undefined;
@@ -13,18 +13,18 @@ export interface ClusterOptions {
   readonly timing?: Readonly<Record<string, number>> | undefined;
   readonly limits?: Readonly<Record<string, number>> | undefined;
   readonly leaseReads?: boolean | undefined;
-  /** Gets each line of the logs. Its field `replica` says whose it is. */
+  /** Called for each log line. The entry's `replica` field identifies its source. */
   readonly onLog?: ((entry: LogEntry) => void) | undefined;
 }
 
 export interface Cluster extends AsyncDisposable {
-  /** Connected to all replicas. */
+  /** A client connected to all replicas. */
   readonly client: Client;
-  /** The URL of each replica, for clients of your own. That of replica 1 comes first. */
+  /** The replicas' URLs in id order, for creating your own clients. */
   readonly endpoints: readonly string[];
-  /** Likewise for clients of etcd; empty without the option `etcd`. */
+  /** The replicas' URLs for etcd clients; empty unless the `etcd` option is set. */
   readonly etcdEndpoints: readonly string[];
-  /** Waits until a replica leads that is running and not isolated, and resolves to its id. */
+  /** Waits for a leader that is running and not isolated, and resolves to its id. */
   leader(): Promise<number>;
   /** Stops a replica gracefully. A leader hands over first. */
   stop(id: number): Promise<void>;
@@ -34,7 +34,7 @@ export interface Cluster extends AsyncDisposable {
   start(id: number): Promise<void>;
   /** Cuts a replica off from its peers. Clients still reach it. */
   isolate(id: number): Promise<void>;
-  /** Ends all isolation. */
+  /** Reconnects all isolated replicas. */
   heal(): Promise<void>;
   /** Stops everything, and deletes the data. */
   close(): Promise<void>;
@@ -42,7 +42,7 @@ export interface Cluster extends AsyncDisposable {
 
 export type Action = 'open' | 'leader' | 'stop' | 'kill' | 'start' | 'isolate' | 'heal';
 
-/** The process does one thing after the other, so its replies come in the order of the requests. */
+/** IPC to the cluster process. It handles requests serially, so replies arrive in order. */
 class Channel {
   readonly child: Child;
   readonly #waiting: ((reply: unknown) => void)[] = [];
@@ -56,7 +56,7 @@ class Channel {
 
   async ask(action: Action, id?: number): Promise<unknown> {
     const replied = new Promise((resolve) => this.#waiting.push(resolve));
-    // If it cannot be sent, the process has ended, and says why.
+    // Ignore send errors: they mean that the child has exited, and `ended` reports why.
     this.child.process.send({ action, id }, () => undefined);
     const ended = this.child.ended.then((why) => ({ error: why?.message ?? 'it was closed' }));
     const { error, result } = objectOf(await Promise.race([replied, ended]));

@@ -66,7 +66,7 @@ export function checkRecord(record: unknown): void {
   checkUnion('Paxos: record', record, RECORDS);
 }
 
-/** Returns the check of `step` for a cluster of these members. */
+/** Returns a validator for the input of `step`, for a cluster with these members. */
 export function inputCheckOf(members: readonly ReplicaId[]): (input: unknown) => void {
   const ids = new Set<unknown>(members);
   const from = kind(`one of the numbers ${members.join(', ')}`, (id) => ids.has(id));
@@ -83,7 +83,7 @@ export function inputCheckOf(members: readonly ReplicaId[]): (input: unknown) =>
     transfer: { to: from },
     linkClosed: { peer: from },
   };
-  // Its fields are optional, so a misspelt one would pass for a fetch that has failed.
+  // The fields of `fetched` are optional, so a misspelt one would look like a failed fetch.
   const fetched = { type: oneOf('fetched'), from, proposals: FETCHED, floor: COUNT };
   return (input) => {
     const type = checkUnion('step: input', input, inputs);
@@ -92,7 +92,7 @@ export function inputCheckOf(members: readonly ReplicaId[]): (input: unknown) =>
   };
 }
 
-/** Returns the type. */
+/** Validates a member of a tagged union, and returns its `type`. */
 function checkUnion(what: string, value: unknown, shapes: Shapes): string {
   const type = String(fieldOf(value, 'type'));
   const shape = Object.hasOwn(shapes, type) ? shapes[type] : undefined;

@@ -113,7 +113,7 @@ function membershipOf(ids: readonly ReplicaId[]): Membership {
     epoch: 1,
     members: ids.toSorted((a, b) => a - b).map((id) => ({ id, ...member })),
     quorums: majorities(ids.length),
-    // Fixed, so that a new level of the server changes nothing for drivers.
+    // The level is pinned, so that new cluster levels change nothing for library users.
     level: 4,
   };
 }

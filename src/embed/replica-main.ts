@@ -1,10 +1,10 @@
-/** The process of `startReplica`. Its argument has the settings. */
+/** The child process behind `startReplica`. The settings arrive as a JSON argument. */
 import { startServer } from '../process/server-loader.ts';
 
 await startServer([], {
   settings: JSON.parse(process.argv[2] ?? ''),
   onListening() {
-    // The program may have ended before the replica could notice.
+    // The parent may have exited before the replica started watching for that.
     if (process.connected) process.send?.('listening', undefined, undefined, () => undefined);
     else process.kill(process.pid, 'SIGTERM');
   },

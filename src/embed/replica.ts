@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-/** A lasting replica beside an application, which is started again when it fails. */
+/** A persistent replica that runs alongside an application and is restarted when it fails. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Client, connect, type ConnectOptions } from '../client/client.ts';
@@ -19,7 +19,7 @@ interface PortTls {
   readonly allowPlainText?: boolean;
 }
 
-/** What a configuration file has (docs/guide/configuration.md). */
+/** The settings of a configuration file (docs/guide/configuration.md). */
 export interface FileSettings {
   readonly replicaId: number;
   readonly dataDir: string;
@@ -51,18 +51,18 @@ export interface ReplicaSettings extends FileSettings {
   readonly secret?: string | undefined;
   /** Turns on access control, in place of `adminTokenFile`. */
   readonly adminToken?: string | undefined;
-  /** Options of `replica.client`. Unless given, it has the admin token and the CA in `tls`. */
+  /** Options for `replica.client`. By default it uses the admin token and the CA in `tls`. */
   readonly client?: ConnectOptions | undefined;
-  /** Gets each line of the log. Without it, the log is discarded. */
+  /** Called for each log line. If omitted, the log is discarded. */
   readonly onLog?: ((entry: LogEntry) => void) | undefined;
-  /** The replica has failed, and is about to be started again. */
+  /** Called when the replica has failed and is about to be restarted. */
   readonly onFailure?: ((error: Error) => void) | undefined;
 }
 
 export interface Replica extends AsyncDisposable {
-  /** Connected to all members, this one first. Its calls need a majority of them. */
+  /** A client connected to all members, this one first. Its calls need a majority of them. */
   readonly client: Client;
-  /** The id of its process; `undefined` while none runs. */
+  /** The replica's process id; `undefined` while it is not running. */
   readonly pid: number | undefined;
   /** Releases the client's locks, hands leadership over, and stops. The data stays. */
   close(): Promise<void>;
@@ -70,7 +70,7 @@ export interface Replica extends AsyncDisposable {
 
 const FIRST_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 30_000;
-/** A replica that ran for this long was healthy, so the next pause is the shortest again. */
+/** A replica that ran this long counts as healthy, which resets the restart backoff. */
 const HEALTHY_MS = 60_000;
 const LOOPBACK = /^(?:127(?:\.\d+){3}|\[::1\])$/;
 
@@ -110,7 +110,7 @@ export class LastingReplica implements Replica {
 
   async close(): Promise<void> {
     await this.client.close();
-    // A second signal would make it exit at once.
+    // Signal only once: a second signal would make the replica skip its graceful shutdown.
     if (!this.#closing.signal.aborted) this.#child?.process.kill();
     this.#closing.abort();
     await this.#kept;
@@ -129,7 +129,7 @@ export class LastingReplica implements Replica {
       const error = await child.ended;
       this.#child = undefined;
       if (signal.aborted) return;
-      // Outside of this loop, which an error of the callback would end.
+      // Run the callback in a microtask, so that an exception in it cannot end this loop.
       if (error !== undefined) queueMicrotask(() => this.#settings.onFailure?.(error));
       if (performance.now() - startedMs > HEALTHY_MS) pauseMs = FIRST_PAUSE_MS;
       await pause(pauseMs, signal);
@@ -139,7 +139,7 @@ export class LastingReplica implements Replica {
   }
 }
 
-/** Every start gets the same settings and paths, even if the program changes them or its directory. */
+/** Captures settings and absolute paths, so later mutations or a `chdir` do not affect restarts. */
 function launcherOf(settings: ReplicaSettings): () => Child {
   const { adminToken, client: _client, onFailure: _onFailure, onLog, secret, ...file } = settings;
   const own = Array.isArray(file.members)
@@ -160,7 +160,7 @@ function launcherOf(settings: ReplicaSettings): () => Child {
   return () => startChild(program, { argument, variables, onLog });
 }
 
-/** No port is opened to other machines unless the settings say so. The replica refuses a wrong URL. */
+/** Derives a listen address, taking only loopback hosts. The replica itself rejects a bad URL. */
 function addressOf(url = ''): Address {
   if (URL.parse(url) === null) return {};
   const { hostname, port } = new URL(url);

@@ -17,7 +17,7 @@ const MAX_REPLICAS = 9;
 const OBJECT = kind('an object', isRecord);
 const FLAG = kind('true or false', (value) => typeof value === 'boolean');
 
-/** A cluster for tests, on free ports and with temporary data. Resolves when it takes writes. */
+/** Starts a test cluster on free ports, with temporary data. Resolves once it accepts writes. */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkOptions('startCluster', options, {
     replicas: kind(
@@ -34,8 +34,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
 }
 
 /**
- * A replica whose data lasts. Resolves when its ports are open, which needs none of its peers. It is
- * started again whenever it fails.
+ * Starts a replica with persistent data, and restarts it whenever it fails. Resolves once its ports
+ * are open, without waiting for its peers.
  */
 export async function startReplica(settings: ReplicaSettings): Promise<Replica> {
   if (!isRecord(settings)) {

@@ -9,7 +9,7 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 
 export interface TokenFileOptions {
-  /** Gets the text of the token, readable only by its owner. */
+  /** The file to write the token to. Only its owner can read it. */
   readonly output?: string;
 }
 export interface RuleOptions {
@@ -106,13 +106,13 @@ export async function removeToken({ args, options, session }: Call<RemoveOptions
   session.out.line(`the token "${name}" was removed`);
 }
 
-/** Before anything is changed: the old text of a token ends when there is a new one. */
+/** Checks the output file before any change, because renewing a token revokes the old secret. */
 function refuseExisting({ output }: TokenFileOptions): void {
   if (output === undefined || output === '-' || !existsSync(output)) return;
   throw new UsageError(`--output: ${output} exists: name a new file, or - for standard output`);
 }
 
-/** The server knows only its hash, so this is the only time that the text can be seen. */
+/** Prints or saves a new token. The server stores only its hash, so it cannot be shown again. */
 function showToken({ options, session }: Call<TokenFileOptions>, issued: IssuedToken): void {
   const { token } = issued;
   const { output } = options;

@@ -1,7 +1,7 @@
 /**
- * Where a backup is written. A file arrives under another name, is read again and checked, and only
- * then gets its own name, so a file with that name is always a good backup. A pipe or a device
- * cannot be read again: what it gets is checked on the way.
+ * Writes a backup to its destination. A file is written under a temporary name, read back and
+ * verified, and only then renamed, so the final name always holds a good backup. A pipe or device
+ * cannot be read back, so its data is verified while streaming.
  */
 import { once } from 'node:events';
 import {
@@ -31,22 +31,22 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
 export interface Target {
   readonly type: 'output' | 'stream' | 'file';
-  /** As the user named it. */
+  /** The destination as the user typed it. */
   readonly name: string;
 }
 
-/** Sends the request when it is first read. Fails only with a `CommandError` or a `SynodError`. */
+/** A download that starts on its first read. Throws only `CommandError` or `SynodError`. */
 type Download = AsyncGenerator<Buffer, void, undefined>;
 
 export const PARTIAL = '.partial';
 const STDOUT = 1;
-/** What the shell has opened already, even if that is a file. */
+/** Paths of descriptors opened by the shell. They count as streams even if they are files. */
 const DESCRIPTOR = /^\/(dev\/stderr|(dev|proc\/self)\/fd\/\d+)$/;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 const SIGNALLED = 128;
 const CUT = 'the backup is incomplete: delete what was written, and take another';
 
-/** Refuses a place that cannot take a backup. */
+/** Classifies a backup destination, and throws if it cannot be used. */
 export function targetOf(name: string, mayReplace: boolean): Target {
   const found = name === '-' ? undefined : statSync(name, { throwIfNoEntry: false });
   if (name === '-' || (found !== undefined && isSameFile(found, fstatSync(STDOUT)))) {
@@ -81,13 +81,13 @@ export async function writeBackup(target: Target, download: Download): Promise<C
   }
 }
 
-/** The file that a signal removes. */
+/** The partial backup file to delete if a signal arrives. */
 let unfinished: string | undefined;
 
 function stop(signal: (typeof SIGNALS)[number]): void {
   if (unfinished !== undefined) rmSync(unfinished, { force: true });
   process.kill(process.pid, signal);
-  // The first process of a container survives that.
+  // PID 1 in a container survives the signal, so exit explicitly.
   process.exit(SIGNALLED + constants.signals[signal]);
 }
 
@@ -105,7 +105,7 @@ async function writeFile(name: string, download: Download): Promise<CheckedBacku
   const remove = (): void => rmSync(partial, { force: true });
   removeOnSignal(partial);
   try {
-    // One that SIGKILL left may have other permissions, or be a link.
+    // A partial file left by SIGKILL may have the wrong permissions, or be a link.
     remove();
     const sink = createWriteStream('', { fd: openSync(partial, 'wx', 0o600), flush: true });
     await pipeline(download, packerFor(name), sink);
@@ -121,7 +121,7 @@ async function writeFile(name: string, download: Download): Promise<CheckedBacku
 
 async function writeStream(name: string, from: Download, sink: Writable): Promise<CheckedBackup> {
   const packer = packerFor(name);
-  // The end of standard output is that of the process.
+  // Leave standard output open; it closes when the process exits.
   const written = pipeline(packer, sink, { end: sink !== process.stdout });
   async function* forwarded(): Download {
     for await (const chunk of from) {
@@ -133,7 +133,7 @@ async function writeStream(name: string, from: Download, sink: Writable): Promis
   return (await Promise.all([checked, written]))[0];
 }
 
-/** Waits for the reader of a named pipe. */
+/** Opens a pipe or device. A named pipe blocks until it has a reader. */
 function openStream(name: string): Writable {
   const fd = openSync(name, 'a');
   refuseTerminal(fd);
@@ -153,7 +153,7 @@ async function verified(stream: Download): Promise<CheckedBackup> {
   }
 }
 
-/** A link stays, and its target is written, even if there is none yet. */
+/** Follows symlinks, even dangling ones, so the backup replaces the target and not the link. */
 function behindLinks(name: string): string {
   if (lstatSync(name, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return name;
   return behindLinks(path.resolve(realpathSync(path.dirname(name)), readlinkSync(name)));

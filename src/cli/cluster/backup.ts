@@ -22,7 +22,7 @@ export interface BackupOptions {
 const DEFAULT_KEPT = '24';
 /** A timer of more than 24 days would fire at once. */
 const LONGEST_SLEEP_MS = 86_400_000;
-/** The time in UTC, so that the names are in the order of the backups. */
+/** Scheduled backups are named by UTC timestamp, so they sort chronologically. */
 const SCHEDULED = /^synod-\d{8}T\d{6}Z\.backup$/;
 
 export async function backup(call: Call<BackupOptions>): Promise<void> {
@@ -43,7 +43,7 @@ export async function verifyBackup({ args, session }: Call<object>): Promise<voi
   report(session, { type: 'file', name }, { ...checked, ...size });
 }
 
-/** Ends only with a signal. A backup that fails is reported, and the next one is taken in time. */
+/** Takes backups until a signal arrives. A failure is reported, and the schedule continues. */
 async function backupBySchedule({ args, options, session }: Call<BackupOptions>): Promise<void> {
   const everyMs = parseDuration('--every', options.every ?? '');
   const keep = parseWhole('--keep', options.keep ?? DEFAULT_KEPT, 1);
@@ -65,12 +65,12 @@ async function backupBySchedule({ args, options, session }: Call<BackupOptions>)
     const status = await runReported(session.out, () => takeBackup(session, target));
     if (status === EXIT.done) await removeOldest(folder, keep, name);
     else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
-    // After a pause of the machine, one backup is enough.
+    // If the machine was suspended, make up for the missed backups with just one.
     dueMs = Math.max(dueMs, Date.now() - everyMs);
   }
 }
 
-/** Also removes what a SIGKILL or a power cut left of backups before the `newest`. */
+/** Prunes old backups, and partial files older than `newest` left by SIGKILL or a power cut. */
 async function removeOldest(folder: string, keep: number, newest: string): Promise<void> {
   const names = (await readdir(folder)).toSorted();
   const old = names.filter((name) => SCHEDULED.test(name)).slice(0, -keep);

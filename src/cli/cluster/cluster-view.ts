@@ -48,7 +48,7 @@ function isFromLeader({ leader, replica }: ClusterStatus): boolean {
   return leader === replica;
 }
 
-/** `undefined` if this replica does not answer at once. */
+/** Fetches one replica's view, or `undefined` if it does not respond quickly. */
 export async function viewFrom(
   session: Session,
   endpoint: string,
@@ -67,11 +67,11 @@ export async function viewFrom(
 export interface Voters {
   readonly all: number;
   readonly answering: number;
-  /** How many more may fail. Below 0, the cluster does not serve. */
+  /** How many more voters can fail. Negative when the cluster has lost its quorum. */
   readonly spare: number;
 }
 
-/** Counts with the quorums of the cluster, which need not be majorities. */
+/** Counts voters against the cluster's configured quorums, which need not be majorities. */
 export async function countVoters(session: Session, view: ClusterStatus): Promise<Voters> {
   const voters = view.members.filter(({ role }) => role === 'voter');
   const answering = voters.filter(({ reachable }) => reachable).length;
@@ -79,7 +79,7 @@ export async function countVoters(session: Session, view: ClusterStatus): Promis
   return { all: voters.length, answering, spare: answering - needed };
 }
 
-/** A dry run reports the quorums. `undefined` if that is not allowed, or nobody leads. */
+/** Gets the larger quorum from a dry run; `undefined` if that is denied or there is no leader. */
 async function largestQuorum(session: Session, view: ClusterStatus): Promise<number | undefined> {
   if (view.leader === null) return undefined;
   try {

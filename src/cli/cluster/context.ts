@@ -1,4 +1,4 @@
-/** `synod context` and the commands below it. */
+/** `synod context` and its subcommands. */
 import path from 'node:path';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
@@ -16,7 +16,7 @@ import type { Output } from '../output.ts';
 import type { SessionOptions } from '../session.ts';
 import { viewCluster } from './cluster-view.ts';
 
-/** These commands must work whatever the current context is, so they have no session. */
+/** Context commands run without a session, so they work whatever the current context is. */
 interface LocalCall {
   readonly name: string;
   readonly options: SessionOptions & { readonly force?: boolean };
@@ -39,7 +39,7 @@ export function list({ options, out }: LocalCall): void {
   noteVariables(out);
 }
 
-/** Takes what the options and the variables say. */
+/** Saves a new context from the command's options and environment variables. */
 export function add({ name, options, out }: LocalCall): void {
   checkContextName(name);
   const given = options.endpoints ?? process.env['SYNOD_ENDPOINTS'];
@@ -55,7 +55,7 @@ export function add({ name, options, out }: LocalCall): void {
   );
   const endpoints = endpointsOf(given, credentials.hasTls);
   const context = { name, endpoints, ...Object.fromEntries(files) };
-  // One that is in use stays so: the next command must not reach another cluster by surprise.
+  // Switch only to the very first context, so commands never reach another cluster by surprise.
   const current = saved.contexts.length === 0 ? name : saved.current;
   writeContexts(process.env, { current, contexts: withContext(saved, context) });
   if (options.json === true) return out.json(context);

@@ -10,7 +10,7 @@ export interface EventsOptions {
   readonly messages?: boolean;
 }
 
-/** These are shown by their own column, or in words. */
+/** Event fields that have their own column, and so are left out of the details. */
 const SHOWN = new Set(['event', 'at']);
 const AGAIN_MS = 100;
 

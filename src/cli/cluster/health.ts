@@ -10,7 +10,7 @@ interface Check {
   readonly detail: string;
 }
 
-/** A replica further behind answers reads late, and could not lead at once. */
+/** Maximum healthy lag, in slots. Beyond it a replica is slow to serve reads or to take over. */
 const MAX_LAG = 1000;
 
 export async function health({ session }: Call<object>): Promise<number> {
@@ -60,7 +60,7 @@ function sameClusterChecks(
   return [{ check: 'cluster', ok: false, detail }];
 }
 
-/** Some things only the replica itself knows, such as that its disk is slow. */
+/** Merges all replicas' warnings, since some, such as a slow disk, are only known locally. */
 function warningsOf(
   best: ClusterStatus | undefined,
   views: readonly (ClusterStatus | undefined)[],

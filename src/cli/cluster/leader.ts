@@ -27,7 +27,7 @@ export async function transfer({ args, options, session }: Call<ChangeOptions>):
   if (moved !== undefined) session.out.line(`replica ${moved.leader} leads`);
 }
 
-/** The voter that has applied the most. */
+/** Picks the next leader: the other reachable voter that has applied the most slots. */
 function successorIn({ leader: id, members }: ClusterStatus): number {
   const [successor] = members
     .filter((member) => member.id !== id && member.role === 'voter' && member.reachable)

@@ -1,4 +1,4 @@
-/** `synod log-level`: each replica has its own, so every endpoint is asked. */
+/** `synod log-level`. The level is per replica, so the request goes to every endpoint. */
 import { SynodError } from '../../client/client.ts';
 import { LOG_LEVELS } from '../../config/log-levels.ts';
 import { nearestOf } from '../../config/nearest-name.ts';

@@ -36,7 +36,7 @@ async function lastSlots(session: Call<object>['session']): Promise<SlotRange> {
   return { from: Math.max(1, chosenUpTo - LAST + 1) };
 }
 
-/** `7`, `7..9`, `7..` or `..9`; both ends are included. */
+/** Parses an inclusive slot range: `7`, `7..9`, `7..` or `..9`. */
 function rangeOf(text: string): SlotRange {
   const [, from = '', dots, to = ''] = /^(\d*)(\.\.)?(\d*)$/.exec(text) ?? [];
   if (from === '' && to === '')

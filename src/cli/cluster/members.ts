@@ -1,4 +1,4 @@
-/** `synod members` and the changes below it. */
+/** `synod members` and its subcommands. */
 import type { ChangeReport } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';

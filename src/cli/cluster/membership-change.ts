@@ -6,7 +6,7 @@ export interface ChangeOptions {
   readonly dryRun?: boolean;
 }
 
-/** Resolves with the result; with `undefined` if everything there is to say has been printed. */
+/** Resolves to the change's result, or `undefined` if it was printed already (JSON or dry run). */
 export async function change<Result extends ChangeReport | LeaderMoved>(
   { options, session }: { readonly options: ChangeOptions; readonly session: Session },
   write: Write,

@@ -8,7 +8,7 @@ import type { Session } from '../session.ts';
 import { countVoters, viewCluster, votersSentence } from './cluster-view.ts';
 
 const HEAD = ['REPLICA', 'ROLE', 'APPLIED', 'LAG', 'DISK', 'CLIENTS'];
-/** Longer than a replica waits for the reports of its peers. */
+/** Timeout for fetching reports. It exceeds the time a replica waits for its peers' reports. */
 const REPORTS_MS = 3_000;
 
 export async function status({ session }: Call<object>): Promise<void> {
@@ -30,7 +30,7 @@ export async function status({ session }: Call<object>): Promise<void> {
   }
 }
 
-/** The table is complete without the reports, which versions before 0.4.0 do not have. */
+/** Fetches reports on a best-effort basis: they are optional, and missing before version 0.4.0. */
 async function reportsIfBehind(
   session: Session,
   { members, ready }: ClusterStatus,

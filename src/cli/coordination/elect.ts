@@ -1,4 +1,4 @@
-/** `synod elect`: a lock that is asked for again whenever it is lost. */
+/** `synod elect`: holds a lock, and campaigns again whenever it is lost. */
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Elected, SynodError } from '../../client/client.ts';
@@ -11,7 +11,7 @@ import { NOT_FOUND, type Program, type Ran, withPrograms } from './run-program.t
 
 export interface ElectOptions {
   readonly ttl: string;
-  /** What the key of the election says while this machine is elected. */
+  /** The value of the election key while this machine is elected. */
   readonly value?: string;
 }
 
@@ -28,7 +28,7 @@ export function elect(call: Call<ElectOptions>): Promise<number> {
     );
   }
   return stand(call, async ({ lost }, held) => {
-    // Whoever reads the announcement may send a signal at once.
+    // Listen first: a script may send a signal as soon as it reads the announcement.
     const ended = untilSignal(lost);
     announce(call, held);
     await ended;
@@ -50,7 +50,7 @@ async function stand(
       held,
     );
     if (!held.signal.aborted) {
-      // There the word after the name is the value.
+      // In etcdctl, the argument after the name is the value rather than a command.
       if (status === NOT_FOUND && program.length === 1)
         out.note("  etcdctl's proposal is --value TEXT");
       await held[Symbol.asyncDispose]();
@@ -61,7 +61,7 @@ async function stand(
   }
 }
 
-/** Once it has reached the cluster, a candidate outlasts every outage. */
+/** Campaigns until elected. Once the cluster has been reached, retries through any outage. */
 async function win({ args, options, session }: Call<ElectOptions>): Promise<Elected> {
   const [name = ''] = args;
   const { value = hostname() } = options;

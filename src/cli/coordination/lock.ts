@@ -27,7 +27,7 @@ export async function lock({
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;
   if (program.length === 0) {
-    // Whoever reads the fence may send a signal at once.
+    // Listen first: a script may send a signal as soon as it reads the fence.
     const ended = untilSignal(held.signal);
     out.line(session.isJson ? JSON.stringify(heldJson(held)) : fenceOf(held));
     out.note('Locked until you press Ctrl-C. Writes can be tied to it with --fence.');

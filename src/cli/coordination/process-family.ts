@@ -1,6 +1,6 @@
 /**
- * A program with everything that it has started. A process group is not enough to find them: on a
- * terminal the program shares that of `synod`, and `timeout`, `setsid` and shells make new ones.
+ * Tracks a program and all its descendants. A process group is not enough: on a terminal the
+ * program shares `synod`'s group, and `timeout`, `setsid` and shells create new ones.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -10,15 +10,15 @@ interface Process {
   readonly pid: number;
   readonly parent: number;
   readonly group: number;
-  /** With the start time, because the system uses a number again. */
+  /** The pid plus the start time, because pids are reused. */
   readonly identity: string;
   readonly environment: () => string;
 }
 
-/** It is inherited, so it also finds a process whose parent has ended. Replicas refuse `SYNOD_*`. */
+/** An inherited variable that tags descendants, even orphans. Replicas would reject `SYNOD_*`. */
 const MARKS = '_SYNOD_MARKS';
 
-/** Waits for the end of its input. Its arguments: what to kill, the mark, and the seconds of grace. */
+/** Watchdog script that kills on EOF. Arguments: the target, the tag, and the grace in seconds. */
 const GUARD = `read -r line
 for signal in TERM KILL; do
   kill -s $signal -- "$1" $(grep -ls "$2" /proc/[0-9]*/environ | cut -d/ -f3)
@@ -26,7 +26,7 @@ for signal in TERM KILL; do
 done`;
 
 export class ProcessFamily {
-  /** Then Ctrl-C reaches it without our help. Otherwise it has a process group of its own. */
+  /** A foreground program gets Ctrl-C directly. Any other runs in its own process group. */
   static get isForeground(): boolean {
     return process.stdin.isTTY;
   }
@@ -35,7 +35,7 @@ export class ProcessFamily {
   readonly #mark = randomUUID();
   readonly #known = new Set<string>();
 
-  /** Standard input is a pipe if it `hasInput`, and else that of this process. */
+  /** The program's standard input is a pipe if `hasInput`, and is inherited otherwise. */
   constructor(words: readonly string[], variables: NodeJS.ProcessEnv, hasInput: boolean) {
     const [command = '', ...args] = words;
     const marks = `${process.env[MARKS] ?? ''} ${this.#mark}`.trim();
@@ -46,7 +46,7 @@ export class ProcessFamily {
     });
   }
 
-  /** The ids of those that still run. */
+  /** Returns the pids of the program and its descendants that are still running. */
   members(): readonly number[] {
     const pids = this.#find().map(({ pid }) => pid);
     // Without `/proc` and `ps`, only the program itself is known.
@@ -54,14 +54,14 @@ export class ProcessFamily {
     return pids.length === 0 && pid !== undefined && this.#isRunning ? [pid] : pids;
   }
 
-  /** To the program, or to its group if it has one. */
+  /** Forwards a signal to the program, or to its process group if it has its own. */
   forward(signal: NodeJS.Signals): void {
     if (this.#target !== undefined && this.#isRunning) send(this.#target, signal);
   }
 
-  /** To each of them once. */
+  /** Sends a signal once to the program and to each of its descendants. */
   signalAll(signal: NodeJS.Signals): void {
-    // First, because parents that end no longer lead to their children.
+    // List descendants before signalling: once a parent exits, the link to its children is lost.
     const members = this.#find();
     const target = this.#target;
     const isReached = ({ group, pid }: Process): boolean => pid === target || -group === target;
@@ -69,7 +69,7 @@ export class ProcessFamily {
     for (const member of members) if (!isReached(member)) send(member.pid, signal);
   }
 
-  /** Starts a shell that ends them if this process is killed. The result sends it away. */
+  /** Starts a watchdog that kills the family if this process dies. Returns a cancel function. */
   guard(graceMs: number): () => void {
     if (this.#target === undefined) return () => undefined;
     const args = ['synod-guard', `${this.#target}`, this.#mark, `${Math.ceil(graceMs / 1000)}`];
@@ -77,7 +77,7 @@ export class ProcessFamily {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     });
-    // An image may have no shell. There the end of `synod` is usually that of the container.
+    // A container image may have no shell, but there the container usually stops with `synod`.
     shell.on('error', () => undefined);
     return () => void (shell.pid === undefined || shell.kill('SIGKILL'));
   }
@@ -86,7 +86,7 @@ export class ProcessFamily {
     return this.child.exitCode === null && this.child.signalCode === null;
   }
 
-  /** As `kill` takes it. `undefined` if the program could not be started. */
+  /** The pid or negated group id to pass to `kill`; `undefined` if the program did not start. */
   get #target(): number | undefined {
     const { pid } = this.child;
     return pid === undefined || ProcessFamily.isForeground ? pid : -pid;
@@ -103,7 +103,7 @@ export class ProcessFamily {
           environment().includes(this.#mark),
       ),
     );
-    // The loop also visits what it adds.
+    // Set iteration visits entries added along the way, so this finds all descendants.
     for (const { identity, pid } of found) {
       this.#known.add(identity);
       for (const other of all) if (other.parent === pid) found.add(other);
@@ -116,13 +116,13 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    // It has just ended, or belongs to another user. Whoever waits for its end will notice.
+    // The process just exited or belongs to another user. The wait for its exit covers both.
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     if (code !== 'ESRCH' && code !== 'EPERM') throw error;
   }
 }
 
-/** Linux. Zombies are left out: they have ended, and in a container nobody may ever collect them. */
+/** Lists processes on Linux. Skips zombies, which may never be reaped in a container. */
 function processesOfProc(): readonly Process[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   return pids.flatMap((pid) => {
@@ -135,7 +135,7 @@ function processesOfProc(): readonly Process[] {
   });
 }
 
-/** Empty if the process has ended, or belongs to another user. */
+/** Reads a file in `/proc`. Returns '' if the process has exited or belongs to another user. */
 function procFile(pid: string, name: string): string {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'latin1');
@@ -144,7 +144,7 @@ function procFile(pid: string, name: string): string {
   }
 }
 
-/** macOS and the BSDs. */
+/** Lists processes with `ps`, for macOS and the BSDs. */
 export function processesOfPs(): readonly Process[] {
   const columns = ['pid', 'ppid', 'pgid', 'stat', 'lstart'].flatMap((name) => ['-o', `${name}=`]);
   const { stdout } = spawnSync('ps', ['-A', ...columns], { encoding: 'utf8' });

@@ -1,6 +1,6 @@
 /**
- * Runs the user's program for `lock`, `elect` and `watch`: with its own input and output, and with
- * the signals that this process gets. If it is stopped, nothing that it started is left.
+ * Runs the user's program for `lock`, `elect` and `watch`, passing on standard I/O and signals.
+ * Stopping the program also stops all its descendants.
  */
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,18 +11,18 @@ import { ProcessFamily } from './process-family.ts';
 export interface Program {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** Standard input; that of this process unless given. */
+  /** Data for the program's standard input, which is inherited by default. */
   readonly input?: Uint8Array;
   /**
-   * Aborts when its lock is lost, which stops it. While it has a lock, it may take its time after a
-   * SIGTERM. A program without one is stopped by that too.
+   * Aborts when the lock is lost, which stops the program. A program that holds a lock has no
+   * deadline to exit after SIGTERM. One without a lock is killed after `STOP_MS`.
    */
   readonly lost?: AbortSignal;
 }
 
 export interface Ran {
   readonly status: number;
-  /** The signal that told this process to end meanwhile. */
+  /** The termination signal that `synod` received while the program ran, if any. */
   readonly endedBy: NodeJS.Signals | undefined;
 }
 
@@ -34,7 +34,7 @@ const SIGNALS: readonly NodeJS.Signals[] = [...ENDING, 'SIGUSR1', 'SIGUSR2'];
 export const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 
-/** As shells report the end by a signal. */
+/** The exit status that shells report for a process killed by this signal. */
 export function statusOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
@@ -78,7 +78,7 @@ class Run {
     const { environment, input, words } = program;
     this.#program = program;
     this.#out = out;
-    // Before the program starts, so that it never runs without this listener.
+    // Install the Ctrl-Z handler first, so the program never runs without it.
     if (!ProcessFamily.isForeground) process.on('SIGTSTP', this.#suspend);
     this.#family = new ProcessFamily(words, environment, input !== undefined);
     this.#family.child.stdin?.on('error', () => undefined).end(input);
@@ -100,9 +100,9 @@ class Run {
     lost?.addEventListener('abort', this.#stop);
     try {
       const status = await this.#exit();
-      // What a program leaves behind on purpose, such as a server that it started, stays.
+      // Clean up only after a signal: a normal exit may deliberately leave a server running.
       if (this.#endedBy !== undefined || this.#family.child.signalCode !== null) {
-        // Ctrl-C has reached the others too, and they may be tidying up.
+        // Ctrl-C reached the descendants too, so give them time to clean up.
         if (this.#endedBy !== undefined && !this.#wasTerminated) await this.#allEnd();
         this.#stop();
       }
@@ -125,7 +125,7 @@ class Run {
   #terminate(): void {
     this.#wasTerminated = true;
     this.#family.signalAll('SIGTERM');
-    // A process that is suspended cannot obey.
+    // A suspended process cannot handle SIGTERM until it is resumed.
     this.#family.signalAll('SIGCONT');
   }
 
@@ -145,7 +145,7 @@ class Run {
     this.#out.note(`synod: these processes of the command could not be killed; end them: ${left}`);
   }
 
-  /** Whether they do so in time. `signal` is repeated, for those that are started meanwhile. */
+  /** Returns whether all processes exit in time. Repeats `signal` to catch newly started ones. */
   async #allEnd(signal?: NodeJS.Signals): Promise<boolean> {
     const untilMs = performance.now() + STOP_MS;
     for (;;) {

@@ -48,13 +48,13 @@ export class ClusterFolder {
 
   create(): void {
     mkdirSync(path.join(this.path, 'operator'), { recursive: true, mode: PRIVATE_FOLDER });
-    // It may be inside a repository, and is full of secrets.
+    // The folder holds secrets, and may be inside a git repository.
     writeFileSync(path.join(this.path, '.gitignore'), '*\n');
     this.#draw('secret');
     this.#draw('admin-token');
   }
 
-  /** For a folder that was empty before `create`. */
+  /** Undoes `create` by emptying the folder. Only safe if the folder was empty before. */
   clear(): void {
     for (const name of existsSync(this.path) ? readdirSync(this.path) : []) {
       rmSync(path.join(this.path, name), { recursive: true });
@@ -105,7 +105,7 @@ export class ClusterFolder {
     writeFileSync(path.join(folder, name), readFileSync(new URL(name, SHIPPED)));
   }
 
-  /** Renews what `synod certs --user` has made with this CA, and returns the files. */
+  /** Renews the user certificates issued by `synod certs --user`, and returns their paths. */
   async renewUsers(): Promise<readonly string[]> {
     const operator = path.join(this.path, 'operator');
     const ca = readCertificate(this.operatorFile('ca.crt'));

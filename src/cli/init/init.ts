@@ -143,7 +143,7 @@ async function askCluster(
   throw failure;
 }
 
-/** It works without the cluster too, because expired certificates make that unreachable. */
+/** Renewal also works offline, because expired certificates make the cluster unreachable. */
 async function renewFiles(folder: ClusterFolder, what: string, out: Output): Promise<void> {
   const configs = folder.read();
   const status = await askCluster(folder, configs).catch((error: unknown) => {

@@ -5,9 +5,9 @@ import { UsageError } from '../../process/exit-status.ts';
 
 export interface Machine {
   readonly id: number;
-  /** A name or an address, without brackets. */
+  /** A hostname or IP address, without IPv6 brackets. */
   readonly host: string;
-  /** For clients. Peers use the next port, and clients of etcd the one after that. */
+  /** The client port. Peers use the next port, and etcd clients the one after that. */
   readonly port: number;
 }
 
@@ -64,12 +64,12 @@ export function memberOf({ host, id, port }: Machine): Member {
 }
 
 export function folderOf({ host, port }: Machine): string {
-  // `operator` is the name of another folder.
+  // A host named `operator` gets a port suffix, to avoid the operator's own folder.
   const isEnough = port === CLIENT_PORT && host !== 'operator';
   return `${host.replaceAll(':', '_')}${isEnough ? '' : `-${port}`}`;
 }
 
-/** Its paths are relative, so the folder works wherever it is put. */
+/** Builds a machine's configuration. Paths are relative, so the folder can be moved. */
 export function configOf(machine: Machine, members: readonly Member[], hasEtcd: boolean): object {
   const { host: name, id, port } = machine;
   const host = isLoopback(name) ? name : '::';

@@ -19,9 +19,9 @@ export interface DeleteOptions extends KeyOptions, WriteOptions {
 
 /** A million keys can take longer than the default timeout. */
 const RANGE_TIMEOUT_MS = 60_000;
-/** In a transaction. */
+/** Maximum keys per transaction when deleting in batches. */
 const STEP_KEYS = 1000;
-/** A refused step is halved, and later ones grow again by this factor. */
+/** The batch size halves when a batch is rejected, and grows by this factor after a success. */
 const STEP_GROWTH = 1.1;
 
 export async function del(call: Call<DeleteOptions>): Promise<void> {
@@ -60,7 +60,7 @@ function deletionOf(keys: readonly object[]): string {
   return JSON.stringify({ then: keys.map((key) => ({ op: 'delete', ...key })) });
 }
 
-/** All in one revision, or none of them. */
+/** Deletes several keys atomically, in one revision. */
 async function deleteSeveral({ args, options, session }: Call<DeleteOptions>): Promise<void> {
   if (options.ifRevision !== undefined || options.ifAbsent === true) {
     throw new UsageError('a condition needs a single key; for several keys, use synod txn');
@@ -118,7 +118,7 @@ function rangeText({ end, prefix = '', start }: Range): string {
   return `everything ${parts.length === 0 ? 'in the cluster' : parts.join(', ')}`;
 }
 
-/** For more keys than the server deletes at once. Others see the steps. */
+/** Deletes a range that is too large for one request. Not atomic: clients see each batch. */
 async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<void> {
   const { options, session } = call;
   const { out } = session;
@@ -142,7 +142,7 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
         kv.txn(json, { fence, ...given }),
       ));
     } catch (error) {
-      // Below level 5, the size of the values limits a step too.
+      // Below cluster level 5, the size of the values also limits a batch.
       if (!isTooLarge(error) || keys.length === 1) throw error;
       limit = Math.ceil(keys.length / 2);
       continue;

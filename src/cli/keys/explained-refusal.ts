@@ -1,10 +1,10 @@
-/** Says in the user's words why a request for one key was refused. */
+/** Turns the failure of a single-key request into a readable error message. */
 import { ConditionFailed, SynodError } from '../../client/client.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { WriteOptions } from './write-options.ts';
 
 interface Refused {
-  /** As the user wrote it. */
+  /** The key as the user typed it. */
   readonly key: string;
   /** What did not happen: `not written` or `not deleted`. */
   readonly undone?: string;

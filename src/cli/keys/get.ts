@@ -56,7 +56,7 @@ export async function get({ args, options, session }: Call<GetOptions>): Promise
     );
   }
   await out.bytes(value);
-  // The prompt of the shell would follow on the same line.
+  // Add a newline, so the shell prompt does not follow the value on the same line.
   if (out.isTerminal && value.length > 0 && value.at(-1) !== NEWLINE) out.note('');
 }
 
@@ -87,7 +87,7 @@ function describeItem(item: ItemJson, out: Output): readonly (readonly [string, 
   ];
 }
 
-/** Shortened for a terminal. */
+/** Formats an item's value for display, truncating it on a terminal. */
 export function shownValue(item: unknown, { isTerminal }: Output): string {
   if (!isObject(item)) return '';
   const { encoding, value } = item;

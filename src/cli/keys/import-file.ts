@@ -1,4 +1,4 @@
-/** Turns an export of Synod, Consul or etcd into puts. What it cannot keep, it refuses or tells. */
+/** Converts a Synod, Consul or etcd export to puts. Data it cannot keep is rejected or reported. */
 import { isObject, type JsonObject } from '../../client/json.ts';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { apiDuration } from '../../client/item.ts';
@@ -14,7 +14,7 @@ import {
 } from './import-formats.ts';
 import { jsonIn, type Located } from './import-json.ts';
 
-/** A put as a transaction takes it. */
+/** A put action in the JSON format of a transaction. */
 export interface ImportedPut {
   readonly op: 'put';
   readonly key64: string;
@@ -29,19 +29,19 @@ export interface ImportedKey {
   readonly place: Located;
 }
 
-/** What becomes of keys with a lease of etcd, whose time is not in the file. A number is in ms. */
+/** What to do with etcd's leased keys, whose TTL the file lacks. A number is a TTL in ms. */
 export type Leased = 'skip' | 'keep' | number;
 
-/** Reads one file once. */
+/** A single-use reader for one export file. */
 export class ImportFile {
   readonly #leased: Leased | undefined;
   readonly #notes = new Set<string>();
-  /** The first key decides, because the same `value` is text in one format and base64 in another. */
+  /** The first key fixes the file's format, since `value` is text in one and base64 in another. */
   #first: { readonly format: Format; readonly place: Located } | undefined;
   #leasedKeys = 0;
   #hasValue = false;
   #keys = 0;
-  /** The last response of etcd, if it says that keys are left. */
+  /** Set if the last etcd response in the file says that more keys remain. */
   #unfinished: Located | undefined;
   #hasNextPage = false;
 
@@ -49,7 +49,7 @@ export class ImportFile {
     this.#leased = leased;
   }
 
-  /** What the user should know, once all keys are read. */
+  /** Warnings for the user. Complete only after all keys have been read. */
   get notes(): readonly string[] {
     return [...this.#notes];
   }
@@ -98,7 +98,7 @@ export class ImportFile {
     return format === 'etcd' ? this.#fromEtcd(json, place) : fromSynod(json, place);
   }
 
-  /** Flags go where a copy from a running Consul has them. */
+  /** Stores Consul's flags in the content type, as a copy from a running Consul does. */
   #fromConsul(json: JsonObject, place: Located): ImportedPut {
     if (!('value' in json)) throw refusal(place, '"value" is missing');
     for (const name of ['namespace', 'partition']) {
@@ -133,7 +133,7 @@ export class ImportFile {
         'export them without --limit; to import only these, remove "more"',
       ]);
     }
-    // etcd leaves an empty value out, so a single key may well be right.
+    // etcd omits empty values, so a single key without a value is plausible.
     if (this.#first !== undefined && this.#keys > 1 && !this.#hasValue) {
       throw refusal(this.#first.place, 'no key has a value, as after "etcdctl get --keys-only"', [
         'export them without it; if all values are empty, add "value":"" to one key',
@@ -183,7 +183,7 @@ function key64Of(key: Buffer, place: Located): string {
   throw refusal(place, `the key has ${key.length} bytes; at most ${MAX_KEY_BYTES} are allowed`);
 }
 
-/** Of a field that was checked: a string, a number, or nothing. */
+/** Converts a validated field (string, number or absent) to a string. */
 function textOf(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'bigint') return String(value);
   return typeof value === 'string' ? value : '';

@@ -17,7 +17,7 @@ const ANY: Rule = [() => true, ''];
 const LIST: Rule = [Array.isArray, 'a list'];
 const TEXT = text((one) => !LONE_SURROGATE.test(one), 'a string of whole characters');
 const BASE64 = text((one) => isExactly(one, 'base64'), 'a string in base64');
-/** etcd's gateway writes them as strings. Those above 2^53 are `bigint`. */
+/** An integer. etcd's gateway writes integers as strings, and those above 2^53 are `bigint`. */
 const WHOLE: Rule = [
   (one) =>
     typeof one === 'bigint' ||
@@ -25,7 +25,7 @@ const WHOLE: Rule = [
     (typeof one === 'string' && /^-?\d+$/.test(one)),
   'a whole number',
 ];
-/** A key that was exported in its last moment has `0ms`. Any other 0 is probably meant as "never". */
+/** A key exported just as it expired has `0ms`. Reject other zeros, which probably mean "never". */
 const TTL = text(
   (one) => one === '0ms' || (msIn(one) > 0 && msIn(one) <= MAX_TTL_MS),
   'a string with a unit, such as "600s", above 0 and at most ten years',
@@ -56,20 +56,20 @@ export const FIELDS = {
     mod_revision: WHOLE,
     version: WHOLE,
   },
-  /** Around the keys of etcd. */
+  /** The range response that wraps etcd's keys. */
   range: {
     header: ANY,
     kvs: LIST,
     more: [(one) => typeof one === 'boolean', 'true or false'],
     count: WHOLE,
   },
-  /** As the API lists it. */
+  /** A page of a listing from Synod's API. */
   page: { items: LIST, revision: WHOLE, next: TEXT, count: WHOLE },
 } as const satisfies Readonly<Record<string, Fields>>;
 
 export type Format = 'Synod' | 'Consul' | 'etcd';
 
-/** By the fields that each of them always writes. */
+/** Detects the export format from the fields that each tool always writes. */
 export function formatOf(json: unknown): Format {
   if (!isObject(json)) return 'Synod';
   if ('flags' in json) return 'Consul';
@@ -110,7 +110,7 @@ export function refusal(
   return new CommandError(EXIT.failed, `line ${place.line()}: ${problem}`, hints);
 }
 
-/** Node skips characters that do not belong there, so only the way back shows them. */
+/** Validates base64 by a round trip, because Node's decoder silently skips invalid characters. */
 export function isExactly(coded: string, encoding: 'base64' | 'base64url'): boolean {
   return Buffer.from(coded, encoding).toString(encoding) === coded;
 }

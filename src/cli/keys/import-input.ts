@@ -6,18 +6,18 @@ import { messageOf } from '../../config/unknown-values.ts';
 import { isStandardInput } from '../../storage/directory/input-stream.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
-/** More than this of a pipe waits in a temporary file. */
+/** Piped input larger than this is spooled to a temporary file. */
 const HELD_BYTES = 64 * 1024 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 
 export interface ImportInput {
   readonly bytes: number;
-  /** From the beginning, each time. */
+  /** Reads the input from the beginning on each call. */
   read(): AsyncIterable<Buffer> | Iterable<Buffer>;
   close(): Promise<void>;
 }
 
-/** `-` or nothing is standard input. */
+/** Opens the file, or standard input if `file` is `-` or omitted. */
 export async function openImportInput(file: string | undefined): Promise<ImportInput> {
   if (file === undefined && process.stdin.isTTY) {
     throw new UsageError('a file is missing: give a FILE, or - for standard input');
@@ -46,7 +46,7 @@ function inFile(handle: FileHandle, bytes: number): ImportInput {
   return { bytes, read, close: () => handle.close() };
 }
 
-/** Keeps what can be read only once. */
+/** Buffers a pipe in memory or on disk, so that it can be read again. */
 export async function kept(
   pipe: AsyncIterable<Buffer>,
   heldBytes = HELD_BYTES,
@@ -73,7 +73,7 @@ export async function kept(
   return { bytes, read: () => held, close: () => Promise.resolve() };
 }
 
-/** It is gone with the process, however that ends. */
+/** Opens an unlinked temporary file, which disappears however the process exits. */
 async function namelessFile(): Promise<FileHandle> {
   const folder = await mkdtemp(path.join(tmpdir(), 'synod-import-'));
   try {

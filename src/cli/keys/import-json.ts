@@ -1,6 +1,6 @@
 /**
- * The values of JSON in a file, also after an editor, a shell or jq has saved it again: with a byte
- * order mark, with the line ends of Windows, in UTF-16, compressed, or spread over many lines.
+ * Reads the JSON values in a file, even after an editor, a shell or jq has rewritten it: with a
+ * byte order mark, with CRLF line endings, in UTF-16, compressed, or pretty-printed.
  */
 import { constants, isUtf8 } from 'node:buffer';
 import type { TextDecoder } from 'node:util';
@@ -11,10 +11,10 @@ import { decoderFor } from '../input.ts';
 
 type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
 
-/** A value, and where it stands in the file. */
+/** A JSON value and its location in the file. */
 export interface Located {
   readonly json: unknown;
-  /** Of this value, or of one inside it. It reads the text again, so it is only for messages. */
+  /** The line number of this value or a nested one. It reparses, so use it only for messages. */
   readonly line: (...path: readonly string[]) => number;
 }
 
@@ -23,7 +23,7 @@ const OPENS = /^\s*[[{]\s*$/;
 const FORMS =
   'import reads what "synod export", "consul kv export" and "etcdctl get -w json" write';
 
-/** A value on each line is read line by line. Any other layout is read as a whole. */
+/** Streams newline-delimited JSON line by line. Any other layout is parsed as a whole. */
 export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, undefined> {
   let number = 0;
   let isFirst = true;
@@ -46,7 +46,7 @@ export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, und
 }
 
 function valuesOf(text: string, firstLine: number): readonly Located[] {
-  // Several times as fast. If it can be written as it was, nothing was repeated or rounded.
+  // Fast path: if `JSON.parse` round-trips, there were no duplicate keys or rounded numbers.
   const quick = parsed(text);
   if (JSON.stringify(quick) === text) return [{ json: quick, line: () => firstLine }];
   const read = readJsonValues(text, firstLine);
@@ -69,7 +69,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Files that were joined have a byte order mark each. */
+/** Decodes a line. Any line may start with a byte order mark, if files were concatenated. */
 function textOf(bytes: Buffer, line: number): string {
   refuseAbove(bytes.length);
   if (isUtf8(bytes))

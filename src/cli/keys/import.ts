@@ -17,10 +17,10 @@ export interface ImportOptions extends CopyOptions {
   readonly leased?: string;
 }
 
-/** Well below the limits of a transaction. */
+/** Batch sizes, well below the limits of a transaction. */
 const BATCH_ITEMS = 500;
 const BATCH_CHARS = 1_000_000;
-/** Of `limits.valueBytes`. */
+/** The default of `limits.valueBytes`. */
 const USUAL_VALUE_BYTES = 1_048_576;
 
 export async function importKeys(call: Call<ImportOptions>): Promise<number | void> {
@@ -59,7 +59,7 @@ interface Job {
   readonly leased: Leased | undefined;
 }
 
-/** Resolves with the number of keys. */
+/** Validates the whole input, and resolves to the number of keys. */
 async function check({ input, leased, session }: Job, isDry: boolean): Promise<number> {
   const file = new ImportFile(leased);
   const progress = new Progress(session.out, { unit: 'keys checked' });
@@ -88,7 +88,7 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
   return count;
 }
 
-/** A token that may write keys need not be one that may read the limits. */
+/** Fetches the maximum value size, or `Infinity` if the token may not read the limits. */
 async function mostValueBytes(session: Session): Promise<number> {
   try {
     return numberIn(
@@ -170,7 +170,7 @@ class Batch {
     this.#chars = 0;
   }
 
-  /** The largest values do not fit into a transaction, and come alone. */
+  /** Sends the batch. A value too large for a transaction is sent as a plain put. */
   #send(first: ImportedPut, all: readonly ImportedKey[]): Promise<unknown> {
     const undone = 'nothing was written';
     if (this.#chars > BATCH_CHARS) {

@@ -1,4 +1,4 @@
-/** Keys on the command line, which are text, and those that are not. */
+/** Parses and displays command-line keys, both text and binary. */
 import { isObject } from '../../client/json.ts';
 import { fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
@@ -20,12 +20,12 @@ export function keyArgument(text: string | undefined, { key64 = false }: KeyOpti
   return text;
 }
 
-/** As the user would type it: text, or `--key64 BASE64URL`. */
+/** The arguments that name a key on the command line: its text, or `--key64 BASE64URL`. */
 export function keyWords(text: string, { key64 = false }: KeyOptions): readonly string[] {
   return key64 ? ['--key64', text] : [text];
 }
 
-/** A key of the API's JSON as text. */
+/** Formats a key from the API's JSON for display. */
 export function shownKey(json: unknown): string {
   if (!isObject(json)) return String(json);
   const { key, key64 } = json;

@@ -57,7 +57,7 @@ function branchOf(done: JsonObject): 'then' | 'else' {
   return done['succeeded'] === true ? 'then' : 'else';
 }
 
-/** A line for each action. What belongs to an action follows it, indented. */
+/** Formats one line per action, with nested actions and previous values indented below it. */
 function linesOf(wanted: JsonObject, done: JsonObject, out: Output): readonly Line[] {
   const actions = wanted[branchOf(done)];
   return listIn(done, 'results').flatMap((result, at): readonly Line[] => {

@@ -25,12 +25,12 @@ export interface WatchOptions extends KeyOptions {
 interface Change {
   readonly type: string;
   readonly revision: number;
-  /** As the API writes it, with the item. */
+  /** The event in the API's JSON format, including the item. */
   readonly json: JsonObject;
   readonly item: Item | undefined;
 }
 
-/** Linux allows 128 kB for a variable of the environment. */
+/** Maximum size of `SYNOD_VALUE`: Linux limits an environment variable to 128 kB. */
 const MAX_VALUE_BYTES = 100_000;
 
 export async function watch(call: Call<WatchOptions>): Promise<number> {
@@ -70,7 +70,7 @@ async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void
   }
   const range = isRange ? { prefix, start, end } : { key: keyArgument(args[0], options) };
   const since = options.since === undefined ? undefined : parseWhole('--since', options.since);
-  // Not the variable, which is meant for commands that end by themselves.
+  // Ignore `SYNOD_TIMEOUT`, which is meant for commands that finish on their own.
   const timeoutMs = session.options.timeout === undefined ? undefined : session.timeoutMs;
   for await (const event of session.client.watch({ ...range, since, initial, timeoutMs }))
     yield changeOf(event);
@@ -109,13 +109,13 @@ function fieldsOf({ json, revision, type }: Change, out: Output): readonly strin
   return type === 'put' ? [...fields, shownValue(json, out)] : fields;
 }
 
-/** A variable of the environment cannot have a zero byte. */
+/** Formats the key for an environment variable, which cannot contain a zero byte. */
 function keyText(json: JsonObject): string {
   const { key } = json;
   return typeof key === 'string' && !key.includes('\0') ? key : printable(shownKey(json));
 }
 
-/** The watch ends with the first failure, so that nobody overlooks it. */
+/** Runs the command for each change. Stops at the first failure, so it is not overlooked. */
 function runForEach(call: Call<WatchOptions>, changes: AsyncIterable<Change>): Promise<number> {
   return withPrograms(call.session.out, async (run) => {
     for await (const change of changes) {

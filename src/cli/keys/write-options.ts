@@ -7,7 +7,7 @@ import { parseWhole } from '../durations.ts';
 export interface WriteOptions {
   readonly ifRevision?: string;
   readonly ifAbsent?: boolean;
-  /** `NAME=NUMBER`, as `synod lock` gives it to its command. */
+  /** A fencing token as `NAME=NUMBER`, the form that `synod lock` passes to its command. */
   readonly fence?: string;
   readonly idempotencyKey?: string;
 }

@@ -20,7 +20,7 @@ export interface Rule {
 
 export interface Permissions {
   readonly rules: readonly Rule[];
-  /** Requests a second to each replica; any number unless given. */
+  /** The rate limit, in requests per second to each replica. Unlimited by default. */
   readonly ratePerSecond?: number | undefined;
 }
 
@@ -36,9 +36,9 @@ export interface AuthStatus {
   readonly next?: string;
 }
 
-/** Only etcd's users have these fields. */
+/** A rule with the extra fields that only etcd users have. */
 export interface OwnRule extends Rule {
-  /** Keys from `start`, up to but without `end`. */
+  /** The keys from `start` (inclusive) to `end` (exclusive). */
   readonly range?: {
     readonly start?: string;
     readonly start64?: string;
@@ -46,14 +46,14 @@ export interface OwnRule extends Rule {
     readonly end64?: string;
   };
   readonly withoutRead?: true;
-  /** Only leases whose keys the user may all write. */
+  /** Limits the rule to leases whose keys are all writable by the user. */
   readonly ownKeysOnly?: true;
 }
 
 export interface OwnAccess extends Permissions {
   readonly rules: readonly OwnRule[];
   readonly enabled: boolean;
-  /** `null` if clients need no token. */
+  /** The caller's name; `null` if access control is off. */
   readonly name: string | null;
 }
 
@@ -63,7 +63,7 @@ interface AuthChanged extends Traced {
 
 export interface IssuedToken extends AuthChanged {
   readonly name: string;
-  /** What clients send. No other response ever has it. */
+  /** The secret token that clients send. It is returned only this once. */
   readonly token: string;
 }
 
@@ -93,7 +93,7 @@ export const AUTH = {
     (token: Token, options?: AuthOptions) =>
       returning<IssuedToken>('token', { ...traced('POST', TOKENS, options), ...jsonBody(token) }),
   ),
-  /** Replaces all its rules, and its rate. */
+  /** Replaces all of a token's rules, and its rate limit. */
   tokenUpdate: route(
     [NAME, fields(RULES, RATE), CHANGE],
     (name: string, permissions: Permissions, options?: AuthOptions) =>
@@ -102,7 +102,7 @@ export const AUTH = {
         ...jsonBody(permissions),
       }),
   ),
-  /** Gives it a new secret, and ends the old one. */
+  /** Gives a token a new secret and revokes the old one. */
   tokenRenew: route([NAME, CHANGE], (name: string, options?: AuthOptions) =>
     returning<IssuedToken>('token', traced('POST', `${tokenPath(name)}/renew`, options)),
   ),

@@ -16,7 +16,7 @@ export interface BufferedCall<Result> extends Request {
   readonly parse: (response: BufferedResponse) => Result;
 }
 
-/** It resolves when the headers have arrived. */
+/** A call with a streamed response. It resolves when the headers arrive. */
 export interface StreamedCall<Result> extends Request {
   readonly follow: (response: StreamedResponse) => Result;
 }
@@ -37,7 +37,7 @@ export interface Trace {
   readonly proposedAtMs: number;
   /** How long the leader took to write to its own disk. */
   readonly syncMs?: number;
-  /** In the order in which the leader counted them. `networkMs` is there and back. */
+  /** Acceptances, in the order the leader counted them. `networkMs` is the round trip. */
   readonly accepted: readonly {
     readonly id: number;
     readonly atMs: number;
@@ -46,7 +46,7 @@ export interface Trace {
   }[];
   readonly chosenAtMs?: number;
   readonly appliedAtMs?: number;
-  /** By a follower that got the request first. */
+  /** Present if a follower received the request and forwarded it to the leader. */
   readonly forwarded?: {
     readonly by: number;
     readonly waitedMs: number;
@@ -55,14 +55,14 @@ export interface Trace {
 }
 
 export interface Traced {
-  /** With the option `trace`; `null` if the steps are not known. */
+  /** The write's timeline, if `trace` was requested; `null` if it is unknown. */
   readonly trace?: Trace | null;
 }
 
 type MakeCall = (...args: never[]) => Call<unknown>;
 type Table = Readonly<Record<string, MakeCall & { readonly checks: readonly Check[] }>>;
 
-/** What `Client` makes of a table. */
+/** The async methods that `Client` generates from a route table. */
 export type Methods<Routes> = {
   readonly [Name in keyof Routes]: Routes[Name] extends (...args: infer Args) => Call<infer Result>
     ? (...args: Args) => Promise<Result>
@@ -95,13 +95,13 @@ export async function send<Result>(requests: Requests, call: Call<Result>): Prom
   return call.follow(await requests.open(call));
 }
 
-/** A read of what one replica knows by itself. */
+/** Builds a GET request that a replica serves from its local state. */
 export function get(path: string, options: CallOptions = {}, query: Query = {}): Request {
   const { signal, timeoutMs } = options;
   return { method: 'GET', path, query, signal, timeoutMs, isRetryable: true };
 }
 
-/** A read of the store, as fresh as the options say. */
+/** Builds a request that reads the store at the consistency given in the options. */
 export function read(path: string, options: ReadOptions = {}, query: Query = {}): Request {
   const { consistency, maxStalenessMs, minRevision } = options;
   const headers = {
@@ -128,7 +128,7 @@ export function jsonBody(json: object | string): Pick<Request, 'body' | 'headers
   return { headers: { 'content-type': 'application/json' }, body };
 }
 
-/** The response is JSON. It counts as Synod's if it has this field; the rest is trusted. */
+/** Parses the response as JSON. Checks only that `field` is present, and trusts the rest. */
 export function returning<Json>(field: keyof Json & string, request: Request): BufferedCall<Json> {
   const isWanted = (json: unknown): json is Json => field in objectOf(json);
   const parse = (response: BufferedResponse): Json => {

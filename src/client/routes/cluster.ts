@@ -28,13 +28,13 @@ export interface Member extends MemberAddress {
   readonly ballot: Ballot;
   readonly chosenUpTo: number;
   readonly appliedUpTo: number;
-  /** Slots up to this one are no longer in its log. */
+  /** Slots up to this one have been trimmed from the member's log. */
   readonly floor: number;
-  /** How many chosen slots it has not applied yet. */
+  /** How many chosen slots the member has not applied yet. */
   readonly lag: number;
   readonly stateHash: string | null;
   readonly disk: 'ok' | 'low' | 'full';
-  /** Its room for more keys. */
+  /** Whether the member has enough memory for more keys. */
   readonly memory: 'ok' | 'low' | 'full';
   readonly version: string;
   readonly reachable: boolean;
@@ -47,7 +47,7 @@ export interface Transfer {
   readonly slot: number;
   readonly records: number;
   readonly bytes: number;
-  /** An estimate of `bytes` at the end, from cluster level 5 on. */
+  /** The snapshot's estimated total size. Needs cluster level 5. */
   readonly expectedBytes?: number;
 }
 
@@ -59,14 +59,14 @@ export interface ClusterStatus {
   readonly quorums: Quorums | null;
   readonly leader: number | null;
   readonly leaderUrl: string | null;
-  /** The replica that responded. The fields below are its own. */
+  /** The id of the responding replica, which the fields below describe. */
   readonly replica: number;
-  /** Its etcd port, if that is on. */
+  /** The URL of the replica's etcd port, if enabled. */
   readonly etcdUrl?: string;
   readonly role: 'leader' | 'follower' | 'candidate' | 'starting';
   readonly ballot: Ballot;
   readonly ready: boolean;
-  /** Why it is not ready. */
+  /** Why the replica is not ready. */
   readonly reasons: readonly string[];
   readonly warnings: readonly string[];
   readonly chosenUpTo: number;
@@ -78,15 +78,15 @@ export interface ClusterStatus {
 }
 
 export interface PastEvent {
-  /** A kind of `/v1/events`; `started`; or `joined`, `left`, `unreachable`, `reachable`. */
+  /** The event type: any from `/v1/events`, or started, joined, left, unreachable, reachable. */
   readonly event: string;
-  /** By the wall clock of the replica, in ISO 8601. */
+  /** When the event happened, by the replica's wall clock, in ISO 8601. */
   readonly at: string;
   /** The new leader, the sender of a snapshot, or the member that the event is about. */
   readonly member?: number;
   readonly ballot?: Ballot;
   readonly epoch?: number;
-  /** Of the disk, the memory or a snapshot. */
+  /** The new state, for disk, memory and snapshot events. */
   readonly state?: string;
   readonly reason?: string;
 }
@@ -98,15 +98,15 @@ export interface ReplicaReport {
   readonly historyBytes: number | null;
   readonly logBytes: number | null;
   readonly diskFreeBytes: number | null;
-  /** The writes of its log in the last 15 minutes. */
+  /** Count and latency of the replica's log writes in the last 15 minutes. */
   readonly syncs: RequestFigures;
-  /** The latest since it started, the oldest first. */
+  /** The most recent events since the replica started, oldest first. */
   readonly events: readonly PastEvent[];
   readonly uptimeMs: number;
   readonly traffic: Traffic;
-  /** Present while it lags too much to be ready. */
+  /** Present while the replica lags too far behind to be ready. */
   readonly catchingUp?: boolean;
-  /** The snapshots that it sends or receives, if any. */
+  /** The snapshots that the replica is sending or receiving, if any. */
   readonly transfers?: readonly Transfer[];
 }
 
@@ -134,7 +134,7 @@ export interface ChangeReport {
   readonly warnings: readonly string[];
 }
 
-/** The new leader or, of a dry run, the present one with a report. */
+/** The new leader or, for a dry run, the current leader and a report. */
 export type LeaderMoved =
   | { readonly leader: number }
   | (ChangeReport & { readonly leader: number; readonly to: number });
@@ -150,7 +150,7 @@ const ADDRESS = { peerUrl: TEXT, clientUrl: TEXT };
 const CHANGE = options({ dryRun: FLAG, ...CALL });
 
 export const CLUSTER = {
-  /** The cluster as the replica that responds sees it, with its members. */
+  /** Returns the cluster and its members, as the responding replica sees them. */
   status: route([options(CALL)], (options?: CallOptions) =>
     returning<ClusterStatus>('members', get('/v1/cluster', options)),
   ),
@@ -178,7 +178,7 @@ export const CLUSTER = {
   memberPromote: route([ID, CHANGE], (id: number, options?: ChangeOptions) =>
     report(change('POST', `${MEMBERS}/${id}/promote`, options), options),
   ),
-  /** The successor takes over the vote once it has caught up. It may have the same id. */
+  /** Replaces a member. The successor, which may reuse the id, takes the vote once caught up. */
   memberReplace: route(
     [ID, fields({ id: WHOLE, ...ADDRESS }), CHANGE],
     (id: number, successor: Omit<NewMember, 'role'>, options?: ChangeOptions) =>

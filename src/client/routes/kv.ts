@@ -1,4 +1,4 @@
-/** `client.kv`: single requests about keys, with the JSON of the API as it is. */
+/** `client.kv`: low-level key requests that return the API's raw JSON. */
 import {
   argument,
   isBytes,
@@ -39,10 +39,10 @@ import { type Transaction, transactionJson } from '../transaction.ts';
 import { type TracedOptions, type WriteParts, writeRequest } from '../write.ts';
 import { jsonBody, read, returning, route, type Traced } from './call.ts';
 
-/** A key alone: a string or, if it is not UTF-8, its bytes in base64url. */
+/** A key in JSON: a string or, if it is not UTF-8, its bytes in base64url. */
 export type KeyJson = string | { readonly key64: string };
 
-/** It has `key` or `key64`. */
+/** An item in the API's JSON format. It has either `key` or `key64`. */
 export interface ItemJson {
   readonly key?: string;
   readonly key64?: string;
@@ -52,20 +52,20 @@ export interface ItemJson {
   readonly createRevision: number;
   readonly revision: number;
   readonly version: number;
-  /** What is left of it, such as `30s` or `1500ms`. */
+  /** The remaining time to live, such as `30s` or `1500ms`. */
   readonly ttl?: string;
   readonly lease?: string;
 }
 
 export interface RangePage<Entry> extends Page<Entry> {
-  /** With `delimiter`: one for each group of keys, up to and including the delimiter. */
+  /** With `delimiter`: the common prefix of each group of keys, including the delimiter. */
   readonly prefixes: readonly KeyJson[];
   readonly count?: number;
 }
 
 export type HistoryJson = ItemJson | { readonly revision: number; readonly deleted: true };
 
-/** Of a write that was retried, if its first response was too long to be kept. */
+/** The response to a retried write whose original response was too long to store. */
 export interface Truncated {
   readonly revision: number;
   readonly truncated: true;
@@ -85,7 +85,7 @@ export interface DeleteJson<Prev = ItemJson | null> extends Traced {
 export interface TransactionJson extends Traced {
   readonly succeeded: boolean;
   readonly revision: number;
-  /** One for each action. `Client.transaction` reads them. */
+  /** One raw result per action. `Client.transaction` parses them. */
   readonly results: readonly unknown[];
 }
 
@@ -94,9 +94,9 @@ export type KeyRange = { readonly [Bound in (typeof BOUNDS)[number]]?: Key | und
 export type KeySelection = KeyRange & Omit<Selection, keyof KeyRange>;
 
 export interface RangeOptions extends PageOptions, RevisionOptions {
-  /** Groups the keys that have this after the prefix. */
+  /** Groups the keys that contain this delimiter after the prefix. */
   readonly delimiter?: string | undefined;
-  /** Adds `count`: all keys of the range, whatever the limit and the filter. */
+  /** Adds `count`: the number of keys in the range, ignoring the limit and filters. */
   readonly withCount?: boolean | undefined;
 }
 
@@ -126,7 +126,7 @@ export const KV = {
   get: route([THE_KEY, options(READ_AT)], (key: Key, options?: RevisionOptions) =>
     returning<ItemJson>('value', readKey(key, options, { meta: true })),
   ),
-  /** The value as its body, and the rest of the item as its headers. */
+  /** Returns the raw response: the value in the body, and its metadata in the headers. */
   value: route([THE_KEY, options(READ_AT)], (key: Key, options?: RevisionOptions) => ({
     ...readKey(key, options),
     parse: (response: BufferedResponse) => response,
@@ -145,7 +145,7 @@ export const KV = {
       readRange(range, options, { count: true }),
     ),
   ),
-  /** A page of what the key was, the newest first. */
+  /** Returns a page of the key's history, newest first. */
   history: route([THE_KEY, options(PAGE)], (key: Key, options: PageOptions = {}) => {
     const { path, query } = keyTarget('/v1/history', key);
     const page = { ...query, limit: options.limit, cursor: options.cursor };
@@ -174,7 +174,7 @@ export const KV = {
       return returning<DeleteJson<readonly ItemJson[]> | Truncated>('revision', request);
     },
   ),
-  /** Resolves to the sum. */
+  /** Increments the key, and resolves to the new value. */
   increment: route(
     [THE_KEY, argument('the amount', NUMBER), options(CONDITION)],
     (key: Key, by: number, options: ConditionOptions = {}) => ({
@@ -182,7 +182,7 @@ export const KV = {
       parse: ({ text }: BufferedResponse) => Number(text),
     }),
   ),
-  /** A string is the JSON of the API, and is sent as it is. */
+  /** Runs a transaction. A string is taken as the API's JSON and sent unchanged. */
   txn: route(
     [argument('the first argument', TRANSACTION), options(TRACED)],
     (transaction: Transaction | string, options: TracedOptions = {}) => {
@@ -218,7 +218,7 @@ function readRange(
   return read(KEYS, options, { ...rangeQuery(range), ...orderAndFilter, ...page });
 }
 
-/** Other fields, such as the options of a watch, are left out. */
+/** Converts a range's bounds to query parameters, ignoring other fields such as watch options. */
 export function rangeQuery(range: KeyRange): Query {
   const bounds = BOUNDS.map((name) => {
     const bound = range[name];

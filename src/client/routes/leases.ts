@@ -1,4 +1,4 @@
-/** `client.leases` and `client.locks`: single requests. Nothing here is renewed by itself. */
+/** `client.leases` and `client.locks`: low-level requests, with no automatic renewal. */
 import { argument, NAME, options, TEXT, WHOLE } from '../arguments.ts';
 import type { Page } from '../listing.ts';
 import { nameSegment } from '../names.ts';
@@ -27,11 +27,11 @@ export interface LeaseRenewed extends Traced {
 }
 
 export interface LeaseJson extends LeaseRenewed {
-  /** Those that the token may read. */
+  /** The lease's keys, limited to those that the token may read. */
   readonly keys: readonly KeyJson[];
-  /** It has more keys than are listed. */
+  /** Set if the lease has more keys than are listed. */
   readonly more?: true;
-  /** The lock that it holds. */
+  /** The name of the lock that the lease holds. */
   readonly lock?: string;
 }
 
@@ -53,7 +53,7 @@ export interface LockJson extends LockAcquired {
 }
 
 interface AcquireOptions extends TracedOptions, Pick<Request, 'waitMs'> {
-  /** Stays in the queue after the wait. `problem.ticket` of `LockHeld` is for the next request. */
+  /** Keeps the queue position after a timeout. Retry with `problem.ticket` from `LockHeld`. */
   readonly stayQueued?: boolean | undefined;
   readonly ticket?: string | undefined;
 }
@@ -93,7 +93,7 @@ export const LEASES = {
 };
 
 export const LOCKS = {
-  /** Throws `LockHeld` if the lock is not free within `waitMs`; at once unless given. */
+  /** Throws `LockHeld` if the lock is not free within `waitMs`. By default it does not wait. */
   acquire: route(
     [LOCK_NAME, TTL, options({ waitMs: WHOLE, stayQueued: FLAG, ticket: TEXT, ...TRACED })],
     (name: string, ttl: string, options: AcquireOptions = {}) => {
@@ -118,7 +118,7 @@ export const LOCKS = {
       return returning<Page<LockJson>>('items', read('/v1/locks', options, query));
     },
   ),
-  /** Throws the code `lock_free` if nobody holds it. */
+  /** Reads a lock. Throws the code `lock_free` if nobody holds it. */
   get: route([LOCK_NAME, options(READ)], (name: string, options?: ReadOptions) =>
     returning<LockJson>('fence', read(lockPath(name), options)),
   ),
@@ -138,7 +138,7 @@ export const LOCKS = {
   ),
 };
 
-/** Without an idempotency key, so that each attempt renews. */
+/** Keep-alives carry no idempotency key, so that every attempt really renews the lease. */
 function keepAlive(path: string, { signal, timeoutMs }: CallOptions = {}): Request {
   return { method: 'POST', path: `${path}/keepalive`, signal, timeoutMs, isRetryable: true };
 }

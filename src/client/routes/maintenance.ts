@@ -9,12 +9,12 @@ import { type Ballot, get, jsonBody, returning, route } from './call.ts';
 
 export interface Health {
   readonly ready: boolean;
-  /** Why it is not ready. */
+  /** Why the replica is not ready. */
   readonly reasons: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** The times are `null` without requests. */
+/** Request count and latency. The percentiles are `null` if there were no requests. */
 export interface RequestFigures {
   readonly count: number;
   readonly p50Ms: number | null;
@@ -24,9 +24,9 @@ export interface RequestFigures {
 export interface Traffic {
   readonly reads: RequestFigures;
   readonly writes: RequestFigures;
-  /** The oldest first. */
+  /** Traffic per time interval, oldest first. */
   readonly spans: readonly {
-    /** How long ago it ended. */
+    /** How long ago the interval ended. */
     readonly agoMs: number;
     readonly lengthMs: number;
     readonly reads: RequestFigures;
@@ -46,12 +46,12 @@ export interface LogEntry {
   readonly state: 'accepted' | 'chosen' | 'applied';
   readonly command: {
     readonly type: 'batch' | 'noop' | 'stop';
-    /** When it was proposed, by the time of the cluster. */
+    /** When the command was proposed, in cluster time. */
     readonly timeMs: number;
-    /** Those of clients: `op` and its arguments. */
+    /** The client commands, each with `op` and its arguments. */
     readonly commands: readonly JsonObject[];
   };
-  /** The replicas that are known to have accepted it. */
+  /** The replicas that are known to have accepted the entry. */
   readonly acceptedBy: readonly number[];
 }
 
@@ -62,19 +62,19 @@ export interface LogPage {
 }
 
 export interface LogOptions extends CallOptions {
-  /** Both are inclusive. By default, the oldest slot that is kept and the newest that is chosen. */
+  /** Inclusive slot bounds. They default to the oldest retained and the newest chosen slot. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
 }
 
-/** Its other fields depend on `event`. */
+/** An event from a replica. Its other fields depend on `event`. */
 export interface ReplicaEvent extends JsonObject {
   readonly event: string;
-  /** By the wall clock of the replica, in ISO 8601. */
+  /** When the event happened, by the replica's wall clock, in ISO 8601. */
   readonly at: string;
 }
 
-/** Ends when its replica stops. Throws if the connection breaks or falls silent. */
+/** An event stream that ends when the replica stops. Throws if the connection breaks or stalls. */
 export interface ReplicaEvents extends AsyncIterable<ReplicaEvent> {
   readonly endpoint: string;
 }
@@ -94,12 +94,12 @@ export const MAINTENANCE = {
     expectedStatus: 503,
     parse: healthOf,
   })),
-  /** In the text format of Prometheus. */
+  /** Returns the metrics in Prometheus text format. */
   metrics: route(PLAIN, (options?: CallOptions) => ({
     ...get('/metrics', options),
     parse: ({ text }: BufferedResponse) => text,
   })),
-  /** Every limit by its name, which ends in the unit. */
+  /** Returns every limit, keyed by a name that ends in its unit. */
   limits: route(PLAIN, (options?: CallOptions) =>
     returning<Readonly<Record<string, number>>>('valueBytes', get('/v1/limits', options)),
   ),
@@ -110,7 +110,7 @@ export const MAINTENANCE = {
   logLevel: route(PLAIN, (options?: CallOptions) =>
     returning<LogLevel>('level', get('/v1/log-level', options)),
   ),
-  /** At the replica that responds, until it restarts or gets SIGHUP. */
+  /** Sets the responding replica's log level, until it restarts or gets SIGHUP. */
   setLogLevel: route(
     [argument('the level', TEXT), ...PLAIN],
     (level: string, options?: CallOptions) =>
@@ -130,7 +130,7 @@ export const MAINTENANCE = {
   logEntry: route([argument('the slot', WHOLE), ...PLAIN], (slot: number, options?: CallOptions) =>
     returning<LogEntry>('command', get(`/v1/log/${slot}`, options)),
   ),
-  /** What happens from now on; past events are not kept. The first is the replica's state. */
+  /** Streams the replica's current state, then new events. Past events are not replayed. */
   events: route(
     [options({ kinds: KINDS, ...CALL })],
     (options?: CallOptions & { readonly kinds?: readonly string[] | undefined }) => ({
@@ -139,14 +139,14 @@ export const MAINTENANCE = {
       follow: replicaEventsIn,
     }),
   ),
-  /** A backup. Only a whole one ends without an error. */
+  /** Streams a backup. The stream throws if the backup is incomplete. */
   snapshot: route(PLAIN, (options?: CallOptions) => ({
     ...get('/v1/snapshot', options),
     follow: (response: StreamedResponse) => response,
   })),
 };
 
-/** A 503 may have another cause, such as overload. Then its `detail` is the reason. */
+/** Parses `/readyz`. For a 503 with another cause, such as overload, `detail` is the reason. */
 function healthOf(response: BufferedResponse): Health {
   const json = response.json();
   const { detail, ready, reasons = [detail], warnings = [] } = isObject(json) ? json : {};

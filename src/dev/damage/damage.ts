@@ -36,7 +36,7 @@ export interface DamageOptions {
   readonly what: DamageKind;
   /** Returns a number from 0 to below 1. */
   readonly random: () => number;
-  /** By default, any kind of file. */
+  /** The kinds of file to choose from. Defaults to all. */
   readonly files?: readonly FileKind[];
   readonly database?: DatabaseName;
   /** The share of bits to flip, but at least one bit. By default drawn from 1e-3 to 1e-5. */
@@ -65,7 +65,7 @@ function drawFile(dataDir: string, options: DamageOptions): VictimFile {
       (database === undefined || databaseOf(file) === database) &&
       (what !== 'old' || (olderCopy !== undefined && existsSync(join(olderCopy, file.path)))),
   );
-  // Draw the kind first, since there may be a hundred tables.
+  // Pick the file kind first, so that a hundred tables do not crowd out the other kinds.
   const kinds = [...new Set(fitting.map(({ kind }) => kind))];
   const kind = kinds[below(kinds.length, random)];
   const ofKind = fitting.filter((file) => file.kind === kind);
@@ -75,7 +75,7 @@ function drawFile(dataDir: string, options: DamageOptions): VictimFile {
   return file;
 }
 
-/** Returns the description without the name of the file, which follows. */
+/** Damages the file, and returns a description to which the caller appends the file name. */
 function damageFile(path: string, file: VictimFile, options: DamageOptions): string {
   const { what, random } = options;
   switch (what) {

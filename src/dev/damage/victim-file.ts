@@ -19,7 +19,7 @@ export type FileKind = (typeof FILE_KINDS)[number];
 export type DatabaseName = 'log' | 'state';
 
 export interface VictimFile {
-  /** Relative to the data directory. */
+  /** The file's path, relative to the data directory. */
   readonly path: string;
   readonly kind: FileKind;
   readonly bytes: number;
@@ -45,7 +45,7 @@ export function victimFiles(dataDir: string): readonly VictimFile[] {
   });
 }
 
-/** The witness belongs to the log. */
+/** Returns the database that a file belongs to. The witness file counts as part of the log. */
 export function databaseOf({ path }: VictimFile): DatabaseName {
   return path.startsWith('state') ? 'state' : 'log';
 }

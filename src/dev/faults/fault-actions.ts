@@ -5,7 +5,7 @@ import { harmSchema, type Harm } from '../local-cluster/control.ts';
 /** `leader` is the replica that leads when the fault happens. */
 export type ReplicaChoice = number | 'leader';
 
-/** Links in both directions. */
+/** A selection of links. It always covers both directions. */
 export type LinkChoice =
   | { readonly type: 'all' }
   | { readonly type: 'of'; readonly who: ReplicaChoice }
@@ -14,10 +14,10 @@ export type LinkChoice =
 type Range = readonly [least: number, most: number];
 
 export type LinkFault =
-  /** The replicas in none of the groups form another one. */
+  /** A partition. Replicas not listed in `sides` form one more group. */
   | { readonly type: 'partition'; readonly sides: readonly (readonly ReplicaChoice[])[] }
   | { readonly type: 'isolate'; readonly who: ReplicaChoice }
-  /** In one direction only. */
+  /** Cuts a link in one direction only. */
   | { readonly type: 'cut'; readonly from: ReplicaChoice; readonly to: ReplicaChoice }
   | { readonly type: 'slow'; readonly at: LinkChoice; readonly delayMs: Range }
   /** `share` is from 0 to 1. */
@@ -44,7 +44,7 @@ const MIN_PERCENT = 0.1;
 /** `slow A MS` has two arguments; with more, `slow` names two replicas. */
 const ARGUMENTS_OF_SLOW_A = 2;
 
-/** The command line has checked how many arguments there are. Throws `UsageError`. */
+/** Parses a fault action, or throws `UsageError`. The argument count is already checked. */
 export function parseAction(name: string, args: readonly string[]): Action {
   const [first = '', second = ''] = args;
   switch (name) {
@@ -108,14 +108,14 @@ function replicaOf(text: string): ReplicaChoice {
   throw new UsageError(`a replica is a number from 1 to 9, or "leader", not "${text}"`);
 }
 
-/** Two different replicas. */
+/** Parses two replica arguments, which must differ. */
 function pairOf(first: string, second: string): Record<'a' | 'b', ReplicaChoice> {
   const [a, b] = [replicaOf(first), replicaOf(second)];
   if (a === b) throw new UsageError(`${a} does not have a link to itself`);
   return { a, b };
 }
 
-/** `[all]`, `A`, or `A B`. */
+/** Parses a link selection: `[all]`, `A`, or `A B`. */
 function linksOf([first = 'all', second]: readonly string[]): LinkChoice {
   if (second !== undefined) return { type: 'between', ...pairOf(first, second) };
   return first === 'all' ? { type: 'all' } : { type: 'of', who: replicaOf(first) };

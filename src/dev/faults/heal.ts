@@ -34,7 +34,7 @@ export async function heal(cluster: RunningCluster, report: (line: string) => vo
   }
   try {
     await removeLinks(cluster);
-    // Each member that moves begins a new epoch, and with it an election.
+    // Each address change starts a new epoch, and with it an election.
     await untilReady(cluster, 'all');
     report('the replicas reach each other directly again');
   } catch (error) {

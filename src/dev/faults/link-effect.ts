@@ -10,7 +10,7 @@ import type { LinkFault } from './fault-actions.ts';
 import { findMembers, type Member, namesOf } from './members.ts';
 
 const SETTLE_MS = 8_000;
-/** Several elections long. The first half gives the cluster time to notice the fault. */
+/** Observation window, several elections long. The first half lets the fault take effect. */
 const OBSERVE_MS = 2_500;
 const TOO_SLOW =
   'a leader can only be elected if responses arrive within the longest timeout: see docs/guide/configuration.md';
@@ -21,7 +21,7 @@ export interface Observation {
   readonly ready: boolean;
   readonly leads: boolean;
   readonly leader: number | undefined;
-  /** The peers from which it receives messages. */
+  /** The peers that the replica receives messages from. */
   readonly hears: readonly number[];
 }
 
@@ -82,10 +82,7 @@ function observationOf({ id, status }: Member): Observation {
   };
 }
 
-/**
- * The effect of cuts; `undefined` while a replica still says something that the cuts have made
- * wrong.
- */
+/** Returns the effect of cut links, or `undefined` while some replica's view is still stale. */
 export function settledEffect(
   replicas: readonly Observation[],
   table: LinkTable,

@@ -1,4 +1,4 @@
-/** Faults of links: from a command to the rules of the links, and to a running cluster. */
+/** Translates link fault commands into link rules, and applies them to a running cluster. */
 import { unreachable } from '../../kv/unreachable.ts';
 import type { LinkRules, LinkTable, RuledLink } from '../links/link-rules.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
@@ -11,20 +11,18 @@ import { findMembers } from './members.ts';
 
 const LEADER_MS = 5_000;
 const CHANGE_MS = 10_000;
-/** Late enough to arrive after messages that were sent later. */
+/** Maximum delay of a duplicate: long enough for later messages to overtake it. */
 const MAX_COPY_DELAY_MS = 500;
 
 export interface LinkChange {
   readonly table: LinkTable;
-  /** What is done, in words. */
+  /** A description of the change, for the user. */
   readonly text: string;
   /** The affected links, as arguments for `scripts/fault heal links`. */
   readonly affected: string;
 }
 
-/**
- * Reports what was done. Returns the affected links, as arguments for `scripts/fault heal links`.
- */
+/** Applies and reports a link fault. Returns the affected links, as `heal links` arguments. */
 export async function causeLinkFault(
   cluster: RunningCluster,
   fault: LinkFault,
@@ -37,8 +35,8 @@ export async function causeLinkFault(
     const leader = await leaderFor(fault, urls);
     return { leader, ...changeLinks(before, fault, ids, leader) };
   };
-  // Finds mistakes before anything is changed. The leader may be another one once the links are in
-  // place.
+  // Plan once to catch mistakes before changing anything. The plan is redone below, because
+  // inserting the links may change the leader.
   const { affected } = await plan([]);
   if (fault.type === 'heal' && (await cluster.links()) === undefined) {
     report('no link has a fault');

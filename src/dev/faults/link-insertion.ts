@@ -15,23 +15,23 @@ const LEADER_MS = 5_000;
 const MOVE_MS = 30_000;
 const KNOWN_MS = 10_000;
 const REQUEST_MS = 8_000;
-/** The server answers with these while there is no leader, or if it does not know the outcome. */
+/** Statuses to retry: there is no leader, or the server does not know the outcome. */
 const RETRIED_STATUSES = new Set([503, 504]);
 /**
  * The text of a 409 if another membership change came first, such as that of a concurrent fault.
  */
 const OVERTAKEN = /not the next epoch|change came first/;
 
-/** Read once, because asking Docker is slow. */
+/** The cluster's replicas and addresses, cached because querying Docker is slow. */
 interface Site {
-  /** Without removed replicas, which keep the addresses that they knew. */
+  /** The current members. Removed replicas are excluded, since they keep their old addresses. */
   readonly replicas: readonly Member[];
   readonly addresses: readonly PeerAddress[];
 }
 
 type Route = 'direct' | 'link';
 
-/** Returns what was done; empty if the links were in place. Throws if that is not possible now. */
+/** Routes peer traffic through the links, or throws. Returns messages; none if already routed. */
 export async function insertLinks(cluster: RunningCluster): Promise<readonly string[]> {
   const site = await siteOf(cluster);
   const isOpen = (await cluster.links()) !== undefined;
@@ -45,7 +45,7 @@ export async function insertLinks(cluster: RunningCluster): Promise<readonly str
 }
 
 /**
- * Ignores replicas that do not answer: the links are only inserted while all replicas know of them.
+ * Whether the links are in place. Ignores unresponsive replicas, as insertion needs all of them.
  */
 function areInserted(site: Site): boolean {
   const statuses = site.replicas.flatMap(({ status }) => (status === undefined ? [] : [status]));
@@ -67,7 +67,7 @@ function checkAllRun({ replicas }: Site, cluster: RunningCluster): void {
   );
 }
 
-/** Whether a replica that answers knows another one by the address of its link. */
+/** Whether any responding replica still addresses a peer through its link. */
 export async function usesLinks(cluster: RunningCluster): Promise<boolean> {
   const site = await siteOf(cluster);
   const statuses = await Promise.all(
@@ -76,7 +76,7 @@ export async function usesLinks(cluster: RunningCluster): Promise<boolean> {
   return statuses.some((one) => one !== undefined && misplaced(one, site, 'direct').length > 0);
 }
 
-/** The links must have no rules. Throws with the reason if they have to stay for now. */
+/** Restores direct peer connections, or throws with the reason. Clear all link rules first. */
 export async function removeLinks(cluster: RunningCluster): Promise<void> {
   const site = await siteOf(cluster);
   await waitForLeader(site, 'removed');

@@ -4,7 +4,7 @@ import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { clusterStatus } from '../processes/replica-status.ts';
 
 export interface Member extends RunningReplica {
-  /** Its role in the latest epoch that any replica knows. Missing if no replica answers. */
+  /** The member's role in the latest epoch any replica knows. Missing if no replica responds. */
   readonly role?: string;
   /** What the replica says about itself. Missing if it does not answer. */
   readonly status?: ClusterStatus;
@@ -42,13 +42,13 @@ export function membersAmong(
   return { members, removed: replicas.map(({ id }) => id).filter((id) => !isMember(id)) };
 }
 
-/** Whether the replica may have forgotten votes. If it does not answer, the others know. */
+/** Whether the replica may have forgotten votes. Uses its peers' view if it does not respond. */
 export function isSuspect({ role, status }: Member): boolean {
   if (status === undefined) return role === 'suspect';
   return status.reasons.some((reason) => reason.startsWith('suspect:'));
 }
 
-/** `replica 3`, or `replicas 1, 2`. */
+/** Formats replica ids for a message: `replica 3`, or `replicas 1, 2`. */
 export function namesOf(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'replica' : 'replicas'} ${ids.join(', ')}`;
 }

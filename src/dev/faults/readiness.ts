@@ -7,11 +7,11 @@ import { poll } from '../processes/wait.ts';
 import { findMembers, isSuspect, type Member, namesOf } from './members.ts';
 
 const READY_MS = 30_000;
-/** The data directory is empty. The message also says how to replace the replica. */
+/** Matches the refusal of a replica with an empty data directory, which says how to replace it. */
 const REFUSED = /^replica \d+ of cluster \w+ refused this replica: /;
 const SUSPECT_PAGE = 'docs/guide/operations.md, "A replica may have forgotten votes"';
 const CUT_OFF = 'cut links separate it from every majority';
-/** States in the words of the launcher and of Docker. */
+/** The launcher's and Docker's names for states in which a replica is down. */
 const DOWN = new Set(['killed', 'ended', 'paused', 'exited', 'dead', 'created']);
 
 /** Waits for one replica, or for all members, and reports how long it took. */
@@ -90,10 +90,7 @@ function isLinkWhole(table: LinkTable, a: number, b: number): boolean {
   );
 }
 
-/**
- * The launcher restarts a replica that ended by itself, but a fault that is still active ends it
- * again.
- */
+/** A replica awaiting restart counts as down if a fault is active, since it would crash again. */
 function isDown({ harm = [], state }: Member): boolean {
   return state === 'waiting' ? harm.length > 0 : DOWN.has(state);
 }

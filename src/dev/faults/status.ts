@@ -1,4 +1,4 @@
-/** The state of a cluster, its links and its faults, in words. */
+/** Formats the state of a cluster, its links and its faults for display. */
 import type { LinksResponse, LinkTable, RuledLink } from '../links/link-rules.ts';
 import type { RunningCluster, RunningReplica } from '../local-cluster/running-cluster.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';

@@ -1,4 +1,4 @@
-/** Messages that are on their way, each until its time has come. */
+/** A queue that holds delayed messages until they are due. */
 
 /** The limits for one link, with all its queues together. */
 const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
@@ -26,14 +26,14 @@ export class QueueSpace {
 
 export interface QueuedMessage {
   readonly bytes: number;
-  /** By `performance.now()`. */
+  /** When to send the message, on the `performance.now()` clock. */
   readonly dueMs: number;
   readonly send: () => void;
 }
 
 export class DelayQueue {
   readonly #space: QueueSpace;
-  /** The next one to leave comes first. */
+  /** The queued messages, sorted by due time. */
   #messages: QueuedMessage[] = [];
   #timer: NodeJS.Timeout | undefined;
   #whenEmpty: (() => void) | undefined;
@@ -47,7 +47,7 @@ export class DelayQueue {
     return this.#messages.at(-1)?.dueMs ?? 0;
   }
 
-  /** Sends a message that is due at once, without a timer. Returns false if the link is full. */
+  /** Queues a message, or sends it at once if it is due. Returns false if the link is full. */
   add(message: QueuedMessage): boolean {
     if (this.#messages.length === 0 && message.dueMs <= performance.now()) {
       message.send();

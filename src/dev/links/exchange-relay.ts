@@ -10,7 +10,7 @@ import { isCutBothWays, type LinkPair, type Relay, type RelayOptions } from './r
 import { endSplit } from './split-write.ts';
 import { type ExchangeResponse, type Exchanges, passHead } from './upstream.ts';
 
-/** More than a replica accepts: a longer request is passed on up to here, and refused there. */
+/** A size above the replica's limit. Longer requests are truncated, and rejected upstream. */
 const MAX_REQUEST_BYTES = 128 * 1024;
 const NEWLINE = 0x0a;
 
@@ -24,7 +24,7 @@ export class ExchangeRelay implements Relay {
   #pair: LinkPair | undefined;
   #isRead = false;
   #isOver = false;
-  /** The request or the response did not pass, so the peer waits in vain. */
+  /** Set if a two-way cut dropped the request or response, leaving the peer waiting. */
   #isSwallowed = false;
   #isLost = false;
 
@@ -115,7 +115,7 @@ export class ExchangeRelay implements Relay {
     return cancel !== undefined;
   }
 
-  /** A copy may arrive long after the peer has gone; its response is ignored then. */
+  /** Sends a duplicate request. Its response is ignored if the peer has disconnected by then. */
   #askAgain(body: Buffer, split: boolean): boolean {
     const { request } = this.#options;
     const onResponse = (upstreamResponse: ExchangeResponse | undefined): void => {
@@ -148,14 +148,14 @@ export class ExchangeRelay implements Relay {
     return true;
   }
 
-  /** Notes if something does not pass because both directions are cut. */
+  /** Returns false, and records the drop, if both directions are cut. */
   #mayPass(): boolean {
     const passes = !isCutBothWays(this.#pair);
     if (!passes) this.#isSwallowed = true;
     return passes;
   }
 
-  /** While nothing passes, the replica is not told that the peer has gone. */
+  /** While both directions are cut, the replica must not learn that the peer disconnected. */
   #onPeerClosed(): void {
     if (this.#mayPass() || this.#cancels.size === 0) this.destroy();
   }

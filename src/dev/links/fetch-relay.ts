@@ -10,7 +10,7 @@ import type { Link, Outlet } from './link.ts';
 import type { LinkPair, Relay, RelayOptions } from './relay.ts';
 import { openUpstream, passHead } from './upstream.ts';
 
-/** A narrow link passes a frame on as a whole. Until then, empty lines stand for its bytes. */
+/** A throttled link delivers whole frames, so empty lines at this interval mimic the trickle. */
 const TRICKLE_MS = 100;
 
 export class FetchRelay implements Relay {

@@ -8,7 +8,7 @@ const NEWLINE = 0x0a;
 const NOTHING = Buffer.alloc(0);
 /** Slightly more than a peer accepts: a longer line is not a message. */
 export const MAX_LINE_BYTES = 9 * 1024 * 1024;
-/** Holds everything before the second field of the body. */
+/** How much of a frame to scan: enough for its header and the body's first field. */
 const HEAD_BYTES = 1_024;
 const FROM =
   /^\{"mac":"[^"]{64}",(?:"gmac":"[^"]{88}",)?"frame":\{"version":[0-9]+,"cluster":"[0-9a-f]*","from":([0-9]+),/;

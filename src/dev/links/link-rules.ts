@@ -18,20 +18,20 @@ export interface LinkRules {
   readonly loss?: number;
   /** The delay of each message is drawn evenly from this range. */
   readonly delayMs?: readonly [least: number, most: number];
-  /** Whether a message may overtake an earlier one if its delay is shorter. Otherwise it waits. */
+  /** Whether a message with a shorter delay may overtake an earlier one. */
   readonly reorder?: boolean;
   /**
    * The share of messages that are repeated, from 0 to 1. Responses to requests are never repeated.
    */
   readonly duplication?: number;
   /**
-   * How many copies of a repeated message there may be (1 to 5), and how late, even in a later
-   * stream.
+   * The maximum number of duplicates of a message (1 to 5), and their maximum delay. A duplicate
+   * may arrive on a later stream.
    */
   readonly copies?: { readonly most: number; readonly lateMs: number };
   /** The share of messages in which a bit is flipped, the end is missing, or bytes are replaced. */
   readonly corruption?: number;
-  /** Messages queue for this bandwidth for up to 5 s, and are lost after that. */
+  /** Bandwidth limit. Messages that would queue for more than 5 s are dropped. */
   readonly bytesPerSecond?: number;
   /**
    * Sends each byte in a write of its own, so that a message is split everywhere in its first KiB.

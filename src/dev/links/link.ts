@@ -15,13 +15,13 @@ const NO_COPIES = { most: 1, lateMs: 0 };
 export interface LinkMessage {
   readonly from: number;
   readonly to: number;
-  /** The type of its body, such as `accept`. */
+  /** The type of the message body, such as `accept`. */
   readonly type: string;
   /** The line without its newline. */
   readonly line: Buffer;
 }
 
-/** Carries messages on: a stream, or a single request or response. */
+/** Where a link delivers messages: a stream, or a single request or response. */
 export interface Outlet {
   readonly queue: DelayQueue;
   /**
@@ -29,7 +29,7 @@ export interface Outlet {
    * connection to send it on.
    */
   put(line: Buffer, split: boolean): boolean;
-  /** Sends a copy. If it is missing, the copy goes on the stream that is open by then. */
+  /** Sends a duplicate. If omitted, duplicates go to the newest open stream. */
   readonly repeat?: (line: Buffer, split: boolean) => boolean;
   /** Called when a message is lost because of a rule. */
   lost(): void;
@@ -37,15 +37,15 @@ export interface Outlet {
 
 /** Counts what happened to messages on all links. */
 export class Tally {
-  /** Includes delayed and damaged messages, but not copies. */
+  /** Messages delivered, including delayed and damaged ones but not duplicates. */
   passed = 0;
-  /** By a rule, by a watcher, or because the connection was gone. */
+  /** Messages dropped by a rule or a watcher, or because the connection was gone. */
   lost = 0;
-  /** Messages that passed, or still wait, but not at once. */
+  /** Messages that were delayed, whether already delivered or still queued. */
   delayed = 0;
   repeated = 0;
   damaged = 0;
-  /** Lost because the queue was full, or the link too slow. */
+  /** Messages dropped because the queue was full or the link too slow. */
   droppedForLimit = 0;
 
   read(): Readonly<Record<string, number>> {
@@ -59,7 +59,7 @@ export interface LinkOptions {
   readonly to: number;
   readonly tally: Tally;
   readonly random: () => number;
-  /** Returns `undefined` if nobody watches. */
+  /** Returns the message watcher callback, or `undefined` if there is none. */
   readonly watcher: () => ((message: LinkMessage) => 'pass' | 'lose') | undefined;
 }
 
@@ -72,9 +72,9 @@ export class Link {
   /** The open streams, the newest last. */
   readonly #streams = new Set<Outlet>();
   #rules: LinkRules = NO_RULES;
-  /** Until then, earlier messages use up the bandwidth. */
+  /** The time until which earlier messages occupy the link's bandwidth. */
   #busyUntilMs = 0;
-  /** The same for the messages of each connection. */
+  /** For each connection, the time at which its last message finishes transmitting. */
   #sentAtMs = new WeakMap<Outlet, number>();
 
   constructor(options: LinkOptions) {
@@ -97,7 +97,7 @@ export class Link {
     this.#rules = rules;
   }
 
-  /** Removes the rules, and sends delayed messages now. Copies keep their time. */
+  /** Removes the rules and flushes delayed messages. Duplicates keep their due time. */
   heal(): void {
     this.setRules(NO_RULES);
     for (const queue of this.#queues) queue.flush();
@@ -113,7 +113,7 @@ export class Link {
     return queue;
   }
 
-  /** The messages in the queue are lost. */
+  /** Closes a queue, counting its remaining messages as lost. */
   closeQueue(queue: DelayQueue): void {
     this.#options.tally.lost += queue.drop();
     this.#queues.delete(queue);
@@ -127,7 +127,7 @@ export class Link {
     this.#streams.delete(stream);
   }
 
-  /** `line` ends with its newline. */
+  /** Passes a message through the watchers and the rules. `line` includes its newline. */
   arrive(line: Buffer, outlet: Outlet): void {
     const { from, to, watcher } = this.#options;
     const watch = watcher();

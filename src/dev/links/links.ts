@@ -9,7 +9,7 @@ export interface LinksOptions {
   /** The address on which the links listen. */
   readonly host: string;
   readonly targets: readonly LinkTarget[];
-  /** Decides what the rules leave to chance; `Math.random` by default. */
+  /** The random source for probabilistic rules. Defaults to `Math.random`. */
   readonly random?: () => number;
 }
 
@@ -20,7 +20,7 @@ const NEWLINE = Buffer.from('\n');
 export class Links {
   readonly #options: LinksOptions;
   readonly #ports: ReadonlyMap<number, LinkPort>;
-  /** By `from>to`; created when first needed. */
+  /** The directed links, keyed by `from>to` and created lazily. */
   readonly #links = new Map<string, Link>();
   readonly #watchers = new Set<Watcher>();
   readonly #tally = new Tally();
@@ -75,8 +75,8 @@ export class Links {
   }
 
   /**
-   * Removes all rules. Delayed messages leave now, except for copies, which keep their time.
-   * Connections on which something was lost silently are closed.
+   * Removes all rules and flushes delayed messages, though duplicates keep their due time. Closes
+   * connections on which something was silently dropped.
    */
   heal(): void {
     for (const link of this.#links.values()) link.heal();
@@ -84,8 +84,8 @@ export class Links {
   }
 
   /**
-   * Calls `onMessage` for each message that arrives at a link, before the rules apply; it may lose
-   * the message. Returns a function that ends this.
+   * Calls `onMessage` for each message that arrives at a link, before the rules apply. The callback
+   * may drop the message. Returns an unsubscribe function.
    */
   watch(onMessage: Watcher): () => void {
     const watcher: Watcher = (message) => onMessage(message);
@@ -123,7 +123,7 @@ export class Links {
     return link;
   }
 
-  /** Calls every watcher, even if an earlier one has lost the message. */
+  /** Calls every watcher, even if an earlier one dropped the message. */
   readonly #callWatchers: Watcher = (message) => {
     const decisions = [...this.#watchers].map((watcher) => watcher(message));
     return decisions.includes('lose') ? 'lose' : 'pass';

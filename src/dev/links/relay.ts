@@ -1,4 +1,4 @@
-/** What the two kinds of relays have in common: each carries one request of a peer to a replica. */
+/** Types shared by the relays, each of which proxies one peer request to a replica. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Link } from './link.ts';
 
@@ -7,7 +7,7 @@ export interface LinkTarget {
   readonly host: string;
   /** The replica's own peer port. */
   readonly port: number;
-  /** The port of the link to it; a free one by default. */
+  /** The port of the link in front of the replica. Defaults to any free port. */
   readonly before?: number;
 }
 
@@ -33,7 +33,7 @@ export interface LinkPair {
   readonly back: Link;
 }
 
-/** Then nothing passes at all, not even what is not a message. */
+/** A link cut in both directions passes nothing, not even keep-alives or HTTP errors. */
 export function isCutBothWays(pair: LinkPair | undefined): boolean {
   return pair !== undefined && pair.out.isCut && pair.back.isCut;
 }

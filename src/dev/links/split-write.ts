@@ -43,7 +43,7 @@ function piecesOf(bytes: Buffer): readonly Buffer[] {
   return count === bytes.length ? pieces : [...pieces, bytes.subarray(count)];
 }
 
-/** In the format of HTTP's chunked bodies. */
+/** Applies HTTP chunked encoding, with one byte per chunk up to `MAX_SPLIT_BYTES`. */
 function chunksOf(bytes: Buffer): Buffer {
   const front = bytes.subarray(0, MAX_SPLIT_BYTES);
   const chunks = Buffer.from(CHUNK_OF_ONE.repeat(front.length), 'latin1');

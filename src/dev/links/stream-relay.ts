@@ -13,12 +13,13 @@ import { writeSplit } from './split-write.ts';
 import { openUpstream, passHead } from './upstream.ts';
 
 /**
- * After this, the request goes to the replica without a first line. It may refuse a peer so slow.
+ * How long to wait for the first line before forwarding the request without it. The replica may
+ * reject such a slow peer.
  */
 const FIRST_LINE_MS = 1_000;
-/** While messages arrive but none is passed on, an empty line replaces them this often. */
+/** Interval for empty keep-alive lines while incoming messages are all dropped or delayed. */
 const KEEP_ALIVE_MS = 250;
-/** When a replica has this much unread, further messages are lost. */
+/** Maximum bytes left unread by a replica. Further messages are dropped. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 const EMPTY_LINE = Buffer.from('\n');
 
@@ -30,14 +31,14 @@ export class StreamRelay implements Relay, Outlet {
   });
   #queue = new DelayQueue(new QueueSpace());
   #pair: LinkPair | undefined;
-  /** Also `undefined` if the peer was cut off from the beginning. */
+  /** The request to the replica; `undefined` until opened, or if the link was cut at the start. */
   #upstream: ClientRequest | undefined;
   readonly #firstLineTimer: NodeJS.Timeout;
   #isOpened = false;
   #isPeerGone = false;
   #isUpstreamGone = false;
   #isOver = false;
-  /** Something other than a message did not pass, so the two ends disagree about the connection. */
+  /** Set once a two-way cut drops traffic, so the two ends disagree about the connection. */
   #isSwallowed = false;
   #state: 'new' | 'spoken' | 'helloLost' = 'new';
   #batch: Buffer[] = [];
@@ -151,7 +152,7 @@ export class StreamRelay implements Relay, Outlet {
     if (upstreamResponse.statusCode === 200 && takesAll) this.#pair?.out.addStream(this);
   }
 
-  /** For everything but messages. Notes if it does not pass. */
+  /** Whether non-message traffic may pass. If not, records that something was dropped. */
   #mayPass(): boolean {
     const passes = !isCutBothWays(this.#pair);
     if (!passes) this.#isSwallowed = true;
@@ -163,9 +164,7 @@ export class StreamRelay implements Relay, Outlet {
     if (this.#pair === undefined || !this.#pair.out.isCut) this.#write(bytes, false);
   }
 
-  /**
-   * An empty line is only valid between two lines, which is where the relay always stops writing.
-   */
+  /** Sends an empty line, which is safe because the relay always stops writing at a line end. */
   #keepAlive(): void {
     if (this.#isOpened && this.#mayPass()) this.#write(EMPTY_LINE, false);
   }
@@ -224,7 +223,7 @@ export class StreamRelay implements Relay, Outlet {
     this.#isUpstreamGone = true;
     this.#pair?.out.removeStream(this);
     const { request, response } = this.#options;
-    // A complete response reaches the peer first, and closes the connection.
+    // Let a complete response reach the peer; it closes the connection by itself.
     if (!this.#isPeerGone && response.writableEnded) return;
     if (this.#isPeerGone || this.#mayPass()) this.destroy();
     else request.resume();

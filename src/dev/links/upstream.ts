@@ -1,18 +1,15 @@
-/** Requests from a link to the replica behind it, which copy those of a peer. */
+/** Forwards peer requests from a link to the replica behind it. */
 import { Buffer } from 'node:buffer';
 import { request, type ClientRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { MAX_LINE_BYTES } from './frame-lines.ts';
 import type { LinkTarget } from './relay.ts';
 import { endSplit } from './split-write.ts';
 
-/** These describe one connection, so each side has its own. */
+/** Hop-by-hop headers describe one connection, so they are not forwarded. */
 const HOP_BY_HOP = ['connection', 'keep-alive', 'transfer-encoding'];
 const MAX_EXCHANGES = 256;
 
-/**
- * `bodyBytes` is the length of a body that is sent as a whole. Without it, the peer's length is
- * kept.
- */
+/** Opens a request to the replica. `bodyBytes`, if given, replaces the peer's `Content-Length`. */
 export function openUpstream(
   { host, port }: LinkTarget,
   incoming: IncomingMessage,
@@ -63,7 +60,7 @@ export interface ExchangeResponse {
  */
 type OnResponse = (upstreamResponse: ExchangeResponse | undefined) => void;
 
-/** The requests of one frame each, copies included, that one replica has not answered yet. */
+/** Tracks the in-flight single-frame requests to one replica, including duplicates. */
 export class Exchanges {
   readonly #target: LinkTarget;
   readonly #open = new Set<ClientRequest>();

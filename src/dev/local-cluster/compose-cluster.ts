@@ -94,7 +94,7 @@ export function composeCluster(calledAs: CalledAs): ComposeCluster {
       const response = await askLinks({ do: 'set', links: [] });
       if (!response.ok) throw new Error(response.message);
     },
-    // The service keeps running: it costs nothing while no member has the address of its link.
+    // Leave the links service running: it costs nothing while no traffic is routed through it.
     closeLinks: () => Promise.resolve(),
   };
 }

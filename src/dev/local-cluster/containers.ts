@@ -26,12 +26,12 @@ export interface Container {
   readonly id: number;
   /** Docker's id of the container. */
   readonly name: string;
-  /** As Docker calls it: `running`, `paused`, `exited`. */
+  /** Docker's state for the container, such as `running`, `paused` or `exited`. */
   readonly state: string;
   readonly port: number;
 }
 
-/** Returns the output. `environment` is added to the variables that docker-compose.yml can use. */
+/** Runs `docker compose` and returns its output. `environment` adds variables for its YAML file. */
 export async function compose(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},

@@ -17,12 +17,12 @@ const MAX_RATE = 2;
 
 /** What can be done to the clock, the disk or the files of one replica. */
 export const harmSchema = z.discriminatedUnion('type', [
-  /** Sets its wall clock wrong by this much. */
+  /** Offsets the replica's wall clock by `ms`. */
   z.strictObject({
     type: z.literal('offset'),
     ms: z.int().min(-MAX_OFFSET_MS).max(MAX_OFFSET_MS),
   }),
-  /** Makes its clocks run at this rate; 1 is right. */
+  /** Runs the replica's clocks at this rate; 1 is normal speed. */
   z.strictObject({ type: z.literal('rate'), rate: z.number().min(MIN_RATE).max(MAX_RATE) }),
   z.strictObject({ type: z.literal('fullDisk') }),
   z.strictObject({ type: z.literal('corrupt') }),
@@ -45,7 +45,7 @@ const replicaSchema = z.strictObject({
   state: z.enum(['running', 'paused', 'killed', 'waiting', 'ended']),
   pid: z.int().exactOptional(),
   clientUrl: z.string(),
-  /** What is wrong with its clock and its disk, in words. */
+  /** Descriptions of the replica's active clock and disk faults. */
   harm: z.array(z.string()).readonly().exactOptional(),
 });
 const responseSchema = z.strictObject({
@@ -54,7 +54,7 @@ const responseSchema = z.strictObject({
   launcherPid: z.int().exactOptional(),
   replicas: z.array(replicaSchema).exactOptional(),
   credentials: credentialsSchema.exactOptional(),
-  /** Missing if the links are not open. */
+  /** The state of the links; missing if they are not open. */
   links: linksResponseSchema.exactOptional(),
 });
 

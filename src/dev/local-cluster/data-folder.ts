@@ -37,7 +37,7 @@ const HOST = '127.0.0.1';
 const PORTS_APART = 10;
 const FORMAT = 1;
 
-/** By default `data`: in the folder where `synod` was called, or beside the `dist` of a checkout. */
+/** The cluster's folder. Defaults to `data` in the working directory, or in a checkout's root. */
 export function dataFolder(named: string | undefined, { isInstalled }: CalledAs): string {
   if (named !== undefined || isInstalled) return path.resolve(named ?? 'data');
   return fileURLToPath(new URL('../../../../data', import.meta.url));
@@ -62,7 +62,7 @@ export interface ReplicaAddress {
   readonly etcdPort?: number;
   readonly clientUrl: string;
   readonly peerUrl: string;
-  /** Where its peers reach it while there are links. */
+  /** The port that peers use to reach the replica while the links are in place. */
   readonly linkPort: number;
   readonly linkUrl: string;
 }
@@ -105,7 +105,7 @@ export function addressesOf({
   });
 }
 
-/** `undefined` if the folder has no cluster. Throws if another program made its `cluster.json`. */
+/** Reads `cluster.json`; `undefined` if there is none. Throws if another program wrote it. */
 export function readShape(folder: string): ClusterShape | undefined {
   const marker = readMarker(folder);
   if (marker === undefined) return undefined;
@@ -113,14 +113,14 @@ export function readShape(folder: string): ClusterShape | undefined {
   return shape;
 }
 
-/** Whether members of the cluster may know each other by the addresses of their links. */
+/** Whether the cluster's peer traffic may be routed through the links. */
 export function hasLinks(folder: string): boolean {
   return readMarker(folder)?.links === true;
 }
 
 /**
- * To be called before the first member gets the address of its link, and after the last one lost
- * it.
+ * Records whether links are in use. Set it before routing the first member through a link, and
+ * clear it after the last one is direct again.
  */
 export function noteLinks(folder: string, links: boolean): void {
   const shape = readShape(folder);
@@ -203,7 +203,7 @@ export function deleteCluster(folder: string): void {
   for (const name of readdirSync(folder)) {
     if (ours.test(name)) rmSync(path.join(folder, name), { recursive: true });
   }
-  // Last, so that an interrupted deletion can be repeated.
+  // Delete `cluster.json` last, so that an interrupted deletion can be retried.
   rmSync(path.join(folder, 'cluster.json'));
 }
 
@@ -215,7 +215,7 @@ export function fileOf(folder: string, id: number, kind: 'json' | 'pid' | 'log')
   return path.join(folder, `replica-${id}.${kind}`);
 }
 
-/** Starts an empty log when this one is full: it is for looking at, not an archive. */
+/** Appends to a replica's log. A full log is truncated, since it is not meant as an archive. */
 export function appendLog(folder: string, id: number, line: string): void {
   const file = fileOf(folder, id, 'log');
   const bytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;

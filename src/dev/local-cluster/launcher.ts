@@ -20,9 +20,9 @@ export interface LauncherEvents extends ReplicaEvents {
 }
 
 export interface LauncherSettings {
-  /** For each replica. */
+  /** Command-line flags passed to every replica. */
   readonly flags: readonly string[];
-  /** For whoever may use the control socket. */
+  /** The replicas' credentials, shared with anyone who can use the control socket. */
   readonly credentials: Credentials;
 }
 
@@ -58,8 +58,8 @@ export class Launcher {
   }
 
   /**
-   * To be called before anything in the folder is changed. Resolves with false if another launcher
-   * runs there.
+   * Locks the folder; call it before changing anything there. Resolves to false if another launcher
+   * holds the lock.
    */
   async lock(): Promise<boolean> {
     this.#socket = await openControlSocket(this.#folder, (request) => {
@@ -70,7 +70,7 @@ export class Launcher {
     return this.#socket !== undefined;
   }
 
-  /** To be called before `start` if members know each other by the addresses of their links. */
+  /** Opens the links. Call it before `start` if peer traffic is routed through them. */
   openLinks(): Promise<void> {
     return this.#links.open();
   }
@@ -99,7 +99,7 @@ export class Launcher {
     this.#socket?.close();
   }
 
-  /** Does not wait for the processes to end. */
+  /** Kills the replicas and the links without waiting for them to exit. */
   killNow(): void {
     for (const replica of this.#replicas) replica.signal('SIGKILL');
     this.#links.killNow();
@@ -187,7 +187,7 @@ export class Launcher {
   }
 }
 
-/** Each returns what was done, or throws if that makes no sense now. */
+/** The process faults. Each describes what it did, or throws if the replica's state forbids it. */
 const ACTIONS: Readonly<
   Record<ProcessAction, (replica: LocalReplica) => string | Promise<string>>
 > = { kill, restart, pause, resume };

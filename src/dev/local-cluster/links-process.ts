@@ -23,7 +23,7 @@ const BACK_OFF_MS = 500;
 export interface LinksProcessOptions {
   readonly folder: string;
   readonly addresses: readonly ReplicaAddress[];
-  /** Receives the output of the process, and its unexpected end. */
+  /** Called with each output line of the process, and when it exits unexpectedly. */
   readonly onEvent: (text: string) => void;
 }
 
@@ -80,7 +80,7 @@ export class LinksProcess {
     await this.#ended;
   }
 
-  /** Does not wait for the process to end. */
+  /** Kills the links process without waiting for it to exit. */
   killNow(): void {
     this.#isOpen = false;
     this.#child?.signal('SIGKILL');

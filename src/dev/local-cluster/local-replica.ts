@@ -20,7 +20,7 @@ export class LocalReplica extends ReplicaProcess {
   readonly #pidFile: string;
   readonly #events: ReplicaEvents;
 
-  /** `flags` and the environment have passed shared-settings.ts. */
+  /** `flags` and the environment were already validated by shared-settings.ts. */
   constructor(
     folder: string,
     address: ReplicaAddress,

@@ -5,7 +5,7 @@ import { onTerminal, printable } from '../../process/terminal-text.ts';
 const COLOURS = [36, 33, 35, 32, 34, 96, 93, 95, 92];
 const WARN = 40;
 const ERROR = 50;
-/** Fields that every line has, or that its text repeats. The log file has all of them. */
+/** Log fields to hide: common to all lines, or repeated in the message. The log file keeps them. */
 const HIDDEN = new Set(
   `level time pid hostname msg replica name err why role ballot leader from chosenUpTo clusterId
   members version node dataDir clients peers peer direction linked`.split(/\s+/),

@@ -9,12 +9,12 @@ import { SETTINGS, type SharedSettings, sharedSettingsOf } from './shared-settin
 const DEFAULT_REPLICAS = 3;
 const DEFAULT_PORT = 7600;
 
-/** As the user gave them. */
+/** The flags of `synod dev`, before defaults are applied. */
 export interface ClusterFlags {
   readonly data?: string;
   readonly fresh?: boolean;
   readonly etcd?: boolean;
-  /** The file of a backup. */
+  /** The backup file to restore. */
   readonly restore?: string;
   readonly replicas?: number;
   readonly port?: number;
@@ -26,7 +26,7 @@ export interface ClusterOptions extends ClusterFlags {
   readonly calledAs: CalledAs;
 }
 
-/** Throws `UsageError`. */
+/** Resolves the options of `synod dev`. Throws `UsageError` if they are invalid. */
 export function clusterOptions(
   flags: ClusterFlags,
   sources: ConfigSources,
@@ -55,7 +55,7 @@ export function shapeFor(
   }
   const { tls } = options.settings;
   const had = existing?.tls ?? [];
-  // The cluster has stored the URLs of its members.
+  // TLS cannot be switched on or off, because the cluster has stored its members' URLs.
   if (existing !== undefined && had.join() !== tls.join()) {
     const how = had.length === 0 ? 'without TLS' : `with the settings tls.${had.join(' and tls.')}`;
     throw new Error(

@@ -24,7 +24,7 @@ export class ReplicaHarm {
   readonly #replica: LocalReplica;
   readonly #shimFolder: string;
   #shim: Shim | undefined;
-  /** What is wrong with the replica now, in words. */
+  /** Descriptions of the replica's active faults. */
   readonly #active = new Map<'offset' | 'rate' | 'disk', string>();
 
   constructor(replica: LocalReplica, folder: string) {
@@ -36,7 +36,7 @@ export class ReplicaHarm {
     return [...this.#active.values()];
   }
 
-  /** Returns what was done. Throws, and does nothing, if that is not possible. */
+  /** Injects a fault and describes it. Throws, changing nothing, if that is not possible. */
   async inflict(harm: Harm): Promise<string> {
     const { id, state } = this.#replica;
     if (state !== 'running') throw new Error(`replica ${id} is not running: ${state}`);
@@ -81,7 +81,8 @@ export class ReplicaHarm {
   }
 
   /**
-   * An offset and a rate add up. Returns `undefined` if the clocks are right now, which ends both.
+   * Applies a clock fault and describes it; offset and rate combine. An offset of 0 or a rate of 1
+   * clears both, and returns `undefined`.
    */
   #setClocks(harm: ClockHarm): string | undefined {
     const clocks = this.#shim?.clocks;
@@ -122,7 +123,7 @@ export class ReplicaHarm {
     await this.#replica.stop();
     try {
       const what = flipSomeBits(plan.directory);
-      // The shim's notes about the files are no longer true.
+      // The damage makes the shim's record of the files stale.
       this.#shim?.forget();
       return `replica ${id} was stopped, damaged and started: ${what}`;
     } finally {
@@ -130,7 +131,7 @@ export class ReplicaHarm {
     }
   }
 
-  /** Returns a string about the restart, which is empty if none was needed. */
+  /** Restarts the replica under the shim if needed. Returns a message suffix, or '' if not. */
   async #startUnderShim(): Promise<string> {
     if (this.#shim !== undefined) return '';
     rmSync(this.#shimFolder, { recursive: true, force: true });

@@ -15,7 +15,7 @@ const CLUSTER_ID_BYTES = 16;
 const JOIN_MS = 60_000;
 const UNAUTHORIZED = 401;
 
-/** To be called before the first replica starts. Returns what was restored. */
+/** Restores a backup into the first replica, which must not be running yet. Returns a summary. */
 export async function restoreInto(
   folder: string,
   file: string,
@@ -34,7 +34,7 @@ export async function restoreInto(
   return `the backup was restored, as of revision ${head.revision}`;
 }
 
-/** Resolves when all replicas vote. */
+/** Adds the remaining replicas one by one. Resolves when all of them are voters. */
 export async function joinOthers([first, ...others]: readonly ReplicaAddress[]): Promise<void> {
   for (const { clientUrl, id, peerUrl } of others) {
     const joined = await poll(JOIN_MS, async () => {
@@ -47,7 +47,7 @@ export async function joinOthers([first, ...others]: readonly ReplicaAddress[]):
   }
 }
 
-/** It is refused until both replicas are up, and then asked for again. */
+/** Asks to add a member. This fails until both replicas are up, so the caller retries. */
 async function add(clientUrl: string, member: NewMember): Promise<void> {
   const response = await sendOnce(clientUrl, CLUSTER.memberAdd(member)).catch(() => undefined);
   if (response?.status === UNAUTHORIZED) {

@@ -1,6 +1,4 @@
-/**
- * A cluster on this machine to which faults can be done, run by the launcher or by Docker Compose.
- */
+/** A local cluster that faults can be injected into, run by the launcher or by Docker Compose. */
 import type { CalledAs } from '../called-as.ts';
 import type { LinksResponse, LinkTable } from '../links/link-rules.ts';
 import { useCredentials } from '../processes/replica-requests.ts';
@@ -11,12 +9,12 @@ export type ProcessAction = 'kill' | 'restart' | 'pause' | 'resume';
 
 export interface RunningReplica {
   readonly id: number;
-  /** As the launcher or Docker calls it. Both have `running` and `paused`. */
+  /** The process state, as named by the launcher or Docker. Both use `running` and `paused`. */
   readonly state: string;
   readonly clientUrl: string;
-  /** Missing if the process has no id on this machine. */
+  /** The replica's pid; missing if it has none on this machine. */
   readonly pid?: number;
-  /** What is wrong with its clock and its disk, in words. */
+  /** Descriptions of the replica's active clock and disk faults. */
   readonly harm?: readonly string[];
 }
 
@@ -27,27 +25,25 @@ export interface PeerAddress {
   readonly link: string;
 }
 
-/** Methods that return text say what was done. All of them throw if they cannot do it. */
+/** Controls a cluster. Actions throw on failure, and a string result says what was done. */
 export interface RunningCluster {
-  /** What to type for this action of `fault` on this cluster. */
+  /** Returns the command line that runs this `fault` action on this cluster. */
   faultCommand(action: string): string;
   replicas(): Promise<readonly RunningReplica[]>;
   execute(action: ProcessAction, id: number): Promise<string>;
   harm(id: number, harm: Harm): Promise<string>;
-  /**
-   * Returns `undefined` if there was nothing to undo. Otherwise the replica may be down afterwards.
-   */
+  /** Undoes clock and disk faults, which may stop the replica. `undefined` if there were none. */
   undoHarm(id: number): Promise<string | undefined>;
   peerAddresses(): Promise<readonly PeerAddress[]>;
   /** Returns `undefined` if the links are not open. */
   links(): Promise<LinksResponse | undefined>;
-  /** To be called before a member gets the address of its link. */
+  /** Opens the links. Call it before routing any member through one. */
   openLinks(): Promise<void>;
   /** Returns false, and does nothing, if the rules are no longer those in `before`. */
   changeLinks(before: LinkTable, table: LinkTable): Promise<boolean>;
   /** Removes all rules. */
   healLinks(): Promise<void>;
-  /** To be called when no member has the address of its link any more. */
+  /** Closes the links. Call it once no member is routed through one. */
   closeLinks(): Promise<void>;
 }
 

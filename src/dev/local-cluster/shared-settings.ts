@@ -17,7 +17,7 @@ export const SETTINGS = [
   { flag: '--config', variable: 'SYNOD_CONFIG' },
 ];
 
-/** What to use in place of those that the launcher chooses. */
+/** Flags that the launcher sets itself, each with a hint about what to use instead. */
 const OWN: readonly (readonly [RegExp, string])[] = [
   [/^--(replica-id|members)$/, 'the launcher numbers the replicas; use --replicas'],
   [/^--data-dir$/, 'each replica has a directory of its own; use --data'],
@@ -28,13 +28,13 @@ const OWN: readonly (readonly [RegExp, string])[] = [
 ];
 
 export interface SharedSettings {
-  /** Each as `--name=value`. The replicas inherit the variables. */
+  /** Flags for the replicas, as `--name=value`. Environment variables are simply inherited. */
   readonly flags: readonly string[];
   /** The ports that speak TLS. */
   readonly tls: readonly ('client' | 'peer')[];
 }
 
-/** Throws `UsageError`. */
+/** Collects the settings for all replicas. Throws `UsageError` for unknown or reserved ones. */
 export function sharedSettingsOf({ argv, env, otherFlags = [] }: ConfigSources): SharedSettings {
   const typed = argv.map((word) => word.replace(/=.*/s, ''));
   for (const flag of typed) {

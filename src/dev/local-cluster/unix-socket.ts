@@ -110,9 +110,8 @@ function close({ folder, socket }: SocketPlace, server: net.Server): void {
 }
 
 /**
- * The path of a socket is limited to about 100 bytes, and that of a folder may be longer. Binding
- * and connecting happen within the call, so the file name is enough while this process is in the
- * folder.
+ * Runs `action` with `folder` as the working directory, because socket paths are limited to about
+ * 100 bytes. Bind and connect happen synchronously, so a relative file name is enough.
  */
 function inFolder<T>(folder: string, action: () => T): T {
   const before = process.cwd();

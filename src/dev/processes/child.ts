@@ -10,7 +10,7 @@ export type ExitStatus = number | NodeJS.Signals;
 export interface ChildOptions {
   /** Where stdout and stderr go: a file to append to, or a function that receives each line. */
   readonly output: string | ((line: string) => void);
-  /** Replaces the environment of this process. */
+  /** The child's whole environment. Defaults to this process's environment. */
   readonly environment?: NodeJS.ProcessEnv;
   /**
    * Usually this process kills the child when it exits. A detached child gets its own process
@@ -18,21 +18,21 @@ export interface ChildOptions {
    * closes.
    */
   readonly detached?: boolean;
-  /** The id of the user and of the group that it runs as. Only root may give it. */
+  /** The uid and gid to run the child as. Requires root. */
   readonly user?: number;
 }
 
 export interface Child {
-  /** 0 if the process could not be started. */
+  /** The child's pid, or 0 if it could not be started. */
   readonly pid: number;
   /** Resolves when the process has ended and all its output was read. */
   readonly ended: Promise<ExitStatus>;
   isRunning(): boolean;
-  /** Does nothing after the process has ended. */
+  /** Sends a signal, unless the process has already exited. */
   signal(name: NodeJS.Signals): void;
 }
 
-/** As a shell reports a command that it cannot start. */
+/** The exit status that shells use for a command that cannot be started. */
 const NOT_STARTED = 127;
 const killedAtExit = new Set<ChildProcess>();
 let isGuarded = false;

@@ -10,14 +10,14 @@ import { drawSecret } from './secret-file.ts';
 /** Where a replica runs and keeps its files. */
 export interface ReplicaPlan {
   readonly id: number;
-  /** The address on which it listens. */
+  /** The address that the replica listens on. */
   readonly host: string;
   readonly clientPort: number;
   readonly peerPort: number;
   /** Absent if the replica does not have an etcd port. */
   readonly etcdPort?: number | undefined;
   readonly clientUrl: string;
-  /** Where its peers reach it: at a link, or at its peer port. */
+  /** The URL that peers use to reach the replica: its link, or its own peer port. */
   readonly peerUrl: string;
   readonly directory: string;
   readonly configFile: string;
@@ -26,11 +26,11 @@ export interface ReplicaPlan {
 
 export interface LayoutOptions {
   readonly replicas: number;
-  /** The first ones found the cluster, the others can be added later. All of them, by default. */
+  /** How many replicas are initial members; defaults to all. The rest can be added later. */
   readonly founders?: number;
   /** Holds the data, the secret and the configuration files. */
   readonly directory: string;
-  /** `directory` by default. */
+  /** Where the log files go. Defaults to `directory`. */
   readonly logDirectory?: string;
   /** Added to the configuration of each replica, such as `limits`. */
   readonly settings?: object;
@@ -90,7 +90,7 @@ async function planReplicas(options: LayoutOptions): Promise<Omit<Layout, 'secre
   return { plans, links };
 }
 
-/** Its schema is in `src/config/settings-schema.ts`. */
+/** Writes a replica's configuration file. The schema is in `src/config/settings-schema.ts`. */
 export function writeConfig(
   plan: ReplicaPlan,
   members: readonly Pick<ReplicaPlan, 'id' | 'peerUrl' | 'clientUrl'>[],

@@ -40,16 +40,14 @@ export interface ProcessEnd {
 
 /** A replica that ran for this long was healthy: its next back-off is the shortest one again. */
 const HEALTHY_MS = 60_000;
-/**
- * Short, because other tests wait, and long enough to leave the processor to a starting replica.
- */
+/** Readiness poll interval: short to keep tests fast, but leaving CPU time for the replica. */
 const ASK_EVERY_MS = 25;
 const LOG_TAIL_LINES = 30;
 
 export class ReplicaProcess {
   readonly plan: ReplicaPlan;
   readonly command: readonly string[];
-  /** Variables that are added to its environment at the next start. */
+  /** Extra environment variables for the replica's next start. */
   environment: Readonly<Record<string, string>> = {};
   /** While this is set, a replica that ends by itself is not restarted. */
   staysDown = false;
@@ -57,7 +55,7 @@ export class ReplicaProcess {
   #child: Child | undefined;
   #ended: Promise<void> = Promise.resolve();
   #isWanted = false;
-  /** Whether the running process was told to end, even if the replica is wanted again by now. */
+  /** Whether the current process was told to exit, even if `start` has been called since. */
   #isToldToEnd = false;
   #isPaused = false;
   #wasKilled = false;
@@ -102,9 +100,7 @@ export class ReplicaProcess {
     return this.#child?.isRunning() ?? false;
   }
 
-  /**
-   * Does nothing if the process runs. If it is just ending, the replica is restarted afterwards.
-   */
+  /** Starts the replica unless it is running. If it is shutting down, it restarts afterwards. */
   start(): void {
     this.#cancelRestart();
     this.#isWanted = true;
@@ -163,7 +159,7 @@ export class ReplicaProcess {
     return wasPaused;
   }
 
-  /** A process that ends because of this signal counts as one that ended by itself. */
+  /** Sends a signal. If that ends the process, the exit counts as unrequested. */
   signal(name: NodeJS.Signals): void {
     this.#child?.signal(name);
   }
@@ -190,7 +186,7 @@ export class ReplicaProcess {
     return this.isRunning() && (await notReadyReasons(this.clientUrl))?.length === 0;
   }
 
-  /** Empty if there is no log file, or if it is a device. */
+  /** Returns the replica's log, or '' if the log file is missing or is a device. */
   wholeLog(): string {
     const file = this.plan.logFile;
     const isFile = statSync(file, { throwIfNoEntry: false })?.isFile() === true;

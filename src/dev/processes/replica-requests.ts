@@ -10,7 +10,7 @@ import { fetchWith } from '../../client/tls.ts';
 
 export const credentialsSchema = z.strictObject({
   token: z.string().optional(),
-  /** Those of the client ports: the certificate is trusted, and shown if clients need one. */
+  /** The client ports' certificate, used both as the trusted CA and as the client certificate. */
   tls: z.strictObject({ certFile: z.string(), keyFile: z.string() }).optional(),
 });
 
@@ -19,7 +19,7 @@ export type Credentials = z.infer<typeof credentialsSchema>;
 const UNAUTHORIZED = 401;
 let used: { token?: string | undefined; send?: Fetch; onRefused?: (() => void) | undefined } = {};
 
-/** `onRefused` is called once if a replica asks for another token. */
+/** Sets the process-wide credentials. `onRefused` is called once if a replica responds with 401. */
 export function useCredentials({ tls, token }: Credentials, onRefused?: () => void): void {
   used = { token, onRefused };
   if (tls === undefined) return;
@@ -27,7 +27,7 @@ export function useCredentials({ tls, token }: Credentials, onRefused?: () => vo
   used.send = fetchWith({ ca: cert, cert, key: readFileSync(tls.keyFile, 'utf8') });
 }
 
-/** Sends a call of the client's routes once. The client itself would retry it until its time is up. */
+/** Sends a route's request exactly once, unlike the client, which retries until its timeout. */
 export function sendOnce(
   clientUrl: string,
   { body, headers = {}, method, path }: Request,

@@ -1,4 +1,4 @@
-/** Asks replicas over HTTP how they are. */
+/** Queries the status and readiness of replicas over HTTP. */
 import { z } from 'zod';
 import { isObject } from '../../client/json.ts';
 import { AUTH } from '../../client/routes/auth.ts';
@@ -10,12 +10,12 @@ const LIMIT_MS = 1_000;
 /** The only reason for not being ready that is the cluster's fault, not the replica's. */
 const NO_LEADER = 'no leader is known';
 
-/** A refusal does not have `members`. */
+/** The `members` field distinguishes a cluster status from an error response. */
 const statusSchema = z.custom<ClusterStatus>((json) => isObject(json) && 'members' in json);
 const readinessSchema = z.looseObject({ reasons: z.array(z.string()) });
 const accessSchema = z.looseObject({ enabled: z.boolean(), code: z.string() }).partial();
 
-/** `undefined` if the replica does not answer within a second. */
+/** Fetches a replica's cluster status; `undefined` if it does not respond within a second. */
 export async function clusterStatus(clientUrl: string): Promise<ClusterStatus | undefined> {
   return askJson(clientUrl + CLUSTER.status().path, statusSchema);
 }

@@ -4,8 +4,8 @@ import { closeSync, existsSync, fsyncSync, linkSync, openSync, rmSync, writeSync
 const SECRET_BYTES = 32;
 
 /**
- * Draws the secret of a cluster, unless the file exists: a cluster keeps its secret. A crash leaves
- * either the whole file or none. Returns whether a secret was drawn.
+ * Generates a cluster's secret unless the file exists, since a cluster keeps its secret. The write
+ * is atomic, even across a crash. Returns whether a secret was generated.
  */
 export function drawSecret(file: string): boolean {
   if (existsSync(file)) return false;

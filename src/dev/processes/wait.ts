@@ -1,6 +1,4 @@
-/**
- * Waits for a condition by asking again and again, so that nobody has to guess how long it takes.
- */
+/** Polls for a condition, so that callers need not guess how long to sleep. */
 import { setTimeout as pause } from 'node:timers/promises';
 
 const POLL_MS = 50;

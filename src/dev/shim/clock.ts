@@ -8,9 +8,9 @@ export type ClockName = 'wall' | 'monotonic';
 
 interface ClockError {
   readonly offsetNs: bigint;
-  /** By the monotonic clock of this machine. */
+  /** When the setting took effect, by the machine's real monotonic clock. */
   readonly sinceNs: bigint;
-  /** Parts per 10^9 too fast. */
+  /** How much too fast the clock runs, in parts per billion. */
   readonly excess: bigint;
 }
 
@@ -42,7 +42,7 @@ export class ShimClocks {
     this.#set(name, { ...now, offsetNs });
   }
 
-  /** Sets the speed of a clock; 1 is right. It continues from its current time. */
+  /** Sets a clock's rate, where 1 is normal speed. The clock continues from its current time. */
   rate(name: ClockName, rate: number): void {
     this.#set(name, { ...this.#now(name), excess: BigInt(Math.round((rate - 1) * Number(WHOLE))) });
   }
@@ -105,7 +105,7 @@ export class ShimClocks {
   }
 }
 
-/** Settings are written to changing places, so that no setting changes while it is read. */
+/** Clock settings rotate through a ring buffer, so none is overwritten while it is being read. */
 function settingOffset(index: bigint): number {
   return CLOCK_AT + (1 + (Number(index) % CLOCK_SETTINGS)) * CLOCK_SETTING_BYTES;
 }

@@ -49,7 +49,7 @@ export const ACTIONS = {
   killAfter: 6,
 } as const;
 
-/** The numbers as arguments for the compiler. */
+/** Returns the layout constants as `-D` flags for the C compiler. */
 export function definitions(): readonly string[] {
   const numbers = {
     CLOCK_AT,

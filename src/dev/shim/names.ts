@@ -7,7 +7,7 @@ export type NameChange =
   | ({ readonly type: 'rename'; readonly path: string; readonly from: string } & Gone)
   | ({ readonly type: 'unlink'; readonly path: string } & Gone);
 
-/** The file that had the name before. */
+/** The file that a rename replaced or an unlink removed. */
 interface Gone {
   /** The number under which the library keeps the file; `undefined` if there was none. */
   readonly kept: number | undefined;

@@ -36,7 +36,7 @@ export interface ShimState {
   readonly directory: string;
   /** The table of files in the control file. */
   readonly table: Buffer;
-  /** A line of the journal of names is missing. */
+  /** Whether the journal of file name changes is missing a line. */
   readonly isJournalBroken: boolean;
 }
 
@@ -80,7 +80,7 @@ function filesOf(table: Buffer): readonly FileState[] {
     });
 }
 
-/** Returns how many bytes were lost. */
+/** Discards unsynced data from one file, and returns how many bytes were lost. */
 function cutFile(state: ShimState, file: FileState, options: CutOptions): number {
   const path = join(state.directory, file.path);
   const status = statSync(path, { throwIfNoEntry: false });
@@ -143,8 +143,8 @@ function restorePages(state: ShimState, file: FileState, { mode, random }: CutOp
 }
 
 /**
- * Undoes changes of names, the last one first, while the old files are available. Returns their
- * number.
+ * Undoes unsynced creates, renames and unlinks, newest first, for as long as the old files are
+ * available. Returns how many were undone.
  */
 function undoNames(state: ShimState, { mode, random }: CutOptions): number {
   const changes = state.isJournalBroken ? [] : unsyncedNames(state.folder);
@@ -174,7 +174,7 @@ function canBeUndone(change: NameChange): boolean {
   }
 }
 
-/** Creates the directory again if it was deleted: it must have been empty at that time. */
+/** Undoes one name change. Recreates a deleted parent directory, which must have been empty. */
 function undoName(state: ShimState, change: NameChange): void {
   const path = join(state.directory, change.path);
   if (change.type === 'create') return rmSync(path, { force: true });

@@ -17,13 +17,13 @@ export type DiskAction =
 
 export interface DiskRule {
   /**
-   * `write` is a system call; stdio buffers its data before. `read` concerns tables, when they are
-   * mapped.
+   * The operations to match. `write` is the system call, after stdio's buffering. `read` applies to
+   * tables when they are memory-mapped.
    */
   readonly on: readonly DiskOperation[];
   /**
-   * A part of the path in the data directory; of a rename, of the old or the new one. Default: all
-   * paths.
+   * A substring of the path within the data directory. For a rename, either path may match.
+   * Defaults to all paths.
    */
   readonly path?: string;
   /** How many matching calls pass before the rule applies. Default: none. */
@@ -42,7 +42,7 @@ export const APPLIED_AT = 48;
 const ERRORS = { EIO: 5, ENOSPC: 28 } as const;
 const US_PER_MS = 1000;
 
-/** The first four bytes are not 0 in an active rule. */
+/** Encodes a rule for the control file. Its first four bytes are non-zero while it is active. */
 export function encodeRule(rule: DiskRule): Buffer {
   const bytes = Buffer.alloc(RULE_BYTES);
   const operations = rule.on.reduce((all, one) => all | OPERATIONS[one], 0);

@@ -51,7 +51,7 @@ export class Shim {
   readonly #directory: string;
   #control: number | undefined;
 
-  /** `directory` is the data directory. Neither it nor the folder must exist yet. */
+  /** `directory` is the data directory. Neither it nor `folder` needs to exist yet. */
   constructor(folder: string, directory: string) {
     this.folder = resolve(folder);
     this.#directory = resolve(directory);
@@ -113,8 +113,8 @@ export class Shim {
   }
 
   /**
-   * Takes everything on the disk for synced. For use after changes by others, while no process
-   * runs.
+   * Treats everything on disk as synced. Call it after external changes to the files, while the
+   * replica is stopped.
    */
   forget(): void {
     this.#write(Buffer.alloc(NAMES_BYTES), KEPT_AT);

@@ -1,4 +1,4 @@
-/** Writes changes in transactions. Each holds only if its keys are still as they were compared. */
+/** Writes changes in transactions, guarded so they fail if a key changed since the comparison. */
 import type { JsonObject } from '../../../client/json.ts';
 import type { Send, Session } from '../../session.ts';
 import { codeOf } from './copied-leases.ts';

@@ -7,7 +7,7 @@ import { amount } from '../../progress.ts';
 import { connectionFailure, noResponse } from './source-failure.ts';
 import type { Source, SourceKey, SourcePlace, SourceView } from './source.ts';
 
-/** Below the longest string that Node can hold. */
+/** Maximum response size, kept below Node's maximum string length. */
 const RESPONSE_BYTES = 500_000_000;
 const PAGE_KEYS = 1000;
 
@@ -20,7 +20,7 @@ const entriesSchema = z.array(
   }),
 );
 type Entry = z.infer<typeof entriesSchema>[number];
-/** The agent's own comes first. */
+/** Consul's datacenter list, which starts with the agent's own datacenter. */
 const datacentersSchema = z.tuple([z.string()], z.string());
 
 interface ConsulResponse {
@@ -75,13 +75,13 @@ export class ConsulSource implements Source {
   }
 
   async #entries(prefix: Key): Promise<{ entries: readonly Entry[]; headers: Headers }> {
-    // Consul redirects a path with `//` or a dot segment, so the request stops before them.
+    // Consul redirects paths with `//` or a dot segment, so truncate the prefix before those.
     const plain = /^(?:(?!\.\.?(?:\/|$))[^/]+(?:\/|$))*/.exec(prefix)?.[0] ?? '';
     const path = Buffer.from(plain, 'latin1').toString().split('/').map(encodeURIComponent);
     const response = await this.#get(`/v1/kv/${path.join('/')}?recurse&consistent`);
     const { headers, status } = response;
     if (status === 404 && headers.has('x-consul-index')) return { entries: [], headers };
-    // Flags have 64 bits, which a number of JavaScript would round.
+    // Quote the 64-bit flags, which a JavaScript number would round.
     const text = response.text.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"');
     return { entries: this.#parsed({ ...response, text }, entriesSchema), headers };
   }
@@ -101,7 +101,7 @@ export class ConsulSource implements Source {
     }
   }
 
-  /** The time limit is for a silence, not for the whole response. */
+  /** Sends a GET with an idle timeout, rather than a deadline for the whole response. */
   async #get(path: string): Promise<ConsulResponse> {
     const { timeoutMs, url } = this.#place;
     const silence = new AbortController();

@@ -1,6 +1,6 @@
 /**
- * The leases of the source, and their copies in Synod. A copy gets the full time to live of its
- * original, because Synod has no renewal for less. It is renewed while the import runs.
+ * Copies the source's leases to Synod, and renews the copies while the import runs. Each copy gets
+ * the original's full TTL, because Synod cannot renew a lease for less.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -12,11 +12,11 @@ import type { Session } from '../../session.ts';
 import { Outdated, type Source } from './source.ts';
 
 interface CopiedLease {
-  /** In the source. */
+  /** The lease's id in the source. */
   readonly original: string;
   readonly id: string;
   readonly ttlMs: number;
-  /** Whether Synod had it when it was last asked. */
+  /** Whether the lease existed in Synod at the last check. */
   exists: boolean;
   /** When the last renewal was sent; `undefined` before the first. */
   renewedAtMs: number | undefined;
@@ -27,8 +27,8 @@ const POLL_MS = 200;
 const HALF = 2n ** 52n;
 
 /**
- * etcd's ids have 64 bits and Synod's 53. One that fits is kept. Any other is hashed into the upper
- * half, far from the ids that Synod counts up by itself.
+ * Maps a 64-bit etcd lease id to Synod's 53 bits. An id that fits is kept. Others are hashed into
+ * the upper half of the range, far from the ids that Synod assigns sequentially.
  */
 export function leaseIdOf(original: string): string {
   const id = BigInt(original);
@@ -39,9 +39,9 @@ export function leaseIdOf(original: string): string {
 export class CopiedLeases {
   readonly #session: Session;
   readonly #source: Source;
-  /** By their ids in Synod. */
+  /** The live leases, keyed by their id in Synod. */
   readonly #living = new Map<string, CopiedLease>();
-  /** By their ids in the source; `undefined` for one that has ended there. */
+  /** Leases looked up so far, keyed by source id; `undefined` if the lease has ended there. */
   readonly #known = new Map<string, CopiedLease | undefined>();
   readonly #closed = new AbortController();
   #renewing: Promise<void> | undefined;
@@ -57,7 +57,7 @@ export class CopiedLeases {
     return this.#living.size;
   }
 
-  /** The id in Synod of a lease that was learned. `undefined` if it has ended in the source. */
+  /** The Synod id of a lease passed to `learn`; `undefined` if it has ended in the source. */
   idOf(original: string): string | undefined {
     return this.#known.get(original)?.id;
   }
@@ -80,7 +80,7 @@ export class CopiedLeases {
     this.#check();
   }
 
-  /** Gives each lease its full time, so that its client has that long to move. */
+  /** Resets each lease to its full TTL, giving its client that long to switch to Synod. */
   async renewAll(): Promise<void> {
     await forEach([...this.#living.values()], (lease) => this.#renew(lease));
     this.#check();
@@ -143,7 +143,7 @@ export class CopiedLeases {
       await this.#session
         .write({ undone }, ({ leases }, call) => leases.grant(`${ttlMs}ms`, { id, ...call }))
         .catch((error: unknown) => {
-          // The renewal in the background may have been first.
+          // The background renewal may have granted the lease first.
           if (codeOf(error) !== 'lease_exists') throw error;
         });
       lease.exists = true;
@@ -152,7 +152,7 @@ export class CopiedLeases {
   }
 }
 
-/** The code of Synod's refusal, also if the session has explained it. */
+/** Returns the code of a `SynodError`, even one wrapped in a `CommandError`. */
 export function codeOf(error: unknown): string | undefined {
   const reason = error instanceof CommandError ? error.cause : error;
   return reason instanceof SynodError ? reason.code : undefined;

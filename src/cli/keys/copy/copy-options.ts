@@ -21,7 +21,7 @@ export interface CopyOptions {
   readonly dryRun?: boolean;
 }
 
-/** Connects to nothing yet. */
+/** Validates the options and creates the source, without connecting yet. */
 export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise<Source> {
   const { fromConsul, fromEtcd, fromPasswordFile, fromTokenFile, fromUser } = options;
   if (fromEtcd !== undefined && fromConsul !== undefined) {

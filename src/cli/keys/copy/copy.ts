@@ -1,7 +1,7 @@
 /**
- * `synod import --from-etcd` and `--from-consul`. A round compares one moment of the source with
- * Synod, refuses what cannot be copied, and only then writes what differs. If either store moves
- * on in a way that spoils the round, the next round begins with what was written.
+ * `synod import --from-etcd` and `--from-consul`. Each round compares a snapshot of the source with
+ * Synod, rejects what cannot be copied, and only then writes the differences. If a change in either
+ * store invalidates the round, the next one continues from what was already written.
  */
 import { SynodError } from '../../../client/client.ts';
 import { numberIn } from '../../../client/json.ts';
@@ -39,7 +39,7 @@ export async function copyKeys({ args, options, session }: Call<CopyOptions>): P
 class Copy {
   readonly #session: Session;
   readonly #source: Source;
-  /** `prefix` is in bytes. */
+  /** The command's options, with `prefix` converted to key bytes. */
   readonly #options: CopyOptions & { readonly prefix: Key };
   readonly #leases: CopiedLeases;
   readonly #writer: ChangeWriter;
@@ -80,7 +80,7 @@ class Copy {
     const view = await this.#source.view(prefix);
     const comparison = { view, leases: this.#leases, limits, overwrites };
     const compare = () => differences(comparison, targetKeys(this.#session, prefix));
-    // A client may hold a lease now, and put its first key later.
+    // Copy leases without keys too, since a client may attach its first key later.
     if (prefix === '') await this.#leases.learn(await this.#source.leases());
     const survey = await this.#survey(view, compare());
     this.#refuseTooLarge(survey);
@@ -195,7 +195,7 @@ class Copy {
     this.#session.out.note([`${title}:`, ...lines].join('\n  '));
   }
 
-  /** Adds what the copy had done when it failed. */
+  /** Adds a hint to the error that says how many keys were changed before the failure. */
   #explained(error: unknown): unknown {
     const failure = commandErrorOf(error);
     if (!(failure instanceof CommandError) || failure.status === EXIT.unknown) return failure;

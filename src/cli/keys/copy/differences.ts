@@ -5,7 +5,7 @@ import { type Content, isCopy, markOf } from './origin-mark.ts';
 import type { SourceKey, SourceView } from './source.ts';
 import type { TargetKey } from './target-keys.ts';
 
-/** `revision` is that of the key in Synod, and 0 if it has none. */
+/** A write to make. `revision` is the key's current revision in Synod, or 0 if it is absent. */
 export type Change =
   | ({
       readonly type: 'put';
@@ -18,7 +18,7 @@ export type Change =
 export type Finding =
   | Change
   | { readonly type: 'unchanged'; readonly key: Key }
-  /** Only Synod has it, and no import from this source wrote it. */
+  /** The key exists only in Synod, and was not imported from this source. */
   | { readonly type: 'own'; readonly key: Key }
   /** The source has another value than the one that a client of Synod wrote. */
   | { readonly type: 'conflict'; readonly key: Key }
@@ -28,7 +28,7 @@ export interface Comparison {
   readonly view: SourceView;
   readonly leases: CopiedLeases;
   readonly limits: { readonly keyBytes: number; readonly valueBytes: number };
-  /** The source wins a conflict. */
+  /** Whether the source's value wins a conflict. */
   readonly overwrites: boolean;
 }
 
@@ -41,7 +41,7 @@ export async function* differences(
   for await (const page of view.pages()) {
     await leases.learn(page.flatMap(({ lease }) => lease ?? []));
     for (const wanted of page) {
-      // etcd deletes a key with its lease, so this one is gone by now.
+      // Skip a key whose lease has ended, because etcd has deleted it by now.
       if (wanted.lease !== undefined && leases.idOf(wanted.lease) === undefined) continue;
       while (there !== undefined && there.key < wanted.key) {
         yield onlyInSynod(view, there);

@@ -12,7 +12,7 @@ import { destroySoon } from './http2-teardown.ts';
 import { connectionFailure, noResponse } from './source-failure.ts';
 import type { SourcePlace } from './source.ts';
 
-/** The fields that the copy needs. */
+/** The subset of etcd's protobuf schema that the import needs. */
 const MESSAGES = `syntax = "proto3";
   message Header { uint64 cluster_id = 1; int64 revision = 3; }
   message KeyValue { bytes key = 1; bytes value = 5; int64 lease = 6; }
@@ -61,7 +61,7 @@ const SERVICES = {
 } as const;
 export type Method = keyof typeof SERVICES;
 
-/** A flag for compression, and the length of the message. */
+/** Size of the gRPC frame header: a compression flag and the message length. */
 const FRAME_BYTES = 5;
 const RESPONSE_BYTES = 64 * 1024 * 1024;
 const WINDOW_BYTES = 4 * 1024 * 1024;
@@ -90,14 +90,14 @@ export class EtcdCalls {
   readonly #place: SourcePlace;
   readonly #messages = protobuf.parse(MESSAGES, { keepCase: true }).root;
   #session: ClientHttp2Session | undefined;
-  /** Sent with each call, once it is set. */
+  /** The auth token, sent with every call once it is set. */
   token: string | undefined;
 
   constructor(place: SourcePlace) {
     this.#place = place;
   }
 
-  /** Numbers of 64 bits are decimal strings, and bytes are buffers. No field is left out. */
+  /** Makes a unary call. In the result, int64s are strings, bytes are buffers, defaults are set. */
   async call(method: Method, request: JsonObject): Promise<JsonObject> {
     const asked = this.#messages.lookupType(`${method}Request`);
     const response = `${method}Response`;
@@ -120,7 +120,7 @@ export class EtcdCalls {
     session.once('connect', () => {
       if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES);
     });
-    // Each open call gets the error too.
+    // Ignore session errors here, because each open call receives them too.
     session.on('error', () => undefined);
     this.#session = session;
     return session;

@@ -24,7 +24,7 @@ export interface EtcdUser {
 /** etcd limits a page by keys only, so each page is sized by the bytes of the one before it. */
 const PAGE = { firstKeys: 32, maxKeys: 10_000, growth: 4, aimBytes: 4 * 1024 * 1024 } as const;
 const MS_PER_S = 1000;
-/** As the start of a range it is the lowest key, and as the end it means no end. */
+/** In etcd, a zero byte is the lowest key as a range start, and means unbounded as a range end. */
 const ZERO = '\0';
 const STALE_TOKEN = /invalid auth token|revision of auth store is old/;
 const NOT_ALLOWED = /user name is empty|authentication failed/;

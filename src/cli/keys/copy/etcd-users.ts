@@ -12,7 +12,7 @@ import type { CopiedUsers, CopyRules } from './source.ts';
 
 export type Ask = (method: Method, request: JsonObject) => Promise<JsonObject>;
 
-/** By name. The grants of each are by what they are on: a range of keys, or a role. */
+/** Maps each role or user name to its grants, which are keyed by key range or by role. */
 type Holders = ReadonlyMap<string, ReadonlyMap<string, JsonObject>>;
 
 interface Accounts {
@@ -29,14 +29,14 @@ const KINDS = {
     revoke: (role: string, perm: JsonObject): Change => ['RoleRevokePermission', { ...perm, role }],
   },
   users: {
-    // Nobody learns this password. With `no_password`, the operator could never set one.
+    // Use a random, discarded password: with `no_password`, the operator could never set one.
     add: (name: string): Change => ['UserAdd', { name, password: randomUUID() }],
     grant: (user: string, { role }: JsonObject): Change => ['UserGrantRole', { user, role }],
     revoke: (name: string, { role }: JsonObject): Change => ['UserRevokeRole', { name, role }],
   },
 } as const;
 
-/** `undefined` if the source has none, or they cannot be copied; a note says so then. */
+/** Copies users and roles. Returns `undefined` if there are none or, with a note, if it cannot. */
 export async function copyUsers(
   session: Session,
   source: Ask,

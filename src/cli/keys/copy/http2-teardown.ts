@@ -23,7 +23,7 @@ export function resetSoon(stream: Http2Stream, code: number): void {
   });
 }
 
-/** For the client of a gRPC library, which ends its sessions when it is closed. */
+/** Defers closing a gRPC library's client, since that also ends its HTTP/2 sessions. */
 export function closeSoon(client: { close(): void }): void {
   setImmediate(() => client.close());
 }

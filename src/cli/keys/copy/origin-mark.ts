@@ -12,7 +12,7 @@ import { createHash } from 'node:crypto';
 
 export interface Content {
   readonly value: Buffer;
-  /** The id in Synod. */
+  /** The lease's id in Synod. */
   readonly lease: string | undefined;
 }
 

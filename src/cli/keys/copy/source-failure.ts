@@ -10,7 +10,7 @@ export function connectionFailure(product: string, url: URL, error: unknown): Co
   let reason = error;
   while (reason instanceof Error && reason.cause !== undefined) reason = reason.cause;
   const code = reason instanceof Error && 'code' in reason ? String(reason.code) : '';
-  // OpenSSL's messages name its source files.
+  // Show only the code for OpenSSL errors, whose messages are cluttered with source file names.
   const isTerse = code.startsWith('ERR_SSL') || !(reason instanceof Error) || reason.message === '';
   const text = isTerse || !(reason instanceof Error) ? code : reason.message;
   const message = `cannot read ${product} at ${url.origin}: ${text}`;

@@ -1,26 +1,26 @@
-/** A running store of another kind, from which `synod import` copies. */
+/** The interface to a running etcd or Consul that `synod import` copies from. */
 import type { Key } from '../../../kv/key.ts';
 import type { Session } from '../../session.ts';
 
 export interface SourceKey {
   readonly key: Key;
   readonly value: Buffer;
-  /** The id of its lease in the source, in decimal digits. */
+  /** The id of the key's lease in the source, as a decimal string. */
   readonly lease?: string;
-  /** Consul's number beside the value, in decimal digits. Absent if it is 0. */
+  /** Consul's flags for the key, as a decimal string. Omitted if 0. */
   readonly flags?: string;
 }
 
 /** The keys with a prefix, as they were at one moment. */
 export interface SourceView {
-  /** Tells this store from others of its kind, whichever member is asked: `etcd-8e9e05c52164694d`. */
+  /** Identifies the source cluster, whichever member is asked: `etcd-8e9e05c52164694d`. */
   readonly origin: string;
-  /** For messages: `revision 42`. */
+  /** The view's point in time, for messages: `revision 42`. */
   readonly moment: string;
   readonly count: number;
   /** What the user should know about this view. */
   readonly notes: readonly string[];
-  /** In the order of the keys. Can be read again. Throws `Outdated` if the moment is forgotten. */
+  /** Yields the keys in order; repeatable. Throws `Outdated` if the revision was compacted. */
   pages(): AsyncIterable<readonly SourceKey[]> | Iterable<readonly SourceKey[]>;
 }
 
@@ -34,7 +34,7 @@ export interface CopiedUsers {
   readonly users: number;
   /** How many changes were made, or would be. */
   readonly changes: number;
-  /** Those that have a grant in Synod which the source lacks. They are left alone. */
+  /** Users and roles that were skipped because Synod grants them more than the source does. */
   readonly conflicts: readonly string[];
 }
 
@@ -44,19 +44,19 @@ export interface Source {
   leases(): Promise<readonly string[]>;
   /** The time to live that a renewal gives. `undefined` if the lease has ended. */
   leaseTtlMs(id: string): Promise<number | undefined>;
-  /** Only of a source that has users. `undefined` if none were copied. */
+  /** Copies users and roles, if the source has any. Resolves to `undefined` if none were copied. */
   copyUsers?(session: Session, rules: CopyRules): Promise<CopiedUsers | undefined>;
   close(): void;
 }
 
-/** How to reach a source. The certificates and the key are PEM texts. */
+/** How to reach a source. The certificates and the key are PEM strings. */
 export interface SourcePlace {
   readonly url: URL;
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
   readonly timeoutMs: number;
 }
 
-/** One of the two stores has moved on, so the copy must compare them again. */
+/** Thrown when a change in either store invalidates the comparison, which must be repeated. */
 export class Outdated extends Error {
   override readonly name = 'Outdated';
 }

@@ -8,7 +8,7 @@ import type { Change, Finding } from './differences.ts';
 const NAMED_KEYS = 20;
 const NAME_BYTES = 100;
 const HELD_BYTES = 32 * 1024 * 1024;
-/** What a change takes in memory beside its key and value. */
+/** Estimated memory overhead per change, on top of its key and value. */
 const CHANGE_BYTES = 300;
 
 type Kind = Finding['type'];
@@ -26,7 +26,7 @@ export class Survey {
   #changes: Change[] | undefined = [];
   #bytes = 0;
 
-  /** `undefined` if they are too many to hold: then a second comparison finds them again. */
+  /** The buffered changes; `undefined` if there were too many, so a second pass must find them. */
   get changes(): readonly Change[] | undefined {
     return this.#changes;
   }
@@ -41,13 +41,13 @@ export class Survey {
     if (type !== 'put' && type !== 'delete') return;
     this.#bytes += bytesOf(finding) + CHANGE_BYTES;
     if (this.#bytes > HELD_BYTES) this.#changes = undefined;
-    // The value is a part of its page, and would keep all of that in memory.
+    // Copy the value: as a slice of its page, it would keep the whole page in memory.
     this.#changes?.push(
       type === 'put' ? { ...finding, value: Buffer.from(finding.value) } : finding,
     );
   }
 
-  /** The first keys of a kind, one a line. */
+  /** Lists the first few keys with this kind of finding, one per line. */
   named(kind: Kind): readonly string[] {
     const rest = this.counts[kind] - NAMED_KEYS;
     return [...(this.#named.get(kind) ?? []), ...(rest > 0 ? [`and ${rest} more`] : [])];

@@ -1,4 +1,4 @@
-/** The keys that Synod has, in their order. */
+/** Lists the keys already in Synod, in key order. */
 import type { ItemJson, KeyRange } from '../../../client/routes/kv.ts';
 import { prefixEnd } from '../../../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../../../kv/key.ts';
@@ -12,8 +12,8 @@ export interface TargetKey extends Content {
 }
 
 /**
- * Each page shows the present. A cursor would hold one revision, which a long copy outlasts, and
- * every write has a guard anyway.
+ * Reads each page at the latest revision. A cursor would be tied to one revision, which a long copy
+ * outlasts, and every write is guarded anyway.
  */
 export async function* targetKeys(session: Session, prefix: Key): AsyncGenerator<TargetKey, void> {
   let start: Key | undefined = prefix;
