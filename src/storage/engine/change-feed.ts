@@ -1,4 +1,4 @@
-/** Reads what changed after a revision. That is the order in which the segments have it. */
+/** Reads the changes after a revision, in revision order, which is also their order on disk. */
 import { MAX_SUPERSEDED_BYTES } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import { isInRange } from '../../kv/key-range.ts';
@@ -11,13 +11,13 @@ import { EXPIRED, lengthAt, readRecord, revisionAt, type StoredRecord } from './
 import { BATCH_BYTES, BATCH_RECORDS, type Pointer } from './record-reader.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
-/** A read begins no further revision after it has gone through this much, whatever it has found. */
+/** After scanning this many bytes, a read stops at the next revision even if it found nothing. */
 const MAX_SCANNED_BYTES = 8 * 1024 * 1024;
 const TURN_BYTES = BATCH_BYTES / 4;
 
 /**
- * Visits the changes of a mark that are above the revision, until `visit` returns false, and then
- * returns false too. The bytes of a record may be overwritten after its visit.
+ * Visits the changes of a revision span that are newer than `after`. Stops and returns false if
+ * `visit` does. A record's bytes may be overwritten after its visit.
  */
 export function* visitChanges(
   { segments }: Contents,
@@ -36,12 +36,12 @@ export function* visitChanges(
   return true;
 }
 
-/** A change, and where the item is that it replaced, if that is wanted. */
+/** A change whose previous item is filled in later, if the query asks for it. */
 interface Found extends Omit<ChangedItem, 'before'> {
   before: Item | undefined;
 }
 
-/** Returns no change above `revision`. */
+/** Reads one page of changes, none of them newer than `revision`. */
 export function* readChanges(
   contents: Contents,
   finder: ChangeFinder,
@@ -66,10 +66,10 @@ class ChangePage {
   readonly #changes: Found[] = [];
   readonly #replaced: (Pointer & { readonly change: Found })[] = [];
   #upTo: number;
-  /** The revision of the last record that was visited, and the place after it. */
+  /** The revision of the last record visited, and the offset just past it. */
   #last: number;
   #offset: number;
-  /** Where the last revision begins in `#changes` and `#replaced`, and the size of what it replaced. */
+  /** Start of the last revision in `#changes` and `#replaced`, and the bytes it superseded. */
   #lastStart = { changes: 0, replaced: 0 };
   #lastReplacedBytes = 0;
   #cursor: number | undefined;
@@ -84,11 +84,11 @@ class ChangePage {
     this.#offset = query.cursor ?? 0;
   }
 
-  /** Visits the changes of all keys. */
+  /** Fills the page by scanning the history sequentially. */
   *scan(): Task<boolean> {
     const contents = this.#contents;
     const { after } = this.#query;
-    // The last mark may have grown since it was visited.
+    // Skip records already seen: the last revision span is visited again if it has grown.
     const visit = (record: StoredRecord): boolean =>
       record.offset < this.#offset || this.#visit(record);
     for (let pauseAt = TURN_BYTES; after >= contents.history.oldestRevision;) {
@@ -101,7 +101,7 @@ class ChangePage {
     return false;
   }
 
-  /** Visits only these changes. */
+  /** Fills the page by reading only the records that `pointers` refer to. */
   *fetch(pointers: readonly Pointer[]): Task<boolean> {
     const { history, reader } = this.#contents;
     const { after, limit } = this.#query;
@@ -130,7 +130,7 @@ class ChangePage {
     return { type: 'changes', changes: this.#changes, upTo: this.#upTo, ...rest };
   }
 
-  /** Ends the page before the change at this place, if its revision is too large to be held whole. */
+  /** Ends the page and returns true if this change's revision is too large to return whole. */
   #cutsRevision(revision: number, offset: number): boolean {
     const { cursor, limit, maxBytes, wholeChanges } = this.#query;
     if (wholeChanges === undefined) return false;
@@ -153,7 +153,7 @@ class ChangePage {
     return true;
   }
 
-  /** Whether the next record, which has this revision, is part of the page. A full page ends before it. */
+  /** Whether a record of this revision belongs in the page. A full page takes no new revision. */
   #includes(revision: number): boolean {
     const { after, limit, maxBytes } = this.#query;
     const isFull =
@@ -187,7 +187,7 @@ class ChangePage {
   }
 }
 
-/** Short values share a larger piece of memory, which is several times cheaper. */
+/** Copies a value. Short ones use Node's buffer pool, which is several times cheaper. */
 function copyOf(value: Uint8Array): Uint8Array {
   const { buffer, byteOffset, length } = Buffer.from(value);
   return new Uint8Array(buffer, byteOffset, length);

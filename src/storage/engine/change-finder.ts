@@ -18,18 +18,18 @@ import { NEXT_TURN, type Task } from './task.ts';
 export interface FoundChanges {
   readonly after: number;
   readonly upTo: number;
-  /** In the order of the history. `undefined` if the caller should scan. */
+  /** Pointers to the changes, oldest first. `undefined` if the caller should scan instead. */
   readonly pointers: readonly Pointer[] | undefined;
 }
 
-/** Costs are in bytes of a scan. Reading a record by its pointer costs this, plus its length. */
+/** Fixed cost of a random record read, on top of its length, in sequentially scanned bytes. */
 const SEEK_COST = 512;
 const MAX_SEARCH_COST = 16 * 1024 * 1024;
 const TURN_COST = 256 * 1024;
 /** How many index entries are visited in one turn of the event loop. */
 const TURN_ENTRIES = 4096;
 const CACHE_BYTES = 4 * 1024 * 1024;
-/** Estimates of heap sizes. */
+/** Estimated heap size of a cached pointer and of a cached result. */
 const POINTER_BYTES = 64;
 const RESULT_BYTES = 256;
 
@@ -44,8 +44,8 @@ export class ChangeFinder {
   }
 
   /**
-   * The result covers at least the revision that follows `after`, and none above `revision`. It is
-   * void if `after` has left the history meanwhile, which the caller must check.
+   * Finds the changes in a range. The result covers at least revision `after + 1` and none above
+   * `revision`. It is invalid if `after` has left the history meanwhile; the caller must check.
    */
   *find(range: KeyRange, after: number, revision: number): Task<FoundChanges> {
     const { history, segments } = this.#contents;
@@ -88,7 +88,7 @@ function bytesOf(name: string, { pointers = [] }: FoundChanges): number {
   return RESULT_BYTES + 2 * name.length + POINTER_BYTES * pointers.length;
 }
 
-/** Keys may change between its turns. Their newer records link to the ones that it looks for. */
+/** One search for changes. Concurrent writes are safe: new records link back to the old ones. */
 class Search {
   readonly #contents: Contents;
   readonly #after: number;
@@ -114,7 +114,7 @@ class Search {
     }
   }
 
-  /** Returns the key at which to continue. */
+  /** Adds one event loop turn's worth of changed keys. Returns the key at which to resume. */
   #addSome(start: Key, end: Key): Key | undefined {
     const limit = this.#pointers.length + TURN_ENTRIES;
     let next: Key | undefined;
@@ -126,7 +126,7 @@ class Search {
     return next;
   }
 
-  /** Follows the skip links too, so that the many versions of one key are read in few batches. */
+  /** Collects older changes. Follows skip links too, so a key's many versions need few batches. */
   *followLinks(): Task<void> {
     let turnCost = 0;
     for (let at = 0; at < this.#pointers.length && this.#canContinue;) {
@@ -155,7 +155,7 @@ class Search {
     if (this.#budget >= 0) {
       return { after, upTo: revision, pointers: sorted.filter((one) => one.revision <= revision) };
     }
-    // The range may have fallen quiet later. A reader that is past half of these searches again.
+    // Scan only up to the median change, then search again: the range may be quieter by then.
     const median = sorted[sorted.length >> 1]?.revision ?? revision;
     return { after, upTo: Math.min(median, revision), pointers: undefined };
   }

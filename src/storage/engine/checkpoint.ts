@@ -1,7 +1,7 @@
 /**
- * A copy of the index in a file, so that a start need not read every segment. It is written page by
- * page while the index changes, so each page is from another moment. That does no harm: a start
- * replays all records from the place at which the checkpoint was begun, and each of them replaces
+ * A copy of the index in a file, so that startup need not read every segment. It is written page by
+ * page while the index changes, so each page is from another moment. That does no harm: startup
+ * replays all records from the offset at which the checkpoint was begun, and each of them replaces
  * the whole entry of its key.
  *
  *   frame  digest (8)  number (8)  position in the file (8)  length (4)  pages
@@ -16,22 +16,22 @@ import { DIGEST_BYTES, hasDigest, writeDigest } from './record.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
 export interface Checkpoint {
-  /** One more than that of the checkpoint before it. */
+  /** Sequence number of the checkpoint, one higher than the previous one. */
   readonly number: number;
-  /** The records from this place on may be missing in it. */
+  /** Offset where replay starts. The checkpoint may lack the records from there on. */
   readonly from: number;
   readonly bytes: number;
 }
 
-/** An index without entries needs no file. */
+/** The checkpoint of an empty index, which needs no file. */
 export const NO_CHECKPOINT: Checkpoint = { number: 0, from: 0, bytes: 0 };
 
 const POSITION_AT = DIGEST_BYTES + UINT64_BYTES;
 const LENGTH_AT = POSITION_AT + UINT64_BYTES;
 const PAGES_AT = LENGTH_AT + UINT32_BYTES;
-/** A frame is joined and verified in one turn of the event loop. */
+/** Target size of a checkpoint frame, which is built or verified in one event loop turn. */
 const FRAME_BYTES = 512 * 1024;
-/** So many pages are copied in one turn of the event loop. */
+/** Index pages to copy per event loop turn. */
 const TURN_PAGES = 32;
 
 export function checkpointName({ number }: Checkpoint): string {
@@ -53,7 +53,7 @@ export class CheckpointWriter implements Checkpoint {
     this.from = from;
   }
 
-  /** Writes and syncs about so many more bytes. Returns whether the checkpoint is complete. */
+  /** Writes and syncs about `maxBytes` more. Returns whether the checkpoint is complete. */
   *write(maxBytes: number): Task<boolean> {
     const name = checkpointName(this);
     const before = this.bytes;
@@ -65,7 +65,7 @@ export class CheckpointWriter implements Checkpoint {
       yield (done) => this.#files.write(name, this.bytes, parts, done);
       this.bytes += frame.length;
     } while (this.bytes - before < maxBytes);
-    // One sync of the whole file would make the acceptor's log wait for all of it.
+    // Fsync each piece, because one large fsync at the end would stall the acceptor's log.
     if (this.bytes > before) yield (done) => this.#files.sync(name, done);
     return frame === undefined;
   }

@@ -1,5 +1,5 @@
 /**
- * Keeps the disk from growing for ever. Once the changes of a segment have left the
+ * Log-structured garbage collection. Once the changes of a segment have left the
  * history, and most of it is dead, the items that still live in it are appended again.
  *
  * Invariants:
@@ -17,33 +17,33 @@ import type { StoredRecord } from './record.ts';
 import type { Segment } from './segments.ts';
 import type { Task } from './task.ts';
 
-/** So the segments outside the history take at most twice the size of their items. */
+/** Clean segments that are less than half live. Bounds space amplification outside history at 2. */
 const MAX_LIVE_SHARE = 1 / 2;
 /**
- * While changes arrive, so many segments of the largest size may wait to be cleaned. More of their
- * items are overwritten meanwhile, and need not be moved.
+ * Under write load, this many full-size segments may wait to be cleaned. More of their items are
+ * overwritten meanwhile, and need not be moved.
  */
 const WAITING_SEGMENTS = 2;
-/** How much is read in one turn of the event loop. */
+/** Segment bytes that the cleaner reads per event loop turn. */
 const TURN_BYTES = 256 * 1024;
 
 /** What the cleaner must know of the checkpoints. */
 export interface CheckpointStatus {
-  /** A start replays the records from this offset on, so their segments cannot be removed. */
+  /** Startup replays the records from this offset on, so their segments cannot be removed. */
   readonly from: number;
   /** Disk space that the checkpoint in progress still needs. */
   readonly remainingBytes: number;
 }
 
 export class Cleaner {
-  /** Set while space is wanted: sealed segments that are cleaned however much of them lives. */
+  /** While space is being reclaimed: sealed segments to clean even if they are mostly live. */
   targets: ReadonlySet<Segment> | undefined;
   readonly #contents: Contents;
   readonly #budget: DiskBudget;
   readonly #checkpoint: () => CheckpointStatus;
-  /** The last segment whose copies did not fit into the spare space. Its removal repays that. */
+  /** The last segment whose cleaning overdrew the spare space. Removing it repays the debt. */
   #borrower: Segment | undefined;
-  /** The segment that is being cleaned, and the place of its next record. */
+  /** The segment being cleaned, and the offset of its next record. */
   #cleaning: { readonly segment: Segment; offset: number } | undefined;
 
   constructor(contents: Contents, budget: DiskBudget, checkpoint: () => CheckpointStatus) {
@@ -61,7 +61,7 @@ export class Cleaner {
     return this.#cleaning !== undefined || this.#deadest() !== undefined;
   }
 
-  /** Goes through about so many bytes of segments. `isBusy`: changes have arrived since the last call. */
+  /** Cleans about `maxBytes` of segments. `isBusy`: writes have arrived since the last call. */
   *clean(maxBytes: number, isBusy: boolean): Task<void> {
     const { segments } = this.#contents;
     const mayWait = isBusy && this.targets === undefined;
@@ -94,7 +94,7 @@ export class Cleaner {
     return { segment, offset: segment.offset };
   }
 
-  /** `undefined` unless the segments that are worth cleaning have more than `waitingBytes`. */
+  /** Picks the segment with the lowest live ratio, if the candidates exceed `waitingBytes`. */
   #deadest(waitingBytes = 0): Segment | undefined {
     const { segments } = this.#contents;
     const fits = this.#fitsBudget();

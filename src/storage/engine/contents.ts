@@ -1,6 +1,6 @@
 /**
- * The keys and their records. Every change is one record appended to a segment, and one entry of the
- * index replaced. It reads nothing: the entry has all that is needed of the record before.
+ * The engine's keys and records. Each change appends one record to a segment and replaces one index
+ * entry. Writes never read the disk: the entry has all they need of the previous record.
  */
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
@@ -29,9 +29,9 @@ import type { RecordCache } from './record-cache.ts';
 import { RecordReader } from './record-reader.ts';
 import type { Segment, Segments } from './segments.ts';
 
-/** What the contents are at one moment. */
+/** A point-in-time summary of the engine's contents. */
 export interface Totals {
-  /** The place of the next record. */
+  /** The offset of the next record. */
   readonly end: number;
   readonly segments: readonly Segment[];
   readonly size: Size;
@@ -41,7 +41,7 @@ export interface Totals {
 
 export const EMPTY_SUM = '0'.repeat(16);
 const WORD = 2 ** 32;
-/** Longer new records are read from the disk when they are needed. */
+/** Largest record that is cached on write. Larger ones are read from disk on demand. */
 const CACHED_BYTES = 4096;
 
 export class Contents {
@@ -53,7 +53,7 @@ export class Contents {
   readonly #size: Size;
   /** The content sum: its low word, and its high word. */
   readonly #sum = new Uint32Array(2);
-  /** How many bytes of changes, and how many deletions, were appended since it was opened. */
+  /** Bytes of changes and number of deletions appended since the engine was opened. */
   readonly appended = { bytes: 0, deletions: 0 };
 
   constructor(
@@ -77,18 +77,18 @@ export class Contents {
     return hexOf(this.#sum);
   }
 
-  /** A point up to which a flush may write. */
+  /** Closes the current revision span and returns the totals, as a boundary for a flush. */
   cut(): Totals {
     this.history.closeSpan();
     const segments = this.segments.all.map((segment) => ({ ...segment }));
     return { end: this.segments.end, segments, size: this.size, contentSum: this.contentSum };
   }
 
-  /** Returns the size of the record. To delete a key that does not exist changes nothing. */
+  /** Appends a change and returns its record's size. Deleting a missing key is a no-op. */
   change({ isExpired, item, key }: Write, revision: number, timeMs: number): number {
     const { oldestRevision } = this.history;
     const found = this.index.get(key);
-    // Such a tombstone waits to be swept, and its segment may be gone.
+    // Ignore a tombstone that has left the history: it awaits sweeping and its segment may be gone.
     const before =
       found?.isDeleted === true && found.revision <= oldestRevision ? undefined : found;
     const isReplacing = before !== undefined && !before.isDeleted;
@@ -113,8 +113,8 @@ export class Contents {
   }
 
   /**
-   * Appends an item that is older than the history: one that is imported, or a current one that is
-   * moved out of its segment. That is no change, and nothing before it can be asked for.
+   * Appends an item that predates the history: an imported one, or a live one that the cleaner
+   * moves. The record is not a change event, and has no links to older versions.
    */
   keep(key: Key, item: Item): void {
     const { createRevision, revision } = item;
@@ -159,7 +159,7 @@ export class Contents {
   }
 }
 
-/** A hash of all items, whose sum is `contentSum`, and of what else describes the state. */
+/** The state hash: combines `contentSum`, which covers all items, with the state's metadata. */
 export function stateHash(contentSum: string, meta: Uint8Array): string {
   const bytes = Buffer.concat([Buffer.from(contentSum, 'hex'), meta]);
   const digest = new Int32Array(2);

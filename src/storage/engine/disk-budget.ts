@@ -1,7 +1,7 @@
 /** How much maintenance may write. Cleaning and checkpoints both take space before they free any. */
 import { type DiskCapacity, UNLIMITED_DISK } from '../state/space-reclaimer.ts';
 
-/** Left for the acceptor's log and for deletes. With less than twice as much free, half is left. */
+/** Space kept free for the acceptor's log and deletes, capped at half of the free space. */
 const UNTOUCHED_BYTES = 32 * 1024 * 1024;
 
 export class DiskBudget {
@@ -18,7 +18,7 @@ export class DiskBudget {
     return Math.min(this.maxBytes, this.disk.spareBytes - this.#unwrittenBytes());
   }
 
-  /** The limit for work that gives the space back as soon as it is done. */
+  /** Maximum bytes for maintenance that frees the space again as soon as it finishes. */
   get maxBytes(): number {
     const freeBytes = this.disk.freeBytes - this.#unwrittenBytes();
     return Math.max(freeBytes / 2, freeBytes - UNTOUCHED_BYTES);

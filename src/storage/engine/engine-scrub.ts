@@ -1,6 +1,6 @@
 /**
- * Reads and verifies everything that a head names. Each record is bound to its place, and the head
- * has the length of each file, so nothing can be missing unnoticed.
+ * Reads and verifies everything that the manifest lists. Each record's checksum covers its offset,
+ * and the manifest has each file's length, so missing data is always detected.
  */
 import type { Database } from '../database/database.ts';
 import type { WatchScan } from '../database/scans.ts';
@@ -28,11 +28,11 @@ interface Piece {
 
 const ignore = (): void => undefined;
 
-/** It pins nothing, and skips what is removed while it runs. */
+/** One scrub pass over the engine. It pins no files, and skips those removed while it runs. */
 export class EngineScrub implements ScrubPass {
   readonly #parts: ScrubParts;
   readonly #watchRead: WatchScan | undefined;
-  /** Records from here on were written after the pass began. */
+  /** Offset at which the scrub stops. Later records were written after it began. */
   readonly #end: number;
   readonly #checkpointNumber: number;
   #offset = 0;
@@ -77,7 +77,7 @@ export class EngineScrub implements ScrubPass {
       return { bytes: this.#position - position, isLast: false };
     }
     yield* readRevisionSpans(database);
-    // A file that somebody has removed can still be read as long as it is open.
+    // Check the directory listing too, because a deleted file stays readable while it is open.
     checkFiles(manifest.segments, yield* resultOf((done) => database.files.list(done)));
     if (readManifest(database) === undefined)
       throw new DamagedStateError(MANIFEST_NAME, 'it is missing');
@@ -85,7 +85,7 @@ export class EngineScrub implements ScrubPass {
   }
 }
 
-/** Throws a `DamagedStateError`. */
+/** Throws a `DamagedStateError` if a segment file is missing or too short. */
 export function checkFiles(
   segments: readonly Segment[],
   bytesByName: ReadonlyMap<string, number>,

@@ -3,10 +3,10 @@
  *
  *   'a'                 says that this is such a stream
  *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
- *   'c' place (8)       digest, cluster time (8), role (1), digest, content: a later change
+ *   'c' offset (8)      digest, cluster time (8), role (1), digest, content: a later change
  *   'm'                 the meta record
  *
- * The first digest of a change covers all after it. The place only keeps the changes in order. In a
+ * The first digest of a change covers all after it. The offset only orders the changes. In a
  * backup the oldest revision is the state's own, so there are no changes.
  */
 import type { Write } from '../../kv/apply-context.ts';
@@ -47,7 +47,7 @@ const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
 const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
 const NOTHING: StatePart = { entries: [], more: false };
 
-/** What takes the entries of a stream. */
+/** Receives the decoded items and changes of an engine stream. */
 export interface Importer {
   importItem(key: Key, item: Item): void;
   importChange(change: Write & { readonly revision: number }, timeMs: number): void;
@@ -57,12 +57,12 @@ export function isEngineStream(firstKey: Uint8Array): boolean {
   return firstKey.length === 1 && firstKey[0] === FIRST_TAG;
 }
 
-/** For any entry but the meta record. Throws a `DamagedStateError`. */
+/** Validates a stream entry other than the meta record. Throws a `DamagedStateError`. */
 export function checkEntry(entry: Entry): void {
   importEntry({ importItem: () => undefined, importChange: () => undefined }, entry);
 }
 
-/** For any entry but the meta record. Throws a `DamagedStateError`. */
+/** Imports a stream entry other than the meta record. Throws a `DamagedStateError`. */
 export function importEntry(importer: Importer, [entryKey, stored]: Entry): void {
   const value = asBuffer(stored);
   if (isEngineStream(entryKey) && value.length === 0) return;
@@ -95,7 +95,7 @@ function itemKey(key: Key): Buffer {
   return Buffer.concat([Buffer.of(ITEM_TAG, Number(isSystemKey(key))), name]);
 }
 
-/** The lowest key above that of an item's entry. */
+/** The smallest key after the one in this item entry, for resuming a stream. */
 function keyAfter(entryKey: Buffer): Key {
   const name = `${entryKey.toString('latin1', 2)}\0`;
   return entryKey[1] === 0 ? name : systemKey(name);
@@ -111,7 +111,7 @@ function changeEntry(record: StoredRecord, timeMs: number): Entry {
   return [key, value];
 }
 
-/** Collects entries up to a size, and at least one. */
+/** Collects stream entries up to a byte limit. Always accepts the first one. */
 class Part {
   readonly entries: Entry[] = [];
   left: number;
@@ -120,7 +120,7 @@ class Part {
     this.left = maxBytes;
   }
 
-  /** Returns false if there is no room. */
+  /** Adds an entry, or returns false if it does not fit. */
   add(entry: Entry): boolean {
     this.left -= entry[0].length + entry[1].length;
     if (this.left < 0 && this.entries.length > 0) return false;
@@ -129,7 +129,7 @@ class Part {
   }
 }
 
-/** The state of a head. Its history, from its oldest revision on, is kept until the view is closed. */
+/** A read view as of one manifest. Pins the history from its oldest revision until closed. */
 export class EngineView implements StateView {
   readonly slot: Slot;
   readonly epoch: Epoch;
@@ -177,14 +177,14 @@ export class EngineView implements StateView {
     );
   }
 
-  /** Reads in progress are completed first. */
+  /** Unpins the history once the reads in progress have finished. */
   close(): void {
     this.#isClosed = true;
     if (this.#reads === 0) this.#release();
   }
 
   *#part(after: Buffer | undefined, part: Part): Task<StatePart> {
-    // A caller that asks for the next part in its callback must not keep the event loop.
+    // Yield first, so that a caller that reads again from its callback cannot hog the event loop.
     yield NEXT_TURN;
     // A peer may ask for more after the last record.
     if (after !== undefined && META_KEY.equals(after)) return NOTHING;
@@ -230,7 +230,7 @@ export class EngineView implements StateView {
     }
   }
 
-  /** Adjacent marks for one read. On a busy replica, each read waits for turns of the event loop. */
+  /** Adjacent revision spans to read at once, since every read waits on a busy event loop. */
   #spansFrom(offset: number, maxBytes: number): readonly RevisionSpan[] {
     const { history, segments } = this.#contents;
     const first = history.spanAfter(this.#oldestRevision, offset);

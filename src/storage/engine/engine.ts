@@ -57,10 +57,10 @@ interface EngineLimits extends FlushLimits {
 }
 
 export class Engine implements State, Importer {
-  /** A flush costs two syncs, however little it writes, and takes no long turn however much. */
+  /** Flush less often under load: each costs two fsyncs, and a large one does not block. */
   readonly flushFactor = 10;
   onDamage: (error: DamagedStateError) => void = () => undefined;
-  /** While it is set, the engine is being filled and is not a state. Each flush stores it. */
+  /** Import progress, stored by each flush. While it is set, the engine is not a usable state. */
   progress: string | undefined;
   readonly reclaimer: Reclaimer;
   readonly #database: Database;
@@ -71,11 +71,11 @@ export class Engine implements State, Importer {
   readonly #flusher: Flusher;
   #meta: StateMeta;
   /**
-   * The contents before the long slot that is being applied. Its records are in the index already,
-   * but their revision is above the state's, so readers pass them as they pass any later change.
+   * The totals from before the long slot now being applied. The slot's records are already in the
+   * index, but readers skip them (MVCC) because their revision is above the state's.
    */
   #beforeSlot: Totals | undefined;
-  /** Up to this place, flushes have taken the records. */
+  /** Records before this offset have been handed to a flush. */
   #taken: number;
   #compactedRevision: number;
   #hasEndedImport = false;
@@ -102,7 +102,7 @@ export class Engine implements State, Importer {
     this.#compactedRevision = manifest.progress === undefined ? this.#readCompaction() : 0;
   }
 
-  /** As applied. Its sum and its figures of the history are those of an earlier flush. */
+  /** Metadata as of the last applied slot. Its content sum and history figures may be stale. */
   get meta(): StateMeta {
     return this.#meta;
   }
@@ -184,8 +184,8 @@ export class Engine implements State, Importer {
   }
 
   /**
-   * Whether a flush only writes the records of the unfinished slot, which would otherwise pile up in
-   * memory. No head names them yet, so a start cuts them off like a torn end.
+   * Whether the next flush only writes the unfinished slot's records, which would otherwise pile up
+   * in memory. No manifest covers them yet, so startup truncates them like a torn write.
    */
   get #writesAhead(): boolean {
     const { end } = this.#contents.segments;
@@ -249,7 +249,7 @@ export class Engine implements State, Importer {
     return undefined;
   }
 
-  /** `undefined` if the index tells that the key does not exist. */
+  /** The key's index entry, or `undefined` if the index shows that the key does not exist. */
   #entryToRead(key: Key): IndexEntry | undefined {
     const entry = this.#contents.index.get(key);
     return entry?.isDeleted === true && entry.revision <= this.revision ? undefined : entry;
@@ -366,19 +366,19 @@ export class Engine implements State, Importer {
     });
   }
 
-  /** First come the items, system keys too, as of the oldest revision of the history. */
+  /** Import step 1: adds a client or system item as of the history's oldest revision. */
   importItem(key: Key, item: Item): void {
     this.#contents.keep(key, item);
   }
 
-  /** Then come the later changes, ascending by revision. */
+  /** Import step 2: adds a later change. Changes must arrive in revision order. */
   importChange(change: Write & { readonly revision: number }, timeMs: number): void {
     this.#contents.change(change, change.revision, timeMs);
   }
 
   /**
-   * The engine is a state from now on, and on the disk after its next flush. A new cluster calls
-   * it again to skip slots and revisions (directory/new-state.ts). Reads the disk, so it may throw.
+   * Ends the import: the engine is now a usable state, durable after its next flush. A new cluster
+   * calls it again to skip slots and revisions (directory/new-state.ts). May throw on a disk read.
    */
   endImport(meta: StateMeta): void {
     this.progress = undefined;

@@ -1,19 +1,19 @@
 /**
- * Makes the contents durable: first the segments, then the head that names them. Each flush then
- * does a share of the maintenance, in proportion to what was appended, so that the maintenance keeps up with
- * any load: it writes a piece of a checkpoint, cleans, and removes the files that nothing needs.
+ * Makes the contents durable: first the segments, then the manifest that lists them. Each flush
+ * then does maintenance in proportion to what was appended, which keeps up with any load: it writes
+ * part of a checkpoint, cleans segments, and removes unneeded files.
  *
- * Invariants, which manifest-invariants.ts asserts before each head is written:
+ * Invariants, which manifest-invariants.ts asserts before each manifest is written:
  *
- * - F1. A head names only durable records, in segments that ascend and do not overlap.
+ * - F1. A manifest covers only durable records, in ascending segments that do not overlap.
  * - F2. Its end, slot, revision, oldest revision and checkpoint never go back.
- * - F3. It names every record that a start replays: those from its checkpoint to its end.
- * - F4. It drops a segment only if nothing in it lives and the history does not need it.
+ * - F3. It covers every record that startup replays: those from its checkpoint to its end.
+ * - F4. It drops a segment only if that has no live items and the history does not need it.
  *
  * And these are asserted here:
  *
- * - F5. A file is removed only after a head without it is durable.
- * - F6. At most one checkpoint exists that is newer than the head's.
+ * - F5. A file is removed only after a manifest without it is durable.
+ * - F6. At most one checkpoint exists that is newer than the manifest's.
  */
 import { assert } from '../../paxos/assert.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
@@ -30,9 +30,9 @@ import { garbageOf, type Segment } from './segments.ts';
 import type { Task } from './task.ts';
 
 export interface FlushLimits {
-  /** A checkpoint is begun after at least so many bytes were appended. */
+  /** Minimum bytes appended between regular checkpoints. */
   readonly checkpointBytes: number;
-  /** How much of a checkpoint, and of cleaning, a flush does at least. */
+  /** Minimum byte budget per flush for checkpointing, and likewise for cleaning. */
   readonly workBytes: number;
 }
 
@@ -46,18 +46,18 @@ export interface Flush {
   readonly isImported: boolean;
 }
 
-/** Of an import whose first records are not durable yet. No importer goes on from it. */
+/** Progress marker for an import with nothing on disk yet. It cannot be resumed. */
 const NO_PROGRESS = '{}';
 
-/** Maintenance goes this many times as fast as appending. */
+/** Bytes of maintenance per byte appended. */
 const WORK_FACTOR = 4;
-/** To look at a tombstone costs as much as this many bytes of other maintenance. */
+/** Cost of visiting one tombstone, in bytes of the maintenance budget. */
 const TOMBSTONE_BYTES = 1024;
-/** A start replays about this much of a checkpoint's size. To replay takes far longer than to load. */
+/** Replay backlog, relative to checkpoint size, that triggers a new one. Loading is far faster. */
 const REPLAYED_SHARE = 1 / 2;
-/** While space is wanted, a flush does this many times the least maintenance. */
+/** Multiplies the minimum maintenance per flush while space is being reclaimed. */
 const URGENT_FACTOR = 2;
-/** While space is wanted, a checkpoint is written if that frees this share of its size. */
+/** When reclaiming space, write a checkpoint if that frees this fraction of its size. */
 const URGENT_GAIN_SHARE = 1 / 8;
 
 export class Flusher {
@@ -71,18 +71,18 @@ export class Flusher {
   #manifest: Manifest;
   #isManifestStored: boolean;
   #writer: CheckpointWriter | undefined;
-  /** It counts once the records up to `end`, to which its pages may point, are durable. */
+  /** A finished checkpoint. Usable once the records it may point to, up to `end`, are durable. */
   #complete: { readonly checkpoint: Checkpoint; readonly end: number } | undefined;
-  /** The places of the segments that the head no longer names, but that are still there. */
+  /** Offsets of the segments that were dropped from the manifest but not yet deleted. */
   readonly #retired = new Set<number>();
-  /** Files that go when the reads that may know of them have ended. Oldest first. */
+  /** Files to delete once the reads that may use them have finished. Oldest first. */
   readonly #unneeded: { readonly isUnread: () => boolean; readonly remove: () => Task<void> }[] =
     [];
   /** `Contents.appended` at the last flush. */
   #seen = { bytes: 0, deletions: 0 };
-  /** Entries of the index when the last checkpoint was completed, or the engine opened. */
+  /** Number of index entries when the last checkpoint finished or the engine opened. */
   #checkpointEntries: number;
-  /** Whether every target must go, even if that frees less than its checkpoint costs. */
+  /** Whether to remove every target segment, even if that frees less than a checkpoint costs. */
   #isDefragmenting = false;
   #hasWork: boolean;
 
@@ -109,17 +109,17 @@ export class Flusher {
     this.#hasWork = this.#isWorkLeft();
   }
 
-  /** As it is on the disk. */
+  /** The last durable manifest. */
   get manifest(): Manifest {
     return this.#manifest;
   }
 
-  /** Whether flushes are needed although nothing is applied. */
+  /** Whether maintenance needs more flushes even if no slot is applied. */
   get hasWork(): boolean {
     return this.#hasWork;
   }
 
-  /** As in `Cleaner.targets`. Also notices work for which the disk has space again. */
+  /** Sets `Cleaner.targets`, and rechecks for maintenance that was waiting for disk space. */
   setTargets(targets: ReadonlySet<Segment> | undefined, isDefragmenting: boolean): void {
     this.#cleaner.targets = targets;
     this.#isDefragmenting = isDefragmenting;
@@ -130,7 +130,7 @@ export class Flusher {
     const { segments } = this.#contents;
     const before = this.#manifest;
     const { manifest, writes } = this.#nextManifest(flush);
-    // Then files without a head can only mean that the head was lost.
+    // Write an empty manifest first, so that files without a manifest always mean it was lost.
     if (!this.#isManifestStored) {
       const progress = flush.isImported ? NO_PROGRESS : undefined;
       yield* this.#write([
@@ -180,7 +180,7 @@ export class Flusher {
     return { manifest, writes: [...added, ...deleted] };
   }
 
-  /** `segment` may be a copy from before a long slot began. */
+  /** Whether the manifest must keep a segment. `segment` may be a copy from before a long slot. */
   #isNeeded(segment: Segment, checkpoint: Checkpoint): boolean {
     const isReplayed = segment.offset + segment.length > checkpoint.from;
     return isReplayed || !this.#isDead(segment);
@@ -195,7 +195,7 @@ export class Flusher {
     return Math.max(lastRevision, lastSuperseded, now.lastSuperseded) <= history.oldestRevision;
   }
 
-  /** Notes the files that the new head no longer names. */
+  /** Queues the files that the new manifest no longer lists for deletion. */
   #release(before: Manifest, totals: Totals): void {
     const { segments } = this.#contents;
     const isUnread = this.#readers.haveEnded();
@@ -241,7 +241,7 @@ export class Flusher {
     yield* this.#writeCheckpoint(bytes);
   }
 
-  /** An upper bound: a checkpoint leaves out the unused part of each page. */
+  /** Upper bound on the checkpoint bytes left to write. Checkpoints omit unused page space. */
   get #remainingCheckpointBytes(): number {
     return Math.max(0, this.#contents.index.bytes - (this.#writer?.bytes ?? 0));
   }
@@ -258,7 +258,7 @@ export class Flusher {
       this.#complete === undefined && writer.number === this.#manifest.checkpoint.number + 1;
     assert(isNext, 'F6: one checkpoint is written at a time');
     if (this.#remainingCheckpointBytes > this.budget.maxBytes) {
-      // Something else has filled the disk. The cleaner has more use for the space.
+      // Something else has filled the disk. Abandon the checkpoint to leave space for the cleaner.
       this.#writer = undefined;
       yield* this.#removeCheckpoint(writer);
       return;
@@ -280,9 +280,9 @@ export class Flusher {
     const { checkpointBytes } = this.#limits;
     const worthIt = REPLAYED_SHARE * bytes;
     if (segments.end - from >= Math.max(checkpointBytes, worthIt)) return true;
-    // Most keys of the last checkpoint are gone.
+    // Also checkpoint if most keys of the last checkpoint have been deleted.
     if (worthIt > Math.max(checkpointBytes, index.bytes)) return true;
-    // A segment is kept only to be replayed.
+    // Also checkpoint if a large dead segment is being kept only for replay.
     const waiting = segments.all.filter((it) => it.offset + it.length > from && this.#isDead(it));
     return waiting.some(({ length }) => length >= worthIt);
   }

@@ -1,9 +1,8 @@
 /**
- * Knows where in the segments the changes of each revision are, and decides how far back the
- * history goes. Changes that follow each other in a segment share a mark. Each mark is a record of
- * the database:
+ * Maps revisions to the offsets of their changes, and decides how much history is retained.
+ * Consecutive changes in a segment share a revision span. Each span is one record in the database:
  *
- *   'f' place (8)    length  revision  cluster time  size of what was superseded (8 each)
+ *   'f' offset (8)    length  revision  cluster time  size of what was superseded (8 each)
  */
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
@@ -18,10 +17,10 @@ import type { Task } from './task.ts';
 export interface RevisionSpan {
   readonly offset: number;
   length: number;
-  /** Of its last change. The next mark may have more changes of this revision. */
+  /** Revision of the span's last change. The next span may hold more changes of that revision. */
   revision: number;
   timeMs: number;
-  /** Size of the records that its changes superseded. */
+  /** Total size of the records that the span's changes superseded. */
   superseded: number;
 }
 
@@ -39,17 +38,17 @@ export const MARK_KEYS = { gte: Buffer.of(MARK_TAG), lt: Buffer.of(MARK_TAG + 1)
 export class History {
   readonly #limits: HistoryLimits & { readonly spanBytes: number };
   readonly #ages: HistoryAges;
-  /** Ascending. The first `#stored` of them are in the database. */
+  /** Revision spans in offset order. The first `#stored` of them are in the database. */
   readonly #spans: RevisionSpan[];
   #stored: number;
-  /** Takes the next change, if that follows it at once. */
+  /** The span that the next change extends, if the two are contiguous. */
   #open: RevisionSpan | undefined;
   readonly #kept = new Set<{ readonly revision: number }>();
-  /** Size of the records that the stored marks have superseded. */
+  /** Total size of the records superseded by the stored revision spans. */
   #bytes = 0;
-  /** Reads at lower revisions, and the changes up to this one, are no longer possible. */
+  /** The oldest readable revision. Changes up to and including it are no longer available. */
   oldestRevision: number;
-  /** The history up to this revision goes, whatever the limits say. */
+  /** History up to this revision is to be discarded, regardless of the retention limits. */
   #discarded = 0;
 
   constructor(
@@ -73,30 +72,30 @@ export class History {
     return this.#stored;
   }
 
-  /** The lowest revision that `keep` holds, or infinity. */
+  /** The lowest revision pinned by `keep`, or infinity if there is none. */
   get pinnedRevision(): number {
     return Math.min(...Array.from(this.#kept, ({ revision }) => revision));
   }
 
-  /** Whether `discardUpTo` waits for nothing but flushes. */
+  /** Whether a `discardUpTo` request is pending and not blocked by a pinned revision. */
   get isDiscardDue(): boolean {
     return Math.min(this.#discarded, this.pinnedRevision) > this.oldestRevision;
   }
 
-  /** Takes effect in `age`. Returns false if that history is gone or going already. */
+  /** Asks `age` to discard history up to `revision`. False if already discarded or requested. */
   discardUpTo(revision: number): boolean {
     if (revision <= Math.max(this.#discarded, this.oldestRevision)) return false;
     this.#discarded = revision;
     return true;
   }
 
-  /** Changes up to the result are gone, or have used up half of a limit. */
+  /** The revision up to which changes are discarded or halfway to a retention limit. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.oldestRevision, this.#discarded, this.#ages.agingUpTo(nowMs), byNumber);
   }
 
-  /** `superseded`: the size of the record that the change has replaced. */
+  /** Adds a change to the history. `superseded` is the size of the record that it replaced. */
   add(change: StoredRecord, segment: Segment, timeMs: number, superseded: number): void {
     const { length, offset, revision } = change;
     let span = this.#open;
@@ -112,12 +111,12 @@ export class History {
     this.#open = span.length < this.#limits.spanBytes ? span : undefined;
   }
 
-  /** The next change begins a new mark, so that no mark is written in part. */
+  /** Ends the current revision span, so that a flush never writes part of one. */
   closeSpan(): void {
     this.#open = undefined;
   }
 
-  /** The first mark that has a change above the revision, and at or after the place. */
+  /** The first revision span with a change newer than `revision` and at or after `offset`. */
   spanAfter(revision: number, offset: number): RevisionSpan | undefined {
     let low = 0;
     let high = this.#spans.length;
@@ -140,7 +139,7 @@ export class History {
     };
   }
 
-  /** The records of the new marks before the place `end`. */
+  /** Marks the new revision spans before offset `end` as stored, and returns their writes. */
   store(end: number): readonly DatabaseWrite[] {
     const spans = this.#spans.slice(this.#stored).filter(({ offset }) => offset < end);
     this.#stored += spans.length;
@@ -153,7 +152,7 @@ export class History {
     this.#ages.add(timeMs, revision, superseded);
   }
 
-  /** Raises `oldestRevision` as far as the limits ask. Returns the deletions of the marks below it. */
+  /** Advances `oldestRevision` to meet the retention limits. Returns deletes for expired spans. */
   age(now: Now): readonly DatabaseWrite[] {
     const due = Math.min(this.#dueUpTo(now), now.flushedRevision, this.pinnedRevision);
     this.oldestRevision = Math.max(this.oldestRevision, due);
@@ -171,8 +170,8 @@ export class History {
     let bytes = this.#bytes;
     for (const [at, span] of this.#spans.entries()) {
       const ageMs = timeMs - span.timeMs;
-      // etcd's Go client resumes a watch with the last revision that it was told, not after it. While
-      // nothing changes there is no newer one to tell, so a revision ages only from the next one on.
+      // etcd's Go client resumes a watch at the last revision it saw, not after it. An idle store
+      // has no newer one to report, so a revision starts to age only once the next one exists.
       const nextAgeMs = timeMs - (this.#spans[at + 1]?.timeMs ?? timeMs);
       const isSpared = bytes <= SMALL_HISTORY_BYTES && nextAgeMs <= historyMs;
       if (ageMs > historyMs) due = Math.max(due, span.revision - Number(isSpared));

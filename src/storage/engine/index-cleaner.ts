@@ -17,7 +17,7 @@ import { NEXT_TURN, type Task } from './task.ts';
 /** Tombstones visited, and pages compacted, in one turn of the event loop. */
 const TURN_TOMBSTONES = 1024;
 const TURN_PAGES = 128;
-/** A tombstone that is removed uses only this much of the budget, so memory comes back quickly. */
+/** Budget cost of a removed tombstone; a kept one costs 1. Low, so memory is freed quickly. */
 const REMOVAL_COST = 1 / 8;
 
 export class IndexCleaner {
@@ -37,22 +37,22 @@ export class IndexCleaner {
     return this.#sweeps.some(({ isDue }) => isDue);
   }
 
-  /** `budget`: how many tombstones may be visited in vain. */
+  /** Removes old tombstones. `budget` limits how many are visited without being removed. */
   *sweep(budget: number, flushedRevision: number): Task<void> {
     this.#flushedRevision = flushedRevision;
     for (const sweep of this.#sweeps) yield* sweep.run(budget, flushedRevision);
   }
 }
 
-/** Passes over the tombstones of a range, again and again. */
+/** Sweeps the tombstones of one key range in repeated, incremental passes. */
 class Sweep {
   readonly #index: KeyIndex;
   readonly #range: KeyRange;
-  /** Tombstones up to this revision may go. */
+  /** Returns the revision up to which tombstones may be removed. */
   readonly #horizon: () => number;
-  /** The current pass: its next key, and the lowest revision that it has left behind. */
+  /** The current pass: its next key, and the lowest revision among the tombstones it kept. */
   #pass: { start: Key; oldestLeft: number } | undefined;
-  /** No tombstone of the range has a lower revision. */
+  /** Lower bound on the revisions of the range's tombstones. */
   #oldestTombstone = 0;
 
   constructor(index: KeyIndex, range: KeyRange, horizon: () => number) {

@@ -1,8 +1,8 @@
 /**
- * Reads keys as of a revision. The index has the newest record of each key, which is the right one
- * unless the key has changed since. Only then are older records needed. A read goes in batches, and
- * the index may change between them: whatever it gains is newer than the revision, and whatever it
- * loses is older than the history.
+ * MVCC reads of keys as of a revision. The index points to each key's newest record; older records
+ * are needed only if the key has changed since. Reads run in batches, and the index may change
+ * between them. That is safe: added entries are newer than the revision, and removed ones are older
+ * than the history.
  */
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
@@ -21,10 +21,10 @@ import type { StoredRecord } from './record.ts';
 import { BATCH_RECORDS } from './record-reader.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
-/** How many entries of the index are looked at in one turn, if no record is read. */
+/** Index entries to visit per event loop turn when no record is read. */
 const TURN_ENTRIES = 4096;
 
-/** Some entries of the index, and the key at which to go on. */
+/** A batch of index entries, and the key at which to resume. */
 interface Found {
   readonly keys: Key[];
   readonly entries: IndexEntry[];
@@ -38,7 +38,7 @@ function existedAt(entry: IndexEntry, revision: number): boolean | undefined {
   return entry.isReborn ? undefined : false;
 }
 
-/** The keys that may have existed, among the next `limit` entries. No `end`: system keys too. */
+/** Up to `limit` keys that may have existed at the revision. Includes system keys if no `end`. */
 function candidates(
   { index }: Contents,
   { end, start }: KeyRange,
@@ -136,7 +136,7 @@ export function* readKeys(
   return 'compacted';
 }
 
-/** The index knows how many keys there are now. Those that changed since the revision correct that. */
+/** Counts keys at a revision: the index's current count, corrected for keys changed since. */
 export function* countKeys(
   contents: Contents,
   range: KeyRange,
@@ -161,7 +161,7 @@ export function* countKeys(
   return 'compacted';
 }
 
-/** The versions of a key, newest first, that it had at any of these revisions. */
+/** Reads the versions that a key had from `oldestRevision` to `revision`, newest first. */
 export function* readKeyHistory(
   { index, reader }: Contents,
   { below, key, limit, maxBytes }: KeyHistoryQuery,

@@ -1,7 +1,7 @@
 /**
- * The record that says what the engine's files hold. A flush replaces it after it has synced them.
- * So whatever a file has beyond it is the torn end of a flush, and whatever is wrong before that
- * is damage. It is a line of JSON, followed by the state's meta record.
+ * The manifest lists the engine's files and their lengths. A flush replaces it after syncing them,
+ * so bytes beyond a listed length are a torn write, and any error before it is damage. It is stored
+ * as a line of JSON followed by the state's meta record.
  */
 import { crc32 } from 'node:zlib';
 import { z } from 'zod';
@@ -27,14 +27,14 @@ export interface Manifest {
   /** Names the snapshot from which this state was filled, if there was one. */
   readonly source?: string | undefined;
   readonly meta: StateMeta;
-  /** The place of the next record. */
+  /** The offset of the next record. */
   readonly end: number;
   readonly segments: readonly Segment[];
   readonly checkpoint: Checkpoint;
-  /** How many marks of the history the database has. */
+  /** Number of revision spans in the database. */
   readonly spans: number;
   readonly size: Size;
-  /** Present while the engine is being filled and is not a state yet. The importer's own words. */
+  /** Progress marker in the importer's own format. Present only during an import. */
   readonly progress?: string | undefined;
 }
 
@@ -62,8 +62,8 @@ const schema = z.strictObject({
 });
 
 /**
- * Replicas, and the states that one replica has one after another, write similar records to the same
- * places, in files of the same names. This tells them apart.
+ * The salt for record checksums. It tells apart different replicas, and successive states of one
+ * replica, which write similar records at the same offsets in files of the same names.
  */
 export function saltOf({ identity, source = '' }: Pick<Manifest, 'identity' | 'source'>): number {
   return crc32(`${identity.clusterId} ${identity.replicaId} ${identity.incarnation}${source}`) | 0;
@@ -92,7 +92,7 @@ export function manifestWrite({ identity, meta, spans, ...rest }: Manifest): Dat
   return { key: MANIFEST_KEY, value: sealRecord(MANIFEST_KEY, content) };
 }
 
-/** Accepts the state of any replica. Throws a `StorageError`. */
+/** Reads the manifest without checking which replica owns it. Throws a `StorageError`. */
 export function readManifest(database: Pick<Database, 'get'>): Manifest | undefined {
   const stored = database.get(MANIFEST_KEY);
   if (stored === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Opens the engine of a database: cuts off what the last flush left torn, and rebuilds the index. */
+/** Opens the engine in a database: truncates torn writes and rebuilds the index. */
 import type { Database } from '../database/database.ts';
 import { scanRange } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
@@ -23,21 +23,21 @@ import { RecordCache } from './record-cache.ts';
 import { segmentName, Segments } from './segments.ts';
 import { errorOf, resultOf, run, type Task } from './task.ts';
 
-/** Simulations and tests make these tiny. */
+/** Size settings of the engine. Simulations and tests make them tiny. */
 export interface EngineOptions {
-  /** The size of a segment of a large state. A small state has a sixteenth of it. */
+  /** Segment size for a large state. A small state uses a sixteenth of it. */
   readonly segmentBytes?: number;
-  /** A checkpoint is begun after at least so many bytes were appended. */
+  /** Minimum bytes appended between regular checkpoints. */
   readonly checkpointBytes?: number;
-  /** The history is found, and aged, in pieces of this size. */
+  /** Size of a revision span, the unit in which history is located and expired. */
   readonly spanBytes?: number;
-  /** How much of a checkpoint, and of cleaning, a flush does at least. */
+  /** Minimum byte budget per flush for checkpointing, and likewise for cleaning. */
   readonly workBytes?: number;
-  /** The most entries in a page of the index. */
+  /** Maximum entries per index page. */
   readonly pageEntries?: number;
 }
 
-/** `source` only counts for a new state. */
+/** Options for opening an engine. `source` is used only when a new state is created. */
 type OpenOptions = StateOptions & EngineOptions & Pick<Manifest, 'source'>;
 
 const MIB = 1024 * 1024;
@@ -48,14 +48,14 @@ const DEFAULTS = {
   workBytes: 4 * MIB,
 } as const;
 
-/** Throws a `StorageError`. */
+/** Whether the database has no engine, a partial import or a whole one. Throws `StorageError`. */
 export function engineStatus(database: Pick<Database, 'get'>): 'none' | 'importing' | 'complete' {
   const manifest = readManifest(database);
   if (manifest === undefined) return 'none';
   return manifest.progress === undefined ? 'complete' : 'importing';
 }
 
-/** A database without a head and without files has a new state at slot 0. */
+/** Opens the engine. A database with no manifest and no files yields a new state at slot 0. */
 export function openEngine(
   database: Database,
   identity: StateIdentity,
@@ -115,7 +115,7 @@ function* rebuildIndex(index: KeyIndex, segments: Segments, { checkpoint }: Mani
   }
 }
 
-/** Later records take the places of torn ones, which must never be read instead of them. */
+/** Discards data beyond the manifest. Its offsets will be reused, so it must never be read. */
 function* cutTornEnds(
   { files }: Database,
   manifest: Manifest,
@@ -133,7 +133,7 @@ function* cutTornEnds(
   }
 }
 
-/** Removes an engine that was being filled. The head goes last, so a crash leaves no orphans. */
+/** Deletes a partly imported engine. The manifest goes last, so a crash leaves no orphan files. */
 export function discardEngine(database: Database, done: (error: Error | undefined) => void): void {
   run(database, discarding(database), (outcome) => done(errorOf(outcome)));
 }

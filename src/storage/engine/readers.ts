@@ -1,21 +1,21 @@
 /**
- * Runs reads, and knows which of them are waiting. A read may hold the place of a record that is
- * moved meanwhile, so a file is removed only after all reads that began before have ended.
+ * Runs reads and tracks those in progress. A read may hold the offset of a record that the cleaner
+ * then moves, so a file is deleted only after all earlier reads have finished.
  */
 import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import { type Disk, type Outcome, run, type Task } from './task.ts';
 
 /**
- * A read that needs no disk ends in the call that began it, and its caller may begin the next from
- * there. After so many, the stack is unwound and others get a turn.
+ * Maximum depth of nested read callbacks. A read from memory completes synchronously, and its
+ * callback may start another. At this depth the callback is deferred, which unwinds the stack.
  */
 const MAX_NESTED = 16;
 
 export class Readers {
   readonly #disk: Disk;
   readonly #onDamage: (error: DamagedStateError) => void;
-  /** The numbers of the reads in progress, lowest first. */
+  /** Sequence numbers of the reads in progress, lowest first. */
   readonly #running = new Set<number>();
   #begun = 0;
   #nested = 0;
@@ -25,7 +25,7 @@ export class Readers {
     this.#onDamage = onDamage;
   }
 
-  /** For a reader that handles damage itself. */
+  /** Runs a read without calling `onDamage`, for callers that handle damage themselves. */
   run<Result>(
     task: Task<Result>,
     done: (outcome: Outcome<Result>) => void,
@@ -47,7 +47,7 @@ export class Readers {
     run(this.#disk, task, end, watchRead);
   }
 
-  /** Reports damage. After an error, `done` gets `nothing`. */
+  /** Runs a read and reports damage to `onDamage`. On error, the result is `nothing`. */
   read<Result>(
     task: Task<Result>,
     nothing: Result,

@@ -19,7 +19,7 @@ import type { Contents } from './contents.ts';
 import type { Flusher } from './flusher.ts';
 import { garbageOf, neededBelow, type Segment } from './segments.ts';
 
-/** The least share of garbage for which a segment is rewritten. It bounds write amplification. */
+/** Minimum garbage ratio for rewriting a segment on a low disk. Bounds write amplification. */
 const SHORTAGE_GARBAGE_SHARE = 1 / 8;
 const SEVERE_GARBAGE_SHARE = 1 / 64;
 /** A defragmentation may leave this share of the garbage in dense segments, and as much in history. */
@@ -34,7 +34,7 @@ const TOMBSTONE_OVERHEAD_BYTES = 40;
 const SAMPLED_KEYS = 32;
 
 interface Defragmentation {
-  /** Segments from this offset on were begun after the request. */
+  /** Segments from this offset on were created after the defragmentation was requested. */
   readonly end: number;
   readonly minGarbageShare: number;
   /** History that no client has compacted stays, unless it pins more garbage than this. */
@@ -46,7 +46,7 @@ export class Reclaimer implements SpaceReclaimer {
   readonly #state: Pick<State, 'revision' | 'compactedRevision'>;
   readonly #contents: Contents;
   readonly #flusher: Flusher;
-  /** The revision at each tick of the last `COMPACTED_MS`, and at the one before. Oldest first. */
+  /** Revision samples, oldest first: one per tick for the last `COMPACTED_MS`, plus one older. */
   readonly #samples: { readonly atMs: number; readonly revision: number }[] = [];
   readonly #waiters = new Set<DefragmentDone>();
   #memoryHistoryMs: number | undefined;
@@ -64,7 +64,7 @@ export class Reclaimer implements SpaceReclaimer {
     this.#flusher = flusher;
   }
 
-  /** Less garbage is not worth any history, or a new segment: 1 MiB by default. */
+  /** Minimum garbage worth cutting history or sealing a segment for: 1 MiB by default. */
   get #minGarbageBytes(): number {
     return this.#contents.segments.leastBytes / 4;
   }
@@ -96,7 +96,7 @@ export class Reclaimer implements SpaceReclaimer {
     const { index } = this.#contents;
     let [keys, bytes] = [0, 0];
     index.scan(start, end, Infinity, (key, { lifetime }) => {
-      // A lifetime has a system record, which contains the key.
+      // A key with a lease or TTL counts twice: it also has a system record containing the key.
       bytes += (lifetime === undefined ? 1 : 2) * (TOMBSTONE_OVERHEAD_BYTES + key.length);
       keys += 1;
       return keys < SAMPLED_KEYS;
@@ -141,7 +141,7 @@ export class Reclaimer implements SpaceReclaimer {
     return garbageOf(sealed) >= this.#minGarbageBytes ? sealed : [];
   }
 
-  /** Also discards the history that clients have compacted. */
+  /** Picks the segments to defragment, and discards the history that clients have compacted. */
   #targetsOfDefragmentation(): readonly Segment[] {
     const job = this.#defragmentation;
     if (job === undefined) return [];
@@ -152,7 +152,7 @@ export class Reclaimer implements SpaceReclaimer {
     );
     const pinnedAbove = (revision: number): number =>
       garbageOf(sparse.filter((segment) => neededBelow(segment) > revision));
-    // A watch may begin with the changes of the compacted revision, so they go only for a gain.
+    // A watch may start at the compacted revision, so drop its changes only if that frees enough.
     const gain = pinnedAbove(compactedRevision - 1) - pinnedAbove(compactedRevision);
     const compacted = compactedRevision - Number(gain < this.#minGarbageBytes);
     history.discardUpTo(Math.min(compacted, this.#revisionBefore(DEFRAGMENT_HISTORY_MS)));
@@ -161,7 +161,7 @@ export class Reclaimer implements SpaceReclaimer {
     return job.cutsHistory ? sparse : sparse.filter((segment) => neededBelow(segment) <= floor);
   }
 
-  /** Whether only the lack of disk space keeps these segments. */
+  /** Whether lack of disk space is all that prevents cleaning these segments. */
   #isStarved(targets: readonly Segment[]): boolean {
     const { history, segments } = this.#contents;
     const awaitsHistory = (segment: Segment): boolean =>

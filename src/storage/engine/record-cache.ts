@@ -1,22 +1,22 @@
 /**
- * Records that were read lately, outside V8's heap. They are copied into a ring, where the oldest
- * give way. A record never changes and its place is never used again, so nothing here goes stale.
- * The record that supersedes one takes over its room, so overwriting keys does not fill the ring.
+ * Caches recently read records outside V8's heap, in a ring buffer with FIFO eviction. Records are
+ * immutable and offsets are never reused, so entries never go stale. A record reuses the space of
+ * the one it supersedes, so overwriting keys does not fill the ring.
  */
 import type { Span } from './record.ts';
 
-/** A place may be in any slot of its set. */
+/** Associativity of the cache: an offset hashes to a set of this many slots. */
 const SET_SLOTS = 4;
-/** There is a slot for every so many bytes of the ring. */
+/** Ring buffer bytes per lookup slot. */
 const SLOT_BYTES = 192;
-/** A longer record would push out too many others. */
+/** Records above a quarter of the ring are not cached: they would evict too many others. */
 const LONGEST_SHARE = 4;
-/** A slot has the record's place plus one, or 0 if it is unused, then `ADDED` and `ROOM`. */
+/** Fields per cache slot: the record's offset plus one (0 if unused), `ADDED` and `ROOM`. */
 const SLOT_NUMBERS = 3;
-/** The value of `#added` where the record's room begins. */
+/** Slot field: where the record's space in the ring starts, as a value of `#added`. */
 const ADDED = 1;
 const ROOM = 2;
-/** The next record of a key may have another link. */
+/** Padding per cached record, so that the key's next record fits even with one more link. */
 const SPARE_BYTES = 16;
 const GOLDEN_RATIO = 0x9e3779b1;
 
@@ -24,10 +24,10 @@ export class RecordCache {
   readonly #ring: Buffer;
   readonly #slots: Float64Array;
   readonly #sets: number;
-  /** How many bytes have gone into the ring, or were skipped at its end. */
+  /** The ring's write position: total bytes ever allocated, or skipped when wrapping around. */
   #added = 0;
 
-  /** The system gives the memory only when it is used. */
+  /** Allocates the whole ring up front. The OS commits the memory only as it is used. */
   constructor(bytes: number) {
     this.#ring = Buffer.allocUnsafeSlow(bytes);
     this.#sets = Math.max(1, Math.ceil(bytes / SLOT_BYTES / SET_SLOTS));
@@ -38,7 +38,7 @@ export class RecordCache {
     return this.#find(offset) >= 0;
   }
 
-  /** The bytes may be overwritten by the next `add`. */
+  /** Returns a cached record without copying. The next `add` may overwrite the bytes. */
   peek({ length, offset }: Span): Buffer | undefined {
     const slot = this.#find(offset);
     if (slot < 0) return undefined;
@@ -46,7 +46,7 @@ export class RecordCache {
     return this.#ring.subarray(at, at + length);
   }
 
-  /** `superseded`: the place of a record that may be dropped for this one. */
+  /** Caches a record. Evicts the one at offset `superseded`, reusing its space if possible. */
   add(offset: number, record: Uint8Array, superseded?: number): void {
     const size = this.#ring.length;
     if (record.length * LONGEST_SHARE > size || this.has(offset)) return;
@@ -68,7 +68,7 @@ export class RecordCache {
     this.#ring.set(record, added % size);
   }
 
-  /** An unused slot of the place's set, or else its oldest. */
+  /** Picks an unused slot in the offset's set, or else the oldest one to evict. */
   #freeSlot(offset: number): number {
     const slots = this.#slots;
     const first = this.#firstSlot(offset);
@@ -80,7 +80,7 @@ export class RecordCache {
     return oldest;
   }
 
-  /** The slot of the record, or -1. */
+  /** The cache slot of the record at this offset, or -1 on a miss. */
   #find(offset: number): number {
     const first = this.#firstSlot(offset);
     for (let slot = first; slot < first + SLOT_NUMBERS * SET_SLOTS; slot += SLOT_NUMBERS) {

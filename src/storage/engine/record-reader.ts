@@ -9,13 +9,13 @@ export interface Pointer extends Span {
   readonly revision: number;
 }
 
-/** How much is read at once, and in one turn of the event loop. */
+/** Maximum records and bytes per read batch, and so per event loop turn. */
 export const BATCH_RECORDS = 256;
 export const BATCH_BYTES = 1024 * 1024;
-/** How many steps back are taken in one turn. */
+/** Links to older versions to follow per event loop turn. */
 const TURN_STEPS = 4;
 
-/** Every record that it returns is verified, and has memory of its own. */
+/** Reads records through the cache. Each result is verified and has its own copy of the bytes. */
 export class RecordReader {
   readonly #segments: Segments;
   readonly #cache: RecordCache;
@@ -30,7 +30,7 @@ export class RecordReader {
     return this.#segments.isInMemory(offset) || this.#cache.has(offset);
   }
 
-  /** Whether the record is in the cache. A replica that nobody reads from need not even look. */
+  /** Whether the record is cached. Skips the lookup if nothing was ever read from disk. */
   wasRead({ offset }: Span): boolean {
     return this.#hasRead && this.#cache.has(offset);
   }
@@ -41,7 +41,7 @@ export class RecordReader {
     return bytes === undefined ? undefined : recordOf(pointer, bytes, this.#segments.salt);
   }
 
-  /** The records of the first pointers: as many as fit into a batch, and at least one. */
+  /** Reads the records for as many leading pointers as fit in a batch, and at least one. */
   *batch(pointers: readonly Pointer[]): Task<readonly StoredRecord[]> {
     const batch = pointers.slice(0, countOfBatch(pointers));
     const found = batch.map((pointer) => this.fromMemory(pointer));
@@ -58,9 +58,9 @@ export class RecordReader {
   }
 
   /**
-   * For the newest records of some keys, the records that those keys had at the revision, or
-   * `undefined` for a key that had none. The result covers as many of the first keys as fit into a
-   * batch, and at least one. The revision must be within the history.
+   * Follows links from each key's newest record to its version at `revision`, or `undefined` if it
+   * had none. The result covers as many leading keys as fit in a batch, and at least one. The
+   * revision must be within the history.
    */
   *versionsAt(
     newest: readonly Pointer[],
@@ -84,7 +84,7 @@ export class RecordReader {
   }
 }
 
-/** The longest step back that does not pass the key's record at this revision. */
+/** Picks the longest skip link that does not overshoot the key's version at this revision. */
 function linkToward({ links }: StoredRecord, revision: number): Pointer | undefined {
   return links.findLast((link) => link.revision > revision) ?? links[0];
 }

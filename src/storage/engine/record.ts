@@ -8,8 +8,8 @@
  *
  * The content is the same on every replica. The digest is its XXH64, which is both its checksum and
  * its part of the state's content sum. The header is this replica's own. `check` covers the header
- * together with the place of the record and the state's salt (manifest.ts). So a record that is read
- * from the wrong place, or that belongs to another replica or to an earlier state, is refused.
+ * together with the record's offset and the state's salt (manifest.ts). So a record that is read
+ * from the wrong offset, or that belongs to another replica or to an earlier state, is refused.
  */
 import { countLength } from '../../kv/bytes.ts';
 import { type Item, withLifetime } from '../../kv/item.ts';
@@ -21,13 +21,13 @@ import { DamagedStateError } from '../database/storage-error.ts';
 import { xxh64 } from '../xxh64.ts';
 import type { IndexEntry, Jump } from './index/index-entry.ts';
 
-/** `offset`: how many bytes were appended before it, to all segments together. */
+/** A byte range in the segments. `offset` counts all bytes ever appended before it. */
 export interface Span {
   readonly offset: number;
   readonly length: number;
 }
 
-/** Bits of a record's role. Without `CHANGE` it was moved or imported, and is no event. */
+/** Role flags of a record. One without `CHANGE` was moved or imported, and is not a watch event. */
 export const CHANGE = 1;
 export const EXPIRED = 2;
 /** The key was deleted and created again, so it may have existed before its `createRevision`. */
@@ -38,13 +38,13 @@ export interface Content {
   readonly key: Key;
   readonly revision: number;
   readonly createRevision: number;
-  /** Its value is a view of the bytes that were read. */
+  /** The item, whose value is a view of the read buffer, not a copy. */
   readonly item: Item | undefined;
 }
 
 export interface StoredRecord extends Span, Content {
   readonly role: number;
-  /** The key's record before this one, and then some that are further back (see `linksAfter`). */
+  /** Links to the key's previous record, then skip links to older ones (see `linksAfter`). */
   readonly links: readonly Jump[];
   readonly digestLow: number;
   readonly digestHigh: number;
@@ -60,13 +60,13 @@ const ROLE_AT = 16;
 const LINK_BYTES_AT = 17;
 export const HEADER_BYTES = 18;
 
-/** Bits of the shape. */
+/** Flags in a record's shape byte. */
 const SYSTEM = 1;
 const DELETED = 2;
 const LEASED = 4;
 const TIMED = 8;
 
-/** These content types are written as their position here. Part of the format. */
+/** Content types that are stored as an index into this list. Part of the disk format. */
 const NUMBERED_TYPES: readonly string[] = [
   '',
   'application/octet-stream',
@@ -106,7 +106,7 @@ function jumpsOf(links: readonly Jump[]): readonly Jump[] {
   return links.length === 1 ? NO_LINKS : links.slice(1);
 }
 
-/** What the index knows about a key whose newest record is this one. */
+/** Builds the index entry for a key's newest record. */
 export function entryOf(record: StoredRecord): IndexEntry {
   const { item } = record;
   return {
@@ -125,13 +125,13 @@ export function entryOf(record: StoredRecord): IndexEntry {
   };
 }
 
-/** The record of this content is no longer than this. */
+/** Upper bound on the encoded size of a record with this content. */
 export function maxLength({ item, key }: Content): number {
   const itemBytes = item === undefined ? 0 : item.contentType.length + item.value.length;
   return MAX_OVERHEAD_BYTES + key.length + itemBytes;
 }
 
-/** Where the next record goes. */
+/** Buffer space and offset reserved for the next record. */
 export interface Reservation {
   readonly bytes: Buffer;
   readonly at: number;
@@ -189,17 +189,17 @@ function writeContent(bytes: Buffer, from: number, content: Content): number {
   return at + value.length;
 }
 
-/** The length that a record claims. Needs `HEADER_BYTES`, and verifies nothing. */
+/** Reads a record's length field without verifying it. Needs `HEADER_BYTES` of input. */
 export function lengthAt(bytes: Buffer, at: number): number {
   return readWord(bytes, at) >>> 0;
 }
 
-/** Verifies nothing, so only for a record that never left memory. */
+/** Reads a record's revision without verifying it. Only for records that never left memory. */
 export function revisionAt(bytes: Buffer, at: number): number {
   return new Cursor(bytes, contentStart(bytes, at) + 1).count();
 }
 
-/** Verifies all of it. Throws a `DamagedStateError`. */
+/** Decodes a record and verifies both checksums. Throws a `DamagedStateError`. */
 export function readRecord(bytes: Buffer, at: number, offset: number, salt: number): StoredRecord {
   const length = lengthAt(bytes, at);
   const contentAt = contentStart(bytes, at);
@@ -229,8 +229,8 @@ export function hasHeader(bytes: Buffer, at: number, offset: number, salt: numbe
 }
 
 /**
- * Of a record whose content is damaged: its key, which may be the damaged part, and the place of its
- * predecessor, which is certain.
+ * Salvages two fields from a record with damaged content: its key, which may itself be damaged, and
+ * its predecessor's offset, which comes from the verified header.
  */
 export function readRemains(
   bytes: Buffer,
@@ -265,7 +265,7 @@ function readLinks(cursor: Cursor, end: number, offset: number, revision: number
   return links;
 }
 
-/** Only for bytes whose digest was verified. */
+/** Decodes a record's content. The caller must have verified its digest. */
 export function readContent(bytes: Buffer, from: number, end: number): Content {
   const cursor = new Cursor(bytes, from);
   const shape = cursor.count();
@@ -291,13 +291,13 @@ export function portableParts({ at, bytes, length }: StoredRecord): readonly Buf
   return [bytes.subarray(at + DIGEST_AT, at + DIGEST_AT + DIGEST_BYTES), content];
 }
 
-/** Whether the digest at `digestAt` is that of the bytes from `start` up to `end`. */
+/** Whether the digest at `digestAt` matches the bytes from `start` up to `end`. */
 export function hasDigest(bytes: Buffer, digestAt: number, start: number, end: number): boolean {
   xxh64(bytes, start, end, digest);
   return digest[0] === readWord(bytes, digestAt) && digest[1] === readWord(bytes, digestAt + 4);
 }
 
-/** Writes the digest of everything after it at the beginning of the bytes. */
+/** Fills the buffer's first 8 bytes with the digest of the rest. */
 export function writeDigest(bytes: Buffer): void {
   xxh64(bytes, DIGEST_BYTES, bytes.length, digest);
   writeWord(bytes, 0, digest[0] ?? 0);
@@ -315,7 +315,7 @@ function contentStart(bytes: Buffer, at: number): number {
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
-/** FNV-1a. For so few bytes, a call into WebAssembly would cost more than the sum. */
+/** Header checksum (FNV-1a). For so few bytes it is cheaper than a call into WebAssembly. */
 function checkOf(
   bytes: Buffer,
   at: number,
@@ -358,7 +358,7 @@ function writeCount(bytes: Buffer, from: number, count: number): number {
   return at + 1;
 }
 
-/** Unlike a `ByteReader` it trusts its bytes, whose checksum is verified. */
+/** Reads a record's fields. Unlike `ByteReader` it validates nothing, relying on the checksum. */
 class Cursor {
   readonly #bytes: Buffer;
   at: number;

@@ -1,7 +1,7 @@
 /**
- * Finds what is intact in a damaged engine that nobody else uses, with reads that block. It rebuilds
- * the index as a start does, but goes on after a damaged record. Such a record costs its key, if it
- * still shows the key. Otherwise that key keeps an earlier item, if there is one.
+ * Salvages the intact items of a damaged, offline engine, using blocking reads. It rebuilds the
+ * index as startup does, but continues past damaged records. If such a record's key is still
+ * readable, the key is dropped. Otherwise the key keeps its earlier item, if it has one.
  */
 import type { Key } from '../../kv/key.ts';
 import type { Database } from '../database/database.ts';
@@ -55,7 +55,7 @@ function rebuiltIndex(database: Database, manifest: Manifest, onDamaged: OnDamag
   const loaded = caught(() => loadCheckpoint(database, manifest));
   const isLoaded = !(loaded instanceof StorageError);
   if (!isLoaded) {
-    // A segment is removed with its deletions once a checkpoint no longer has the deleted keys.
+    // Deleted keys may return: segments with their tombstones are removed after a checkpoint.
     const name = checkpointName(manifest.checkpoint);
     onDamaged(`the file ${name}, so keys that were deleted earlier may be back`);
   }
@@ -89,7 +89,7 @@ interface Replay {
   readonly salt: number;
 }
 
-/** `bytes` may end before the segment does. */
+/** Replays a segment, skipping damaged records. `bytes` may be shorter than the segment. */
 function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Replay): void {
   const { index, lostKeys, onDamaged, salt } = replay;
   for (let at = from; at < segment.length;) {
@@ -103,7 +103,7 @@ function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Re
     }
     const remains = readRemains(bytes, at, offset, salt);
     const end = nextHeader(segment, bytes, at + 1, salt);
-    // The link shows whether the key is the right one.
+    // Trust the salvaged key only if the record's link matches that key's index entry.
     if (remains !== undefined && index.get(remains.key)?.offset === remains.before) {
       index.delete(remains.key);
       lostKeys.add(remains.key);
@@ -114,7 +114,7 @@ function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Re
   }
 }
 
-/** A header is bound to its place, so a value that looks like a record is not taken for one. */
+/** Finds the next valid header. Its check covers the offset, so a value cannot pass for one. */
 function nextHeader(
   { length, offset }: Segment,
   bytes: Buffer,

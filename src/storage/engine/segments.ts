@@ -1,7 +1,7 @@
 /**
- * The files to which records are appended. Together they form one range of bytes that only grows, so
- * a record's place is one number, and no place is used twice. A segment is named after its first
- * place. What is not written yet stays in memory, and is read from there.
+ * The append-only files that hold the records. Together they form one growing address space, so a
+ * record's offset is a single number that is never reused. A segment is named after its first
+ * offset. Records not yet written are buffered in memory and read from there.
  */
 import { assert } from '../../paxos/assert.ts';
 import type { FileRange, Files } from '../database/files.ts';
@@ -21,9 +21,9 @@ export interface Segment {
   length: number;
   /** Size of the records that are current items. */
   liveBytes: number;
-  /** The last revision that has its change here. */
+  /** The highest revision with a change in this segment. */
   lastRevision: number;
-  /** The last revision that superseded a record here. Reads below it may need that record. */
+  /** The last revision that superseded a record in this segment. Older reads may need it. */
   lastSuperseded: number;
 }
 
@@ -35,13 +35,13 @@ interface Chunk {
 }
 
 const CHUNK_BYTES = 1024 * 1024;
-/** Kept for the next flush. The garbage collector would be slow to give them back. */
+/** Write buffers pooled for the next flush, because the garbage collector frees them slowly. */
 const SPARE_CHUNKS = 8;
-/** A small state has small segments, so that little of its disk waits for a segment to be full. */
+/** Segments are 1/16 of the total size, so a small state ties up little space in the open one. */
 const SEGMENT_SHARE = 16;
 /** Records that are this close to each other are read together. */
 const GAP_BYTES = 8 * 1024;
-/** So many records are visited in one turn of the event loop. */
+/** Records that a segment scan visits per event loop turn. */
 const TURN_RECORDS = 512;
 const OFFSET_DIGITS = 14;
 
@@ -54,21 +54,21 @@ export function garbageOf(segments: readonly Segment[]): number {
   return segments.reduce((bytes, { length, liveBytes }) => bytes + length - liveBytes, 0);
 }
 
-/** The history needs the segment while its oldest revision is below this one. */
+/** The revision that the history's oldest must reach before the segment can be dropped. */
 export function neededBelow({ lastRevision, lastSuperseded }: Segment): number {
   return Math.max(lastRevision, lastSuperseded);
 }
 
 export class Segments {
-  /** Part of the check of each record. */
+  /** Salt mixed into each record's header checksum. */
   readonly salt: number;
-  /** The size at which a segment is always full. */
+  /** Upper bound on the size at which a segment counts as full. */
   readonly maxBytes: number;
   readonly #files: Files;
   readonly #chunkBytes: number;
-  /** Ascending. There are gaps where segments were removed. */
+  /** All segments in offset order, with gaps where some were removed. */
   readonly #all: Segment[];
-  /** Takes the next record, if it has room. */
+  /** The active segment, which receives new records until it is full. */
   #open: Segment | undefined;
   #openUpTo = 0;
   #chunks: Chunk[] = [];
@@ -92,12 +92,12 @@ export class Segments {
     return this.#all;
   }
 
-  /** The place of the next record. */
+  /** The offset of the next record. */
   get end(): number {
     return this.#end;
   }
 
-  /** Everything before this place is durable. */
+  /** Everything before this offset is durable. */
   get written(): number {
     return this.#written;
   }
@@ -106,17 +106,17 @@ export class Segments {
     return this.#open;
   }
 
-  /** The size from which a segment may be full. */
+  /** Lower bound on the size at which a segment counts as full. */
   get leastBytes(): number {
     return this.maxBytes / SEGMENT_SHARE;
   }
 
-  /** The next record begins a new segment. */
+  /** Seals the active segment, so that the next record starts a new one. */
   seal(): void {
     this.#open = undefined;
   }
 
-  /** Room for a record of at most `length` bytes. Call `appended` when it is there. */
+  /** Reserves space for a record of at most `length` bytes. Call `appended` after writing it. */
   room(length: number): Reservation {
     const offset = this.#end;
     let chunk = this.#chunks.at(-1);
@@ -135,7 +135,7 @@ export class Segments {
     return { bytes: chunk.bytes, at: chunk.length, offset, salt: this.salt };
   }
 
-  /** Returns the segment that took the record. */
+  /** Commits `length` bytes of the last reservation, and returns the segment that holds them. */
   appended(length: number): Segment {
     const chunk = this.#chunks.at(-1);
     assert(chunk !== undefined && this.#open !== undefined, 'room was made for the record');
@@ -151,7 +151,7 @@ export class Segments {
     this.#openUpTo = Math.min(this.maxBytes, Math.max(this.leastBytes, share));
   }
 
-  /** Throws a `DamagedStateError` if there is none. */
+  /** The segment that contains this offset. Throws a `DamagedStateError` if there is none. */
   holding(offset: number): Segment {
     const segment = this.#all[lastFrom(this.#all, offset)];
     if (segment !== undefined && offset < segment.offset + segment.length) return segment;
@@ -162,7 +162,7 @@ export class Segments {
     return offset >= (this.#chunks[0]?.offset ?? this.#end);
   }
 
-  /** Only if `isInMemory`. The bytes may be overwritten after this turn of the event loop. */
+  /** Returns buffered bytes; requires `isInMemory`. Valid only during this event loop turn. */
   peek({ length, offset }: Span): Buffer {
     const parts = this.#partsOf(offset, offset + length);
     return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
@@ -178,7 +178,7 @@ export class Segments {
     }
   }
 
-  /** Makes everything before the place `end` durable. */
+  /** Writes and fsyncs everything before offset `end`. */
   *write(end: number): Task<void> {
     while (this.#written < end) {
       const from = this.#written;
@@ -225,8 +225,8 @@ export class Segments {
   }
 
   /**
-   * Reads about `maxBytes` of the written records between two places of one segment, and at least
-   * one. Returns the place after the last one that it has visited.
+   * Visits about `maxBytes` of written records, and at least one, between two offsets of one
+   * segment. Returns the offset just past the last one visited.
    */
   *scan(
     from: number,
@@ -251,14 +251,14 @@ export class Segments {
     return from + at;
   }
 
-  /** Nothing durable may name it any more, and no read may still want it. */
+  /** Deletes a segment. No durable data and no read in progress may still refer to it. */
   *remove(segment: Segment): Task<void> {
     this.#all.splice(this.#all.indexOf(segment), 1);
     yield (done) => this.#files.remove(segmentName(segment), done);
   }
 }
 
-/** The position of the last one that begins at this place or before it, or else 0. */
+/** Binary search for the last element that starts at or before `offset`; 0 if there is none. */
 function lastFrom(ascending: readonly { readonly offset: number }[], offset: number): number {
   let low = 0;
   let high = ascending.length - 1;

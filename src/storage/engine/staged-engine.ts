@@ -53,7 +53,7 @@ export class StagedEngine implements StagedState {
     this.add(entries, undefined, done);
   }
 
-  /** The head has the exact length of each segment, so the scrub shows that no entry is missing. */
+  /** Ends the import and scrubs it. The manifest's exact lengths reveal any missing entry. */
   finish(meta: StateMeta, _totals: SnapshotTotals, done: FinishDone): void {
     const engine = this.#engine;
     assert(engine !== undefined, 'the last chunk was added');
@@ -82,7 +82,7 @@ export class StagedEngine implements StagedState {
     } catch (error) {
       return done(toError(error));
     }
-    // Nobody reads this state before it is opened again.
+    // No cache is needed: the staged state is reopened before it serves reads.
     openEngine(
       this.#database,
       identity,

@@ -1,7 +1,7 @@
 /**
- * The engine's work is written as generators that yield whatever they must wait for. Unlike an async
- * function, one that needs nothing from the disk ends in the call that started it, and a simulation
- * decides when each wait ends.
+ * Engine tasks are generators that yield the I/O they wait for. Unlike an async function, a task
+ * that needs no disk access completes synchronously, and the simulator controls when each wait
+ * ends.
  */
 import { assert } from '../../paxos/assert.ts';
 import type { Database, WriteDone } from '../database/database.ts';
@@ -9,19 +9,19 @@ import type { FileRange } from '../database/files.ts';
 import type { WatchScan } from '../database/scans.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 
-/** Ranges of files to read, whose bytes the `yield` returns, or any other operation to start. */
+/** What a task yields: file ranges, whose bytes the `yield` returns, or an operation to start. */
 type Wait = readonly FileRange[] | ((done: WriteDone) => void);
 
 export type Task<Result> = Generator<Wait, Result, readonly Buffer[]>;
 
-/** Yield it to go on in a later turn of the event loop. */
+/** A task yields this to resume in a later event loop turn. */
 export const NEXT_TURN: readonly FileRange[] = [];
 
 export type Outcome<Result> = { readonly error: Error } | { readonly result: Result };
 
 export type Disk = Pick<Database, 'defer' | 'files'>;
 
-/** Calls `done` before it returns if the task waits for nothing. Any error ends the task. */
+/** Runs a task until it ends or fails. Calls `done` synchronously if the task never waits. */
 export function run<Result>(
   disk: Disk,
   task: Task<Result>,
@@ -43,7 +43,7 @@ export function run<Result>(
   resume();
 }
 
-/** Blocks while it reads. Only for a task that does nothing else. Throws a `StorageError`. */
+/** Runs a read-only task to completion with blocking reads. Throws a `StorageError`. */
 export function runNow<Result>({ files }: Disk, task: Task<Result>): Result {
   let step = task.next([]);
   while (step.done !== true) {
@@ -53,7 +53,7 @@ export function runNow<Result>({ files }: Disk, task: Task<Result>): Result {
   return step.value;
 }
 
-/** Waits for an operation that has a result. */
+/** Wraps a callback-style operation as a task that returns its result. */
 export function* resultOf<Result>(
   start: (done: (error: Error | undefined, result: Result) => void) => void,
 ): Task<Result> {

@@ -1,17 +1,17 @@
 /**
- * The content of pages, taken out of them as byte strings. That is the slow and simple way to
- * change a page, for the rare cases: it is split, merged, or gets another prefix.
+ * Page contents decoded into byte strings. This is the slow, simple way to change a page, used for
+ * the rare cases: splits, merges and prefix changes.
  */
 
 export const PAGE_BYTES = 4096;
 export const OFFSET_BYTES = 2;
-/** From this length on, the length of a key's suffix takes two bytes. */
+/** Key suffixes of at least this length need a two-byte length field. */
 export const LONG_SUFFIX = 0x80;
 
 export interface Cell {
-  /** Tagged (probe.ts). */
+  /** The full key, with its client/system tag byte (probe.ts). */
   readonly key: string;
-  /** Empty in an inner page. */
+  /** The encoded index entry. Empty in an inner page. */
   readonly entry: string;
 }
 
@@ -22,7 +22,7 @@ export function commonLength(a: string, b: string): number {
   return length;
 }
 
-/** What all keys of these sorted cells begin with. */
+/** The common key prefix of these sorted cells. */
 export function prefixOf(cells: readonly Cell[]): string {
   const first = cells[0]?.key ?? '';
   return first.slice(0, commonLength(first, cells.at(-1)?.key ?? ''));
@@ -48,9 +48,9 @@ export function fitInPage(cells: readonly Cell[]): boolean {
 }
 
 /**
- * Where to cut the cells of a page that one cell has made too full: as near to `wanted` as lets
- * both parts fit. There is such a place, because a page has room for two of the largest cells, and
- * because a key that shortens the prefix is the first or the last.
+ * Picks the split point of a page that overflowed by one cell: the closest to `wanted` at which
+ * both halves fit. One always exists, because a page holds two of the largest cells, and a key that
+ * shortens the prefix is the first or the last.
  */
 export function cutOf(cells: readonly Cell[], wanted: number): number {
   let cut = Math.max(1, Math.min(wanted, cells.length - 1));

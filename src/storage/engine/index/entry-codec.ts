@@ -1,8 +1,8 @@
 /**
  * An entry in a page, and so in a checkpoint:
  *
- *   flags (1 byte)  revision  digest (8 bytes)  place  valueBytes  length - valueBytes
- *   createRevision  version  [lease or time]  for each jump: place  length  revision  level
+ *   flags (1 byte)  revision  digest (8 bytes)  offset  valueBytes  length - valueBytes
+ *   createRevision  version  [lease or time]  for each jump: offset  length  revision  level
  *
  * The high half of the flags is the number of jumps. Numbers are in groups of 7 bits, lowest first.
  * Unlike the readers of src/kv, this one trusts its bytes and works in place.
@@ -26,7 +26,7 @@ export const MAX_ENTRY_BYTES = 1 + 2 * HALF_DIGEST_BYTES + (7 + 4 * MAX_JUMPS) *
 
 const NO_JUMPS: readonly Jump[] = [];
 
-/** Reads and writes entries anywhere in one piece of memory. */
+/** Encodes and decodes index entries at any position in one buffer. */
 export class EntryCodec {
   readonly #view: DataView;
   #at = 0;
@@ -68,7 +68,7 @@ export class EntryCodec {
     };
   }
 
-  /** Returns where the entry ends. */
+  /** Encodes an entry at `at`, and returns the position just past it. */
   write(at: number, entry: IndexEntry): number {
     const { jumps, lifetime } = entry;
     assert(jumps.length <= MAX_JUMPS, 'an entry of the index has too many jumps');
@@ -118,7 +118,7 @@ export class EntryCodec {
     let at = this.#at;
     let byte = view.getUint8(at++);
     let number = byte & ~MORE;
-    // Four groups fit into an integer. V8 keeps those in objects without a further allocation.
+    // Four 7-bit groups fit a small integer, which V8 stores without a heap allocation.
     for (let shift = 7; byte >= MORE && shift < 28; shift += 7) {
       byte = view.getUint8(at++);
       number |= (byte & ~MORE) << shift;

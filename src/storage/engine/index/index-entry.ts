@@ -11,11 +11,11 @@ export interface Jump {
   readonly level: number;
 }
 
-/** All numbers but the digest are whole, from 0 to 2^53 - 1. */
+/** A key's entry in the index. All numbers but the digest are integers from 0 to 2^53 - 1. */
 export interface IndexEntry {
-  /** Where the key's latest record is. */
+  /** Offset of the key's latest record. */
   readonly offset: number;
-  /** Of the record. At least `valueBytes`. */
+  /** Length of the record in bytes. At least `valueBytes`. */
   readonly length: number;
   readonly valueBytes: number;
   readonly revision: number;
@@ -28,6 +28,6 @@ export interface IndexEntry {
   readonly isDeleted: boolean;
   readonly isReborn: boolean;
   readonly lifetime: Lifetime | undefined;
-  /** At most `MAX_JUMPS`. Most keys have none. */
+  /** Skip links to older records, at most `MAX_JUMPS`. Most keys have none. */
   readonly jumps: readonly Jump[];
 }

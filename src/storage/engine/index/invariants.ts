@@ -15,7 +15,7 @@
 import { assert } from '../../../paxos/assert.ts';
 import type { Page } from './page.ts';
 
-/** Also checks the inner pages that begin with this leaf, so a pass over all leaves checks the tree. */
+/** Checks a leaf and the inner pages it is leftmost in, so all leaves together cover the tree. */
 export function assertLeaf(leaf: Page): void {
   assert(leaf.count > 0, 'no leaf of the index is empty');
   assertBounds(leaf);

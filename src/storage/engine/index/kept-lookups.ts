@@ -1,11 +1,11 @@
 /**
- * Where keys were found lately. A slot looks each of its keys up to decide what it does, and again
- * to write it, so this saves every second search.
+ * Caches the leaf and cell of recently found keys. Applying a slot looks up each key twice, to
+ * evaluate the command and to write it, so this saves half of the searches.
  */
 import type { Key } from '../../../kv/key.ts';
 import type { Page } from './page.ts';
 
-/** More than most slots have keys. */
+/** Capacity of the lookup cache. Most slots touch fewer keys. */
 const MAX_KEPT = 1024;
 
 interface Lookup {
@@ -25,7 +25,7 @@ export class KeptLookups {
     return this.#lookups.size === 0 ? undefined : this.#lookups.get(key);
   }
 
-  /** Call it whenever a cell may have got another index or page. */
+  /** Invalidates the cache. Call it whenever a cell may have moved within or between pages. */
   clear(): void {
     if (this.#lookups.size > 0) this.#lookups = new Map();
   }

@@ -15,7 +15,7 @@ import { PageTree } from './page-tree.ts';
 import type { Page } from './page.ts';
 import { Probe, untagged } from './probe.ts';
 
-/** Returns `false` to stop. It may read the index, but must not change it. */
+/** Scan callback; returns `false` to stop. It may read the index, but must not change it. */
 export type Visit = (key: Key, entry: IndexEntry) => boolean;
 
 export interface ExportedPage {
@@ -23,7 +23,7 @@ export interface ExportedPage {
   readonly last: Key;
 }
 
-/** A leaf is full before this. It bounds the children that a count adds up in each page. */
+/** Maximum keys per page; leaves fill up sooner. Bounds the children that `count` sums per page. */
 const PAGE_ENTRIES = 256;
 
 /** Which entries a scan visits. */
@@ -33,13 +33,13 @@ interface Filter {
   wants(leaf: Page, index: number): boolean;
 }
 
-/** A bound that is `undefined` lies outside the page. */
+/** A key range within a page. A bound is `undefined` if it lies outside the page. */
 interface Bounds {
   readonly start: Probe | undefined;
   readonly end: Probe | undefined;
 }
 
-/** Gets the cells from `first` to before `end`, at least one. Returns `false` to stop. */
+/** Callback for a leaf's non-empty cell range [`first`, `end`). Returns `false` to stop. */
 type VisitLeaf = (leaf: Page, first: number, end: number) => boolean;
 
 const UNBOUNDED: Bounds = { start: undefined, end: undefined };
@@ -51,16 +51,16 @@ const DELETED: Filter = {
 
 export class KeyIndex {
   readonly #tree: PageTree;
-  /** The last lookup, since a put gets its key and then sets it. `#found` is as from `search`. */
+  /** Caches the last lookup, since a put gets and then sets. `#found` is from `Page.search`. */
   readonly #probe = new Probe();
   #sought: Key | undefined;
   #leaf: Page | undefined;
   #found = ~0;
-  /** Whether the last two lookups ended in the same leaf, as those of a range do. */
+  /** Whether the last two lookups hit the same leaf, which suggests sequential access. */
   #isNear = false;
   readonly #kept = new KeptLookups();
 
-  /** `pageEntries`: the most keys in a page, at least 2. With few, few keys make a deep tree. */
+  /** `pageEntries`: maximum keys per page, at least 2. A low value gives a deep tree. */
   constructor(options: { readonly pageEntries?: number } = {}) {
     this.#tree = new PageTree(options.pageEntries ?? PAGE_ENTRIES);
   }
@@ -74,12 +74,12 @@ export class KeyIndex {
     return this.#tree.root?.live ?? 0;
   }
 
-  /** Of the pages in use. */
+  /** Memory taken by the pages in use. */
   get bytes(): number {
     return this.#tree.pool.usedBytes;
   }
 
-  /** With the free pages, which are kept for later keys. */
+  /** Memory taken by all pages, including free ones kept for reuse. */
   get allocatedBytes(): number {
     return this.#tree.pool.allocatedBytes;
   }
@@ -110,7 +110,7 @@ export class KeyIndex {
     if (leaf.isFree || leaf.children !== undefined) this.#leaf = undefined;
   }
 
-  /** Forgets the key. It leaves no tombstone. */
+  /** Removes the key from the index without leaving a tombstone. */
   delete(key: Key): void {
     this.#seek(key);
     const leaf = this.#leaf;
@@ -157,7 +157,7 @@ export class KeyIndex {
     return Math.round(pages * PAGE_BYTES);
   }
 
-  /** Number of live entries in the range. It takes no longer for many than for few. */
+  /** Counts the live entries in the range, in time independent of the range's size. */
   count(start: Key, end: Key | undefined): number {
     const upToEnd = end === undefined ? this.live : this.#liveBelow(end);
     return Math.max(0, upToEnd - this.#liveBelow(start));

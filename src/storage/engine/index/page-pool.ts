@@ -20,7 +20,7 @@ export class PagePool {
     return this.#allocatedBytes - this.#free.length * PAGE_BYTES;
   }
 
-  /** A leaf without cells. Its counts are those of its last use, until it is summarized. */
+  /** Allocates an empty leaf. Its entry counts are stale until `summarize` is called. */
   take(): Page {
     if (this.#free.length === 0) this.#grow();
     const page = this.#free.pop();

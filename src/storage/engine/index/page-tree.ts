@@ -22,14 +22,14 @@ import type { Page } from './page.ts';
 import { Probe } from './probe.ts';
 import { type Part, redistribute } from './redistribution.ts';
 
-/** Keys in ascending order fill pages this far. The rest is for entries that grow later. */
+/** Fill factor for sequential inserts. The remaining space lets entries grow later. */
 const RUN_FILL = 0.8;
 const NEARLY_EMPTY = 0.25;
-/** A merged page has room left, or the next few keys would split it again. */
+/** Maximum fill factor after a merge, so that the next few keys do not split the page again. */
 const MERGED_FILL = 0.75;
-/** How many leaves share their cells, and how full that may make them, when one is full. */
+/** When a leaf is full: how many leaves to rebalance, and their maximum fill factor. */
 const SPILL = { leaves: 6, fill: 0.85 } as const;
-/** The same after removals. It packs tighter, so that removed keys free at least their share. */
+/** Rebalancing after removals packs tighter, so removed keys free at least their share. */
 const COMPACTION = { leaves: 16, fill: 0.92 } as const;
 /** A leaf with less room than this is full: an overwrite may add a jump to an entry. */
 const SPARE_BYTES = 16;
@@ -49,7 +49,7 @@ export class PageTree {
     this.#maxCells = maxCells;
   }
 
-  /** `undefined` while there are no entries. */
+  /** The root page, or `undefined` if the tree is empty. */
   get root(): Page | undefined {
     return this.#root;
   }
@@ -61,14 +61,14 @@ export class PageTree {
     return page;
   }
 
-  /** Makes the first leaf. The caller gives it an entry. */
+  /** Creates the root leaf of an empty tree. The caller must insert an entry. */
   plant(): Page {
     this.#root = this.pool.take();
     this.#root.summarize();
     return this.#root;
   }
 
-  /** Adds to the counts of a page and of all above it. */
+  /** Adds to the entry counts of a page and all its ancestors. */
   account(from: Page | undefined, live: number, deleted: number, revision: number): void {
     for (let page = from; page !== undefined; page = page.parent) page.add(live, deleted, revision);
   }
@@ -87,7 +87,7 @@ export class PageTree {
     this.#refill(page, cells, Math.max(runCut, cells.length >> 1));
   }
 
-  /** Returns whether every cell is still where it was. */
+  /** Replaces a cell's entry. Returns `false` if cells may have moved to other positions. */
   replace(leaf: Page, index: number, probe: Probe): boolean {
     const { usedBytes } = leaf;
     if (leaf.replace(index, probe)) {
@@ -106,7 +106,7 @@ export class PageTree {
     else this.#shrink(leaf);
   }
 
-  /** Frees pages around thinned leaves. Returns `false` if it stopped after `maxPages` of work. */
+  /** Repacks leaves that lost cells. Returns `false` if it stopped after `maxPages` of work. */
   compact(maxPages: number): boolean {
     let left = maxPages;
     for (const leaf of this.#thinned) {
@@ -134,7 +134,7 @@ export class PageTree {
     else this.#addLeaf(last, leaf);
   }
 
-  /** Puts a leaf that no page counts yet right after `last`. */
+  /** Links a new leaf right after `last`, and adds its entries to the ancestors' counts. */
   #addLeaf(last: Page, leaf: Page): void {
     const below = last.taggedKey(last.count - 1);
     const above = leaf.taggedKey(0);
@@ -162,7 +162,7 @@ export class PageTree {
     return Math.ceil(pages / fill);
   }
 
-  /** Replaces consecutive children of one parent by a leaf for each part. The entries are the same. */
+  /** Replaces adjacent sibling leaves with one leaf per part, holding the same entries. */
   #replaceLeaves(leaves: readonly Page[], parts: readonly Part[]): void {
     const [first, ...others] = parts.map(({ prefix, ranges }) => {
       const leaf = this.pool.take();
@@ -193,7 +193,7 @@ export class PageTree {
     this.pool.release(page);
   }
 
-  /** Gives the page these cells. If they are too many, those from about `wantedCut` on move out. */
+  /** Replaces the page's cells, splitting it near `wantedCut` if they do not fit. */
   #refill(page: Page, cells: readonly Cell[], wantedCut: number): void {
     if (cells.length <= this.#maxCells && fitInPage(cells)) return page.setCells(cells);
     const cut = cutOf(cells, wantedCut);
@@ -201,7 +201,7 @@ export class PageTree {
     const above = cells[cut]?.key ?? '';
     const { children } = page;
     page.setCells(cells.slice(0, cut));
-    // The key at the cut of an inner page moves up.
+    // When an inner page splits, the key at the split point moves up to the parent.
     right.setCells(cells.slice(children === undefined ? cut : cut + 1));
     if (children !== undefined) adopt(right, children.splice(cut + 1));
     page.summarize();
@@ -210,7 +210,7 @@ export class PageTree {
     this.#addSibling(page, children === undefined ? separatorOf(below, above) : above, right);
   }
 
-  /** The pages above `left` already count the entries of `right`. */
+  /** Links `right` after `left`, whose ancestors must already count the entries of `right`. */
   #addSibling(left: Page, separator: string, right: Page): void {
     const { parent } = left;
     if (parent?.children === undefined) {
@@ -226,7 +226,7 @@ export class PageTree {
     this.insert(parent, index, this.#separator.setTagged(separator));
   }
 
-  /** Takes a page out of the tree that has no entries in or below it any more. */
+  /** Removes a page whose subtree is empty from the tree. */
   #drop(page: Page): void {
     const { parent } = page;
     this.#release(page);
@@ -280,8 +280,8 @@ export class PageTree {
 }
 
 /**
- * Keys arrive in ascending order, and the newest is before `end`. If other keys after them spoil
- * their prefix, those get a page of their own. Otherwise every page would be filled without it.
+ * Picks the split point for sequential inserts, the newest of which is just before `end`. Later
+ * keys that shorten the common prefix get their own page, or every page would fill without it.
  */
 function cutOfRun(cells: readonly Cell[], end: number): number {
   const isSpoilt = prefixOf(cells.slice(0, end)).length > prefixOf(cells).length;
@@ -301,7 +301,7 @@ function adopt(parent: Page, children: Page[]): void {
   for (const child of children) child.parent = parent;
 }
 
-/** An estimate that looks at no cell. Each key grows by what its page's prefix loses. */
+/** Estimates a merged page's size without reading cells. Keys grow as the prefix shrinks. */
 function mergedBytes(left: Page, right: Page): number {
   const bytes = left.usedBytes + right.usedBytes;
   if (bytes > PAGE_BYTES) return bytes;

@@ -22,7 +22,7 @@ import type { EntryCodec } from './entry-codec.ts';
 import type { IndexEntry } from './index-entry.ts';
 import { type Probe, SHORT_BYTES, untagged } from './probe.ts';
 
-/** The memory of many pages. */
+/** One allocation that backs many index pages. */
 export interface Slab {
   readonly bytes: Buffer;
   readonly view: DataView;
@@ -41,14 +41,14 @@ const WORD_BYTES = 4;
 
 export class Page {
   parent: Page | undefined = undefined;
-  /** `undefined` in a leaf. */
+  /** The child pages, or `undefined` in a leaf. */
   children: Page[] | undefined = undefined;
   /** Number of cells. */
   count = 0;
-  /** Entries in and below this page that are not tombstones, and those that are. */
+  /** Number of live entries and of tombstones in this page's subtree. */
   live = 0;
   deleted = 0;
-  /** No entry in or below this page has a higher revision. */
+  /** Upper bound on the revisions in this page's subtree. */
   highestRevision = 0;
   /** Where the next cell goes if keys arrive in ascending order. */
   nextInRun = 0;
@@ -128,7 +128,7 @@ export class Page {
     return true;
   }
 
-  /** Tagged, like the result of `taggedKey`. */
+  /** The common prefix of the page's keys, in tagged form (probe.ts). */
   prefix(): string {
     return this.#slab.bytes.toString('latin1', this.#base, this.#base + this.#offset(0));
   }
@@ -176,7 +176,7 @@ export class Page {
     return true;
   }
 
-  /** Gives a cell the probe's entry. `false` if there is no room. */
+  /** Overwrites a cell's entry with the probe's. Returns `false` if it does not fit. */
   replace(index: number, probe: Probe): boolean {
     const at = this.#entryAt(index);
     const growth = probe.end - probe.keyEnd - (this.#base + this.#offset(index + 1) - at);
@@ -228,7 +228,7 @@ export class Page {
     assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
   }
 
-  /** The size of a cell with its offset, here or in a page whose prefix has another length. */
+  /** Size of a cell plus its offset field, optionally in a page with another prefix length. */
   cellBytes(index: number, prefixLength?: number): number {
     const at = this.#offset(index);
     const bytes = this.#offset(index + 1) - at + OFFSET_BYTES;
@@ -307,7 +307,7 @@ export class Page {
     if (revision > this.highestRevision) this.highestRevision = revision;
   }
 
-  /** A copy of the cells from `first` on: their number (2 bytes), then a page without free bytes. */
+  /** Serializes the cells from `first` on: a 2-byte count, then the page without its free space. */
   export(first: number): Uint8Array {
     const { bytes } = this.#slab;
     const base = this.#base;
@@ -326,7 +326,7 @@ export class Page {
     return copy;
   }
 
-  /** Takes the cells that `export` gave. */
+  /** Fills the page from the output of `export`. */
   load(copy: Uint8Array): void {
     const count = (copy[0] ?? 0) | ((copy[1] ?? 0) << 8);
     const offsetsBytes = (count + 1) * OFFSET_BYTES;
@@ -339,7 +339,7 @@ export class Page {
     assert(COUNT_BYTES + this.usedBytes === copy.length, 'a page of the index has a wrong length');
   }
 
-  /** 0 if the probe's key begins with the prefix. Otherwise negative if it is below all cells. */
+  /** 0 if the probe's key has the page's prefix; negative if it sorts before, positive if after. */
   #comparePrefix(probe: Probe): number {
     const length = this.#offset(0);
     const most = Math.min(length, probe.keyEnd);
@@ -386,7 +386,7 @@ export class Page {
   }
 }
 
-/** Returns the number of bytes. */
+/** Copies a byte range and returns its length. */
 function copyBytes(source: Buffer, from: number, end: number, target: Buffer, to: number): number {
   const length = end - from;
   if (length > 2 * SHORT_BYTES) source.copy(target, to, from, end);
@@ -399,7 +399,7 @@ function suffixLength(view: DataView, cell: number): number {
   return first < LONG_SUFFIX ? first : ((first - LONG_SUFFIX) << 8) | view.getUint8(cell + 1);
 }
 
-/** Negative if the bytes of `a` come first. It reads whole words, so up to 3 bytes too many. */
+/** Compares bytes like `memcmp`. Reads whole words, so it may read up to 3 bytes past the end. */
 function compare(a: DataView, aAt: number, b: DataView, bAt: number, length: number): number {
   for (let i = 0; i < length; i += WORD_BYTES) {
     const beyond = length - i < WORD_BYTES ? 8 * (WORD_BYTES - length + i) : 0;

@@ -9,20 +9,20 @@ import type { Cell } from './cells.ts';
 import { EntryCodec, MAX_ENTRY_BYTES } from './entry-codec.ts';
 import type { IndexEntry } from './index-entry.ts';
 
-/** A system key may hold a client's key, a letter and a few numbers. */
+/** Maximum length of a tagged key. A system key may hold a client key, a letter and numbers. */
 export const MAX_TAGGED_BYTES = MAX_KEY_BYTES + 64;
 
 const MAX_BYTE = 0xff;
 /** Up to this length, a loop is faster than a call into Node. */
 export const SHORT_BYTES = 40;
 
-/** The key, or the start of a key, that a tagged one stands for. */
+/** Converts a tagged key or key prefix back to its plain form. */
 export function untagged(tagged: string): Key {
   const tag = tagged.charCodeAt(0);
   return tag === 0 ? tagged.slice(1) : String.fromCharCode(MAX_BYTE + tag) + tagged.slice(1);
 }
 
-/** A tagged key to search for, and after it the entry to store under it. It is used many times. */
+/** A reusable buffer: a tagged key to search for, followed by the entry to store under it. */
 export class Probe {
   readonly bytes = Buffer.allocUnsafe(MAX_TAGGED_BYTES + 1 + MAX_ENTRY_BYTES);
   readonly view = new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.length);
@@ -30,7 +30,7 @@ export class Probe {
   end = 0;
   readonly #codec = new EntryCodec(this.view);
 
-  /** A bound may have any length. Cut to one byte more than any key has, it sorts the same. */
+  /** Sets the key. An overlong range bound is cut to the maximum plus one, and sorts the same. */
   setKey(key: Key): this {
     const { bytes } = this;
     const tag = key.length === 0 ? 0 : Math.max(0, key.charCodeAt(0) - MAX_BYTE);

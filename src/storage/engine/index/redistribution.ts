@@ -14,7 +14,7 @@ export interface Part {
  * so there may be more of them: cells are not divisible, and prefixes may get shorter.
  */
 export function redistribute(leaves: readonly Page[], pages: number, maxCells: number): Part[] {
-  /** The size of the cells before each cell of all the leaves, and then of all. */
+  /** Prefix sums of the cell sizes across all the leaves. */
   const offsets = [0];
   let total = 0;
   for (const leaf of leaves) {
@@ -40,7 +40,7 @@ export function redistribute(leaves: readonly Page[], pages: number, maxCells: n
   return parts;
 }
 
-/** `first` and `end` count the cells of all the leaves. */
+/** Builds the part for cells [`first`, `end`), numbered across all the leaves. */
 function partOf(leaves: readonly Page[], first: number, end: number): Part {
   const ranges: CellRange[] = [];
   let before = 0;
