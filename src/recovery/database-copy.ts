@@ -18,11 +18,11 @@ export interface Copied {
 }
 
 /**
- * Must not be copied: closing any descriptor of this file would release the lock that this process
- * holds.
+ * LevelDB's lock file must not be copied: closing any descriptor of it would release the lock that
+ * this process holds.
  */
 const LOCK = 'LOCK';
-/** LevelDB writes about as much again when it replays a log. */
+/** Scratch space needed per byte copied: LevelDB writes about as much again to replay its log. */
 const ROOM_FACTOR = 2;
 const BLOCK_BYTES = 4096;
 
@@ -45,7 +45,7 @@ export async function checkRoom(
   );
 }
 
-/** `undefined` if there is no such database. */
+/** Copies a database's files. Resolves with `undefined` if the database does not exist. */
 export async function copyDatabase(from: string, to: string): Promise<Copied | undefined> {
   if (!existsSync(from)) return undefined;
   mkdirSync(to, { recursive: true });
@@ -69,7 +69,7 @@ export async function copyDatabase(from: string, to: string): Promise<Copied | u
   return { bytes, problems };
 }
 
-/** Puts zeros in the place of bad sectors, and returns how many bytes those are. */
+/** Copies a file, replacing bad sectors with zeros. Returns the number of bytes lost. */
 export async function copyReadableBlocks(from: string, to: string): Promise<number> {
   const bytes = Buffer.alloc(statSync(from).size);
   const source = await open(from, 'r');
@@ -90,7 +90,7 @@ export async function copyReadableBlocks(from: string, to: string): Promise<numb
   return lostBytes;
 }
 
-/** Relative to the database. */
+/** Lists a database's files, as paths relative to its directory. */
 function filesOf(database: string): readonly string[] {
   const own = namesIn(join(database, FILES_FOLDER)).map((name) => join(FILES_FOLDER, name));
   return [...namesIn(database), ...own];

@@ -7,17 +7,14 @@ import type { Vote } from '../storage/log/log-evidence.ts';
 export interface Survivor {
   readonly id: ReplicaId;
   readonly incarnation: Incarnation;
-  /** Some of the votes that it cast may be missing from its log. */
+  /** Whether votes that this survivor cast may be missing from its log. */
   readonly mayHaveForgotten: boolean;
-  /**
-   * For slots above the first and up to the second of these, the command in its log is the chosen
-   * one.
-   */
+  /** The survivor's log holds the chosen commands in (`holdsChosenAbove`, `holdsChosenUpTo`]. */
   readonly holdsChosenAbove: Slot;
   readonly holdsChosenUpTo: Slot;
   /**
-   * It knows that these slots are chosen, but may have no command for some of them, or the wrong
-   * one.
+   * The survivor knows that all slots up to this one are chosen, though its log may have no
+   * command, or the wrong one, for some of them.
    */
   readonly knowsChosenUpTo: Slot;
   readonly votes: readonly Vote[];
@@ -26,7 +23,7 @@ export interface Survivor {
 export interface Evidence {
   /** The slot that the best state has reached. */
   readonly appliedUpTo: Slot;
-  /** The epoch of the slot after it. */
+  /** The epoch of the slot after `appliedUpTo`. */
   readonly epoch: Epoch;
   /** The memberships that are known to have been in force. */
   readonly memberships: ReadonlyMap<Epoch, Membership>;

@@ -4,10 +4,10 @@ import { loadOwnMember, type OwnMember } from '../config/sole-member.ts';
 import { UsageError } from '../process/exit-status.ts';
 import type { NewCluster } from '../storage/directory/new-cluster.ts';
 
-/** What comes next, once the new cluster is made. */
+/** The instruction printed for the operator once the new cluster exists. */
 export const NEXT_STEP = 'start this replica, then add others with "synod members add"';
 
-/** `file` is that of `--config`. Throws `UsageError`; whoever named no file is told how to. */
+/** Loads the new replica's config from `--config`. Throws `UsageError`, with a hint if unset. */
 export function loadNewMember(file: string | undefined, settings: ConfigSources): OwnMember {
   const argv = file === undefined ? settings.argv : [`--config=${file}`, ...settings.argv];
   const own = loadOwnMember({ ...settings, argv });
@@ -17,12 +17,12 @@ export function loadNewMember(file: string | undefined, settings: ConfigSources)
   throw new UsageError(own.problems.join('\n'), ...(isNamed ? [] : [advice]));
 }
 
-/** Lines for standard error, once the new cluster is made. */
+/** Warnings to print on standard error once the new cluster exists. */
 export function warningsOn({ config, replicaId }: OwnMember, made: NewCluster): string {
   const others = config.members.map(({ id }) => id).filter((id) => id !== replicaId);
   const warnings: string[] = [];
   if (others.length > 0) {
-    // With etcd, every member restores the same snapshot.
+    // Warn operators used to etcd, where every member restores the same snapshot.
     warnings.push(
       `do not repeat this for the other members of the configuration (${others.join(', ')}): ` +
         'each would be a cluster of its own. Start them with empty data directories, and add them',

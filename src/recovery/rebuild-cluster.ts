@@ -26,7 +26,7 @@ import { Replay } from './replay.ts';
 import type { SurvivorsRead } from './survivors.ts';
 
 export interface RebuildOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs'> {
-  /** In ISO 8601. */
+  /** Time of the recovery, in ISO 8601. */
   readonly at: string;
 }
 

@@ -70,7 +70,7 @@ function checkOptions(options: RecoveryOptions, { argv, otherFlags = [] }: Confi
   }
 }
 
-/** `own` is the new replica; without it, this only reports. */
+/** Runs the recovery on scratch copies. Without `own`, the new replica, it only prints a report. */
 async function withCopies(options: RecoveryOptions, own: OwnMember | undefined): Promise<void> {
   const roots = (options.dir ?? []).map(rootOf);
   const twice = roots.find((root, at) => roots.indexOf(root) !== at);

@@ -13,7 +13,7 @@ import { commandsToApply } from '../replica/applier.ts';
 export class RepeatedWrites {
   readonly #applied = new Set<CommandId>();
 
-  /** The command without the writes that were applied already. `mark`: that of the state. */
+  /** Removes already applied writes from a command. `mark` is the state's current ballot. */
   without(command: Command, mark: Ballot): Command {
     const ballot = command.type === 'batch' ? ballotOfBatch(command.bytes) : undefined;
     if (command.type !== 'batch' || ballot === undefined) return command;

@@ -31,7 +31,7 @@ export class Replay {
     this.#applier = this.#applierOf(store);
   }
 
-  /** From now on, the slots may differ from those that the old cluster applied. */
+  /** Starts deduplicating writes, as later slots may differ from what the old cluster applied. */
   doubt(): void {
     this.#repeated ??= new RepeatedWrites();
   }
@@ -47,7 +47,7 @@ export class Replay {
     await flushIfDue(this.#store);
   }
 
-  /** Call it after the state was changed in any other way than by `apply`. */
+  /** Recreates the applier. Call it after changing the state other than through `apply`. */
   resume(): void {
     this.#applier = this.#applierOf(this.#store);
   }
@@ -66,7 +66,7 @@ export class Replay {
     });
   }
 
-  /** Nothing would catch an exception from a later turn of the event loop. */
+  /** Turns an exception in deferred work, otherwise uncaught, into a rejection of `apply`. */
   #guard(resume: () => void): void {
     try {
       resume();

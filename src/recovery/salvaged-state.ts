@@ -15,13 +15,13 @@ export interface DamagedState {
   readonly meta: StateMeta;
 }
 
-/** Can be used like an intact state. */
+/** The intact items of a damaged state, usable in place of an intact state. */
 export interface SalvagedState extends WholeState {
   /** A description of each damaged record. */
   readonly leftOut: readonly string[];
 }
 
-/** Rejects with a `StorageError` if the database cannot be read. */
+/** Salvages a state and lists its damage. Rejects with a `StorageError` if it is unreadable. */
 export async function salvageState(damaged: DamagedState): Promise<SalvagedState> {
   const { database, identity, meta } = damaged;
   const head = completeHead(database);

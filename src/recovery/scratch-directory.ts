@@ -12,7 +12,7 @@ export interface Scratch {
   remove(): void;
 }
 
-/** Refuses a place inside any of the `roots`, because those must not be changed. */
+/** Creates the scratch directory. Refuses a path inside the `roots`, which must not change. */
 export function openScratch(base: string | undefined, roots: readonly string[]): Scratch {
   const parent = realParent(base ?? tmpdir());
   refuseWithin(parent, roots);

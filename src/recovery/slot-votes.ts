@@ -6,7 +6,7 @@ import type { Held, Survivor } from './evidence.ts';
 
 export class SlotVotes {
   readonly #bySlot = new Map<Slot, Held[]>();
-  /** Ascending. */
+  /** The slots that have votes, in ascending order. */
   readonly #slots: readonly Slot[];
   readonly #highest = new Map<Epoch, Slot>();
   #at = 0;

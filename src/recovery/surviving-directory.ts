@@ -40,13 +40,13 @@ export interface SurvivingDirectory {
   readonly state: WholeState | undefined;
   /** States that are damaged, including those that were set aside earlier. */
   readonly damaged: readonly DamagedState[];
-  /** What the state says about itself, even if it is damaged. */
+  /** Summary of the state's meta record, which may be readable even if the state is damaged. */
   readonly summary: StateSummary | undefined;
   readonly log: SurvivingLog | undefined;
   readonly copiedBytes: number;
 }
 
-/** What to close at the end, in reverse order. */
+/** Cleanup functions, run in reverse order when the recovery ends. */
 export type Closers = (() => Promise<void>)[];
 
 const LOG = 'log';
@@ -66,8 +66,8 @@ export function rootOf(path: string): string {
 }
 
 /**
- * Rejects with a `StorageError` if the directory is in use, or if it does not show which replica it
- * belongs to.
+ * Locks, copies and reads a surviving directory. Rejects with a `StorageError` if it is in use, or
+ * does not show which replica it belongs to.
  */
 export async function openSurvivor(
   root: string,

@@ -17,7 +17,7 @@ import { copyReadableBlocks } from './database-copy.ts';
 export interface SurvivingLog {
   readonly database: LevelDatabase;
   readonly identity: LogIdentity;
-  /** `undefined` if the log is damaged or incomplete. */
+  /** The opened log, or `undefined` if it is damaged or incomplete. */
   readonly whole: { readonly log: AcceptorLog; readonly recovered: RecoveredLog } | undefined;
 }
 
@@ -64,7 +64,7 @@ export async function readWitness(
   return { found, note: () => undefined };
 }
 
-/** Ignores slots below the floor of an intact log. They were being deleted. */
+/** Reads a survivor's votes. Skips slots below an intact log's floor, which were being deleted. */
 export async function readSurvivingVotes(
   { database, identity, whole }: SurvivingLog,
   query: { readonly above: Slot; readonly maxVotes: number },

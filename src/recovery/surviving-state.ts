@@ -1,4 +1,4 @@
-/** The state of a surviving directory. It is either intact, or only shows how far it once was. */
+/** Reads a surviving directory's state. A damaged one only tells which slot it had reached. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
@@ -32,7 +32,7 @@ export interface WholeState {
 
 const PART_BYTES = 1024 * 1024;
 
-/** What a possibly damaged state says about itself. This record has its own checksum. */
+/** Facts from a possibly damaged state's meta record, which has its own checksum. */
 export interface StateSummary {
   readonly identity: StateIdentity;
   readonly appliedUpTo: Slot;
@@ -68,7 +68,7 @@ export async function openCopy(
   }
 }
 
-/** `undefined` if there is none, or if it cannot be read. */
+/** Summarizes the state's meta record. Returns `undefined` if it is missing or unreadable. */
 export function readStateSummary(database: Database): StateSummary | undefined {
   const stored = storedMeta(database);
   if (stored === undefined) return undefined;
@@ -76,7 +76,7 @@ export function readStateSummary(database: Database): StateSummary | undefined {
   return { identity: stored.identity, appliedUpTo, base, membership };
 }
 
-/** `undefined` if there is none, or if it cannot be read. */
+/** The meta record of an engine or legacy store, or `undefined` if missing or unreadable. */
 export function storedMeta(database: Database): Pick<WholeState, 'identity' | 'meta'> | undefined {
   const found = caught(() => {
     const head = completeHead(database);
@@ -86,7 +86,7 @@ export function storedMeta(database: Database): Pick<WholeState, 'identity' | 'm
   return found instanceof StorageError ? undefined : found;
 }
 
-/** Until the move to the engine is complete, the old state counts. Afterwards parts of it remain. */
+/** The manifest of a complete engine, if any. It takes precedence over leftover legacy records. */
 export function completeHead(database: Database): Manifest | undefined {
   const head = caught(() => readManifest(database));
   return head instanceof StorageError || head?.progress !== undefined ? undefined : head;

@@ -1,6 +1,5 @@
 /**
- * Reads all surviving directories together. They must belong to one cluster, and each to another
- * replica.
+ * Reads all surviving directories together. They must belong to distinct replicas of one cluster.
  */
 import type { Epoch, Membership } from '../paxos/membership.ts';
 import { type Ballot, ZERO_BALLOT } from '../paxos/ballot.ts';
@@ -16,18 +15,18 @@ import { judge } from './verdicts.ts';
 /** Maximum number of slots above the best state. By default a log keeps a tenth of this. */
 const MAX_VOTES = 1_000_000;
 
-/** Includes what its log shows. */
+/** A survivor with its directory and the findings from its log. */
 export interface ReadSurvivor extends Survivor {
   readonly directory: SurvivingDirectory;
-  /** From its log, for the report. */
+  /** The latest epoch and promise in the survivor's log, for the report. */
   readonly epoch: Epoch;
   readonly promised: Ballot;
-  /** Problems with its directory and log, including what the other survivors know about it. */
+  /** Problems with the survivor's directory and log, including those that others reveal. */
   readonly problems: readonly string[];
 }
 
 export interface SurvivorsRead {
-  /** `undefined` if no state can be used. Recovery then starts with the first slot of the logs. */
+  /** The most advanced usable state. If there is none, recovery starts at the logs' first slot. */
   readonly best: WholeState | undefined;
   /** Descriptions of damaged records in the best state, or `undefined` if it is intact. */
   readonly leftOut: readonly string[] | undefined;

@@ -38,9 +38,9 @@ import { SlotVotes } from './slot-votes.ts';
 export type Verdict = 'certain' | 'possiblyChosen' | 'lost';
 
 export type Reason =
-  /** certain: a survivor knows that it was chosen. */
+  /** certain: a survivor knows that the command was chosen. */
   | 'known'
-  /** certain: the survivors that accepted it are a quorum. */
+  /** certain: the survivors that accepted the command are a quorum. */
   | 'quorum'
   /**
    * certain: no command can have been chosen, so recovering a proposed one is as good as recovering
@@ -121,15 +121,15 @@ interface SlotContext {
    * There are votes of a later epoch, so this epoch's stop was chosen, and everything before it.
    */
   readonly isPast: boolean;
-  /** `undefined` if the stop that named it is lost. */
+  /** The epoch's membership, or `undefined` if the stop command that set it is lost. */
   readonly membership: Membership | undefined;
   readonly survivors: readonly Survivor[];
   readonly knownUpTo: Slot;
 }
 
 /**
- * Covers all slots before the next one with a command. Slots known to be chosen get a verdict of
- * their own.
+ * Judges a run of slots without votes, up to the next slot that has one. Slots known to be chosen
+ * get a separate verdict.
  */
 function judgeEmpty(context: SlotContext, from: Slot, next: Slot): SlotVerdict {
   const { epoch, knownUpTo } = context;

@@ -1,16 +1,16 @@
 /**
- * How much room a disk or the memory has left, in three levels. Each level ends once the room is an
- * eighth above its watermark, so that a store right at the mark does not flap.
+ * Classifies free disk space or memory as `ok`, `low` or `full`. With hysteresis: a level ends only
+ * an eighth above its watermark, so that a store right at the watermark does not flap.
  */
 import type { CapacityLevel } from '../paxos/messages.ts';
 
-/** Free bytes. `hardBytes` must not exceed `softBytes`. */
+/** Thresholds in free bytes. `hardBytes` must not exceed `softBytes`. */
 export interface Watermarks {
   readonly softBytes: number;
   readonly hardBytes: number;
 }
 
-/** The level for this much room, given the level before. */
+/** The capacity level for this many free bytes, given the previous level. */
 export function roomLevelOf(
   roomBytes: number,
   before: CapacityLevel,

@@ -7,7 +7,7 @@
 import { assert } from '../paxos/assert.ts';
 import { xxh64Code } from './xxh64-code.ts';
 
-/** All numbers are places or lengths in `mem`. */
+/** Exports of the WebAssembly module. Each `number` passed to a hash is an offset or a length. */
 interface Exports {
   readonly mem: { readonly buffer: ArrayBuffer; grow(pages: number): number };
   readonly xxh64: (at: number, length: number, seed: bigint) => bigint;
@@ -16,7 +16,7 @@ interface Exports {
   readonly digest64: (state: number) => bigint;
 }
 
-/** TypeScript has these types only together with those of browsers. */
+/** Declared here because TypeScript ships the WebAssembly types only with the browser's. */
 declare const WebAssembly: {
   readonly Module: new (code: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: Exports };
@@ -26,7 +26,7 @@ interface Hasher extends Exports {
   readonly memory: Uint8Array;
 }
 
-/** The memory has the state of a hash in several steps, then the window. */
+/** WebAssembly memory layout: the streaming hash state, then the input window. */
 const STATE_AT = 0;
 const STATE_BYTES = 88;
 const WINDOW_AT = 128;
@@ -37,7 +37,7 @@ const PAGE_BYTES = 64 * 1024;
 const RESULT = new BigInt64Array(1);
 const RESULT_WORDS = new Int32Array(RESULT.buffer);
 
-/** One for each thread, made at the first use: most commands of the CLI need none. */
+/** This thread's hasher, loaded lazily because most CLI commands need none. */
 let loaded: Hasher | undefined;
 
 /**
@@ -57,13 +57,13 @@ export function xxh64(bytes: Uint8Array, start: number, end: number, out: Int32A
   out[1] = RESULT_WORDS[1] ?? 0;
 }
 
-/** Throws, with advice, if this process cannot run WebAssembly. Otherwise the first hash would. */
+/** Loads the hasher early, to fail fast with advice if this process cannot run WebAssembly. */
 export function loadXxh64(): void {
   loaded ??= load();
 }
 
 function hashInSteps(hasher: Hasher, bytes: Uint8Array): bigint {
-  // `init64` expects zeros.
+  // `init64` expects a zeroed hash state.
   hasher.memory.fill(0, STATE_AT, STATE_AT + STATE_BYTES);
   hasher.init64(STATE_AT, 0n);
   for (let at = 0; at < bytes.length; at += WINDOW_BYTES) {
@@ -74,7 +74,7 @@ function hashInSteps(hasher: Hasher, bytes: Uint8Array): bigint {
   return hasher.digest64(STATE_AT);
 }
 
-/** `subarray` takes longer, above all that of a `Buffer`. */
+/** A view of a byte range. Faster than `subarray`, especially on a `Buffer`. */
 function part(bytes: Uint8Array, start: number, end: number): Uint8Array {
   if (end - start === bytes.length) return bytes;
   return new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start);

@@ -1,4 +1,4 @@
-/** The program of a `ThreadedBatch`: collects one batch, writes it, reports, and ends. */
+/** The worker thread of a `ThreadedBatch`: collects one batch, writes it, reports, and exits. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { Level } from 'level';
 import { assert } from '../../paxos/assert.ts';
@@ -9,7 +9,7 @@ async function main(port: NonNullable<typeof parentPort>, path: string): Promise
     keyEncoding: 'view',
     valueEncoding: 'view',
     multithreading: true,
-    // These count only if the database is not open already. Then it must not be opened here.
+    // These two options make the open fail unless the process already has the database open.
     createIfMissing: false,
     errorIfExists: true,
   });

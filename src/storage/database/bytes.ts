@@ -5,7 +5,7 @@ const TWO_TO_32 = 2 ** 32;
 export const UINT32_BYTES = 4;
 export const UINT64_BYTES = 8;
 
-/** An integer from 0 to 2^53 - 1, in 8 bytes. */
+/** Writes an integer from 0 to 2^53 - 1 as 8 big-endian bytes. */
 export function writeUint64(bytes: Buffer, value: number, at: number): number {
   bytes.writeUInt32BE(Math.floor(value / TWO_TO_32), at);
   return bytes.writeUInt32BE(value % TWO_TO_32, at + UINT32_BYTES);
@@ -39,7 +39,7 @@ export function writeByteString(bytes: Buffer, text: string, at: number): number
   return at + text.length;
 }
 
-/** A view of the same bytes, not a copy. */
+/** Wraps the bytes in a `Buffer` without copying them. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   if (Buffer.isBuffer(bytes)) return bytes;
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

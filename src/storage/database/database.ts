@@ -11,7 +11,7 @@
  */
 import type { Files } from './files.ts';
 
-/** Deletes the key if there is no value. */
+/** A put, or a delete if `value` is absent. */
 export interface DatabaseWrite {
   readonly key: Uint8Array;
   readonly value?: Uint8Array;
@@ -30,16 +30,16 @@ export interface KeyRange {
   readonly lt: Uint8Array;
 }
 
-/** `reverse` scans from the end. */
+/** A key range with scan options. `reverse` scans in descending key order. */
 export interface ScanRange extends KeyRange {
   /** Maximum number of entries. */
   readonly limit: number;
   /** Stops after the entry that brings keys and values to this total size. */
   readonly maxBytes?: number;
   readonly reverse?: boolean;
-  /** Leaves out the values, which may cost much less: all of them are empty. */
+  /** Returns empty values, which can make the scan much cheaper. */
   readonly keysOnly?: boolean;
-  /** For a state: the values of other records may be left incomplete (state/whole-items.ts). */
+  /** Legacy store only: keys that fail this filter may get partial values (whole-items.ts). */
   readonly isWanted?: (key: Uint8Array) => boolean;
 }
 
@@ -71,9 +71,9 @@ export interface Database {
    * large batch takes several turns of the event loop, so its source must not change before `done`.
    */
   write(writes: Iterable<DatabaseWrite>, options: WriteOptions, done: WriteDone): void;
-  /** Synchronous. Sees every write whose `done` was called. Throws if the database is damaged. */
+  /** Reads a key synchronously, seeing all completed writes. Throws if the database is damaged. */
   get(key: Uint8Array): Uint8Array | undefined;
-  /** Does not block the event loop. The values are in the order of the keys. */
+  /** Reads several keys without blocking the event loop. Values are in the order of `keys`. */
   getMany(keys: readonly Uint8Array[], done: GetManyDone): void;
   /** Reads the range as of this call: writes that start later are not seen. */
   scan(range: ScanRange, done: ScanDone): void;
@@ -86,6 +86,6 @@ export interface Database {
   defer(run: () => void): void;
   /** Frees the disk space of deleted records in the range. Has no visible effect on the content. */
   reclaim(range: KeyRange, done: WriteDone): void;
-  /** Waits for operations in progress. */
+  /** Closes the database once the operations in progress have finished. */
   close(): Promise<void>;
 }

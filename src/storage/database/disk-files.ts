@@ -10,7 +10,7 @@ import { distribute, spansOf } from './read-spans.ts';
 import { ReadThread } from './read-thread.ts';
 import { DamagedStateError, DiskFullError, isMediaError, StorageError } from './storage-error.ts';
 
-/** So many spans of one call wait at a time, so that a long call does not hold up a short one. */
+/** Maximum span reads in flight per call, so that a large call does not delay a small one. */
 const WAITING_SPANS = 64;
 const OWNER_ONLY = 0o700;
 const NO_BYTES = Buffer.alloc(0);
@@ -36,7 +36,7 @@ export class DiskFiles implements Files {
   #isFolderDurable = false;
   #failedSync: { readonly cause: unknown } | undefined;
 
-  /** `own` gets every operation, so that its caller can wait for them all before `close`. */
+  /** Every operation is passed to `own`, so the caller can await them all before `close`. */
   constructor(folder: string, own: (operation: Promise<void>) => void) {
     this.#folder = folder;
     this.#own = own;
@@ -78,7 +78,7 @@ export class DiskFiles implements Files {
       await setLength(file.descriptor, length);
       await this.#sync(file);
     });
-    // The file system reads the block in which the file will end.
+    // Truncating reads the file's new last block, so it can fail with a read error.
     this.#finish(truncated, `truncate ${name}`, (error) => done(error && asReadError(error)));
   }
 
@@ -86,7 +86,7 @@ export class DiskFiles implements Files {
     this.#finish(this.#remove(name), `remove ${name}`, done);
   }
 
-  /** No operation may be in progress. */
+  /** Closes all files and the read thread. No operation may be in progress. */
   close(): void {
     this.#thread.close();
     this.#open.closeAll();
@@ -116,7 +116,7 @@ export class DiskFiles implements Files {
     });
   }
 
-  /** A name that an earlier process left may not be durable either. */
+  /** Fsyncs the file and, once, its directory, which an earlier process may not have synced. */
   async #sync(file: OpenFile): Promise<void> {
     const writes = file.unsyncedWrites;
     await this.#syncOnce(() => syncData(file.descriptor));
@@ -131,7 +131,7 @@ export class DiskFiles implements Files {
     this.#isFolderDurable = true;
   }
 
-  /** A second attempt would succeed without writing what the first has lost. */
+  /** Never retries after a failed fsync: a retry would succeed without writing the lost data. */
   async #syncOnce(sync: () => Promise<void>): Promise<void> {
     if (this.#failedSync !== undefined) throw this.#failedSync.cause;
     try {
@@ -164,7 +164,7 @@ export class DiskFiles implements Files {
     return parts;
   }
 
-  /** Reads take one of libuv's threads. The others are left for the acceptor's log and for flushes. */
+  /** Reads use only one libuv thread, leaving the rest for the acceptor's log and for flushes. */
   async #readSpan({ descriptor }: OpenFile, range: FileRange): Promise<Buffer> {
     if (this.#isReading || this.#thread.isBusy) {
       const bytes = await this.#thread.read(descriptor, range.position, range.length);
@@ -234,7 +234,7 @@ function readRangeNow(descriptor: number, { position, length }: FileRange): Buff
   return bytes;
 }
 
-/** What is left of the parts after their first `bytes`, without empty ones. */
+/** Drops the first `bytes` bytes from a list of buffers, and omits empty buffers. */
 function partsAfter(parts: readonly Uint8Array[], bytes: number): Uint8Array[] {
   const left: Uint8Array[] = [];
   let skipped = bytes;

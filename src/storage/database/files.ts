@@ -30,17 +30,17 @@ export interface Files {
    * A write that fails may have written some of its bytes.
    */
   write(name: string, position: number, parts: readonly Uint8Array[], done: FileDone): void;
-  /** Makes the name of the file durable, and the writes that were done before this call. */
+  /** Fsyncs the file: its directory entry and all writes that completed before this call. */
   sync(name: string, done: FileDone): void;
   /**
-   * The parts are in the order of the ranges. A part is shorter where its file ends, and empty if
-   * there is no such file. The caller may keep the buffers.
+   * Reads one buffer per range, in order. A buffer is short if the file ends early, and empty if
+   * the file is missing. The caller may keep the buffers.
    */
   read(ranges: readonly FileRange[], done: ReadDone): void;
   /** Like `read`, but blocks the event loop. Throws a `StorageError` if the disk fails. */
   readNow(range: FileRange): Buffer;
   /** Sets the length of a file that exists, and syncs it. */
   truncate(name: string, length: number, done: FileDone): void;
-  /** Durable when done. To remove a missing file is no error. */
+  /** Deletes a file durably. A missing file is not an error. */
   remove(name: string, done: FileDone): void;
 }

@@ -42,7 +42,7 @@ export interface LevelOptions {
   /** Size at which LevelDB turns its log into a table. It may hold two such buffers in memory. */
   readonly writeBufferBytes?: number;
   readonly blockCacheBytes?: number;
-  /** LevelDB writes each block of a table with a system call of its own. */
+  /** Size of a table block. LevelDB makes one system call for each block it writes. */
   readonly blockBytes?: number;
   /** Compresses tables with snappy. */
   readonly compression?: boolean;
@@ -55,7 +55,7 @@ export interface LevelOptions {
   readonly isStrict?: boolean;
   /** Makes the error that is reported when LevelDB finds damage. By default it is LevelDB's own. */
   readonly damageOf?: DamageOf;
-  /** The built batch-thread.ts. Without it, the largest batches are assembled like all others. */
+  /** URL of the compiled batch-thread.ts. If absent, all batches are built on the main thread. */
   readonly batchThread?: URL | undefined;
 }
 
@@ -72,24 +72,22 @@ const DEFAULT_BLOCK_CACHE_BYTES = 8 * MIB;
  */
 const MAX_SCAN_BYTES = MIB;
 const MAX_SCAN_MS = 50;
-/** How much an iterator reads between two looks at the clock. */
+/** Bytes that an iterator reads between checks of its time limit. */
 const SCAN_STEP_BYTES = 128 * 1024;
 const NO_VALUE = new Uint8Array();
 /** How much of a batch is assembled in one turn of the event loop. */
 const TURN_WRITES = 2_000;
 const TURN_WRITTEN_BYTES = MIB / 2;
-/** A larger batch moves to a thread, which takes about 50 ms of processor time to start. */
+/** Batches above this size are built in a worker, which costs about 50 ms of CPU to start. */
 const THREADED_BYTES = 8 * MIB;
 
-/**
- * A file is missing, or shorter than LevelDB expects. A damaged file name may contain a line break.
- */
+/** Matches LevelDB's error for a missing or short file. A damaged name may contain a newline. */
 const LOST_FILE = /^IO error: .+: (?:No such file or directory|Invalid argument)$/s;
 
 /**
- * A size of the write buffer between three quarters of `mostBytes` and all of it. Replicas get the
- * same writes. With buffers of the same size they would all write a table at the same moment, and no
- * quorum would have a quick disk then.
+ * Picks a random write buffer size between 75% and 100% of `mostBytes`. Replicas get the same
+ * writes, so without this jitter they would all flush a table at the same moment, and every quorum
+ * would be slow.
  */
 export function staggeredBufferBytes(mostBytes: number): number {
   return mostBytes - randomInt(mostBytes / 4);
@@ -158,7 +156,7 @@ async function damageWhileHeld(path: string, isStrict?: boolean): Promise<string
       await hold.release();
     }
   } catch (error) {
-    // Not damage. LevelDB itself reports the lock when it opens the database.
+    // A held lock is not damage. LevelDB reports it when it opens the database.
     if (isLockedError(error)) return undefined;
     throw error;
   } finally {
@@ -207,7 +205,7 @@ export class LevelDatabase implements Database {
     this.#own(this.#finishWrite(clearRange(this.#level, gte, lt), done));
   }
 
-  /** LevelDB keeps deleted records until it happens to merge their tables. */
+  /** Compacts the range. Otherwise LevelDB keeps deleted records until it merges their tables. */
   reclaim({ gte, lt }: KeyRange, done: WriteDone): void {
     this.#own(this.#finishWrite(compactRange(this.#level, gte, lt), done));
   }
@@ -246,7 +244,7 @@ export class LevelDatabase implements Database {
     done(problem);
   }
 
-  /** The same holds for exceptions as in `#finishWrite`. */
+  /** Passes the values to `done`. If `done` throws, the process exits, as in `#finishWrite`. */
   async #finishGetMany(
     reading: Promise<readonly (Uint8Array | undefined)[]>,
     done: GetManyDone,
@@ -261,7 +259,7 @@ export class LevelDatabase implements Database {
     done(problem, values);
   }
 
-  /** The same holds for exceptions as in `#finishWrite`. */
+  /** Passes the entries to `done`. If `done` throws, the process exits, as in `#finishWrite`. */
   async #finishScan(reading: Promise<Found>, done: ScanDone): Promise<void> {
     let found: Found = { entries: [], more: false };
     let problem: Error | undefined;
@@ -280,7 +278,7 @@ export class LevelDatabase implements Database {
 }
 
 /**
- * In Node `level` is classic-level, which has this method. The types of `level` also cover
+ * Calls classic-level's `compactRange`. The types of `level` omit it because they also cover
  * browsers.
  */
 async function compactRange(level: object, gte: Uint8Array, lt: Uint8Array): Promise<void> {
@@ -303,7 +301,7 @@ function nextTurn(): Promise<void> {
   });
 }
 
-/** The part that fits into one turn is passed to LevelDB before this function returns. */
+/** Builds a batch over several event loop turns and writes it. Adds the first part at once. */
 async function writeBatch(
   level: ByteLevel,
   writes: Iterable<DatabaseWrite>,
@@ -339,7 +337,7 @@ async function writeBatch(
   else await Promise.all([batch.close(), threaded.write({ sync })]);
 }
 
-/** Divides writes into those of one turn. */
+/** Splits writes into parts that each fit in one event loop turn. */
 function* partsOf(
   all: Iterable<DatabaseWrite>,
 ): Generator<{ readonly writes: readonly DatabaseWrite[]; readonly bytes: number }> {
@@ -356,8 +354,8 @@ function* partsOf(
 }
 
 /**
- * Does not use the `clear` of `level`, which keeps one iterator open from the first key to the
- * last.
+ * Deletes a range in batches. Avoids `level.clear`, which keeps one iterator open from the first
+ * key to the last.
  */
 async function clearRange(level: ByteLevel, gte: Uint8Array, lt: Uint8Array): Promise<void> {
   let from = gte;
@@ -420,8 +418,8 @@ async function readRange(level: ByteLevel, range: ScanRange): Promise<Found> {
 }
 
 /**
- * Whether LevelDB reports damage: a block, table or log with the wrong content, too short, or
- * missing.
+ * Converts the error with `damageOf` if LevelDB reports a corrupt, truncated or missing block,
+ * table or log. Otherwise returns `undefined`.
  */
 function damaged(error: unknown, damageOf: DamageOf | undefined): Error | undefined {
   if (!(error instanceof Error)) return undefined;

@@ -30,7 +30,7 @@ import {
 } from './memory-files.ts';
 import { SortedByteMap } from './sorted-byte-map.ts';
 
-/** `file` is given for an operation on the files. */
+/** Schedules the completion of an operation. `file` is set only for file operations. */
 type Schedule = (complete: () => void, file?: FileOperation) => void;
 
 export interface MemoryDatabaseOptions {
@@ -69,11 +69,11 @@ export class MemoryDatabase implements Database {
   readonly files: MemoryFiles;
   readonly #schedule: Schedule;
   readonly #fail: (operation: Operation) => Error | undefined;
-  /** What reads see. */
+  /** The contents that reads see, including unsynced writes. */
   #visible = new SortedByteMap();
-  /** What survives any crash, up to the first write in `#journal`. */
+  /** The contents that survive any crash. Excludes the writes still in `#journal`. */
   #durable = new SortedByteMap();
-  /** Starts with the first write that a crash may lose, in the order of the calls. */
+  /** Writes in call order, starting with the first one that a crash may lose. */
   #journal: JournalEntry[] = [];
   /** Counts crashes, so that completions from before a crash never run. */
   #life = 0;
@@ -88,7 +88,7 @@ export class MemoryDatabase implements Database {
     });
   }
 
-  /** LevelDB would notice a flipped bit by the checksum of its table. */
+  /** False once a bit was flipped, which LevelDB's table checksums would reveal. */
   get isIntact(): boolean {
     return this.#isIntact;
   }
@@ -123,7 +123,7 @@ export class MemoryDatabase implements Database {
     return this.#visible.get(key);
   }
 
-  /** Fails like a scan, because neither blocks the caller. */
+  /** For fault injection `getMany` counts as a scan, because both are asynchronous. */
   getMany(keys: readonly Uint8Array[], done: GetManyDone): void {
     const error = this.#fail('scan');
     const values = error === undefined ? keys.map((key) => this.#visible.get(key)) : [];
@@ -140,7 +140,7 @@ export class MemoryDatabase implements Database {
     this.#complete(() => done(undefined, entries, more));
   }
 
-  /** A crash may bring back some of the keys and not others. */
+  /** Deletes a range key by key, so a crash may bring back some keys and not others. */
   clear({ gte, lt }: KeyRange, done: WriteDone): void {
     const error = this.#fail('write');
     const entries = [...this.#visible.range(gte, lt, false)].map(([key]): JournalEntry => {
@@ -198,7 +198,7 @@ export class MemoryDatabase implements Database {
     return key;
   }
 
-  /** What a power failure would leave now, if it lost everything that it can lose. */
+  /** Copies the records that would survive a worst-case power failure now. */
   durableCopy(): SortedByteMap {
     return this.#durable.copy();
   }

@@ -5,12 +5,12 @@
 import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts';
 import { DamagedStateError } from './storage-error.ts';
 
-/** Whatever changes or syncs anything is a write. A read that blocks is a get, any other a scan. */
+/** Fault injection class: `write` changes or syncs, `get` is a blocking read, `scan` is async. */
 export type Operation = 'write' | 'get' | 'scan';
 
 export interface FileOperation {
   readonly type: Exclude<keyof Files, 'readNow'>;
-  /** Of the one file that it changes or syncs. */
+  /** The file that the operation changes or syncs. */
   readonly name?: string;
 }
 
@@ -22,8 +22,8 @@ export interface MemoryDisk {
 
 export interface FilesCrash {
   /**
-   * Returns an integer below its argument. It decides what is left of whatever a crash may lose.
-   * Without it, nothing is.
+   * Returns an integer below its argument, to decide which unsynced data survives the crash. If
+   * absent, none survives.
    */
   readonly choose?: ((below: number) => number) | undefined;
   /** Only the process died. What it wrote is still there, but is no more durable than it was. */
@@ -40,12 +40,12 @@ interface Write {
 
 interface MemoryFile {
   visible: Content;
-  /** Undefined until the first sync. */
+  /** The file's synced content. Undefined until the first sync. */
   durable: Content | undefined;
   unsynced: Write[];
 }
 
-/** A torn write has up to this many pieces, each with a fate of its own. */
+/** Maximum number of pieces in a torn write. Each is kept, lost or corrupted independently. */
 const MAX_PIECES = 4;
 const FATES = ['kept', 'kept', 'lost', 'lost', 'zeros', 'garbage'] as const;
 
@@ -98,7 +98,7 @@ export class MemoryFiles implements Files {
     });
   }
 
-  /** Reads at the last moment, so a file that is removed meanwhile is missing. */
+  /** Reads at completion time, so a file that was removed after the call counts as missing. */
   read(ranges: readonly FileRange[], done: ReadDone): void {
     const error = this.#disk.fail('scan');
     this.#disk.complete({ type: 'read' }, () => {
@@ -138,7 +138,7 @@ export class MemoryFiles implements Files {
     });
   }
 
-  /** `MemoryDatabase.crash` calls this. */
+  /** Simulates the effect of a crash on the files. Called by `MemoryDatabase.crash`. */
   crash({ choose, keepsPower = false }: FilesCrash): void {
     for (const effect of this.#underWay) {
       if (choose?.(2) === 1) effect(Math.min(1, choose(200) / 100));
@@ -157,12 +157,12 @@ export class MemoryFiles implements Files {
     }
   }
 
-  /** Whoever opens the files again does not know that a sync has failed. */
+  /** Forgets a failed sync, as reopening real files would. */
   close(): void {
     this.#failedSync = undefined;
   }
 
-  /** What a power failure would leave now, if it lost everything that it can lose. */
+  /** Copies the file contents that would survive a worst-case power failure now. */
   durableCopy(): Map<string, Buffer> {
     const copy = new Map<string, Buffer>();
     for (const [name, { durable }] of this.#files) {
@@ -179,7 +179,7 @@ export class MemoryFiles implements Files {
     for (const [name, bytes] of copy) this.#files.set(name, fileOf(bytes));
   }
 
-  /** Overwrites bytes of a file behind the back of its user. The file keeps its length. */
+  /** Simulates silent corruption by overwriting bytes of a file. The file keeps its length. */
   damage(name: string, position: number, bytes: Uint8Array): void {
     const file = this.#files.get(name);
     for (const content of [file?.visible, file?.durable]) {
@@ -188,7 +188,7 @@ export class MemoryFiles implements Files {
     }
   }
 
-  /** Loses the end of a file behind the back of its user, or without a length the whole file. */
+  /** Simulates data loss: truncates a file, or deletes it if `length` is undefined. */
   shorten(name: string, length: number | undefined): void {
     const file = this.#files.get(name);
     if (length === undefined) this.#files.delete(name);
@@ -235,7 +235,7 @@ function makeDurable(file: MemoryFile, writes: ReadonlySet<Write>): void {
   file.unsynced = file.unsynced.filter((write) => !writes.has(write));
 }
 
-/** Puts what a power cut leaves of a write into `content`. */
+/** Simulates a torn write: applies to `content` the pieces that a power cut leaves behind. */
 function tear(write: Write, content: Content, choose: (below: number) => number): void {
   const { length } = write.bytes;
   for (let pieces = 1 + choose(MAX_PIECES), from = 0; pieces > 0; pieces -= 1) {
@@ -249,7 +249,7 @@ function tear(write: Write, content: Content, choose: (below: number) => number)
   }
 }
 
-/** Bytes that can grow at their end without being copied each time. */
+/** A growable byte buffer with amortized appends. */
 class Content {
   #buffer: Buffer;
   length: number;
@@ -269,7 +269,7 @@ class Content {
     this.#buffer.set(bytes, position);
   }
 
-  /** New bytes are zeros. */
+  /** Truncates the content, or extends it with zeros. */
   resize(length: number): void {
     if (length > this.#buffer.length) this.#buffer = Buffer.concat([this.bytes], 2 * length);
     else if (length > this.length) this.#buffer.fill(0, this.length, length);

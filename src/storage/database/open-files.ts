@@ -3,7 +3,7 @@ import { close, closeSync, constants, open, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-/** Enough for 16 GiB in segments of the largest size. Files in use are open in addition. */
+/** Descriptor cache size: 16 GiB of full-size segments. Files in use may exceed this limit. */
 const MAX_OPEN_FILES = 256;
 const OWNER_ONLY = 0o600;
 
@@ -24,12 +24,12 @@ export interface OpenFile {
 export class OpenFiles {
   readonly #folder: string;
   readonly #own: (operation: Promise<void>) => void;
-  /** The least recently used comes first. */
+  /** Open files in LRU order, least recently used first. */
   readonly #files = new Map<string, OpenFile>();
-  /** Counts calls of `forget`, so that a file that was removed while it was opened is not kept. */
+  /** Counts `forget` calls, so that a file removed while being opened is not cached. */
   #forgotten = 0;
 
-  /** `own` gets the operations that nobody else waits for. */
+  /** Background operations are passed to `own`, so that the caller can await them. */
   constructor(folder: string, own: (operation: Promise<void>) => void) {
     this.#folder = folder;
     this.#own = own;
@@ -63,7 +63,7 @@ export class OpenFiles {
     if (file?.users === 0) this.#close(file.descriptor);
   }
 
-  /** No file may be in use. */
+  /** Closes all cached descriptors. No file may be in use. */
   closeAll(): void {
     for (const { descriptor } of this.#files.values()) closeSync(descriptor);
     this.#files.clear();

@@ -5,17 +5,17 @@
 import type { FileRange } from './files.ts';
 
 const MAX_GAP_BYTES = 32 * 1024;
-/** A single range may be longer. */
+/** Maximum size of a coalesced read. A single range may exceed it. */
 const MAX_SPAN_BYTES = 1024 * 1024;
 
-/** What one system call reads. */
+/** Nearby file ranges, coalesced into one read system call. */
 export interface Span extends FileRange {
   readonly members: readonly Member[];
 }
 
 interface Member {
   readonly range: FileRange;
-  /** Its place among the ranges that were asked for. */
+  /** The range's index in the caller's list. */
   readonly index: number;
 }
 

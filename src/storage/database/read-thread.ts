@@ -1,12 +1,12 @@
 /**
- * Reads many small ranges on a thread of its own. To hand one read to libuv's threads costs ten times
- * as much as the read from the page cache, and the next one waits for a turn of the event loop. Here
- * all ranges that have come together travel in one message.
+ * Reads many small ranges on a worker thread. Dispatching a read to libuv's pool costs ten times as
+ * much as reading from the page cache, and the next read waits for an event loop turn. So all
+ * pending ranges are batched into one message.
  */
 import { Worker } from 'node:worker_threads';
 import { z } from 'zod';
 
-/** Gets descriptor, position and length of each range. Sends their bytes, and how many there were. */
+/** Worker source. Receives (descriptor, position, length) triples; returns bytes and lengths. */
 const PROGRAM = `
 const { readSync } = require('node:fs');
 const { parentPort } = require('node:worker_threads');
@@ -34,9 +34,9 @@ const resultSchema = z.object({
   lengths: z.instanceof(Float64Array),
 });
 
-/** A message takes no further range once it has this many bytes. */
+/** A batch of reads is closed once it asks for this many bytes. */
 const MESSAGE_BYTES = 1024 * 1024;
-/** A thread takes some megabytes, so it ends when it has had nothing to do for this long. */
+/** Idle timeout of the worker thread, which holds several megabytes of memory. */
 const IDLE_MS = 10_000;
 
 interface Read {
@@ -58,8 +58,8 @@ export class ReadThread {
   }
 
   /**
-   * Shorter where the file ends. `undefined` if the read or the thread has failed: the caller then
-   * reads by itself, and gets the system's own error.
+   * Reads a range, or less at the end of the file. Resolves with `undefined` if the read or the
+   * thread fails; the caller then retries directly and gets the real system error.
    */
   read(descriptor: number, position: number, length: number): Promise<Buffer | undefined> {
     if (!this.#isBusy) setImmediate(() => this.#send());
@@ -67,7 +67,7 @@ export class ReadThread {
     return new Promise((done) => void this.#waiting.push({ descriptor, position, length, done }));
   }
 
-  /** No read may be in progress. */
+  /** Terminates the worker thread. No read may be in progress. */
   close(): void {
     clearTimeout(this.#idleTimer);
     void this.#worker?.terminate();

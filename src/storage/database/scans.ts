@@ -32,7 +32,7 @@ export function scanRange(
   });
 }
 
-/** The same, from the end of the range to its start. */
+/** Like `scanRange`, but in descending key order. */
 export function scanRangeBackwards(
   database: Pick<Database, 'scan'>,
   range: LongRange,

@@ -29,7 +29,7 @@ export function isDiskFullError(error: unknown): boolean {
  * EBADMSG (74) or EUCLEAN (117), for which Node has no names.
  */
 const MEDIA_CODE = /^(?:EIO|ENODATA|EBADMSG|EUCLEAN|Unknown system error -(?:74|117))$/;
-/** The same as LevelDB reports them, with glibc or musl. */
+/** Matches media errors in LevelDB's messages, as worded by glibc or musl. */
 const MEDIA_TEXT =
   /: (?:Input\/output error|I\/O error|No data available|Bad message|Structure needs cleaning)$/;
 
@@ -49,9 +49,7 @@ export function asWriteError(cause: Error): Error {
     : cause;
 }
 
-/**
- * Written by a version with another format. Nothing is damaged, but this version must not read it.
- */
+/** The data is intact, but another version wrote it in a format that this one must not read. */
 export class OtherFormatError extends StorageError {
   override readonly name = 'OtherFormatError';
 }

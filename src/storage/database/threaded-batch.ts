@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { DatabaseWrite, WriteOptions } from './database.ts';
 
-/** Keys and values follow each other in `bytes`. A deletion has no value. */
+/** A message to the batch thread. `bytes` packs keys and values; a deletion has no value. */
 export type BatchPart =
   | {
       readonly type: 'records';
@@ -22,7 +22,7 @@ export type BatchReport =
 
 export class ThreadedBatch {
   readonly #worker: Worker;
-  /** Resolves when the thread has ended: with the reason if it has not written the batch. */
+  /** Resolves when the thread exits, with an error if the batch was not written. */
   readonly #ended: Promise<Error | undefined>;
 
   private constructor(worker: Worker) {
@@ -38,8 +38,8 @@ export class ThreadedBatch {
   }
 
   /**
-   * The database at `path` must be open, with `multithreading`. Resolves with `undefined` if the
-   * system has no thread or file descriptor left: a long turn is better than a failed write.
+   * Starts the thread. The database at `path` must be open with `multithreading`. Resolves with
+   * `undefined` if threads or descriptors run out: blocking the event loop beats failing the write.
    */
   static async open(program: URL, path: string): Promise<ThreadedBatch | undefined> {
     try {

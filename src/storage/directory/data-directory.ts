@@ -87,15 +87,15 @@ export interface DirectoryOptions {
    * never is.
    */
   readonly minFreeBytes?: number;
-  /** As in `LevelOptions`, for the state. */
+  /** Passed to the state's database as `LevelOptions.batchThread`. */
   readonly batchThread?: URL;
   /** Size of LevelDB's write buffer, for the log and for the state. */
   readonly writeBufferBytes?: number;
 }
 
 /**
- * Keys are written in any order, so each table spans all others and must be merged with them. With
- * LevelDB's default of 4 MiB, merging took a third of all processor time of a cluster under puts.
+ * The state's write buffer size. Keys arrive in any order, so every table overlaps all others. With
+ * LevelDB's default of 4 MiB, compaction took a third of a cluster's CPU time under puts.
  */
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /**
@@ -104,8 +104,8 @@ const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
  */
 const STATE_BLOCK_BYTES = 32 * 1024;
 /**
- * Reading and checking this much takes about a second. More is checked only if the last process may
- * have died from reading damaged tables.
+ * Maximum total size of the state's tables for the check at startup, about a second's work. Larger
+ * states are checked only if the last process may have died from reading damaged tables.
  */
 const MAX_CHECKED_BYTES = 1024 * 1024 * 1024;
 
@@ -127,7 +127,7 @@ export async function openDataDirectory(
   const log = await openLog(root, options.writeBufferBytes);
   try {
     const wasReading = isMarkedReading(root);
-    // Must come before the state is opened, because LevelDB then starts to read and merge tables.
+    // Write the marker first: LevelDB starts reading and compacting tables as soon as it opens.
     markReading(root);
     const { minFreeBytes = 0 } = options;
     // Measuring the disk may start a process, so it is only done if the result matters.
@@ -174,7 +174,7 @@ async function openLocked(
   return new DataDirectory(root, files, { log, states });
 }
 
-/** A state that is being fetched has a higher number. LevelDB may delete files at any time. */
+/** Disk size of the lowest-numbered state; others are downloads. Files may vanish meanwhile. */
 function sizeOfState(root: string): number {
   const numbers = readdirSync(root).flatMap((name) => stateNumberOf(name) ?? []);
   const folder = join(root, stateNameOf(Math.min(...numbers)));
@@ -224,8 +224,8 @@ export class DataDirectory {
   #genesis: Membership | undefined;
   #latest: Membership | undefined;
   /**
-   * The highest level noted so far. The file may have a higher one, from a stop that was not
-   * chosen.
+   * The highest cluster level recorded so far. `identity.json` may have a higher one, from a stop
+   * command that was not chosen.
    */
   #level: Level;
   #suspicion: string | undefined;
@@ -262,14 +262,12 @@ export class DataDirectory {
     return this.states.state;
   }
 
-  /** `undefined` until one is stored. */
+  /** The cluster's first membership, or `undefined` until it is stored. */
   get genesis(): Membership | undefined {
     return this.#genesis;
   }
 
-  /**
-   * Durable once it returns. Only the first membership is ever stored. Throws if the disk fails.
-   */
+  /** Durably stores the genesis. Only the first one is ever stored. Throws if the disk fails. */
   storeGenesis(membership: Membership): GenesisStored {
     const result = judgeGenesis(membership, this.#genesis, this);
     if (result.type === 'refused' || this.#genesis !== undefined) return result;
@@ -284,7 +282,7 @@ export class DataDirectory {
     return this.#latest ?? this.#genesis;
   }
 
-  /** Only a hint for finding peers, so a power failure may undo it. Throws if the disk fails. */
+  /** Saves the membership, without fsync, as a hint for finding peers. Throws on disk failure. */
   noteMembership(membership: Membership): void {
     if (membership.epoch <= (this.latest?.epoch ?? 0)) return;
     this.noteLevel(levelOf(membership));
@@ -303,8 +301,8 @@ export class DataDirectory {
   }
 
   /**
-   * Items whose record has at least this size get a second one (long-items.ts). Older versions refuse
-   * the directory from that level on.
+   * Record size from which an item is split into two records (long-items.ts). Infinite below level
+   * `LONG_ITEMS`, where older versions may still open the directory.
    */
   get longBytes(): number {
     return this.#level >= LONG_ITEMS ? LONG_RECORD_BYTES : Number.POSITIVE_INFINITY;
@@ -315,7 +313,7 @@ export class DataDirectory {
     return isMarkedGuarded(this.path);
   }
 
-  /** Only a hint, so a power failure may undo it. Throws if the disk fails. */
+  /** Records whether clients need tokens. Only a hint, so not synced. Throws on disk failure. */
   noteGuarded(isGuarded: boolean): void {
     markGuarded(this.path, isGuarded);
   }
@@ -325,7 +323,7 @@ export class DataDirectory {
     return this.#suspicion;
   }
 
-  /** Durable once it returns. Only the first reason is ever stored. Throws if the disk fails. */
+  /** Durably marks this replica as suspect. Keeps the first reason. Throws if the disk fails. */
   storeSuspicion(reason: string): void {
     if (this.#suspicion !== undefined) return;
     writeDurableFile(join(this.path, 'suspect.json'), suspicionText(reason));
@@ -368,7 +366,7 @@ export class DataDirectory {
     }
   }
 
-  /** The whole state was read and is intact. Throws if the disk fails. */
+  /** Records that the whole state was read and is intact. Throws if the disk fails. */
   markRead(): void {
     markRead(this.path);
   }

@@ -39,7 +39,7 @@ export interface DirectoryIdentity {
 /** The cluster that a recovery without a quorum made, and when. */
 export interface Fence {
   readonly clusterId: string;
-  /** In ISO 8601, by the machine's clock. */
+  /** Time of the recovery in ISO 8601, by the local clock. */
   readonly at: string;
 }
 
@@ -76,7 +76,7 @@ const envelopeSchema = z.object({
   content: z.unknown(),
 });
 
-/** `level`: the cluster's level, as far as it is known. */
+/** Serializes `identity.json`. The known cluster `level` determines its format version. */
 export function identityText(identity: DirectoryIdentity, level: Level = FIRST_LEVEL): string {
   const { replicaId, incarnation } = identity;
   return wrap({ replicaId, incarnation }, formatOf(level));
@@ -185,7 +185,7 @@ function damagedFile(path: string, problem: string): StorageError {
   );
 }
 
-/** Covers the JSON as written, so the order of the fields matters. */
+/** Hashes the serialized JSON, so the order of the fields matters. */
 function checksum(content: unknown): string {
   return createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 32);
 }

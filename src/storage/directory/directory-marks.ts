@@ -1,4 +1,4 @@
-/** Small files that say something about a data directory before anything in it is opened. */
+/** Marker files that record the status of a data directory, readable before it is opened. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncDirectory, writeDurableFile } from './durable-file.ts';
@@ -11,23 +11,23 @@ import { StorageError } from '../database/storage-error.ts';
  */
 const BEGINNING = 'beginning';
 
-/** Does nothing if there is a log. Durable once it returns. Throws if the disk fails. */
+/** Durably writes the `beginning` marker, unless a log exists. Throws if the disk fails. */
 export function markBeginning(root: string): void {
   if (!existsSync(join(root, 'log')))
     writeDurableFile(join(root, BEGINNING), 'This is being made.\n');
 }
 
 /**
- * The identity is written last. If it exists, the log may hold votes even if the mark is still
- * there.
+ * Whether the directory is still being created. `identity.json` is written last: once it exists,
+ * the log may hold votes even if the marker is still there.
  */
 export function isBeginning(root: string): boolean {
   return existsSync(join(root, BEGINNING)) && !existsSync(join(root, 'identity.json'));
 }
 
 /**
- * Must be called before the replica promises anything. Durable once it returns. Throws if the disk
- * fails.
+ * Durably removes the `beginning` marker. Must be called before the replica promises anything.
+ * Throws if the disk fails.
  */
 export function markBegun(root: string): void {
   if (!existsSync(join(root, BEGINNING))) return;
@@ -41,12 +41,12 @@ export function markBegun(root: string): void {
  */
 export const UNFINISHED = 'unfinished';
 
-/** Durable once it returns. Throws if the disk fails. */
+/** Durably writes the `unfinished` marker. Throws if the disk fails. */
 export function markUnfinished(root: string): void {
   writeDurableFile(join(root, UNFINISHED), 'A restore or a recovery was begun here.\n');
 }
 
-/** Durable once it returns. Throws if the disk fails. */
+/** Durably removes the `unfinished` marker. Throws if the disk fails. */
 export function markFinished(root: string): void {
   rmSync(join(root, UNFINISHED));
   syncDirectory(root);
@@ -72,20 +72,20 @@ export function isMarkedReading(root: string): boolean {
   return existsSync(join(root, READING));
 }
 
-/** Throws if the disk fails. */
+/** Writes the `reading` marker. Throws if the disk fails. */
 export function markReading(root: string): void {
   // An empty file can be created even on a full disk.
   writeFileSync(join(root, READING), '', { mode: 0o600 });
 }
 
-/** Throws if the disk fails. */
+/** Removes the `reading` marker. Throws if the disk fails. */
 export function markRead(root: string): void {
   rmSync(join(root, READING), { force: true });
 }
 
 /**
- * Marks the directory of a replica whose cluster asks clients for tokens. A replica without an admin
- * token of its own then asks for them from its start on, before it has opened its state.
+ * Marks the directory of a replica whose cluster requires client tokens. A replica with no admin
+ * token of its own then requires them from startup, before it has opened its state.
  */
 const GUARDED = 'guarded';
 
@@ -93,7 +93,7 @@ export function isMarkedGuarded(root: string): boolean {
   return existsSync(join(root, GUARDED));
 }
 
-/** A power failure may undo it. Throws if the disk fails. */
+/** Writes or removes the `guarded` marker, without fsync. Throws if the disk fails. */
 export function markGuarded(root: string, isGuarded: boolean): void {
   if (isGuarded) writeFileSync(join(root, GUARDED), '', { mode: 0o600 });
   else rmSync(join(root, GUARDED), { force: true });

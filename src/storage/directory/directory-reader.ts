@@ -50,8 +50,7 @@ export function isSharedWithGroup({
   uid,
 }: Pick<Stats, 'gid' | 'mode' | 'uid'>): boolean {
   if (uid !== 0 || (mode & GROUP_ALL) !== GROUP_ALL) return false;
-  // With root's own group, root created the directory itself; a replica that runs as root restricts
-  // it.
+  // A directory owned by root:root was created by root, so a replica running as root restricts it.
   if (gid === 0 && process.getuid?.() === 0) return false;
   return (mode & SET_GID) !== 0 || (mode & OTHERS_WRITE) === 0;
 }
@@ -78,7 +77,7 @@ export function readGenesis(root: string, identity: DirectoryIdentity): Membersh
   throw new StorageError(`${path} does not fit this directory: ${problem}.`);
 }
 
-/** The file is only a hint, so a damaged one is ignored. */
+/** Reads the latest known membership. The file is only a hint, so a damaged one is ignored. */
 export function readLatest(root: string, genesis: Membership | undefined): Membership | undefined {
   const path = join(root, LATEST_FILE);
   const latest = caught(() => {

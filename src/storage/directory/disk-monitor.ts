@@ -4,7 +4,7 @@
  * accepts no more writes that need space (replica/disk-pressure.ts).
  *
  * It keeps two reserve files (reserve-file.ts). The one for deletes counts as free space, so deleting
- * it does not change the level. The one for a start does not count, because a running replica cannot
+ * it does not change the level. The startup reserve does not, because a running replica cannot
  * use it. That one exists only below the soft watermark.
  */
 import { toError } from '../../config/unknown-values.ts';
@@ -14,28 +14,28 @@ import { freeSpaceOf } from './free-space.ts';
 import { DELETE_RESERVE, ReserveFile, START_RESERVE } from './reserve-file.ts';
 
 export interface DiskMarks extends Watermarks {
-  /** Below `hardBytes`. 0 means no reserve. */
+  /** Size of the reserve file for deletes. Less than `hardBytes`; 0 disables the reserves. */
   readonly reserveBytes: number;
 }
 
 export interface DiskMonitorOptions {
   readonly marks: DiskMarks;
-  /** Free bytes for this user. By default those of the disk that holds the path. */
+  /** Measures the bytes available to this user. Defaults to the data directory's disk. */
   readonly freeBytes?: () => Promise<number>;
   /** Called if the disk cannot be measured. The level then stays as it was. */
   readonly onFailed: (error: Error) => void;
 }
 
-/** Between these bounds, the disk is measured again before the fastest writer could fill it. */
+/** Bounds of the poll interval, which adapts to how soon the fastest writer could fill the disk. */
 const MIN_POLL_MS = 50;
 const MAX_POLL_MS = 500;
 const MAX_WRITTEN_BYTES_PER_MS = 1024 * 1024;
-/** A few write buffers of LevelDB, by which the free space changes at once. */
+/** Minimum headroom: a few LevelDB write buffers, since free space can jump by that much. */
 const MIN_HEADROOM_BYTES = 64 * 1024 * 1024;
-/** In multiples of `reserveBytes`. */
+/** Size of the startup reserve, in multiples of `reserveBytes`. */
 const START_RESERVE_FACTOR = 2;
 
-/** Takes a first measurement before it resolves. */
+/** Starts a disk monitor, and resolves after its first measurement. */
 export async function openDiskMonitor(
   path: string,
   options: DiskMonitorOptions,
@@ -48,7 +48,7 @@ export async function openDiskMonitor(
 export class DiskMonitor {
   /** Space that does not count as free, because it is needed even if no client writes any more. */
   neededBytes = (): number => 0;
-  /** As `df` shows it. `undefined` until it could be measured. */
+  /** Free bytes as `df` reports them. `undefined` until the first successful measurement. */
   measuredBytes: number | undefined;
   readonly #options: DiskMonitorOptions;
   readonly #freeBytes: () => Promise<number>;
@@ -97,7 +97,7 @@ export class DiskMonitor {
     this.#schedule();
   }
 
-  /** Keeps the reserve files. */
+  /** Stops polling. The reserve files stay on disk. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);

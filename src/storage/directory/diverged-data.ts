@@ -59,8 +59,8 @@ export class DivergedData {
   }
 
   /**
-   * The state moves last, so a crash leaves nothing half kept. One history is kept at a time, which
-   * bounds the disk space: a further state is treated like a damaged one.
+   * Saves the data in `diverged/`. The state moves last, so a crash cannot leave a partial copy. To
+   * bound disk use only one history is kept; a second diverged state is treated as damaged.
    */
   setAside(done: (error: Error | undefined) => void): void {
     const state = join(this.#folder, 'state');

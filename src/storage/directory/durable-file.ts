@@ -32,8 +32,8 @@ export function writeDurableFile(path: string, text: string): void {
 }
 
 /**
- * Atomic unless the power fails; then the file may contain anything. Only for files that the replica
- * can do without. Does not wait for the disk.
+ * Replaces a file by rename, without fsync. After a power failure it may contain anything, so use
+ * this only for files that the replica can do without.
  */
 export function writeWholeFile(path: string, text: string): void {
   const temporary = `${path}.tmp`;
@@ -41,7 +41,7 @@ export function writeWholeFile(path: string, text: string): void {
   renameSync(temporary, path);
 }
 
-/** `undefined` if there is no such file. One that the disk cannot read is empty, and so damaged. */
+/** Returns `undefined` for a missing file, and '' on a media error so that it counts as damaged. */
 export function readFileIfThere(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
@@ -52,10 +52,7 @@ export function readFileIfThere(path: string): string | undefined {
   }
 }
 
-/**
- * Also creates missing parent directories. All of their names survive a power failure once this
- * returns.
- */
+/** Creates a directory and any missing parents, and fsyncs their directory entries. */
 export function makeDurableDirectory(path: string, sync = syncDirectory): void {
   const highest = mkdirSync(path, { recursive: true, mode: OWNER_ONLY_DIRECTORY });
   if (highest === undefined) return;
@@ -65,7 +62,7 @@ export function makeDurableDirectory(path: string, sync = syncDirectory): void {
   sync(end);
 }
 
-/** Makes the names in the directory durable. */
+/** Fsyncs a directory, which makes its entries durable. */
 export function syncDirectory(path: string): void {
   const directory = openSync(path, 'r');
   try {

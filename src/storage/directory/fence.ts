@@ -10,12 +10,12 @@ import { OtherFormatError, StorageError } from '../database/storage-error.ts';
 
 const FILE = 'fenced.json';
 
-/** Replaces an earlier fence. Durable once it returns. Throws if the disk fails. */
+/** Durably writes `fenced.json`, replacing any earlier one. Throws if the disk fails. */
 export function writeFence(root: string, fence: Fence): void {
   writeDurableFile(join(root, FILE), fenceText(fence));
 }
 
-/** `damaged`: the file exists but cannot be read. The directory counts as fenced all the same. */
+/** Reads `fenced.json`. Returns `damaged` if it is unreadable, which still counts as fenced. */
 export function readFence(root: string): Fence | 'damaged' | undefined {
   const path = join(root, FILE);
   const text = readFileIfThere(path);

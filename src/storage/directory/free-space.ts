@@ -28,7 +28,7 @@ export interface FreeSpaceSources {
 
 const DF_MS = 5_000;
 const BYTES_PER_KIB = 1024;
-/** The device, whose name may contain spaces, then total size, used and available. */
+/** Captures the total size in a line of `df` output. The device name may contain spaces. */
 const DF_SIZE = /\s(\d+)\s+\d+\s+-?\d+\s+(?:\d+%|-)\s/;
 
 const countsSchema = z.object({

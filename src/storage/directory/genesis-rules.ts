@@ -6,11 +6,11 @@ import { type Membership, memberOf } from '../../paxos/membership.ts';
 import { type DirectoryIdentity, genesisText } from './directory-files.ts';
 
 export type GenesisStored =
-  /** Durable. Also returned if the same record was stored before. */
+  /** The genesis is durable. Also returned if the same one was stored before. */
   | { readonly type: 'stored'; readonly genesis: Membership }
   | { readonly type: 'refused'; readonly genesis: Membership; readonly reason: string };
 
-/** Judges an offered genesis. The caller makes it durable if it is the first one. */
+/** Accepts or refuses an offered genesis. The caller persists it if it is the first one. */
 export function judgeGenesis(
   offered: Membership,
   stored: Membership | undefined,

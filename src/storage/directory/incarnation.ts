@@ -1,5 +1,5 @@
 /**
- * Draws the identity of a new data directory, and starts the next incarnation of a suspect replica.
+ * Generates the identity of a new data directory, and starts a suspect replica's next incarnation.
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -22,8 +22,8 @@ const INCARNATION_BYTES = 16;
 const END_OF_KEYS = Buffer.of(0xff);
 
 /**
- * For a new directory. If there are records but no identity, the identity was lost and the
- * directory is refused.
+ * Generates and stores the identity of a new directory. Refuses a directory that already has
+ * records, because its identity must have been lost.
  */
 export async function drawIdentity(
   root: string,
@@ -71,7 +71,7 @@ function isEmpty(database: Database): Promise<boolean> {
  */
 export const NEXT_INCARNATION_FILE = 'next-incarnation.json';
 
-/** Durable once it returns. */
+/** Durably writes `next-incarnation.json`. */
 export function writeNextIncarnation(
   root: string,
   incarnation: Incarnation,
@@ -83,7 +83,7 @@ export function writeNextIncarnation(
   );
 }
 
-/** Call it when both databases are empty. Durable once it returns. */
+/** Durably switches the directory to a new incarnation. Both databases must be empty. */
 export function beginIncarnation(
   root: string,
   identity: DirectoryIdentity,

@@ -4,7 +4,7 @@ import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { StorageError } from '../database/storage-error.ts';
 
-/** The paths cannot be opened if standard input is a socket, as under Node or systemd. */
+/** Names for stdin. They are never opened: that fails if it is a socket (Node, systemd). */
 const STANDARD_INPUT = new Set(['-', '/dev/stdin', '/dev/fd/0']);
 const GZIP = Buffer.of(0x1f, 0x8b);
 
@@ -12,7 +12,7 @@ export function isStandardInput(path: string): boolean {
   return STANDARD_INPUT.has(path);
 }
 
-/** Reads it once, and unpacks it if it begins as gzip does. Throws a `StorageError`. */
+/** Streams the input once, decompressing it if it is gzipped. Throws a `StorageError`. */
 export async function* inputStream(path: string): AsyncGenerator<Buffer, void, undefined> {
   const name = isStandardInput(path) ? 'standard input' : path;
   if (isStandardInput(path) && process.stdin.isTTY) {
@@ -32,7 +32,7 @@ export async function* inputStream(path: string): AsyncGenerator<Buffer, void, u
   }
 }
 
-/** Unpacks it if it begins as gzip does. The codes of zlib's errors begin with `Z_`. */
+/** Decompresses the stream if it has gzip's magic bytes. zlib's error codes begin with `Z_`. */
 export async function* unpacked(
   source: AsyncIterator<Buffer>,
 ): AsyncGenerator<Buffer, void, undefined> {
@@ -47,6 +47,6 @@ export async function* unpacked(
     if (start.length > 0) yield start;
     yield* { [Symbol.asyncIterator]: () => source };
   }
-  // An error also ends the loop over the last stream.
+  // The callback can ignore errors, because iterating over the gunzip stream throws them too.
   yield* start.indexOf(GZIP) === 0 ? pipeline(all, createGunzip(), () => undefined) : all();
 }

@@ -48,7 +48,7 @@ export function encodeMembership(membership: Membership): Buffer {
   return Buffer.from(JSON.stringify(orderedMembership(membership)));
 }
 
-/** Returns a description of the problem if it is not a valid membership. */
+/** Parses a stored membership. Returns a validation error message if it is invalid. */
 export function decodeMembership(bytes: Buffer): Membership | string {
   const parsed = membershipSchema.safeParse(parseJson(bytes.toString()));
   if (!parsed.success) return z.prettifyError(parsed.error);

@@ -24,11 +24,11 @@ export interface NewClusterOptions {
   readonly dataDir: string;
   readonly replicaId: ReplicaId;
   readonly address: Address;
-  /** 32 random hexadecimal digits. */
+  /** The new cluster's id: 32 random hexadecimal digits. */
   readonly clusterId: string;
-  /** Higher than any epoch of the old cluster. */
+  /** The new cluster's epoch. Must be higher than any epoch of the old cluster. */
   readonly epoch: Epoch;
-  /** By the wall clock. */
+  /** Current wall-clock time, from which the first revision is derived. */
   readonly nowMs: number;
 }
 
@@ -48,7 +48,7 @@ export function refuseNonEmpty(dataDir: string, what: string): void {
   throw new StorageError(`${dataDir} is not empty: ${what}. Name another with --data-dir`);
 }
 
-/** Removes what `makeNewCluster` wrote before it failed. The mark goes last. */
+/** Cleans up after a failed `makeNewCluster`. Removes the `unfinished` marker last. */
 export function emptyAgain(dataDir: string): void {
   const names = readdirSync(dataDir).filter((name) => name !== MADE_BY_FILE_SYSTEM);
   for (const name of [...names.filter((one) => one !== UNFINISHED), UNFINISHED]) {

@@ -1,4 +1,4 @@
-/** The state of a new cluster while it is filled. It is an engine, wherever its items come from. */
+/** Builds the state of a new cluster. The result is always an engine, whatever the source. */
 import type { Database } from '../database/database.ts';
 import type { Engine } from '../engine/engine.ts';
 import { openEngine } from '../engine/open-engine.ts';
@@ -8,13 +8,13 @@ import type { PageEntry, State } from '../state/state.ts';
 export interface StateSource {
   /** All current items, system items too. */
   readonly items: AsyncIterable<readonly PageEntry[]> | Iterable<readonly PageEntry[]>;
-  /** Is read after the items. */
+  /** The source's meta record. Read only after `items` is exhausted. */
   readonly meta: StateMeta;
 }
 
 const FLUSH_BYTES = 8 * 1024 * 1024;
 
-/** The result is not flushed yet. */
+/** Imports the source into a new engine. The caller must do the final flush. */
 export async function fillState(
   database: Database,
   identity: StateIdentity,
@@ -35,7 +35,7 @@ export async function fillState(
   return engine;
 }
 
-/** Gives the engine another slot, revision or the like. No earlier revision can be read any more. */
+/** Replaces the engine's meta record (slot, revision, ...). Earlier revisions become unreadable. */
 export function continueWith(engine: Engine, meta: StateMeta): void {
   engine.endImport({ ...meta, oldestRevision: meta.revision });
 }

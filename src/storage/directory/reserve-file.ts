@@ -9,16 +9,16 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freeSpaceOf } from './free-space.ts';
 
-/** Released when the disk counts as full, so that deletes have space. */
+/** Reserve file that is released when the disk counts as full, so that deletes have space. */
 export const DELETE_RESERVE = 'reserve';
-/** Released only by a start, so that whatever has filled the disk cannot have taken this too. */
+/** Reserve file for startup. Kept on a full disk, so whatever filled it cannot take this too. */
 export const START_RESERVE = 'start-reserve';
 
-/** LevelDB opens a database by turning its journals, at most two of 16 MiB, into tables. */
+/** Space needed at startup, when LevelDB turns up to two 16 MiB journals into tables. */
 const START_BYTES = 32 * 1024 * 1024;
 const OWNER_ONLY = 0o600;
 const PIECE_BYTES = 1024 * 1024;
-/** Enough to recognise a reserve of zeros, which earlier versions wrote. */
+/** Bytes to sample to detect a zero-filled reserve file, which earlier versions wrote. */
 const SAMPLE_BYTES = 64;
 
 const fillAtRandom = promisify<Uint8Array, Uint8Array>(randomFill);
@@ -27,7 +27,7 @@ const fillAtRandom = promisify<Uint8Array, Uint8Array>(randomFill);
 export async function releaseReservesForStart(root: string): Promise<boolean> {
   const paths = [DELETE_RESERVE, START_RESERVE].map((name) => join(root, name)).filter(existsSync);
   if (paths.length === 0) return false;
-  // The disk monitor reports a disk that cannot be measured.
+  // Ignore a failed `statfs` here; the disk monitor reports it.
   const freeBytes = await freeSpaceOf(root)().catch(() => Infinity);
   if (freeBytes >= START_BYTES) return false;
   for (const path of paths) await rm(path, { force: true });
@@ -35,7 +35,7 @@ export async function releaseReservesForStart(root: string): Promise<boolean> {
 }
 
 export class ReserveFile {
-  /** Its size on the disk. */
+  /** Current size of the reserve file. */
   bytes = 0;
   readonly #path: string;
 
@@ -43,7 +43,7 @@ export class ReserveFile {
     this.#path = join(root, name);
   }
 
-  /** Takes over the file of an earlier process. */
+  /** Reuses the reserve file that an earlier process left, unless it is zero-filled. */
   async adopt(): Promise<void> {
     if (await isOfZeros(this.#path)) await rm(this.#path);
     this.bytes = await sizeOf(this.#path);
@@ -82,7 +82,7 @@ async function sizeOf(path: string): Promise<number> {
   }
 }
 
-/** Looks only at the start of the file. False if there is none. */
+/** Whether the file's first bytes are all zeros. False if it is missing or empty. */
 async function isOfZeros(path: string): Promise<boolean> {
   if ((await sizeOf(path)) === 0) return false;
   const file = await open(path, 'r');

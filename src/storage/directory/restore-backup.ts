@@ -13,13 +13,13 @@ import {
 import { fillState } from './new-state.ts';
 
 export interface RestoreOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs'> {
-  /** As `inputStream` takes it. */
+  /** Path of the backup, or `-` for standard input. May be gzipped. */
   readonly file: string;
 }
 
 export interface CheckedBackup {
   readonly head: BackupHead;
-  /** How many keys of clients there are. */
+  /** Number of client keys in the backup. */
   readonly keys: number;
 }
 
@@ -43,7 +43,7 @@ export async function restoreBackup({
   let isBegun = false;
   try {
     const { content, head } = await openBackup(stream);
-    // A pipe may have been silent for long.
+    // Check the directory again, because reading from a pipe may have blocked for a long time.
     refuseNonEmpty(dataDir, NEEDS_EMPTY);
     const place = { ...options, epoch: head.epoch + 1, nowMs: Date.now() };
     const made = await makeNewCluster(place, (database, identity) => {
@@ -52,7 +52,7 @@ export async function restoreBackup({
     });
     return { ...made, head, keys: content.keys };
   } catch (error) {
-    // Until it is locked, the directory may be that of another process.
+    // Clean up only if we locked the directory. Before that, it may belong to another process.
     if (isBegun) emptyAgain(dataDir);
     if (isBegun && isNew) rmdirSync(dataDir);
     throw error;
@@ -61,7 +61,7 @@ export async function restoreBackup({
   }
 }
 
-/** Reads all of it. Rejects with a `StorageError` if anything is wrong or missing. */
+/** Verifies a whole backup. Rejects with a `StorageError` if it is damaged or incomplete. */
 export async function checkBackup(stream: AsyncGenerator<Buffer, void>): Promise<CheckedBackup> {
   try {
     const { content, head } = await openBackup(stream);

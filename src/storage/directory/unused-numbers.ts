@@ -1,7 +1,7 @@
 /**
- * Where numbers continue when part of a cluster's past is lost. Clients still hold revisions and
- * lease ids from that part, and must never meet them again with another meaning. Fencing tokens,
- * places in a lock's queue and the numbers of access tokens are revisions.
+ * Picks safe revisions and lease ids after part of a cluster's history is lost. Clients still hold
+ * numbers from the lost part, so those must never be reused. Fencing tokens, positions in a lock's
+ * queue and the numbers of access tokens are all revisions.
  */
 import { ByteWriter, countLength } from '../../kv/bytes.ts';
 import type { Key } from '../../kv/key.ts';
@@ -19,13 +19,13 @@ import { continueWith } from './new-state.ts';
 /** More revisions than the old cluster can have made unseen: 200,000 s at 5,000 writes a second. */
 export const REVISION_GAP = 1_000_000_000;
 
-/** From here, microseconds have 15 digits until 2051, and stay below 2^53 until 2305. */
+/** Zero point of clock-based revisions. They fit 15 digits until 2051, and 2^53 until 2305. */
 const ORIGIN_MS = Date.UTC(2020, 0, 1);
 const REVISIONS_PER_MS = 1_000;
 
 export interface FirstRevision {
   readonly revision: number;
-  /** The clock is wrong, or was at an earlier restore. Numbers are then only unlikely to repeat. */
+  /** The clock is wrong, or was at an earlier restore, so reuse is unlikely but not ruled out. */
   readonly isClockBehind: boolean;
 }
 
@@ -42,8 +42,8 @@ export function firstRevision(known: number, nowMs: number): FirstRevision {
 }
 
 /**
- * Lets revisions and lease ids continue above `revision`. Each lease costs a
- * revision, so no id that a store chose is above its revision.
+ * Makes revisions and lease ids continue above `revision`. Each lease consumes a revision, so no
+ * generated lease id exceeds its store's revision.
  */
 export function skipNumbers(engine: Engine, revision: number): void {
   replaceItem(engine, metaAt(engine.meta, revision), LEASE_COUNTERS, (before) => {
@@ -62,7 +62,7 @@ export function compactAll(engine: Engine): void {
   // A compaction keeps the change of its own revision, and a new cluster has no such change.
   const revision = meta.revision - 1;
   const writes = new Map(waiting?.writes);
-  // An earlier compaction that waits for the next revision would replace this one.
+  // Drop any deferred compaction, which would overwrite this one at the next revision.
   writes.delete(COMPACTION_KEY);
   const rest = waiting === undefined ? meta : { ...meta, waiting: { ...waiting, writes } };
   const writer = new ByteWriter(countLength(revision));

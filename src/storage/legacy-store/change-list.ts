@@ -42,7 +42,7 @@ export interface Change {
   /** The revision of the superseded item, if it has a record of its own (long-items.ts). */
   readonly longItem: number | undefined;
   readonly isDeleted: boolean;
-  /** Deleted because it expired. */
+  /** Whether the key was deleted because it expired. */
   readonly isExpired: boolean;
 }
 
@@ -62,7 +62,7 @@ const SYSTEM = 4;
 const EXPIRES = 8;
 const LONG = 16;
 
-/** Each list ends with the change that brings it to `listBytes`. */
+/** Encodes the changes as list records, starting a new list once one reaches `listBytes`. */
 export function* changeListWrites(
   { changes, timeMs }: ChangeList,
   listBytes: number,
@@ -92,7 +92,7 @@ function bytesOf({ key, longItem }: Change): number {
   return CHANGE_BYTES + unprefixed(key).length + (longItem === undefined ? 0 : UINT64_BYTES);
 }
 
-/** `length`: total size of the changes. */
+/** Encodes one change list. `length` is the total encoded size of the changes. */
 function encode(changes: readonly Change[], timeMs: number, length: number): Buffer {
   const bytes = Buffer.allocUnsafe(TIME_BYTES + length);
   let at = bytes.writeDoubleBE(timeMs, 0);
@@ -148,7 +148,7 @@ export class OpenList {
     return { revision: readUint64(this.#content, at), superseded: supersededAt(this.#content, at) };
   }
 
-  /** The keys of all records of the items that these changes superseded. Does not affect `take`. */
+  /** Database keys of the items that these changes superseded. Does not advance `take`. */
   *supersededKeys(from: number, to: number): Generator<Buffer> {
     const bytes = this.#content;
     for (let at = from, end = at; at < to; at = end) {

@@ -162,7 +162,7 @@ class ChangeReader {
     return true;
   }
 
-  /** `undefined` if the item is history that must be searched for. */
+  /** Resolves a change by point lookups. Returns `undefined` if its item needs a history scan. */
   #changed(change: Change): ChangedItem | undefined {
     if (change.isDeleted) return this.#resultOf(change, undefined);
     const item = this.#layered(change) ?? this.#storedOf(change);
@@ -186,8 +186,8 @@ class ChangeReader {
   }
 
   /**
-   * Looks at the key's current record, or at the history record if it is known which one holds the
-   * item now.
+   * Looks up the change's item in its history record if that is known, or else in the key's current
+   * record.
    */
   #storedOf(change: Change): Item | undefined {
     const { key, revision } = change;
@@ -239,7 +239,7 @@ class ChangeReader {
     this.#done(undefined, { type: 'compacted', oldestRevision });
   }
 
-  /** A long item that a layer holds may be deleted from the history before it is read. */
+  /** Reports `compacted` if the history was pruned mid-read, which can remove a long item. */
   #failUnlessCompacted(error: StorageError): void {
     if (this.#query.after < this.#source().oldestRevision) this.#compacted();
     else this.#fail(error);
@@ -250,7 +250,7 @@ class ChangeReader {
   }
 }
 
-/** Throws a `DamagedStateError`. */
+/** Decodes change lists and appends their changes to `listed`. Throws a `DamagedStateError`. */
 function decodeAll(entries: readonly Entry[], listed: Change[]): void {
   for (const [recordKey, value] of entries) {
     const list = new OpenList(recordKey, value);
@@ -258,7 +258,7 @@ function decodeAll(entries: readonly Entry[], listed: Change[]): void {
   }
 }
 
-/** Throws a `DamagedStateError`. */
+/** Verifies and decodes an item record. Throws a `DamagedStateError`. */
 function itemOf([, value]: Entry, key: Key): Item {
   checkItem(currentKey(key), key, value);
   return decodeValue(value);

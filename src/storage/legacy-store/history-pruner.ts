@@ -24,7 +24,7 @@ export interface HistoryNow {
 }
 
 export interface Deletions {
-  /** Generated while they are consumed, because there may be many. */
+  /** The deletes, generated lazily because there may be many. */
   readonly writes: Iterable<DatabaseWrite>;
   /** Reads at lower revisions would miss deleted items. 0 if nothing was ever deleted. */
   readonly oldestRevision: number;
@@ -65,18 +65,18 @@ export class HistoryPruner {
     this.#deletedUpTo = oldestRevision;
   }
 
-  /** Call it once, after the first `load`, with the state as it was found. */
+  /** Starts age tracking from the state as opened. Call it once, after the first `load`. */
   begin({ historyBytes, revision, timeMs }: Omit<HistoryNow, 'compactedRevision'>): void {
     this.#ages.add(this.#open[0]?.timeMs ?? timeMs, revision, historyBytes);
   }
 
-  /** Changes up to the result are deleted, or have used up half of a limit. */
+  /** The revision up to which changes are deleted or halfway to a retention limit. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.#deletedUpTo, this.#ages.agingUpTo(nowMs), byNumber);
   }
 
-  /** A list was written, whose changes superseded so many bytes. */
+  /** Registers a new change list, whose changes superseded `bytes` bytes. */
   hasMore({ revision, timeMs }: Pick<HistoryNow, 'revision' | 'timeMs'>, bytes: number): void {
     this.#mayHaveMore = true;
     this.#ages.add(timeMs, revision, bytes);
@@ -122,7 +122,7 @@ export class HistoryPruner {
     return { writes: deletionsOf(parts), oldestRevision: this.#deletedUpTo, bytes };
   }
 
-  /** `freed`: bytes of history that this flush already deletes. */
+  /** Whether a change may be pruned. `freed`: bytes of history this flush already deletes. */
   #isDue(
     { lastRevision, timeMs }: OpenList,
     change: number,
@@ -130,8 +130,8 @@ export class HistoryPruner {
     freed: number,
   ): boolean {
     const { historyBytes, historyMs, historyRevisions } = this.#limits;
-    // etcd's Go client resumes a watch with the last revision that it was told, not after it. While
-    // nothing changes there is no newer one to tell, so a revision ages only from the next one on.
+    // etcd's Go client resumes a watch at the last revision it saw, not after it. An idle store has
+    // no newer one to report, so a revision starts to age only once the next one exists.
     const isSpared = change === lastRevision && now.historyBytes - freed <= SMALL_HISTORY_BYTES;
     const sinceMs = isSpared ? (this.#open[1]?.timeMs ?? now.timeMs) : timeMs;
     if (now.timeMs - sinceMs > historyMs) return true;

@@ -1,6 +1,6 @@
 /**
- * Caches the items used last, up to a total size. Also remembers keys that do not exist. When half
- * of the size has been filled, whatever was not used meanwhile is dropped.
+ * An approximate LRU cache of items and of missing keys, bounded in bytes. It has two generations:
+ * when the young one fills half of the capacity, the old one is evicted.
  */
 import type { Key } from '../../kv/key.ts';
 import { asBuffer } from '../database/bytes.ts';
@@ -8,12 +8,12 @@ import type { Digest } from '../state/content-sum.ts';
 import { type Held, heldOf } from './state-layer.ts';
 
 interface Cached {
-  /** A byte string, because a short buffer may keep a much larger one alive. */
+  /** The record as a byte string, because a small `Buffer` may keep a much larger one alive. */
   readonly text: string | undefined;
   readonly digest: Digest | undefined;
 }
 
-/** The entry of a map, its objects, and the headers of its strings. */
+/** Estimated heap overhead per cached item: map entry, objects and string headers. */
 const OVERHEAD_BYTES = 200;
 
 export class ItemCache {

@@ -26,9 +26,9 @@ import type { ReadableDatabase } from '../database/scans.ts';
 import { readWhole } from './whole-items.ts';
 
 export interface ReadRange {
-  /** Inclusive. */
+  /** Start of the key range, inclusive. */
   readonly start: Key;
-  /** Exclusive; `undefined`: the end of all keys. */
+  /** End of the key range, exclusive. `undefined` means no upper bound. */
   readonly end: Key | undefined;
   readonly revision: number;
 }
@@ -38,9 +38,9 @@ export type TakeItem = (key: Key, item: Item, value: Uint8Array) => boolean;
 
 export type ReadDone = (error: Error | undefined, outcome: 'read' | 'compacted') => void;
 
-/** How many keys of the layers one step looks at. */
+/** Maximum keys that one read step takes from the in-memory layers. */
 const MAX_STEP_KEYS = 2_000;
-/** How many records one step reads: at most, and at least if only a few items are wanted. */
+/** Upper and lower bounds on the records that one read step scans. */
 const MAX_STEP_RECORDS = 1000;
 const MIN_STEP_RECORDS = 32;
 const MAX_STEP_BYTES = 1024 * 1024;
@@ -104,7 +104,7 @@ class ItemReader {
     });
   }
 
-  /** About as many records as the expected items need, and no long values of older history. */
+  /** Sizes the next scan for the items still expected, and skips outdated long values. */
   #extent(): Pick<ScanRange, 'limit' | 'isWanted'> {
     const { revision } = this.#range;
     const recordsPerItem = (this.#scanned + 1) / (this.#taken + 1);
@@ -189,8 +189,8 @@ class ItemReader {
   }
 
   /**
-   * A superseded item in the database is older than any in the layers; the current one there may
-   * not be.
+   * Picks the key's record at the revision. A superseded record in the database wins, being older
+   * than any in the layers; the database's current record may be overridden by a layer.
    */
   #valueAt(
     key: Key,

@@ -61,7 +61,7 @@ export function readKeyHistory(
   });
 }
 
-/** Newest first. */
+/** The key's versions in the in-memory layers, newest first. */
 function layeredVersions(
   database: ReadableDatabase,
   layers: readonly StateLayer[],
@@ -82,8 +82,8 @@ function layeredVersions(
 }
 
 /**
- * The entries are sorted, newest first. Ends where the history may be deleted by now. Throws a
- * `DamagedStateError`.
+ * Decodes a key's versions from entries sorted newest first. Stops where the history may already be
+ * pruned. Throws a `DamagedStateError`.
  */
 function versionsIn(
   entries: readonly Entry[],

@@ -1,4 +1,4 @@
-/** The current items among the records of an old state. */
+/** Extracts the current items from the records of a legacy store. */
 import type { Database, Entry } from '../database/database.ts';
 import { bytesAfter } from '../database/scans.ts';
 import { caught, StorageError } from '../database/storage-error.ts';

@@ -13,7 +13,7 @@ import type { SizeCount } from './state-size.ts';
 
 export class LegacyScrub implements ScrubPass {
   readonly #view: StateView;
-  /** The first pass also counts the keys. */
+  /** Counts the keys. Present only in the first scrub pass. */
   readonly #count: SizeCount | undefined;
   readonly #sum = new ContentSum();
   #after: Uint8Array | undefined;

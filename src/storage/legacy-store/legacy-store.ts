@@ -49,7 +49,7 @@ import { type ReadableDatabase, type WatchScan, watchedScans } from '../database
 
 export interface StateLimits {
   readonly cacheBytes: number;
-  /** How many changes one flush removes from the history. More if it adds more itself. */
+  /** Changes that one flush may prune from the history. Raised for a flush that adds many. */
   readonly historyDeletions: number;
   readonly changeListBytes: number;
   /**
@@ -57,7 +57,7 @@ export interface StateLimits {
    * with others.
    */
   readonly joinedWrites: number;
-  /** Items whose record has at least this size get a second one (long-items.ts). */
+  /** Record size from which an item is split into two records (long-items.ts). */
   readonly longBytes: () => number;
 }
 
@@ -67,7 +67,7 @@ export interface StateWork {
   readonly mover: LongItemMover;
 }
 
-/** For a layer that only short slots write to. */
+/** Options for a layer written only by short slots, which update the cache as they apply. */
 const CACHED = { isCached: true } as const;
 
 /** Collects the writes of a slot, and the content sum that includes them. */
@@ -81,7 +81,7 @@ export class LegacyStore extends StateReader implements State {
   readonly recordBytes = (): number => 0;
   readonly flushFactor = 1;
   readonly #database: Database;
-  /** The same database, for readers who need whole items. */
+  /** A view of the database that reassembles long items. */
   readonly #whole: ReadableDatabase;
   readonly #identity: StateIdentity;
   readonly #limits: StateLimits;
@@ -89,7 +89,7 @@ export class LegacyStore extends StateReader implements State {
   readonly #cache: ItemCache;
   readonly #mover: LongItemMover;
   readonly #size: StateSize;
-  /** Oldest first. There is always at least one. */
+  /** Layers waiting for the next flush, oldest first. There is always at least one. */
   #pending: readonly StateLayer[];
   #inFlight: readonly StateLayer[] = [];
   /** Whether a long slot is being applied, which has read items that no layer has yet. */
@@ -136,7 +136,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#durable?.appliedUpTo ?? 0;
   }
 
-  /** As last written, or `undefined` if nothing was. */
+  /** The meta record as last flushed, or `undefined` if there is none yet. */
   get durableMeta(): StateMeta | undefined {
     return this.#durable;
   }
@@ -159,7 +159,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta.ballot;
   }
 
-  /** For the slot after `appliedUpTo`. */
+  /** Membership and first slot of the epoch that the next slot belongs to. */
   get epoch(): Pick<StateMeta, 'membership' | 'epochFrom'> {
     return this.#meta;
   }
@@ -180,7 +180,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#compactedRevision;
   }
 
-  /** `undefined` until the state has been counted. */
+  /** Key count and byte size, or `undefined` until the first scrub has counted them. */
   get size(): Size | undefined {
     const size = this.countedSize;
     return size && { keys: size.keys, bytes: size.bytes };
@@ -195,7 +195,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta.historyBytes;
   }
 
-  /** Changes up to this revision are gone, or have used up half of a limit of the history. */
+  /** The revision up to which changes are discarded or halfway to a retention limit. */
   agingRevision(nowMs: number): number {
     return Math.max(this.#history.agingUpTo(nowMs, this.revision), this.#compactedRevision - 1);
   }
@@ -205,7 +205,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#pending.reduce((bytes, layer) => bytes + layer.bytes, 0);
   }
 
-  /** Whether flushes are needed although nothing was applied. */
+  /** Whether background work needs more flushes even if no slot is applied. */
   get hasPendingWork(): boolean {
     return this.#durable !== undefined && this.#mover.isActive;
   }
@@ -214,7 +214,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#state === 'flushing';
   }
 
-  /** Synchronous. Throws a `DamagedRecordError` instead of returning a wrong item. */
+  /** Reads an item synchronously. Throws a `DamagedRecordError` rather than return a wrong one. */
   item(key: Key): Item | undefined {
     const held = this.#held(key);
     const { stored, whole } = held;
@@ -287,8 +287,8 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * What the keys of the writes hold before the slot, in the same order, if the slot fits into one
-   * turn of the event loop. Even a few keys may have values that take long to hash.
+   * Returns what each written key holds before the slot, in write order, or `undefined` if the slot
+   * needs more than one event loop turn. Even a few keys may have values that are slow to hash.
    */
   #heldIfShort(revisions: readonly RevisionWrites[]): readonly Held[] | undefined {
     const count = revisions.reduce((sum, { writes }) => sum + writes.length, 0);
@@ -319,7 +319,7 @@ export class LegacyStore extends StateReader implements State {
   openView(watchScan?: WatchScan): StateView | undefined {
     const durable = this.#durable;
     if (durable === undefined) return undefined;
-    // Leaves out what the current flush deletes.
+    // Exclude from the view the history that the current flush deletes.
     const { oldestRevision } = this.#meta;
     const historyBytes = durable.historyBytes - this.#freedInFlight;
     const meta = { ...durable, oldestRevision, historyBytes };
@@ -328,7 +328,7 @@ export class LegacyStore extends StateReader implements State {
     return new RevisionView({ database, identity: this.#identity, meta, onClosed });
   }
 
-  /** Deletes no history until the returned function is called. */
+  /** Pins the history until the returned function is called. */
   keepHistory(): () => void {
     return this.#history.keepAbove(this.#meta.oldestRevision);
   }
@@ -338,7 +338,7 @@ export class LegacyStore extends StateReader implements State {
     return view === undefined ? undefined : new LegacyScrub(view, this.#size.beginCount());
   }
 
-  /** Only one flush at a time. Nothing may follow after an error. */
+  /** Makes the applied slots durable. Only one flush may run at a time, and none after an error. */
   flush(done: (error: Error | undefined) => void): void {
     assert(this.#state === 'ready', `a flush while the state is ${this.#state}`);
     this.#state = 'flushing';
@@ -382,8 +382,8 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * Items that get a second record, unless a pending layer replaces them. A long slot that is being
-   * applied may have read one of them, and would then keep a copy as history.
+   * Builds a layer that splits long items into two records, unless a pending layer replaces them.
+   * Skipped during a long slot, which may have read one of them and would keep a copy as history.
    */
   #moved(): { readonly layer: StateLayer; readonly position: DatabaseWrite } | undefined {
     const found = this.#isDrafting ? undefined : this.#mover.take();
@@ -451,7 +451,7 @@ export class LegacyStore extends StateReader implements State {
   *#cacheSteps(layers: readonly StateLayer[]): Pausable<void> {
     for (const layer of layers.filter(({ isCached }) => !isCached)) {
       for (const [key, { current }] of layer.current()) {
-        // A short slot may have put a newer item there.
+        // Skip keys with pending writes: a short slot may have cached a newer item.
         if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);
         yield current.stored?.length ?? 0;
       }
@@ -459,13 +459,13 @@ export class LegacyStore extends StateReader implements State {
   }
 }
 
-/** Decodes it on first use. */
+/** Returns the held item, decoding it on first use. */
 function itemOf(held: Held): Item | undefined {
   if (held.item === undefined && held.whole !== undefined) held.item = decodeValue(held.whole);
   return held.item;
 }
 
-/** Returns how many bytes of records it processed. */
+/** Adds a write to the slot's layer. Returns the number of record bytes processed. */
 function putInto(
   { layer, sum }: SlotChanges,
   write: Write,
@@ -488,7 +488,7 @@ function heldIn(layers: readonly StateLayer[], key: Key): Held | undefined {
   return undefined;
 }
 
-/** Generated while they are consumed. */
+/** Lazily yields all database writes of one flush. */
 function* allWrites(
   layers: readonly StateLayer[],
   lists: Iterable<DatabaseWrite>,

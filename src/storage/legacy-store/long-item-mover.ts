@@ -1,9 +1,9 @@
 /**
- * Gives each long item that has only one record a second one (long-items.ts). Such items come from a
- * level of the cluster that did not know second records, or from a snapshot.
+ * Splits long items that are stored in one record into two (long-items.ts). Such items were written
+ * at an earlier cluster level, or came from a snapshot.
  *
- * After each flush it reads the next records, and the next flush writes what it found, together with
- * how far it has got. So it works in small steps and continues after a restart.
+ * After each flush the mover scans some records, and the next flush writes the split items together
+ * with the scan position. So it works in small steps and resumes after a restart.
  */
 import type { Key } from '../../kv/key.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
@@ -21,7 +21,7 @@ import {
 } from './state-records.ts';
 import { openRecord, sealRecord } from '../state/state-meta.ts';
 
-/** How much is read after one flush. */
+/** Maximum records and bytes that the mover scans after each flush. */
 const STEP_RECORDS = 1_000;
 const STEP_BYTES = 1024 * 1024;
 
@@ -33,13 +33,13 @@ export interface FoundItem {
 export class LongItemMover {
   readonly #database: Database;
   readonly #longBytes: () => number;
-  /** The last record that was looked at. At the end, `END_OF_SYSTEM`. */
+  /** Key of the last record scanned, or `END_OF_SYSTEM` once the scan is complete. */
   #after: Uint8Array;
   #found: { readonly items: readonly FoundItem[]; readonly upTo: Uint8Array } | undefined;
 
   /**
-   * `longBytes`: the size from which on items are long. No item is while it is infinite. Throws a
-   * `DamagedStateError` if the stored position is damaged.
+   * `longBytes` returns the record size from which an item is long; infinity disables splitting.
+   * Throws a `DamagedStateError` if the stored position is damaged.
    */
   constructor(database: Database, longBytes: () => number) {
     this.#database = database;
@@ -47,21 +47,21 @@ export class LongItemMover {
     this.#after = storedPosition(database) ?? FIRST_ITEM_KEY;
   }
 
-  /** Whether items may be left that have only one record. */
+  /** Whether long items may remain that still need splitting. */
   get isActive(): boolean {
     return this.#longBytes() !== Number.POSITIVE_INFINITY && !END_OF_SYSTEM.equals(this.#after);
   }
 
   /** Reads the next records. Call it while no flush is in progress. */
   load(done: (error: Error | undefined) => void): void {
-    // The flush has replaced what was read before it.
+    // Drop the previous scan's result, which the flush may have made stale.
     this.#found = undefined;
     if (!this.isActive) return done(undefined);
     const range = { lt: END_OF_SYSTEM, limit: STEP_RECORDS, maxBytes: STEP_BYTES };
     this.#database.scan({ gte: bytesAfter(this.#after), ...range }, (error, entries, more) => {
       if (error !== undefined) return done(error);
       const found = caught(() => longItemsIn(entries, this.#longBytes()));
-      // Whoever reads a damaged item reports it. The scrub reads all of them.
+      // Ignore damage here. It is reported when the item is read, at the latest by the scrub.
       const items = found instanceof StorageError ? [] : found;
       const [last] = entries.at(-1) ?? [];
       this.#found = { items, upTo: more && last !== undefined ? last : END_OF_SYSTEM };
@@ -70,8 +70,8 @@ export class LongItemMover {
   }
 
   /**
-   * What was read since the last flush. The next flush must write it, together with the position.
-   * `undefined` if there is nothing to do.
+   * Takes the long items found since the last flush, or `undefined` if there is nothing to do. The
+   * next flush must write them together with the scan position.
    */
   take(): { readonly items: readonly FoundItem[]; readonly position: DatabaseWrite } | undefined {
     const found = this.#found;
@@ -83,7 +83,7 @@ export class LongItemMover {
   }
 }
 
-/** Throws a `DamagedStateError`. */
+/** Finds the current long items that are not yet split. Throws a `DamagedStateError`. */
 function longItemsIn(entries: readonly Entry[], longBytes: number): readonly FoundItem[] {
   const found: FoundItem[] = [];
   for (const [recordKey, whole] of entries) {

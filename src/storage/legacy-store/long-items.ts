@@ -19,11 +19,11 @@ import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import { asBuffer, UINT32_BYTES, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import { type Digest, DIGEST_WORDS } from '../state/content-sum.ts';
 
-/** For shorter records, a second one costs more than the copies that it saves. */
+/** Minimum record size of a long item. Below it, a second record costs more than it saves. */
 export const LONG_RECORD_BYTES = 1024;
 
 const VALUE_TAG = 0x76;
-/** Follows the formats of a whole item (kv/item.ts). */
+/** Format byte of a long item's head. Numbered after the formats of whole items (kv/item.ts). */
 const HEAD_FORMAT = 3;
 const FORMAT_AT = UINT32_BYTES;
 const LENGTH_AT = FORMAT_AT + 1;
@@ -31,7 +31,7 @@ const DIGEST_AT = LENGTH_AT + UINT32_BYTES;
 const ITEM_AT = DIGEST_AT + DIGEST_WORDS * UINT32_BYTES;
 const NO_VALUE = new Uint8Array();
 
-/** Where the whole item is. `current` is the result of `currentKey`. */
+/** Database key of a long item's full record. `current` is the result of `currentKey`. */
 export function longItemKey(current: Uint8Array, revision: number): Buffer {
   const bytes = Buffer.allocUnsafe(1 + UINT64_BYTES + current.length);
   bytes[0] = VALUE_TAG;
@@ -39,10 +39,10 @@ export function longItemKey(current: Uint8Array, revision: number): Buffer {
   return bytes;
 }
 
-/** The range of all such records. */
+/** Database key range of the long items' full records. */
 export const LONG_ITEM_RANGE = { gte: Buffer.of(VALUE_TAG), lt: Buffer.of(VALUE_TAG + 1) } as const;
 
-/** The value of an item's record in the database, if the item is long. */
+/** Encodes and checksums a long item's head, which is stored in place of the item. */
 export function sealHead(current: Buffer, item: Item, length: number, digest: Digest): Buffer {
   const head = asBuffer(encodeItem({ ...item, value: NO_VALUE }, ITEM_AT));
   head[FORMAT_AT] = HEAD_FORMAT;
@@ -55,12 +55,12 @@ export function sealHead(current: Buffer, item: Item, length: number, digest: Di
   return head;
 }
 
-/** Only for the value of an item's record. */
+/** Whether a record is a long item's head. `stored` must be the value of an item record. */
 export function isHead(stored: Uint8Array): boolean {
   return stored[FORMAT_AT] === HEAD_FORMAT;
 }
 
-/** Size of the whole record of an item. `stored`: the value of the record of its key. */
+/** Size of an item's full record, given either that record or a long item's head. */
 export function wholeLength(stored: Uint8Array): number {
   return isHead(stored) ? asBuffer(stored).readUInt32BE(LENGTH_AT) : stored.length;
 }
@@ -75,12 +75,12 @@ export function revisionInHead(head: Uint8Array): number {
   return itemInHead(head).revision;
 }
 
-/** `stored`: the value of the record of an item's key. */
+/** An item's revision, given either its full record or a long item's head. */
 export function revisionOf(stored: Uint8Array): number {
   return isHead(stored) ? revisionInHead(stored) : decodeItem(stored.subarray(FORMAT_AT)).revision;
 }
 
-/** Whether this is the record whose head it is. `whole` is the value of a record of its own. */
+/** Whether `whole` is the full record that belongs to this long item's head. */
 export function isWholeOf(whole: Uint8Array, head: Uint8Array): boolean {
   if (!isHead(head)) return false;
   const item = asBuffer(head).subarray(ITEM_AT);

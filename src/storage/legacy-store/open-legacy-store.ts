@@ -1,4 +1,4 @@
-/** Opens the old state: finds out how far it is, and checks that it belongs to this replica. */
+/** Opens the legacy store: reads its applied slot, and checks that it belongs to this replica. */
 import type { Database } from '../database/database.ts';
 import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
 import {

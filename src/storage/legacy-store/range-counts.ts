@@ -1,6 +1,6 @@
 /**
- * Counts the keys of a range by reading them. A list in pages asks for the count of all keys that are
- * left with each page, so the last count of each list is kept, and only that page is read again.
+ * Counts the keys of a range by scanning it. A paginated list asks for the remaining count with
+ * each page, so the last count of each list is cached, and only the previous page is rescanned.
  */
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
@@ -12,7 +12,7 @@ const REMEMBERED_LISTS = 256;
 
 export class RangeCounts {
   readonly #source: () => StateSource;
-  /** By revision and end, oldest first. */
+  /** The last count of each list, keyed by revision and range end, in LRU order. */
   readonly #last = new Map<string, { readonly start: Key; readonly count: number }>();
 
   constructor(source: () => StateSource) {

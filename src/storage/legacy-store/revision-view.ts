@@ -32,12 +32,12 @@ import {
 import type { PartDone, StateView } from '../state/state-view.ts';
 import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
 
-/** How much is read in one step. */
+/** Maximum records and bytes per database scan. */
 const STEP_RECORDS = 1024;
 const STEP_BYTES = 1024 * 1024;
 /**
- * A step reads this much even if the part has less room. There may be many records to skip, and each
- * step is a scan of its own.
+ * Minimum bytes per scan, even if the result is nearly full. There may be many records to skip,
+ * which would otherwise take many tiny scans.
  */
 const MIN_STEP_BYTES = 16 * 1024;
 
@@ -90,7 +90,7 @@ export class RevisionView implements StateView {
     });
   }
 
-  /** Reads in progress are completed first. */
+  /** Unpins the history once the reads in progress have finished. */
   close(): void {
     if (this.#state === 'open') this.#state = 'closing';
     this.#releaseIfIdle();
@@ -103,7 +103,7 @@ export class RevisionView implements StateView {
   }
 
   #step(gte: Uint8Array, part: Part, done: PartDone): void {
-    // Much more would not fit into the part, and would have to be read again.
+    // Scan only about as much as still fits, because any excess would have to be read again.
     const maxBytes = Math.min(STEP_BYTES, Math.max(MIN_STEP_BYTES, part.maxBytes - part.bytes));
     const range = { gte, lt: END_OF_SYSTEM, limit: STEP_RECORDS, maxBytes };
     this.#parts.database.scan(range, (error, entries, more) => {
@@ -117,7 +117,7 @@ export class RevisionView implements StateView {
     });
   }
 
-  /** Returns false if the part is full. Throws a `DamagedStateError`. */
+  /** Adds a record if the view includes it. False if the part is full. Throws on damage. */
   #take([recordKey, value]: Entry, part: Part): boolean {
     const { oldestRevision } = this.#parts.meta;
     const listed = revisionOfList(recordKey);

@@ -1,5 +1,5 @@
 /**
- * Receives the snapshot of an old state. Its entries are the records themselves. The meta record is
+ * Receives the snapshot of a legacy store, whose entries are the raw records. The meta record is
  * written last, and without it the database is not a state.
  */
 import type { Database, DatabaseWrite, Entry, WriteDone } from '../database/database.ts';
@@ -23,7 +23,7 @@ import {
   PROGRESS_KEY,
 } from './state-records.ts';
 
-/** Throws a `StorageError`. */
+/** Reads the progress of an interrupted snapshot transfer, if any. Throws a `StorageError`. */
 export function progressOfRecords(database: Database): string | undefined {
   const stored = database.get(PROGRESS_KEY);
   return stored && openRecord(PROGRESS_KEY, stored, 'the progress').toString();

@@ -24,23 +24,23 @@ import type { ReadableDatabase } from '../database/scans.ts';
 
 /** An item, as it is stored. */
 export interface ItemRecord {
-  /** The value of the record of its key: the item, or the head of a long one (long-items.ts). */
+  /** The record stored under the key: the item, or the head of a long one (long-items.ts). */
   readonly stored: Uint8Array;
   /** The same as `stored`, or the whole long item. `undefined` if only its head was read. */
   readonly whole: Uint8Array | undefined;
 }
 
-/** What a key holds. All of it is `undefined` if the key does not exist. */
+/** A key's record in memory. All fields are `undefined` if the key does not exist. */
 export interface Held {
   readonly stored: Uint8Array | undefined;
   readonly whole: Uint8Array | undefined;
-  /** Decoded on first use. */
+  /** The decoded item, filled in on first use. */
   item: Item | undefined;
   /** What the item adds to the content sum. `undefined` if that is not known. */
   readonly digest: Digest | undefined;
 }
 
-/** What a key holds whose record has this value. */
+/** Wraps a stored record, or its absence, in a `Held`. */
 export function heldOf(stored: Uint8Array | undefined, digest?: Digest): Held {
   const whole = stored === undefined || isHead(stored) ? undefined : stored;
   return { stored, whole, item: undefined, digest };
@@ -55,7 +55,7 @@ export interface Superseded extends ItemRecord {
 interface KeyChange {
   readonly recordKey: Buffer;
   current: Held;
-  /** Ascending by revision. */
+  /** The key's earlier items, in revision order. */
   readonly superseded: Superseded[];
 }
 
@@ -65,7 +65,7 @@ const BLOCK_CHANGES = 256;
 
 export class StateLayer {
   readonly #changes = new Map<Key, KeyChange>();
-  /** Ascending by revision. */
+  /** All changes in this layer, in revision order. */
   readonly changes: Change[] = [];
   /** The lowest and the highest key of each `BLOCK_CHANGES` changes. */
   readonly #blocks: { first: Key; last: Key }[] = [];
@@ -73,7 +73,7 @@ export class StateLayer {
   bytes = 0;
   /** Size of the superseded items. */
   supersededBytes = 0;
-  /** By how much it changes the size of the state. */
+  /** Net change that this layer makes to the size of the state. */
   readonly growth: LegacySize = emptySize();
   /** Whether each item was put into the cache when it was written. */
   readonly isCached: boolean;
@@ -92,8 +92,8 @@ export class StateLayer {
   }
 
   /**
-   * `below`: what the key held before this layer. Encodes the item once, for all of its records.
-   * Updates the sum. Returns how many bytes of records it processed.
+   * Records a write and updates the content sum, encoding the item only once. `below` is what the
+   * key held before this layer. Returns the number of record bytes processed.
    */
   put(
     { isExpired = false, item, key }: Write,
@@ -137,7 +137,7 @@ export class StateLayer {
     return (before.whole?.length ?? 0) + (whole?.length ?? 0);
   }
 
-  /** Gives the current item, which has one record, a second one. Its content stays as it is. */
+  /** Splits a key's current long item into two records, without changing its content. */
   move(key: Key, whole: Uint8Array): void {
     const recordKey = currentKey(key);
     const item = decodeValue(whole);
@@ -147,7 +147,7 @@ export class StateLayer {
     this.#longItems.push({ key: longItemKey(recordKey, item.revision), value: whole });
   }
 
-  /** Ascending by revision. */
+  /** The layer's changes after this revision, in revision order. */
   changesAfter(revision: number): readonly Change[] {
     if ((this.changes[0]?.revision ?? 0) > revision) return this.changes.slice();
     const last = this.changes.findLastIndex((change) => change.revision <= revision);
@@ -242,7 +242,7 @@ export function heldAfter(
   return newest;
 }
 
-/** What readers of the state read from, as of the call. */
+/** The database, layers and revisions that a read sees at one moment. */
 export interface StateSource {
   readonly database: ReadableDatabase;
   readonly oldestRevision: number;
@@ -250,12 +250,13 @@ export interface StateSource {
   /** Revision up to which the database has everything. */
   readonly flushed: number;
   /**
-   * Oldest first. They may still grow, but only by revisions above any that can be asked for now.
+   * The in-memory layers, oldest first. They may still grow, but only by revisions above any that
+   * can be requested now.
    */
   readonly layers: readonly StateLayer[];
 }
 
-/** Oldest first. `flatMap` would take ten times as long for a revision of 100,000 keys. */
+/** Concatenates the layers' changes, oldest first. `flatMap` is 10x slower for 100,000 keys. */
 export function changesOf(layers: readonly StateLayer[], after = 0): readonly Change[] {
   const none: readonly Change[] = [];
   return none.concat(...layers.map((layer) => layer.changesAfter(after)));

@@ -99,8 +99,8 @@ export abstract class StateReader {
   }
 
   /**
-   * For changes after `flushedRevision`, calls `done` before it returns, unless there are
-   * thousands.
+   * Reads the changes after a revision. Completes synchronously if they are all newer than
+   * `flushedRevision`, unless there are thousands.
    */
   changes(query: ChangesQuery, done: ChangesDone): void {
     readChanges(this.#source, query, (error, changes) => {

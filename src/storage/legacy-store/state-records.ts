@@ -46,7 +46,7 @@ export interface ItemPlace {
   readonly supersededAt: number;
 }
 
-/** Higher than any other place. */
+/** Part number of the last change list of a revision that spans several. Sorts last. */
 export const LAST_PLACE = 0xffffffff;
 
 const HISTORY_TAG = 0x68;
@@ -76,8 +76,8 @@ export const END_OF_SYSTEM: Buffer = Buffer.of(SYSTEM_TAG + 1);
 export const END_OF_HISTORY: Buffer = Buffer.of(HISTORY_TAG + 1);
 
 /**
- * `place` numbers the lists of a revision whose changes take several. The last list has
- * `LAST_PLACE`.
+ * Database key of a change list. If a revision spans several lists, `place` numbers them, and the
+ * last one has `LAST_PLACE`.
  */
 export function historyListKey(revision: number, place?: number): Buffer {
   const bytes = Buffer.alloc(LIST_KEY_BYTES + (place === undefined ? 0 : UINT32_BYTES));
@@ -115,7 +115,7 @@ export function scanKey(key: Key, revision: number): Buffer {
   return bytes;
 }
 
-/** Throws a `DamagedStateError`. */
+/** Parses a record key into its key and superseding revision. Throws a `DamagedStateError`. */
 export function itemPlaceOf(recordKey: Uint8Array): ItemPlace {
   const bytes = asBuffer(recordKey);
   const end = bytes.indexOf(END_OF_KEY, 1);
@@ -133,14 +133,14 @@ export function itemPlaceOf(recordKey: Uint8Array): ItemPlace {
   throw new DamagedStateError(`an item of key ${JSON.stringify(key)}`, 'its key is damaged');
 }
 
-/** A quick look that verifies nothing. It says false in the rare case that it cannot tell. */
+/** Unverified check whether a record was superseded at or before `revision`. False if unsure. */
 export function isSupersededBy(recordKey: Uint8Array, revision: number): boolean {
   const revisionAt = recordKey.length - CHECK_BYTES - UINT64_BYTES;
   if (revisionAt < 0 || recordKey.at(-1) === CURRENT_MARK) return false;
   return readUint64(asBuffer(recordKey), revisionAt) <= revision;
 }
 
-/** The value of an item's records. `current` is the result of `currentKey`. */
+/** Encodes an item with its checksum. `current` is the result of `currentKey`. */
 export function sealItem(current: Buffer, item: Item): Buffer {
   const value = asBuffer(encodeItem(item, CHECK_BYTES));
   const keySum = crc32(current);
@@ -148,18 +148,18 @@ export function sealItem(current: Buffer, item: Item): Buffer {
   return value;
 }
 
-/** Only for a value that was made here or verified before. The item's bytes are a view of it. */
+/** Decodes an item without copying. The record must be freshly encoded or already verified. */
 export function decodeValue(value: Uint8Array): Item {
   return decodeItem(value.subarray(CHECK_BYTES));
 }
 
-/** Throws a `DamagedStateError` if the value does not belong to this key, or is only a head. */
+/** Throws a `DamagedStateError` if the checksum fails or the value is only a long item's head. */
 export function checkItem(current: Buffer, key: Key, value: Uint8Array): void {
   checkStored(current, key, value);
   if (isHead(value)) throw new DamagedStateError(nameOfItem(key), 'its value is missing');
 }
 
-/** Like `checkItem`, but the value may be a head. */
+/** Like `checkItem`, but also accepts the head of a long item. */
 export function checkStored(current: Buffer, key: Key, stored: Uint8Array): void {
   if (!isSealed(current, asBuffer(stored))) {
     throw new DamagedStateError(nameOfItem(key), 'its checksum is wrong');
@@ -171,8 +171,8 @@ function nameOfItem(key: Key): string {
 }
 
 /**
- * Whether this is the record of a long item's key, and safe to decode. A damaged record is not, and
- * `checkItem` reports it to whoever needs the item.
+ * Whether the entry is the intact head of a long item. False for a damaged record, which
+ * `checkItem` reports when the item is read.
  */
 export function hasHead([recordKey, value]: Entry): boolean {
   if (!isItemTag(recordKey[0]) || !isHead(value)) return false;
@@ -201,7 +201,7 @@ export function checkStateRecord([recordKey, value]: Entry): void {
   }
 }
 
-/** Only for a record that was verified before. */
+/** Whether the record holds a key's current item. It must already be verified. */
 export function isCurrentItem(recordKey: Uint8Array): boolean {
   return isItemTag(recordKey[0]) && itemPlaceOf(recordKey).supersededAt === CURRENT;
 }

@@ -1,13 +1,13 @@
 /**
- * How many client keys a state has, and their size. No record on the disk says so. They are counted
- * once, while the first scrub reads the state anyway, and then follow each change.
+ * Tracks the number and size of a legacy store's client keys, which are not stored on disk. They
+ * are counted once, during the first scrub, and then updated with each change.
  */
 import type { Key } from '../../kv/key.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
 import type { Size } from '../state/state.ts';
 import { itemPlaceOf } from './state-records.ts';
 
-/** The added fields include system records, such as stored responses, which a migration copies too. */
+/** `Size` plus totals that include system records, which a migration also copies. */
 export interface LegacySize extends Size {
   records: number;
   keyBytes: number;
@@ -30,23 +30,23 @@ export function addRecords(size: LegacySize, key: Key, records: number, valueByt
   size.bytes += records * key.length + valueBytes;
 }
 
-/** Takes the current items of the durable state as it was when the count began. */
+/** Counts the items that were current in the durable state when the count began. */
 export interface SizeCount {
   add(recordKey: Uint8Array, value: Uint8Array): void;
   end(): void;
 }
 
 export class StateSize {
-  /** When the state was opened; `undefined` until it is counted. */
+  /** The size of the state when it was opened, or `undefined` until it is counted. */
   #opened: LegacySize | undefined;
-  /** The growth of the durable state since then. */
+  /** Growth of the durable state since it was opened. */
   #flushed = emptySize();
 
   constructor({ isEmpty }: { readonly isEmpty: boolean }) {
     this.#opened = isEmpty ? this.#flushed : undefined;
   }
 
-  /** With the growth that is not durable yet. */
+  /** The size of the state including the given unflushed growth. */
   with(growth: readonly LegacySize[]): LegacySize | undefined {
     return this.#opened === undefined ? undefined : sumOf([this.#opened, this.#flushed, ...growth]);
   }
@@ -55,7 +55,7 @@ export class StateSize {
     this.#flushed = sumOf([this.#flushed, ...growth]);
   }
 
-  /** `undefined` if the size is known already. */
+  /** Starts counting the keys. Returns `undefined` if the size is already known. */
   beginCount(): SizeCount | undefined {
     if (this.#opened !== undefined) return undefined;
     const size = emptySize();

@@ -58,7 +58,7 @@ function readLong(
   });
 }
 
-/** Up to the entry that brings keys and whole items to this size. */
+/** The leading entries, up to the one that brings keys and whole items to `maxBytes`. */
 function firstOf(
   entries: readonly Entry[],
   maxBytes: number,
@@ -93,7 +93,7 @@ export function readWhole(
   return read;
 }
 
-/** The stored value itself if there is no other record for it, or if that belongs to another item. */
+/** Returns `whole` if it is the full record for the head `stored`, and otherwise `stored`. */
 export function wholeOr(stored: Uint8Array, whole: Uint8Array | undefined): Uint8Array {
   return whole !== undefined && isWholeOf(whole, stored) ? whole : stored;
 }

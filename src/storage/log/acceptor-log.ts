@@ -44,16 +44,16 @@ import type { FloorFound, TrimFloor } from './trim-floor.ts';
 import type { Witness } from './witness.ts';
 
 export interface LogBatch {
-  /** In order. If two records are for the same slot, the later one counts. */
+  /** The records to append, in order. If two are for the same slot, the later one wins. */
   readonly records: readonly LogRecord[];
-  /** Stored in the chain record, at no extra cost. */
+  /** All slots up to this one are chosen. Stored in the chain record, at no extra cost. */
   readonly chosenUpTo: Slot;
 }
 
 export interface LogRange {
   readonly from: Slot;
   readonly maxSlots: number;
-  /** Of keys and values. The first slot is read whatever its size. */
+  /** Limit on the total size of keys and values. The first slot is read whatever its size. */
   readonly maxBytes: number;
 }
 
@@ -63,11 +63,11 @@ export type ProposalsDone = (error: Error | undefined, proposals: readonly Epoch
 export interface RecoveredLog {
   /** The latest epoch that the log has any record of. */
   readonly epoch: Epoch;
-  /** In the latest epoch. */
+  /** The highest ballot promised in the latest epoch. */
   readonly promised: Ballot;
-  /** In any epoch. */
+  /** The highest ballot round promised or accepted in any epoch. */
   readonly highestRound: number;
-  /** As stored by the last batch; 0 in a new log. */
+  /** All slots up to this one are chosen, according to the last batch. 0 in a new log. */
   readonly chosenUpTo: Slot;
   /**
    * Every slot above both `from` and the trim floor, of every epoch, ascending. Includes proposals
@@ -100,7 +100,7 @@ export class AcceptorLog {
   readonly #witness: Witness;
   readonly #floor: TrimFloorKeeper;
   readonly #known: Map<ReplicaId, KnownSequence>;
-  /** Slots up to this one are not read although they exist: see `LogPosition`. */
+  /** Slots up to this one may be outdated and must not be read: see `LogPosition`. */
   readonly #unlistedUpTo: Slot;
   #highestSlot: Slot;
   #sequence: number;
@@ -152,15 +152,15 @@ export class AcceptorLog {
     return [...this.#known.values()];
   }
 
-  /** 0 if nothing is known about this peer's log. */
+  /** The last batch known to be durable in a peer's log, or 0 if nothing is known. */
   knownOf(peer: ReplicaId, incarnation: Incarnation): number {
     const known = this.#known.get(peer);
     return known?.incarnation === incarnation ? known.sequence : 0;
   }
 
   /**
-   * Call it for members only. Replaces what was known about an earlier incarnation with the same
-   * id.
+   * Records how far a peer's log is durable, replacing what was known about an earlier incarnation
+   * with the same id. Call it for members only.
    */
   noteKnown(known: KnownSequence): void {
     const { id, incarnation, sequence } = known;
@@ -220,8 +220,8 @@ export class AcceptorLog {
   }
 
   /**
-   * Must be durable before a replica runs on a state that was installed at this slot. No append may
-   * be in progress.
+   * Records that a peer's state was installed at this slot. This must be durable before the replica
+   * runs on that state. No append may be in progress.
    */
   noteBase(slot: Slot, done: (error: Error | undefined) => void): void {
     assert(this.#state === 'ready', `an install while the log is ${this.#state}`);
@@ -237,9 +237,7 @@ export class AcceptorLog {
     this.#floor.durable();
   }
 
-  /**
-   * Synchronous. Throws a `DamagedRecordError` for a damaged vote instead of returning `undefined`.
-   */
+  /** Reads a slot's accepted proposal synchronously. Throws a `DamagedRecordError` if damaged. */
   get(slot: Slot): EpochProposal | undefined {
     assert(slot > this.#floor.slot, 'I19: a slot below the floor is not read');
     if (slot <= this.#unlistedUpTo) throw possiblyOutdated(slot);

@@ -39,7 +39,7 @@ export interface KnownSequence {
 }
 
 export interface ChainRecord {
-  /** From 1, without gaps. */
+  /** The batch's sequence number. Starts at 1 and has no gaps. */
   readonly sequence: number;
   /** The checksum of the previous chain record. Zeros in the first one. */
   readonly previous: Buffer;
@@ -51,7 +51,7 @@ export interface ChainRecord {
   /** The trim floor that the log must have: see trim-floor.ts. */
   readonly floor: Slot;
   readonly entries: readonly ChainEntry[];
-  /** At most one entry for each peer. */
+  /** How far each peer's log is known to be durable. At most one entry per peer. */
   readonly known: readonly KnownSequence[];
 }
 
@@ -101,7 +101,7 @@ export function encodeChainRecord(
   });
 }
 
-/** Throws a `DamagedRecordError`. */
+/** Verifies and decodes a chain record. Throws a `DamagedRecordError`. */
 export function decodeChainRecord(
   seal: LogSeal,
   key: Uint8Array,

@@ -13,14 +13,14 @@ export interface EpochStart {
 }
 
 export class EpochStarts {
-  /** Ascending. */
+  /** The first slot of each epoch, in epoch order. */
   #starts: readonly EpochStart[];
 
   constructor(starts: readonly EpochStart[]) {
     this.#starts = starts;
   }
 
-  /** Something is written to this slot, in the latest epoch. */
+  /** Records a write to a slot of the latest epoch, which may lower that epoch's start. */
   note(epoch: Epoch, slot: Slot): void {
     const last = this.#starts.at(-1);
     if (last?.epoch === epoch && last.from <= slot) return;

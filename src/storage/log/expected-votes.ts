@@ -36,8 +36,8 @@ export class ExpectedVotes {
   }
 
   /**
-   * `found` is `undefined` if there is no record. Throws a `BrokenChainError` if the chain lists
-   * another ballot.
+   * Checks off a vote read from the log; `found` is `undefined` if it has no record. Throws a
+   * `BrokenChainError` if the chain lists another ballot.
    */
   found(epoch: Epoch, slot: Slot, found: Ballot | undefined): void {
     const place = voteKey(epoch, slot);
@@ -47,7 +47,7 @@ export class ExpectedVotes {
     this.#found.add(place);
   }
 
-  /** There is a record, but nobody read its ballot. Returns the one that the chain lists, if any. */
+  /** Checks off a vote whose record exists but was not decoded. Returns its listed ballot. */
   foundUnread(epoch: Epoch, slot: Slot): Ballot | undefined {
     const place = voteKey(epoch, slot);
     const listed = this.#listed.get(place);
@@ -56,7 +56,7 @@ export class ExpectedVotes {
     return listed?.ballot;
   }
 
-  /** Call it at the start of the log. Throws a `BrokenChainError` if a listed vote is missing. */
+  /** Throws a `BrokenChainError` if a listed vote is missing. Call it after the backward scan. */
   checkAllFound(): void {
     for (const listed of this.#listed.values()) check(listed, undefined);
   }

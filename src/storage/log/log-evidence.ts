@@ -28,23 +28,23 @@ export interface Vote {
   readonly epoch: Epoch;
   readonly slot: Slot;
   readonly ballot: Ballot;
-  /** Equal if the commands are equal, byte for byte. */
+  /** SHA-256 of the command, for comparing commands byte for byte. */
   readonly digest: string;
   readonly type: Command['type'];
   readonly bytes: number;
-  /** Only for a stop. */
+  /** The new membership, if the command is a stop. */
   readonly membership: Membership | undefined;
 }
 
 export interface LogEvidence {
   readonly votes: readonly Vote[];
-  /** According to the last chain record that can be read. */
+  /** All slots up to this one are chosen, according to the last readable chain record. */
   readonly chosenUpTo: Slot;
-  /** The highest slot with any record, wanted or not. 0 if there is none. */
+  /** The highest slot with any record, even below the queried range. 0 if there is none. */
   readonly highestSlot: Slot;
   /** The latest epoch with any record. */
   readonly epoch: Epoch;
-  /** In the latest epoch. */
+  /** The ballot promised in the latest epoch. */
   readonly promised: Ballot;
   /** Why the log could not be read completely, or `undefined`. */
   readonly problem: string | undefined;
@@ -58,7 +58,7 @@ export interface EvidenceQuery {
 
 const MAX_SLOT = Number.MAX_SAFE_INTEGER;
 
-/** The error is a `StorageError` if there are more than `maxVotes`. Damage is not an error here. */
+/** Reads a log's votes, tolerating damage. Fails with a `StorageError` beyond `maxVotes`. */
 export function readLogEvidence(
   database: Database,
   identity: LogIdentity,
@@ -102,7 +102,7 @@ class EvidenceReader {
     return this.#votes.length > this.#query.maxVotes;
   }
 
-  /** Returns false when there is no need to read on. */
+  /** Processes one log record. Returns false once there are too many votes. */
   take(entry: Entry): boolean {
     this.#guard(() => this.#read(entry));
     return !this.isTooMuch;

@@ -42,12 +42,12 @@ export interface LogIdentity {
 export const CHECKSUM_BYTES = 16;
 export const BALLOT_BYTES = UINT64_BYTES + UINT32_BYTES;
 
-/** The second half of a checksum. That of a SHA-256 is the same in one case of 2^64. */
+/** Fills the second half of an XXH64 checksum. A SHA-256 matches it with probability 2^-64. */
 const XXH64_MARK = 'by xxh64';
 const XXH64_WORDS = new Int32Array(2);
 
 const SLOT_TAG = 0x61;
-/** Sorts before the slots: see `chainKey`. */
+/** Key tag of promise records. Sorts before the slots: see `chainKey`. */
 const PROMISE_TAG = 0x50;
 
 const SLOT_KEY_BYTES = 1 + UINT32_BYTES + UINT64_BYTES;
@@ -70,7 +70,7 @@ export function slotKey(epoch: Epoch, slot: Slot): Buffer {
   return key;
 }
 
-/** For the key of a slot or of a chain record. */
+/** Extracts the slot from the key of a slot record or a chain record. */
 export function slotOfKey(key: Uint8Array): Slot {
   return readUint64(asBuffer(key), 1 + UINT32_BYTES);
 }
@@ -89,7 +89,7 @@ export function promiseKey(epoch: Epoch): Buffer {
 /**
  * The key of a chain record sorts after the highest slot that the log had when it was written. Keys
  * therefore only grow, whatever a batch writes. LevelDB's tables never overlap, so it does not have
- * to merge them, which would cost as much processor time as everything else it does for the log.
+ * to merge them, which would cost as much CPU time as everything else it does for the log.
  */
 export function chainKey(epoch: Epoch, highestSlot: Slot, sequence: number): Buffer {
   const key = Buffer.allocUnsafe(CHAIN_KEY_BYTES);
@@ -180,7 +180,7 @@ function sha256Checksum(bytes: Uint8Array): string {
   return hash('sha256', bytes, 'binary').slice(0, CHECKSUM_BYTES);
 }
 
-/** In Latin-1 too, with the lowest byte first. */
+/** XXH64 as a little-endian Latin-1 string, followed by `XXH64_MARK`. */
 function xxh64Checksum(bytes: Uint8Array): string {
   xxh64(bytes, 0, bytes.length, XXH64_WORDS);
   return charsOf(XXH64_WORDS[0] ?? 0) + charsOf(XXH64_WORDS[1] ?? 0) + XXH64_MARK;
@@ -240,7 +240,7 @@ export function decodeAccepted(seal: LogSeal, key: Uint8Array, stored: Uint8Arra
   return { epoch: epochOfKey(key), slot, ballot, command: decodeCommand(value, slot) };
 }
 
-/** Covers the command alone, so that equal commands have equal digests whatever their ballot. */
+/** Hashes a record's command without its ballot, so that equal commands have equal digests. */
 export function digestOfAccepted(stored: Uint8Array): string {
   return hash('sha256', stored.subarray(CHECKSUM_BYTES + BALLOT_BYTES), 'hex');
 }
@@ -280,7 +280,7 @@ export function encodeBase(seal: LogSeal, key: Buffer, slot: Slot): Buffer {
   });
 }
 
-/** 0 if no state was installed. Throws a `DamagedRecordError`. */
+/** Reads the slot of the last installed peer state, or 0. Throws a `DamagedRecordError`. */
 export function readBase(database: Database, seal: LogSeal): Slot {
   const key = baseKey();
   const stored = database.get(key);

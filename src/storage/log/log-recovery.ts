@@ -64,9 +64,9 @@ export type LogOpened = (
 export interface LogOptions {
   /** Checks the chain for at least this many bytes of log, from its end. */
   readonly chainBytes?: number;
-  /** Without one, the end of the log is taken as it is. */
+  /** Detects a lost log tail. Without a witness, the end of the log is trusted. */
   readonly witness?: Witness;
-  /** As the database says. By default, each record is verified. */
+  /** `Database.isIntact`. If true, applied slots are not read; by default they are verified. */
   readonly isIntact?: boolean | undefined;
   /**
    * Called if deleting slots below the trim floor fails. By default the error is thrown, which ends
@@ -104,7 +104,7 @@ type Done = (error: Error | undefined) => void;
 
 /** What the chain record before this one must match. */
 interface Follower extends Pick<ChainRecord, 'sequence' | 'totalBytes'> {
-  /** `undefined` if this record is damaged and names none. */
+  /** Checksum of the preceding chain record, or `undefined` if this one is damaged. */
   readonly previous: Buffer | undefined;
 }
 
@@ -171,7 +171,7 @@ class LogOpening {
     });
   }
 
-  /** Also for chain records, which are few and small: their values are looked up one by one. */
+  /** Whether the scan can skip this value. Chain records, few and small, are then read singly. */
   #needsOnlyKey(key: Uint8Array): boolean {
     return this.#isIntact && slotOfKey(key) <= this.#from;
   }
@@ -240,7 +240,7 @@ class LogOpening {
   }
 
   /**
-   * Called from the end of the log to its start. Returns false when there is no need to read on.
+   * Processes one record of the backward scan. Returns false when there is no need to read on.
    * `value` is `undefined` if only the key was read.
    */
   #take(key: Uint8Array, value: Uint8Array | undefined): boolean {
@@ -344,7 +344,7 @@ class LogOpening {
     this.#damagedUpTo = Math.max(this.#damagedUpTo, slot);
   }
 
-  /** The record exists, so it is what the chain lists. */
+  /** Accepts a slot record unread: in an intact database, it matches what the chain lists. */
   #noteUnread(epoch: Epoch, slot: Slot): void {
     if (!this.#expected.has(epoch, slot)) return;
     this.#promised.note(epoch, this.#expected.foundUnread(epoch, slot));
@@ -357,7 +357,7 @@ class LogOpening {
     if (slot > this.#from) this.#proposals.push(proposal);
   }
 
-  /** Everything needed has been read, or the start of the log was reached. */
+  /** Runs the final checks once the backward scan has ended. */
   #finish(): undefined {
     this.#proposals.reverse();
     const first = this.#floor.sequence + 1;
@@ -396,7 +396,7 @@ function throwIt(error: Error): never {
 class Promises {
   readonly #promised = new Map<Epoch, Ballot>();
 
-  /** `undefined` if nothing is known. */
+  /** Raises the epoch's highest ballot. Ignores `undefined`. */
   note(epoch: Epoch, ballot: Ballot | undefined): void {
     if (ballot !== undefined && isHigher(ballot, this.in(epoch))) this.#promised.set(epoch, ballot);
   }
@@ -405,7 +405,7 @@ class Promises {
     return this.#promised.get(epoch) ?? ZERO_BALLOT;
   }
 
-  /** In any epoch. */
+  /** The highest ballot round in any epoch. */
   get highestRound(): number {
     return Math.max(0, ...[...this.#promised.values()].map(({ round }) => round));
   }

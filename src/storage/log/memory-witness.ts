@@ -4,14 +4,14 @@
  */
 import type { Witness } from './witness.ts';
 
-/** How many numbers are remembered for the next crash. */
+/** Maximum number of recent sequence numbers that a crash may lose. */
 const MAX_UNSYNCED = 16;
 
 export class MemoryWitness implements Witness {
   #found: number | undefined;
   #highest = 0;
   #durable: number | undefined;
-  /** What a crash may lose, in the order of the calls. */
+  /** The sequence numbers that a crash may lose, oldest first. */
   #unsynced: number[] = [];
 
   get found(): number | undefined {

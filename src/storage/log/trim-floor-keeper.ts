@@ -10,7 +10,7 @@ import { epochOfKey, type LogSeal, slotKey, slotOfKey } from './log-records.ts';
 import { encodeFloor, findFloor, type FloorFound, floorKey, type TrimFloor } from './trim-floor.ts';
 
 /**
- * The log is only trimmed again when it exceeds margins that are wider by this share, so that the
+ * Hysteresis: the log is trimmed only once it exceeds its margins by this fraction, so that the
  * floor does not move for every slot.
  */
 const SLACK = 0.25;
@@ -37,9 +37,9 @@ export interface TrimRange {
   readonly upTo: Slot;
 }
 
-/** How far the log has got. */
+/** The log's current extent: its trimmable ranges, bytes written and latest timestamp. */
 export interface LogExtent {
-  /** Latest epoch first. */
+  /** The trimmable range of each epoch, latest epoch first. */
   readonly pieces: readonly TrimRange[];
   readonly totalBytes: number;
   readonly timeMs: number;
@@ -50,11 +50,11 @@ export class TrimFloorKeeper {
   readonly #seal: LogSeal;
   readonly #sweeper: LogSweeper;
   #floor: TrimFloor;
-  /** Written with the next batch. */
+  /** The trim floor to write with the next batch. */
   #next: TrimFloor | undefined;
-  /** Written with the batch in progress. */
+  /** The trim floor being written with the current batch. */
   #underWay: TrimFloor | undefined;
-  /** The last search that found no place. */
+  /** Inputs of the last search that found no trim point. */
   #inVain: string | undefined;
 
   constructor(
@@ -83,7 +83,7 @@ export class TrimFloorKeeper {
    */
   find(request: TrimRequest & LogExtent, done: FloorFound): void {
     if (this.#next !== undefined || !canTrimAt(this.#floor, request, SLACK)) return done(undefined);
-    // A search reads the disk, which an election on a slow one would have to wait for.
+    // Do not repeat a fruitless search: on a slow disk its reads would delay an election.
     const search = JSON.stringify([this.#floor, request]);
     if (search === this.#inVain) return done(undefined);
     this.#findIn(request.pieces, request, (error, floor) => {
@@ -130,7 +130,7 @@ export class TrimFloorKeeper {
     return this.#next;
   }
 
-  /** The last batch is durable. */
+  /** Call when a batch is durable. Adopts the floor it wrote, if any, and starts deleting. */
   durable(): void {
     if (this.#underWay === undefined) return;
     this.#floor = this.#underWay;
@@ -146,7 +146,7 @@ export class TrimFloorKeeper {
 export interface LogMargins {
   /** Number of slots below the last one that the state has applied durably. */
   readonly slots: number;
-  /** Number of bytes last written to the log. */
+  /** Maximum bytes to keep, counted from the end of the log. */
   readonly bytes: number;
   /** Maximum age compared to the newest command, in cluster time. */
   readonly ageMs: number;
@@ -170,7 +170,7 @@ export const DEFAULT_LOG_MARGINS: LogMargins = {
 };
 
 /**
- * Whether the log may be trimmed at this place. If so, it may also be trimmed at any lower one.
+ * Whether the log may be trimmed at this point. If so, it may also be trimmed at any lower one.
  * `slack` widens the margins: 0.25 means by a quarter.
  */
 function canTrimAt(
@@ -215,7 +215,7 @@ const NOTHING: LogPosition = { epoch: 0, slot: -1 };
 
 export interface SweeperOptions {
   readonly database: Database;
-  /** The database must not be used after this. */
+  /** Called on a database error, after which the database must not be used. */
   readonly onFailed: (error: Error) => void;
 }
 

@@ -28,10 +28,7 @@ import {
 } from './log-records.ts';
 import { caught, DamagedRecordError, StorageError } from '../database/storage-error.ts';
 
-/**
- * A place in the chain at which the log can be cut, right after the chain record that follows
- * `slot`.
- */
+/** A point at which the log can be trimmed: right after the chain record that follows `slot`. */
 export interface TrimFloor {
   readonly epoch: Epoch;
   readonly slot: Slot;
@@ -80,7 +77,7 @@ export function encodeFloor(seal: LogSeal, key: Buffer, floor: TrimFloor): Buffe
   });
 }
 
-/** Throws a `DamagedRecordError`. */
+/** Verifies and decodes the trim floor record. Throws a `DamagedRecordError`. */
 export function decodeFloor(seal: LogSeal, key: Buffer, stored: Uint8Array): TrimFloor {
   const value = seal.check(key, stored, NAME);
   if (value.length !== FLOOR_BYTES) throw new DamagedRecordError(NAME, 'its length is wrong');
@@ -106,17 +103,17 @@ export interface FloorSearch {
   readonly database: Database;
   readonly seal: LogSeal;
   readonly epoch: Epoch;
-  /** The new floor must be above this slot... */
+  /** Exclusive lower bound for the new trim floor. */
   readonly above: Slot;
-  /** ...and not above this one. The log must have a higher slot. */
+  /** Inclusive upper bound for the new trim floor. The log must have a higher slot. */
   readonly upTo: Slot;
-  /** Whether the log may be trimmed here. If so, it may also be trimmed at any lower place. */
+  /** Whether the log may be trimmed at a point. If so, any lower point is allowed too. */
   readonly isAllowed: (place: TrimFloor) => boolean;
 }
 
 export type FloorFound = (error: Error | undefined, floor?: TrimFloor) => void;
 
-/** Finds the highest allowed place by binary search, or `undefined` if there is none. */
+/** Binary search for the highest allowed trim floor. Yields `undefined` if there is none. */
 export function findFloor(search: FloorSearch, done: FloorFound, best?: TrimFloor): void {
   const { above, isAllowed, upTo } = search;
   if (above >= upTo) return done(undefined, best);

@@ -27,9 +27,9 @@ const SEQUENCE_AT = MAGIC.length;
 const CHECKSUM_AT = SEQUENCE_AT + UINT64_BYTES;
 const CHECKSUM_BYTES = 16;
 const HALF_BYTES = CHECKSUM_AT + CHECKSUM_BYTES;
-/** One page each, so that no single disk write touches both halves. */
+/** Each half of the witness file has its own page, so that no disk write touches both. */
 const PAGE_BYTES = 4096;
-/** A write through a worker thread costs about 30 us of processor time. */
+/** Pause between witness writes, each of which costs about 30 us of CPU time. */
 const PAUSE_MS = 20;
 
 export interface WitnessFileOptions {
@@ -57,7 +57,7 @@ export class WitnessFile implements Witness {
   readonly #file: number;
   readonly #options: WitnessFileOptions;
   readonly #half = Buffer.alloc(HALF_BYTES);
-  /** The half that is written next. */
+  /** Which half of the witness file is written next. */
   #next: 0 | 1;
   #highest: number;
   /** The number in the half that was written last, or is being written. */
@@ -77,7 +77,7 @@ export class WitnessFile implements Witness {
     this.#next = (first ?? -1) > (second ?? -1) ? 1 : 0;
   }
 
-  /** Whether the file had no number when it was opened, and has got none since. */
+  /** Whether the file had no sequence number when opened, and none has been noted since. */
   get isBlank(): boolean {
     return this.found === undefined && this.#highest === 0;
   }
@@ -126,7 +126,7 @@ export class WitnessFile implements Witness {
     this.#pause.unref();
   }
 
-  /** Nothing is written after this. */
+  /** Reports a failed write and stops all further writes. */
   #onFailed(cause: Error | null): void {
     this.#state = 'failed';
     const detail = cause === null ? 'it was incomplete' : cause.message;
@@ -152,7 +152,7 @@ function create(path: string): number {
   return file;
 }
 
-/** `undefined` for a half that is missing or damaged. */
+/** Reads the sequence number in each half of the file; `undefined` if missing or damaged. */
 function readHalves(file: number, incarnation: Incarnation): (number | 'unreadable' | undefined)[] {
   return [0, 1].map((half) => {
     const bytes = Buffer.alloc(HALF_BYTES);

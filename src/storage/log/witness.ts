@@ -8,9 +8,9 @@
  * disk that keeps its promises it is never ahead.
  */
 export interface Witness {
-  /** The number that it had when it was opened, or `undefined` if it had none. */
+  /** The sequence number that the witness held when opened, or `undefined` if it had none. */
   readonly found: number | undefined;
-  /** The batch with this number and all earlier ones are durable. Returns at once. */
+  /** Records that all batches up to this sequence number are durable. Does not block. */
   note(sequence: number): void;
 }
 

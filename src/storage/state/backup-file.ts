@@ -41,7 +41,7 @@ const DIGEST_BYTES = 32;
 const NEWLINE = 0x0a;
 const OPENING_BRACE = 0x7b;
 const IMPORT = 'Synod cannot restore it: "synod import" copies the keys of a running';
-/** What people take for a backup, by its first bytes in hexadecimal. */
+/** Formats often mistaken for a backup, matched by their first bytes in hexadecimal. */
 const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'it is empty'],
   [/^.{32}edda0ced/, `it is a snapshot of etcd. ${IMPORT} etcd`],
@@ -70,7 +70,7 @@ function versionOf(level: Level): number {
 export class BackupWriter {
   readonly #hash: Hash = createHash('sha256');
 
-  /** `level`: the cluster's level. */
+  /** Encodes the backup's header line. The cluster `level` determines its format version. */
   head({ clusterId, epoch, revision, slot }: BackupHead, level: Level): Buffer {
     const version = versionOf(level);
     const head = { format: FORMAT, version, clusterId, epoch, slot, revision };
@@ -82,7 +82,7 @@ export class BackupWriter {
     return this.#count(Buffer.concat([lengthOf(records.length), records]));
   }
 
-  /** Contains the meta record, and is followed by the end of the backup. */
+  /** Encodes the last frame, which holds the meta record, plus the end marker and checksum. */
   lastFrame(entries: readonly Entry[]): Buffer {
     const frame = this.frame(entries);
     return Buffer.concat([frame, lengthOf(0), this.#hash.digest()]);
@@ -97,13 +97,13 @@ export class BackupWriter {
 export interface BackupReader {
   readonly head: BackupHead;
   /**
-   * In key order, one batch for each frame. Throws a `StorageError` if the backup is damaged; the
-   * checksum is only known at the end.
+   * The records in key order, one batch per frame. Throws a `StorageError` if the backup is
+   * damaged; the checksum is only verified at the end.
    */
   readonly frames: AsyncIterable<readonly Entry[]>;
 }
 
-/** Throws a `StorageError` that says what is wrong. */
+/** Parses a backup's header and returns a reader. Throws a descriptive `StorageError`. */
 export async function readBackup(stream: AsyncIterable<Buffer>): Promise<BackupReader> {
   const bytes = new ByteReader(stream);
   const line = await bytes.line(MAX_HEAD_BYTES);
@@ -159,12 +159,12 @@ class ByteReader {
     this.#source = stream[Symbol.asyncIterator]();
   }
 
-  /** Covers everything read so far. */
+  /** The SHA-256 of everything read so far. */
   digest(): Buffer {
     return this.#hash.copy().digest();
   }
 
-  /** The trailer for everything read so far. */
+  /** The etcdctl trailer expected after everything read so far. */
   trailer(): Buffer {
     return new EtcdTrailer(this.#hash.copy(), this.#takenBytes).bytes();
   }
@@ -196,7 +196,7 @@ class ByteReader {
     return !(await this.#holds(1));
   }
 
-  /** Reads until it holds so many bytes. The pieces may be small, so they are joined only once. */
+  /** Buffers at least `bytes` bytes; false at end of stream. Joins the chunks only once. */
   async #holds(bytes: number): Promise<boolean> {
     if (this.#held.length >= bytes) return true;
     const pieces = [this.#held];

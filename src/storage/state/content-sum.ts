@@ -11,13 +11,13 @@ const SUM_BYTES = DIGEST_WORDS * WORD_BYTES;
 const WORD = 2 ** 32;
 
 /**
- * What one record adds to the sum: 32 bits in each word, least significant word first. The words
- * are signed, because V8 needs no memory of their own for such numbers.
+ * What one record adds to the sum, as 32-bit words, least significant first. The words are signed,
+ * because V8 stores such integers without a heap allocation.
  */
 export type Digest = readonly [number, number, number, number];
 
 export class ContentSum {
-  /** Least significant word first. */
+  /** The 128-bit sum, least significant word first. */
   readonly #words = new Uint32Array(DIGEST_WORDS);
 
   /** Continues from `hex`, or starts with no content. */
@@ -75,7 +75,7 @@ export class ContentSum {
 }
 
 const SCRATCH_BYTES = 128 * 1024;
-/** Most records fit. Longer ones get memory for the moment, which takes more time than to copy them. */
+/** Reusable hash input buffer. Larger records allocate one, which costs more than the copy. */
 const scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
 
 /**

@@ -14,7 +14,7 @@ import {
 } from '../database/level-database.ts';
 
 const NAME = /^damaged-state(?:-[1-9]\d*)?$/;
-/** A damaged state that is being deleted. Its own name, so that half of it is never kept. */
+/** A damaged state is renamed to this before deletion, so a half-deleted one is never kept. */
 export const DISCARDED_STATE = 'let-go';
 
 export function isDamagedState(name: string): boolean {

@@ -10,7 +10,7 @@ export class EtcdTrailer {
   readonly #hash;
   #length;
 
-  /** By default nothing has been added yet. */
+  /** Starts empty, or continues from an existing hash over `length` bytes. */
   constructor(hash = createHash('sha256'), length = 0) {
     this.#hash = hash;
     this.#length = length;
@@ -21,7 +21,7 @@ export class EtcdTrailer {
     this.#length += piece.length;
   }
 
-  /** Call it once, after the last piece. */
+  /** Returns the trailer. Call it once, after the last `add`. */
   bytes(): Buffer {
     const zeros = Buffer.alloc((BLOCK_BYTES - (this.#length % BLOCK_BYTES)) % BLOCK_BYTES);
     return Buffer.concat([zeros, this.#hash.update(zeros).digest()]);

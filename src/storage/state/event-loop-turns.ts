@@ -6,9 +6,7 @@ import type { Database } from '../database/database.ts';
 const TURN_KEYS = 500;
 export const TURN_BYTES = 2 * 1024 * 1024;
 
-/**
- * Calls `done` before it returns if one turn is enough. An exception in a step is a bug of ours.
- */
+/** Runs steps across event loop turns, or synchronously if one suffices. Steps must not throw. */
 export function inTurns<Result>(
   database: Pick<Database, 'defer'>,
   steps: Pausable<Result>,

@@ -1,12 +1,12 @@
 /**
- * Tells which changes have used up half of the time or of the room that the history gives them. A
- * client that would resume a watch with these changes needs a newer revision soon.
+ * Tracks which changes are halfway to the history's age or size limit. A client that would resume a
+ * watch from these changes needs a newer revision soon.
  */
 
 /** The changes of several flushes. All of them count as being as old as the first. */
 interface Span {
   readonly timeMs: number;
-  /** Total size of the items that were superseded before it. */
+  /** Total size of the items superseded before this span. */
   readonly bytesBefore: number;
   revision: number;
 }
@@ -16,13 +16,13 @@ interface AgeLimits {
   readonly historyBytes: number;
 }
 
-/** A span takes changes until it has used this part of a limit. */
+/** An age span grows until it covers this fraction of the age or size limit. */
 const SPAN_SHARE = 1 / 16;
 const AGING_SHARE = 1 / 2;
 
 export class HistoryAges {
   readonly #limits: AgeLimits;
-  /** Oldest first. */
+  /** The spans that are not yet halfway to a limit, oldest first. */
   readonly #spans: Span[] = [];
   #revision = 0;
   #bytes = 0;
@@ -32,7 +32,7 @@ export class HistoryAges {
     this.#limits = limits;
   }
 
-  /** The changes up to `revision` were made at `timeMs` or later, and superseded so many bytes. */
+  /** Records changes up to `revision`, made at or after `timeMs`, that superseded `bytes` bytes. */
   add(timeMs: number, revision: number, bytes: number): void {
     if (revision === this.#revision) return;
     const last = this.#spans.at(-1);

@@ -1,4 +1,4 @@
-/** The current items in the entries of a view, of either kind of state, checked while they are read. */
+/** Decodes and verifies the current items in a view of an engine or a legacy store. */
 import { isSystemKey } from '../../kv/system-records.ts';
 import type { Entry } from '../database/database.ts';
 import { StorageError } from '../database/storage-error.ts';
@@ -10,21 +10,21 @@ import type { ItemDecoder } from './state-view.ts';
 import type { PageEntry } from './state.ts';
 
 export class ItemStream {
-  /** System items too. Throws a `StorageError`; only the end shows whether all of them were there. */
+  /** Client and system items. Throws a `StorageError`; missing items show only at the end. */
   readonly items: AsyncGenerator<readonly PageEntry[], void, undefined>;
-  /** How many keys of clients were read. */
+  /** Number of client keys read so far. */
   keys = 0;
   readonly #name: string;
   #decoder: ItemDecoder | undefined;
   #meta: StateMeta | undefined;
 
-  /** `name`: what the entries come from. They must be those of the state at `slot`. */
+  /** `parts` must hold the state at `slot`. `name` identifies the source in error messages. */
   constructor(name: string, slot: number, parts: AsyncIterable<readonly Entry[]>) {
     this.#name = name;
     this.items = this.#read(slot, parts);
   }
 
-  /** Known after the items. */
+  /** The state's meta record. Available only after `items` is exhausted. */
   get meta(): StateMeta {
     if (this.#meta === undefined) throw this.#mismatch();
     return this.#meta;

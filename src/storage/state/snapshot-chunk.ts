@@ -19,12 +19,12 @@ export function isSameTotal(one: SnapshotTotals, other: SnapshotTotals): boolean
 }
 
 export interface SnapshotChunk {
-  /** From 0. */
+  /** Zero-based position of the chunk in the snapshot. */
   readonly index: number;
   readonly records: Uint8Array;
-  /** 64 hexadecimal digits. */
+  /** Chained SHA-256 of this chunk and all earlier ones, in hexadecimal. */
   readonly digest: string;
-  /** For the whole snapshot. Only in the last chunk. */
+  /** Totals for the whole snapshot. Present only in the last chunk. */
   readonly totals: SnapshotTotals | undefined;
 }
 
@@ -57,8 +57,8 @@ export function encodeRecords(entries: readonly Entry[]): Buffer {
 }
 
 /**
- * `undefined` if the bytes are not valid records. The entries are copies, so they stay valid after
- * the message is gone.
+ * Decodes a chunk's records, or returns `undefined` if they are malformed. The entries are copies,
+ * so they outlive the message.
  */
 export function decodeRecords(bytes: Uint8Array): readonly Entry[] | undefined {
   const records = asBuffer(bytes);

@@ -47,12 +47,12 @@ export class Staging {
   readonly #options: StagingOptions;
   #progress = NO_PROGRESS;
   #durable = NO_PROGRESS;
-  /** `undefined` until the kind is known. */
+  /** Stores the entries. `undefined` until the first one shows the kind of state. */
   #staged: StagedState | undefined;
   /** The meta record, once the last chunk has arrived. */
   #meta: StateMeta | undefined;
 
-  /** Continues an earlier transfer if there is one. A damaged progress counts as none. */
+  /** Resumes an earlier transfer, unless its progress record is missing or damaged. */
   constructor(database: Database, options: StagingOptions) {
     this.#database = database;
     this.#options = options;
@@ -62,7 +62,7 @@ export class Staging {
     this.#staged = this.#stagedState(earlier.isEngine);
   }
 
-  /** What has been added. */
+  /** Progress of the transfer, including chunks that are not yet durable. */
   get progress(): SnapshotProgress {
     return this.#progress;
   }
@@ -72,7 +72,7 @@ export class Staging {
     return levelOf(this.#meta?.membership ?? {});
   }
 
-  /** Starts a transfer with what the sender announced in its first answer. */
+  /** Starts a transfer of the snapshot that the sender announced in its first response. */
   begin({ from, id, slot }: SnapshotSource): void {
     this.#progress = { ...NO_PROGRESS, from, id, slot, digest: firstDigest(id, slot) };
   }
@@ -231,7 +231,7 @@ function progressText(identity: StateIdentity, progress: SnapshotProgress): stri
   return JSON.stringify({ clusterId, replicaId, incarnation, ...progress, after });
 }
 
-/** `undefined` if there is none, or if its progress is damaged or belongs to another replica. */
+/** Finds a transfer to resume. Ignores one whose progress is damaged or another replica's. */
 function earlierTransfer(
   database: Database,
   identity: StateIdentity,

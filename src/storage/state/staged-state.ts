@@ -5,9 +5,9 @@ import type { StateMeta } from './state-meta.ts';
 
 export type FinishDone = (error: Error | undefined, isWhole: boolean) => void;
 
-/** It gets all entries in order, except for the meta record. */
+/** Stores an incoming snapshot. Receives all entries in order, except the meta record. */
 export interface StagedState {
-  /** Throws a `DamagedStateError`. */
+  /** Validates one snapshot entry. Throws a `DamagedStateError`. */
   check(entry: Entry): void;
   /**
    * Stores the entries together with the progress, durably. The last chunk has no progress, so it is
@@ -17,8 +17,8 @@ export interface StagedState {
   /** Takes entries that the next `add` makes durable. Absent if each chunk is stored by itself. */
   buffer?(entries: readonly Entry[], done: WriteDone): void;
   /**
-   * Reads everything once more, and makes it a state with this meta record. `totals`: of all entries
-   * that were added.
+   * Verifies everything stored, and turns it into a state with this meta record. `totals` covers
+   * all entries that were added.
    */
   finish(meta: StateMeta, totals: SnapshotTotals, done: FinishDone): void;
 }
@@ -28,10 +28,10 @@ export interface StagedState {
  * given up between two steps, so the next one must wait before it opens or deletes the database.
  */
 export class StagingLock {
-  /** `undefined` while the lock is free. */
+  /** Callbacks waiting for the lock, or `undefined` while it is free. */
   #waiting: (() => void)[] | undefined;
 
-  /** Call the returned function when the work has ended. */
+  /** Acquires the lock, and returns a function that releases it. */
   take(): () => void {
     const waiting: (() => void)[] = [];
     this.#waiting = waiting;

@@ -135,7 +135,7 @@ export class StateDirectories {
     void this.#reportOpened(opening, done);
   }
 
-  /** There is a whole state again, so the damaged one is deleted. */
+  /** Deletes the damaged state that was set aside. Call it once there is an intact one again. */
   discardDamaged(): void {
     const path = discardDamagedState(this.#root);
     if (path === undefined) return;
@@ -232,7 +232,7 @@ export function stateNameOf(number: number): string {
   return number === 0 ? 'state' : `state-${number}`;
 }
 
-/** `undefined` if it is the name of something else. */
+/** Parses the number in a state directory's name. Returns `undefined` for any other name. */
 export function stateNumberOf(name: string): number | undefined {
   const match = NAME.exec(name);
   return match === null ? undefined : Number(match[1] ?? 0);

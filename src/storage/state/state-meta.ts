@@ -21,9 +21,9 @@ import { DamagedStateError, ForeignStateError } from '../database/storage-error.
 
 export const META_KEY: Buffer = Buffer.from('m');
 
-/** See kv/deferred-writes.ts. Adds what the state's hash needs. */
+/** Deferred writes (kv/deferred-writes.ts), plus their contribution to the state hash. */
 export interface WaitingWrites extends DeferredWrites {
-  /** Covers all writes that were noted since the last revision (content-sum.ts). */
+  /** Content sum of all writes deferred since the last revision (content-sum.ts). */
   readonly sum: string;
 }
 
@@ -32,9 +32,9 @@ export interface StateMeta {
   readonly revision: number;
   /** Cluster time of the last applied slot. */
   readonly timeMs: number;
-  /** The highest that a `NOOP` of this epoch has announced (replica/writes/stamp.ts). */
+  /** The highest ballot that a `NOOP` of this epoch has announced (replica/writes/stamp.ts). */
   readonly ballot: Ballot;
-  /** From the last applied stop, or `undefined` if there was none. */
+  /** The membership of the last applied stop command, or `undefined` if there was none. */
   readonly membership: Membership | undefined;
   /** The first slot of the epoch that slot `appliedUpTo` + 1 belongs to. */
   readonly epochFrom: Slot;
@@ -42,7 +42,7 @@ export interface StateMeta {
   readonly oldestRevision: number;
   /** Total size of the superseded items that are kept. */
   readonly historyBytes: number;
-  /** Covers all current items in 16 hexadecimal digits, or 32 in the old state. */
+  /** Sum of the digests of all current items: 16 hex digits, or 32 in the legacy store. */
   readonly contentSum: string;
   /**
    * The slot at which this state was installed from a peer, or 0. The log need not have the slots
@@ -98,7 +98,7 @@ const schema = z.strictObject({
     .exactOptional(),
 });
 
-/** Leaves the content sum and the figures of the history as they are. */
+/** The metadata after applying a slot. Leaves the content sum and history figures unchanged. */
 export function metaAfter(last: StateMeta, change: StateChange): StateMeta {
   const { ballot, membership, noted, revisions, slot, timeMs } = change;
   const { waiting: before, ...meta } = last;
@@ -141,7 +141,7 @@ function waitingAfter(
   return { answers: (before?.answers ?? 0) + noted.answers, sum: sum.hex, writes };
 }
 
-/** A system key as the old state spells it. The sum must not change when a state moves. */
+/** Encodes a system key as the legacy store does, so that migration does not change the sum. */
 function summedKey(key: Key): Buffer {
   return Buffer.from(`j${unprefixed(key).replaceAll('\0', '\0\xff')}\0\x01\xff`, 'latin1');
 }
@@ -154,7 +154,7 @@ export function hashedMeta(meta: StateMeta): Buffer {
   return Buffer.from(JSON.stringify(said));
 }
 
-/** The same state at a higher revision. Writes that wait for the next revision get its number. */
+/** Advances the metadata to a higher revision, and renumbers deferred writes to follow it. */
 export function metaAt(meta: StateMeta, revision: number): StateMeta {
   const { waiting, ...rest } = meta;
   if (waiting === undefined) return { ...rest, revision };
@@ -196,7 +196,7 @@ function parseWaiting({
 
 const NAME = "the state's meta record";
 
-/** Accepts the state of any replica. Throws a `DamagedStateError`. */
+/** Parses a meta record without checking which replica owns it. Throws a `DamagedStateError`. */
 export function parseMeta(stored: Uint8Array): {
   readonly identity: StateIdentity;
   readonly meta: StateMeta;
@@ -211,7 +211,8 @@ export function parseMeta(stored: Uint8Array): {
 }
 
 /**
- * Throws a `DamagedStateError`, or a `ForeignStateError` if the state belongs to another replica.
+ * Parses this replica's meta record. Throws a `DamagedStateError`, or a `ForeignStateError` if the
+ * state belongs to another replica.
  */
 export function readMeta(identity: StateIdentity, stored: Uint8Array): StateMeta {
   const { identity: found, meta } = parseMeta(stored);
@@ -237,7 +238,7 @@ export function sealRecord(recordKey: Uint8Array, content: Uint8Array): Buffer {
   return value;
 }
 
-/** Returns the content as a view of the value. Throws a `DamagedStateError`. */
+/** Verifies a record and returns its content without copying. Throws a `DamagedStateError`. */
 export function openRecord(recordKey: Uint8Array, stored: Uint8Array, record: string): Buffer {
   const value = asBuffer(stored);
   const content = value.subarray(UINT32_BYTES);

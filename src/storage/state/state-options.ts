@@ -9,22 +9,22 @@ export interface StateOptions {
   readonly historyRevisions?: number;
   /** Maximum size of the superseded items kept. */
   readonly historyBytes?: number;
-  /** How many changes one flush removes from the history. More if it adds more itself. */
+  /** Changes that one flush may prune from the history. Raised for a flush that adds many. */
   readonly historyDeletions?: number;
   /** A change list ends with the change that brings it to this size (change-list.ts). */
   readonly changeListBytes?: number;
   /** A slot with more writes than this is applied in steps. */
   readonly joinedWrites?: number;
   /**
-   * Items whose record has at least this size get a second one (long-items.ts). Called when a flush
-   * ends, so a cluster's new level can change it. By default there are none.
+   * Record size from which an item is split into two records (long-items.ts). Called at each flush,
+   * so a new cluster level can change it. By default no item is split.
    */
   readonly longBytes?: () => number;
 }
 
 export function withDefaults(options: StateOptions): Required<StateOptions> {
   return {
-    // Enough for 100,000 items of 256 bytes.
+    // The default cache holds 100,000 items of 256 bytes.
     cacheBytes: options.cacheBytes ?? 48 * 1024 * 1024,
     historyMs: options.historyMs ?? 5 * 60 * 1000,
     historyRevisions: options.historyRevisions ?? 10_000_000,
@@ -38,7 +38,7 @@ export function withDefaults(options: StateOptions): Required<StateOptions> {
 
 /** History beyond any of these limits may be deleted. */
 export interface HistoryLimits {
-  /** Age, in cluster time. */
+  /** Maximum age of the history, in cluster time. */
   readonly historyMs: number;
   readonly historyRevisions: number;
   /** Total size of superseded items. */
@@ -47,5 +47,5 @@ export interface HistoryLimits {
 
 /** Compacted changes stay this long after they were made, so that open watches still report them. */
 export const COMPACTED_MS = 5_000;
-/** A history up to this size is worth more than the disk space that it takes. */
+/** A history up to this size is too small to be worth discarding just for disk space. */
 export const SMALL_HISTORY_BYTES = 16 * 1024 * 1024;

@@ -1,4 +1,4 @@
-/** Opens the kind of state that a database holds. */
+/** Opens a database's state as an engine or a legacy store, whichever it holds. */
 import { STATE_ENGINE } from '../../paxos/cluster-level.ts';
 import type { Database } from '../database/database.ts';
 import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
@@ -17,13 +17,13 @@ import type { StateOptions } from './state-options.ts';
 import type { State } from './state.ts';
 
 export interface OpeningOptions extends StateOptions, EngineOptions {
-  /** Without it, a state stays of the kind that it is, and an empty one is of the old kind. */
+  /** Enables migration to the engine. If absent, an empty database opens as a legacy store. */
   readonly migration?: MigrationOptions | undefined;
 }
 
 export type StateOpened = (error: Error | undefined, store?: State) => void;
 
-/** An empty database is a new state at slot 0. An engine counts as soon as it is complete. */
+/** Opens the state, preferring a complete engine. An empty database is a new state at slot 0. */
 export function openStateStore(
   database: Database,
   identity: StateIdentity,
@@ -53,7 +53,7 @@ function openEmpty(parts: MigrationParts, old: LegacyStore, done: StateOpened): 
   const { database, identity, migration, options } = parts;
   database.files.list((error, files) => {
     if (error !== undefined) return done(error);
-    // Files are those of an engine that has lost its head, which `openEngine` reports.
+    // Any files here belong to an engine that lost its manifest, which `openEngine` reports.
     const isEngine = migration.firstLevel >= STATE_ENGINE || files.size > 0;
     if (isEngine) openEngine(database, identity, options, done);
     else done(undefined, moving(parts, old, false));

@@ -8,7 +8,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Entry } from '../database/database.ts';
 
-/** `items`: the history may be left out. */
+/** What a view must include. With `items`, it may omit the history. */
 export type ViewContent = 'history' | 'items';
 
 export interface StatePart {
@@ -20,7 +20,7 @@ export type PartDone = (error: Error | undefined, part: StatePart) => void;
 
 export interface StateView {
   readonly slot: Slot;
-  /** The epoch of the slot after it. */
+  /** The epoch of the slot after the view's `slot`. */
   readonly epoch: Epoch;
   readonly revision: number;
   /**
@@ -34,8 +34,8 @@ export interface StateView {
 
 /** Finds the current items in the entries of a view of `items` (item-stream.ts). */
 export interface ItemDecoder {
-  /** Of the items so far. */
+  /** Content sum of the items decoded so far. */
   readonly contentSum: string;
-  /** For any entry but the meta record. Throws a `DamagedStateError`. */
+  /** Decodes a non-meta entry, returning it if it is a current item. Throws `DamagedStateError`. */
   take(entry: Entry): { readonly key: Key; readonly item: Item } | undefined;
 }

@@ -1,6 +1,6 @@
 /**
  * The key-value state with its history, as the rest of the server sees it. The engine (../engine)
- * and the old state (../legacy-store) implement it.
+ * and the legacy store (../legacy-store) implement it.
  *
  * `apply` changes only memory. `flush` makes everything that was applied durable, together with the
  * slot that the state has reached. After a crash the state therefore matches a prefix of the log,
@@ -20,7 +20,7 @@ import type { DamagedStateError } from '../database/storage-error.ts';
 import type { SpaceReclaimer } from './space-reclaimer.ts';
 import type { StateView, ViewContent } from './state-view.ts';
 
-/** As in engine/index/key-index.ts. */
+/** Key counts and memory use of the index, by key range (engine/index/key-index.ts). */
 export interface IndexUsage {
   count(start: Key, end: Key | undefined): number;
   bytesIn(start: Key, end: Key | undefined): number;
@@ -45,46 +45,46 @@ export interface State {
   /** Cluster time: the highest timestamp of any applied slot, so it never decreases. */
   readonly timeMs: number;
   readonly ballot: Ballot;
-  /** For the slot after `appliedUpTo`. */
+  /** Membership and first slot of the epoch that the next slot belongs to. */
   readonly epoch: { readonly membership: Membership | undefined; readonly epochFrom: Slot };
   /** System writes that wait for the next revision. `item` does not include them. */
   readonly waiting: DeferredWrites;
   /**
    * A hash of the whole applied state. Equal on all replicas that have applied the same slots to
-   * the same kind of state. The engine's has 16 hexadecimal digits, the old state's 32.
+   * the same kind of state. The engine's has 16 hexadecimal digits, the legacy store's 32.
    */
   readonly hash: string;
-  /** `undefined` until the first scrub has counted an old state. */
+  /** Key count and byte size. In a legacy store, `undefined` until the first scrub ends. */
   readonly size: Size | undefined;
   /** Size of the superseded items that are kept, as of the last flush. */
   readonly historyBytes: number;
   /** Approximate memory that the next flush will free. */
   readonly pendingBytes: number;
-  /** What parts of the index take. Absent in the old state. */
+  /** Index usage by key range. Absent in the legacy store. */
   readonly index?: IndexUsage | undefined;
-  /** Memory of the index. The old state has none. */
+  /** Memory used by the index. 0 in the legacy store, which has none. */
   readonly memoryBytes: number;
   /** A flush is due when this many times `flushBytes` (replica/limits.ts) are pending. */
   readonly flushFactor: number;
-  /** Whether flushes are needed although nothing was applied. */
+  /** Whether background work needs more flushes even if no slot is applied. */
   readonly hasPendingWork: boolean;
   readonly flushing: boolean;
-  /** Present while this is an old state that moves to the engine at level 4. */
+  /** Migration status. Present while this is a legacy store that migrates at level 4. */
   readonly migration?: MigrationStatus | undefined;
-  /** Only the engine has one. */
+  /** Frees disk space and memory on demand. Absent in the legacy store. */
   readonly reclaimer?: SpaceReclaimer | undefined;
 
-  /** Changes up to this revision are gone, or have used up half of a limit of the history. */
+  /** The revision up to which changes are discarded or halfway to a retention limit. */
   agingRevision(nowMs: number): number;
-  /** Reads the disk if it must. Throws a `DamagedRecordError` instead of returning a wrong item. */
+  /** Gets the current item, blocking on the disk if needed. Throws a `DamagedRecordError`. */
   item(key: Key): Item | undefined;
   /** Like `item`, but may read the value only when it is used (kv/item.ts). */
   itemToReplace(key: Key): Item | undefined;
-  /** Whether the key exists, so that writing it takes no more memory. False for the old state. */
+  /** Whether the key exists, so that writing it takes no more memory. False in a legacy store. */
   hasKeyInIndex(key: Key): boolean;
   /** The size of the key's newest record, without reading it. 0 if no index has the key. */
   recordBytes(key: Key): number;
-  /** False if `load` should come before `item`. */
+  /** False if the key should be prefetched with `load` before calling `item`. */
   isInMemory(key: Key): boolean;
   /** Brings the items into memory without blocking. */
   load(keys: readonly Key[], done: (error: Error | undefined) => void): void;
@@ -95,8 +95,8 @@ export interface State {
   /** Reads as of `query.revision`, whatever is applied, flushed or deleted meanwhile. */
   page(query: PageQuery, done: PageDone): void;
   /**
-   * For changes after `flushedRevision`, calls `done` before it returns, unless there are
-   * thousands.
+   * Reads the changes after a revision. Completes synchronously if they are all newer than
+   * `flushedRevision`, unless there are thousands.
    */
   changes(query: ChangesQuery, done: ChangesDone): void;
   /** The history of a key, newest first. */
@@ -108,18 +108,18 @@ export interface State {
    * the slot.
    */
   applySteps(change: StateChange): Pausable<void>;
-  /** Only one flush at a time. Nothing may follow after an error. */
+  /** Makes the applied slots durable. Only one flush may run at a time, and none after an error. */
   flush(done: (error: Error | undefined) => void): void;
   /** The durable state, by default with its history, or `undefined` if there is none. Must be closed. */
   openView(watchScan?: WatchScan, content?: ViewContent): StateView | undefined;
-  /** `undefined` if nothing is durable. Must be closed. Throws a `DamagedStateError`. */
+  /** Starts a scrub of the durable state, if any. Must be closed. Throws a `DamagedStateError`. */
   openScrub(watchScan?: WatchScan): ScrubPass | undefined;
 }
 
 export interface MigrationStatus {
-  /** `undefined` until the state has been counted. */
+  /** Disk and memory that the migration needs, or `undefined` until the keys are counted. */
   readonly needs: Capacity | undefined;
-  /** For an operator: what the move needs, or how far it is. */
+  /** The migration's needs or progress, as a sentence for the operator. */
   readonly report: string;
 }
 
@@ -130,7 +130,7 @@ export interface Capacity {
 
 /** Verifies the whole durable state, piece by piece. */
 export interface ScrubPass {
-  /** The error is a `DamagedStateError` if something is damaged or missing. */
+  /** Verifies the next piece. Fails with a `DamagedStateError` if data is damaged or missing. */
   read(maxBytes: number, done: (error: Error | undefined, piece: ScrubPiece) => void): void;
   close(): void;
 }
@@ -140,7 +140,7 @@ export interface ScrubPiece {
   readonly isLast: boolean;
 }
 
-/** `bytes`: of the clients' keys and their current items. Negative for a state that shrank. */
+/** Number of client keys, and their bytes with current items. A size delta may be negative. */
 export interface Size {
   keys: number;
   bytes: number;
@@ -152,13 +152,13 @@ export type CountDone = (error: Error | undefined, count: number | 'compacted') 
 export interface StateChange {
   readonly slot: Slot;
   readonly timeMs: number;
-  /** The ballot of the mark after the slot. Absent if it stays the same. */
+  /** The state's `ballot` after the slot (see `StateMeta`). Absent if unchanged. */
   readonly ballot?: Ballot;
-  /** For a stop. */
+  /** The new membership, if the slot holds a stop command. */
   readonly membership?: Membership;
-  /** One for each command that changed something, in ascending order. */
+  /** The slot's revisions in order, one for each command that changed something. */
   readonly revisions: readonly RevisionWrites[];
-  /** What was noted after the last revision without making a new one (kv/deferred-writes.ts). */
+  /** System writes deferred until the next revision (kv/deferred-writes.ts). */
   readonly noted?: Noted;
   /** Whether a command of the slot is a compaction. */
   readonly isCompaction?: boolean;
@@ -183,9 +183,9 @@ export type KeysDone = (error: Error | undefined, keys: readonly Key[]) => void;
 
 /** Asks for a page of current or former items in key order. */
 export interface PageQuery {
-  /** Inclusive. */
+  /** Start of the key range, inclusive. */
   readonly start: Key;
-  /** Exclusive; `undefined`: the end of all keys. */
+  /** End of the key range, exclusive. `undefined` means no upper bound. */
   readonly end: Key | undefined;
   readonly revision: number;
   readonly limit: number;
@@ -219,7 +219,7 @@ export interface ChangedItem {
   readonly item: Item | undefined;
   /** The item before the change. `undefined` if there was none, or if it was not asked for. */
   readonly before: Item | undefined;
-  /** Deleted because it expired. */
+  /** Whether the key was deleted because it expired. */
   readonly isExpired: boolean;
 }
 
@@ -239,11 +239,11 @@ export interface ChangesQuery {
   /** Whether to include the items that the keys held before. */
   readonly withBefore: boolean;
   /**
-   * The engine returns no revision whole that has more changes in the range than this, or previous
-   * items of more than `MAX_SUPERSEDED_BYTES`. The result then has a `cursor`.
+   * The engine splits a revision into pieces if it has more changes in the range than this, or more
+   * than `MAX_SUPERSEDED_BYTES` of previous items. The result then has a `cursor`.
    */
   readonly wholeChanges?: number;
-  /** From the last result. Reads a piece of the revision that follows `after`, within the limits. */
+  /** The previous result's cursor. Continues revision `after + 1`, within the limits. */
   readonly cursor?: number | undefined;
   /** Once this many changes or bytes were read, no further revision is started. */
   readonly limit: number;
@@ -256,7 +256,7 @@ export type Changes =
       readonly type: 'changes';
       readonly changes: readonly ChangedItem[];
       readonly upTo: number;
-      /** The next revision has more changes from here on. `changes` is a piece of it, or empty. */
+      /** Where to resume in revision `upTo + 1`. `changes` is then a piece of it, or empty. */
       readonly cursor?: number;
     }
   /** Some of the changes have been deleted, perhaps while they were being read. */

@@ -5,7 +5,7 @@ import type { State } from './state.ts';
 
 const PIECE_BYTES = 1024 * 1024;
 
-/** The error is a `DamagedStateError` if something is damaged or missing. */
+/** Scrubs the whole state. Fails with a `DamagedStateError` if data is damaged or missing. */
 export function scrubWhole(state: Pick<State, 'openScrub'>, done: WriteDone): void {
   const pass = caught(() => state.openScrub());
   if (pass === undefined || pass instanceof Error) return done(pass);

@@ -25,7 +25,7 @@ export class ByteReader {
     return this.#at >= this.#end;
   }
 
-  /** Reads up to 2^53 - 1. No size, offset or file number is larger. */
+  /** Reads a varint of at most 2^53 - 1. No size, offset or file number is larger. */
   varint(): number {
     let value = 0;
     let weight = 1;
@@ -43,7 +43,7 @@ export class ByteReader {
     throw new FormatError('a number is too large');
   }
 
-  /** A view of the same bytes, not a copy. */
+  /** Returns the next `length` bytes as a view, without copying. */
   take(length: number): Buffer {
     if (length > this.#end - this.#at) throw new FormatError('a length beyond the end');
     const taken = this.#bytes.subarray(this.#at, this.#at + length);

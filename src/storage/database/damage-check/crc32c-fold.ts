@@ -6,28 +6,28 @@
  * polynomial does not change it. One multiple is x^209 + x^144 + x^54 + x^39 + x^14 + 1. Squaring
  * it doubles each exponent, so the exponents may as well count words of 64 bits. Thus a word can be
  * set to zero if it is added to the words 65, 155, 170, 195 and 209 places later. This is done with
- * all words but the last 209, and the leading zeros are dropped. The idea is that of Sam Russell,
+ * all words but the last 209, and the leading zeros are dropped. The idea is from Sam Russell,
  * "Chorba: A novel CRC32 implementation" (2024).
  */
 const WORD_BYTES = 8;
-/** The words that are left. */
+/** Number of 64-bit words that remain after folding. */
 const SPAN = 209;
 const SPAN_BYTES = SPAN * WORD_BYTES;
 
-/** Below this, too little of a message can be dropped. */
+/** Minimum message length for which folding pays off. */
 export const MIN_FOLD_BYTES = 3 * SPAN_BYTES;
 export const MAX_FOLD_BYTES = 64 * 1024;
 
-/** `SPAN` words that stay zero, then the message. */
+/** Scratch buffer: `SPAN` zero words, followed by the message. */
 const WORDS = new BigInt64Array(SPAN + MAX_FOLD_BYTES / WORD_BYTES);
 const BYTES = Buffer.from(WORDS.buffer);
-/** The words that are left, then the bytes that do not fill a word. */
+/** Output buffer: the words that remain after folding, then any trailing bytes. */
 const LEFT_WORDS = new BigInt64Array(SPAN + 1);
 const LEFT_BYTES = Buffer.from(LEFT_WORDS.buffer);
 
 /**
- * Returns bytes that take a CRC's register from 0 to where `message` takes it from `sum`. They are
- * valid until the next call.
+ * Returns shorter bytes whose CRC, started from 0, equals the CRC of `message` started from `sum`.
+ * The result is valid until the next call.
  */
 export function fold(sum: number, message: Buffer): Buffer {
   message.copy(BYTES, SPAN_BYTES);

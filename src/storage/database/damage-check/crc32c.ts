@@ -14,7 +14,7 @@ const MASK_DELTA = 0xa2_82_ea_d8;
 const MASK_SHIFT = 15;
 const WORD_BITS = 32;
 
-/** Row `n`: the contribution of a byte that is followed by `n` more bytes. */
+/** CRC lookup table. Row `n` holds the contribution of a byte followed by `n` more bytes. */
 const TABLE = makeTable();
 
 function makeTable(): Uint32Array {
@@ -55,7 +55,7 @@ export function crc32c(bytes: Buffer, start: number, end: number): number {
   return ~addBytes(sum, bytes, at, end) >>> 0;
 }
 
-/** Continues a sum whose bits have not been inverted yet. */
+/** Adds bytes to a running CRC, without the final bit inversion. */
 function addBytes(before: number, bytes: Buffer, start: number, end: number): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let sum = before;
@@ -73,7 +73,7 @@ function addBytes(before: number, bytes: Buffer, start: number, end: number): nu
   return sum;
 }
 
-/** The contribution of four bytes that are followed by `after` more bytes of the step. */
+/** The CRC contribution of a 4-byte word followed by `after` more bytes of a 16-byte step. */
 function wordSum(word: number, after: number): number {
   const row = after * BYTE_VALUES;
   return (

@@ -55,7 +55,7 @@ interface DataBlock {
 const FOOTER_BYTES = 48;
 const MAGIC_AT = 40;
 const MAGIC = 0xdb_47_75_24_8b_80_fb_57n;
-/** After each block: the compression type and the checksum. */
+/** Size of the trailer after each block: the compression type and the checksum. */
 const TRAILER_BYTES = 5;
 const RAW = 0;
 const SNAPPY = 1;
@@ -133,7 +133,7 @@ export async function removeDamage(path: string): Promise<readonly string[]> {
   return removed;
 }
 
-/** The tables that exist. The bytes of each are valid until the next one is asked for. */
+/** Yields each existing table and prefetches the next. Its bytes are valid for one iteration. */
 async function* readAhead(
   path: string,
   tables: readonly LiveTable[],
@@ -237,7 +237,7 @@ function dataBlocksOf(table: Buffer): readonly DataBlock[] {
   });
 }
 
-/** The entries of a block that LevelDB needs to find others. It must be intact. */
+/** Parses an index or metaindex block. Throws if its checksum is wrong. */
 function verifiedEntries(table: Buffer, handle: BlockHandle): readonly BlockEntry[] {
   if (!isWhole(table, handle)) throw new FormatError(textOf('an index', handle));
   return entriesOf(contentOf(table, handle));
@@ -256,7 +256,7 @@ function isWellFormed(table: Buffer, { handle, after, upTo }: DataBlock): boolea
   }
 }
 
-/** A block of zeros has no entries. */
+/** Empties a block by zeroing it and updating its checksum. */
 function makeEmpty(table: Buffer, { offset, size }: BlockHandle): void {
   const typeAt = offset + size;
   table.fill(0, offset, typeAt + 1);

@@ -18,11 +18,11 @@ import {
 
 export interface LiveTable {
   readonly number: number;
-  /** In bytes. Anything after that is not read. */
+  /** The table's size in bytes. Anything beyond it in the file is ignored. */
   readonly size: number;
 }
 
-/** If CURRENT contains anything else, LevelDB itself reports damage or a missing file. */
+/** Valid content of the CURRENT file. LevelDB reports anything else as damage or a lost file. */
 const NAME = /^(MANIFEST-\d+)\n$/;
 const TAGS = {
   comparator: 1,
@@ -41,7 +41,7 @@ export interface Manifest {
   readonly journalsFrom: number;
 }
 
-/** `undefined` if there is no database, or if LevelDB itself will refuse to open it. */
+/** Reads the MANIFEST. Returns `undefined` if there is no database or LevelDB will reject it. */
 export async function readManifest(path: string): Promise<Manifest | undefined> {
   try {
     const [, name] = NAME.exec(await readFile(join(path, 'CURRENT'), 'latin1')) ?? [];

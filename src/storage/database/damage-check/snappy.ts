@@ -4,12 +4,12 @@
  */
 import { ByteReader, FormatError } from './byte-reader.ts';
 
-/** Only index blocks are decompressed here, and LevelDB's tables have 2 MiB. */
+/** Maximum output size. Generous: only index blocks are decompressed, and a table is 2 MiB. */
 const MAX_BYTES = 256 * 1024 * 1024;
-/** The length of a longer literal follows in one to four bytes of its own. */
+/** Longest literal whose length fits in its tag. Longer ones use 1 to 4 extra length bytes. */
 const LONGEST_SHORT_LITERAL = 60;
 
-/** Throws a `FormatError`. */
+/** Decompresses one block. Throws a `FormatError` if it is malformed. */
 export function decompressSnappy(bytes: Buffer): Buffer {
   const reader = new ByteReader(bytes);
   const length = reader.varint();

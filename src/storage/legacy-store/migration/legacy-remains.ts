@@ -1,20 +1,20 @@
 /**
- * Deletes the records of an old state that has moved, and frees their disk space. The meta record
- * goes first, so that the rest can never be taken for a state. In its place a mark says, until the
- * end, that there is more to do.
+ * Deletes the records of a migrated legacy store, and frees their disk space. The meta record goes
+ * first, so that the rest is never mistaken for a state. A marker record replaces it until the
+ * cleanup is complete.
  */
 import type { Database, DatabaseWrite, WriteDone } from '../../database/database.ts';
 import { bytesAfter } from '../../database/scans.ts';
 import { META_KEY, sealRecord } from '../../state/state-meta.ts';
 import { FIRST_OF_STATE } from '../state-records.ts';
 
-/** Comes after all records of an old state. */
+/** Key of the cleanup marker. Sorts after all records of a legacy store. */
 const MARK_KEY = Buffer.from('w');
 const STEP_RECORDS = 1_000;
-/** Space is freed after so many bytes were deleted, since a database cannot be closed meanwhile. */
+/** Compact after deleting this many bytes. Kept small because a compaction delays `close`. */
 const RECLAIM_BYTES = 64 * 1024 * 1024;
 
-/** For a database whose engine is complete. Throws a `StorageError`. */
+/** Whether legacy records remain beside a complete engine. Throws a `StorageError`. */
 export function hasLegacyRemains(database: Database): boolean {
   return database.get(META_KEY) !== undefined || database.get(MARK_KEY) !== undefined;
 }
@@ -38,7 +38,7 @@ export class LegacyRemains {
     return this.#phase === 'gone';
   }
 
-  /** Whether a step would do something. */
+  /** Whether `step` has cleanup work that it can do now. */
   get isDue(): boolean {
     return !this.isGone && !this.#isReclaiming;
   }
@@ -68,7 +68,7 @@ export class LegacyRemains {
     });
   }
 
-  /** Takes long and changes no record, so no flush waits for it. */
+  /** Compacts the deleted range. That is slow and changes no record, so flushes do not wait. */
   #reclaim(): void {
     const range = { gte: this.#reclaimedUpTo, lt: this.#deletedUpTo };
     this.#reclaimedUpTo = range.lt;

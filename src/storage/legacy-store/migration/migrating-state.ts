@@ -1,12 +1,12 @@
 /**
- * An old state that turns into an engine while it is in use. All the work happens within flushes,
- * so nothing is being written between two of them:
+ * A legacy store that migrates to the engine while in use. All the work happens within flushes, so
+ * nothing is being written between two of them:
  *
- *   1. Each flush of the old state is followed by a step of the copy (migration.ts).
- *   2. When the copy has caught up, the engine is made complete on the disk. From then on a restart
- *      opens it. The slots that were applied since the flush began are applied to it too, and then
- *      it serves. Reads that have begun end on the old state, which no longer changes.
- *   3. Once those have ended, each flush deletes some of the old records (legacy-remains.ts).
+ * 1. Each flush of the legacy store is followed by a step of the copy (migration.ts).
+ * 2. When the copy has caught up, the engine is marked complete on disk, so a restart opens it. It
+ *    applies the slots that arrived since the flush began, and then takes over. Reads in progress
+ *    finish on the legacy store, which no longer changes.
+ * 3. Once those have finished, each flush deletes some legacy records (legacy-remains.ts).
  */
 import type { KeyRange } from '../../../kv/key-range.ts';
 import type { Key } from '../../../kv/key.ts';
@@ -37,18 +37,18 @@ export class MigratingState implements State {
   readonly #parts: MigrationParts;
   readonly #remains: LegacyRemains;
   #current: State;
-  /** `undefined` once the engine serves. */
+  /** The pending or running migration. `undefined` once the engine has taken over. */
   #migration: Migration | undefined;
-  /** What was applied to the old state since the current flush began. */
+  /** The slots applied to the legacy store since the current flush began. */
   #tail: StateChange[] | undefined;
-  /** Reads and views that need the old records. */
+  /** Number of reads and views that still need the legacy records. */
   #oldReads = 0;
-  /** Whether a slot is being prepared with items whose values are still in the old records. */
+  /** Whether the slot being prepared holds items whose values are still in the legacy records. */
   #hasLentItems = false;
   #isAnnounced = false;
   #flushing = false;
 
-  /** `from`: the move of an old state, or an engine beside which old records are left. */
+  /** `from` is either a legacy store's migration, or an engine with legacy records to delete. */
   constructor(parts: MigrationParts, from: Migration | State) {
     this.#parts = parts;
     this.#remains = new LegacyRemains(parts.database, parts.migration.stepBytes ?? STEP_BYTES);
@@ -133,7 +133,7 @@ export class MigratingState implements State {
     return (this.#migration ?? this.#current).pendingBytes;
   }
 
-  /** While there is work, one flush follows the other. */
+  /** The flush factor is 0 during copying or cleanup, so that flushes run back to back. */
   get flushFactor(): number {
     const hasWork = this.#migration?.isCopying ?? (this.#remains.isDue && this.#mayDelete);
     return hasWork ? 0 : this.#current.flushFactor;
@@ -223,7 +223,7 @@ export class MigratingState implements State {
     };
   }
 
-  /** A pass over the old state ends with the move, which has verified all of it. */
+  /** A scrub of the legacy store ends when the migration completes, which has verified it all. */
   openScrub(watchScan?: WatchScan): ScrubPass | undefined {
     const pass = this.#current.openScrub(watchScan);
     if (pass === undefined || this.#migration === undefined) return pass;
@@ -239,7 +239,7 @@ export class MigratingState implements State {
     };
   }
 
-  /** Says once what the move will need, as soon as the first scrub has counted the keys. */
+  /** Logs once what the migration will need, as soon as the first scrub has counted the keys. */
   #announce(): void {
     const migration = this.#migration;
     if (this.#isAnnounced || migration?.needs === undefined || migration.isAllowed) return;
@@ -247,7 +247,7 @@ export class MigratingState implements State {
     this.#parts.migration.log('info', migration.report);
   }
 
-  /** Keeps the old records until `done` is called, if the read goes to them. */
+  /** Wraps a read's callback so that the legacy records it uses are kept until it finishes. */
   #reading<Result extends unknown[]>(done: (...result: Result) => void): typeof done {
     if (this.#migration === undefined) return done;
     const release = this.#holdOld();
@@ -276,7 +276,7 @@ export class MigratingState implements State {
       yield bytes;
       if (this.#current !== state) break;
     }
-    // Nobody has seen a part of the slot, so the engine can apply it from its beginning.
+    // If the engine took over mid-slot, apply the slot again there. No reader saw the partial slot.
     if (this.#current !== state) yield* this.#current.applySteps(change);
     this.#tail?.push(change);
     this.#hasLentItems = false;
@@ -310,7 +310,7 @@ export class MigratingState implements State {
   }
 
   *#changeTo(engine: State): Pausable<undefined> {
-    // The tail may grow during the loop.
+    // More slots may be appended to `#tail` while this loop yields.
     for (const change of this.#tail ?? []) {
       yield* engine.applySteps(change);
       yield 0;

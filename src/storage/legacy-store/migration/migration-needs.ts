@@ -1,13 +1,13 @@
-/** What a move to the engine takes, and how the operator is told. */
+/** Estimates the disk space and memory that a migration needs, and formats them for operators. */
 import type { Capacity } from '../../state/state.ts';
 import type { LegacySize } from '../state-size.ts';
 
-/** What the engine adds to a key in its index, and to a key and its item on the disk. */
+/** The engine's overhead per key in the index, and per record on disk. */
 const INDEX_BYTES = 48;
 const RECORD_BYTES = 64;
-/** A new checkpoint is written beside the last one. */
+/** Checkpoints on disk at once: a new one is written before the old one is deleted. */
 const CHECKPOINTS = 2;
-/** For deleted keys, and what is written during the move. */
+/** Safety factor for tombstones and for writes during the migration. */
 export const MARGIN = 1.25;
 const MIN_ITEM_BYTES = 16;
 const MIB = 1024 * 1024;
@@ -17,7 +17,7 @@ export function needsOf(
   historyBytes: number,
 ): Capacity {
   const memoryBytes = keyBytes + keys * INDEX_BYTES;
-  // The history is taken to have items and keys of the usual size.
+  // Assume that keys and items in the history have the same average size as current ones.
   const itemBytes = Math.max(MIN_ITEM_BYTES, valueBytes / Math.max(1, keys));
   const records = keys + historyBytes / itemBytes;
   const besideItems = records * (RECORD_BYTES + keyBytes / Math.max(1, keys));

@@ -1,8 +1,8 @@
 /**
- * Fills an engine from the old state in the same database, one step after each flush of that state.
+ * Migrates a legacy store to an engine in the same database, one step after each flush.
  *
- * It begins at level 4, once the state has been counted and there is room. If the room runs out it
- * deletes the engine and waits, because the old state cannot delete history while it is copied.
+ * It starts at level 4, once the keys are counted and disk and memory suffice. If either runs out,
+ * it deletes the engine and waits, because the legacy store cannot prune history during the copy.
  */
 import { assert } from '../../../paxos/assert.ts';
 import { STATE_ENGINE, type Level, levelOf } from '../../../paxos/cluster-level.ts';
@@ -18,11 +18,11 @@ import { fits, MARGIN, needsOf, needsText, roomText, times } from './migration-n
 import { firstProgress, progressOf, StateCopy } from './state-copy.ts';
 
 export interface MigrationOptions {
-  /** That of the genesis. It holds until a stop is applied. */
+  /** The cluster level of the genesis. It applies until the first stop command is applied. */
   readonly firstLevel: Level;
   readonly room: () => Capacity;
   readonly log: (level: 'info' | 'warn', text: string) => void;
-  /** How much one step copies or deletes. It copies more if much was written since the last. */
+  /** Bytes that one step copies or deletes. A step copies more after heavy writes. */
   readonly stepBytes?: number;
 }
 
@@ -34,32 +34,32 @@ export interface MigrationParts {
 }
 
 export const STEP_BYTES = 2 * 1024 * 1024;
-/** A step copies at least this many times what was written, so that it gains on any load. */
+/** Minimum ratio of bytes copied to bytes written, so that the copy catches up under any load. */
 const GAIN = 1.2;
 /** While a step runs, writes may add this share of what it has copied so far. */
 const WRITTEN_SHARE = 0.75;
-/** Each pending byte beyond that counts this many times. */
+/** Backpressure: weight of each pending byte beyond the `WRITTEN_SHARE` allowance. */
 const EXCESS_WEIGHT = 64;
-/** Progress is logged after so many steps. */
+/** Number of migration steps between progress log lines. */
 const LOGGED_STEPS = 64;
 const MIGRATION = 'the move of the state to the new format';
 
-/** `engine`: it is complete on the disk, at the slot that the old state has made durable. */
+/** Step callback. Gets `engine` once it is complete on disk, at the legacy store's durable slot. */
 type StepDone = (error: Error | undefined, engine?: Engine) => void;
 
 export class Migration {
   readonly old: LegacyStore;
   readonly #parts: MigrationParts;
   #copy: StateCopy | undefined;
-  /** Lets the old state delete history again. Present from the beginning of a copy to its end. */
+  /** Unpins the legacy store's history. Set for as long as a copy is in progress. */
   #release: (() => void) | undefined;
-  /** Grows each time that the room runs out, so that a low estimate is not tried for ever. */
+  /** Multiplier on the estimated needs. Grows whenever capacity runs out, to limit retries. */
   #margin = 1;
   #steps = 0;
   #isStepping = false;
   #hasWarned = false;
 
-  /** `isBegun`: the database has a part of an engine. */
+  /** `isBegun`: the database holds a partial engine from an interrupted migration. */
   constructor(parts: MigrationParts, old: LegacyStore, isBegun: boolean) {
     this.old = old;
     this.#parts = parts;
@@ -77,8 +77,8 @@ export class Migration {
   }
 
   /**
-   * The applier stops when too many bytes are pending. Counted like this, writes that outrun the
-   * copy go on at its pace, instead of running ahead and then waiting for seconds.
+   * Pending bytes, inflated as backpressure, since the applier pauses when too many are pending.
+   * Writes that outrun the copy slow to its pace, instead of racing ahead and stalling for seconds.
    */
   get pendingBytes(): number {
     const { pendingBytes } = this.old;
@@ -88,13 +88,13 @@ export class Migration {
     return Math.max(pendingBytes, EXCESS_WEIGHT * excess);
   }
 
-  /** `undefined` until the state has been counted. */
+  /** Disk and memory that the migration needs, or `undefined` until the keys are counted. */
   get needs(): Capacity | undefined {
     const { countedSize, historyBytes } = this.old;
     return countedSize && times(this.#margin, needsOf(countedSize, historyBytes));
   }
 
-  /** For an operator. */
+  /** The migration's status, as a sentence for the operator. */
   get report(): string {
     const { needs } = this;
     if (this.isCopying) {
@@ -114,7 +114,7 @@ export class Migration {
     return meta;
   }
 
-  /** Call it while the old state is not being flushed. `writtenBytes`: by its last flush. */
+  /** Runs one step between flushes of the legacy store. `writtenBytes`: the last flush's size. */
   step(writtenBytes: number, done: StepDone): void {
     const copy = this.#copy;
     if (copy === undefined) return this.isCopying ? this.#resume(done) : this.#beginIfRoom(done);
@@ -150,7 +150,7 @@ export class Migration {
     migration.log('info', `${this.report}. The move begins`);
     this.#hasWarned = false;
     this.#release = this.old.keepHistory();
-    // A crash may have left files of an engine that has no head yet, or any more.
+    // A crash may have left engine files without a manifest.
     discardEngine(database, (error) => {
       if (error !== undefined) return done(error);
       openEngine(database, identity, options, (error, engine) => {

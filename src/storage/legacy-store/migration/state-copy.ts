@@ -1,6 +1,6 @@
 /**
- * Copies the records of an old state into an engine: first the items as of the oldest revision,
- * then each later change. It runs only while the old state is not being flushed, and its history
+ * Copies the records of a legacy store into an engine: first the items as of the oldest revision,
+ * then each later change. It runs only while the legacy store is not being flushed, and its history
  * must be kept meanwhile.
  *
  * Checksums cannot show that a record is missing. So it adds up the items that were current when the
@@ -32,19 +32,19 @@ import {
 import { wholeItems } from '../whole-items.ts';
 import { readWritten, type WrittenRecord } from './written-records.ts';
 
-/** How much is read at a time. */
+/** Maximum records, or changes, that the copy reads at a time. */
 const PIECE_RECORDS = 500;
 const PIECE_CHANGES = 128;
-/** The work for a record, beside its bytes. As in `pendingBytes`, with which it is compared. */
+/** Fixed cost per copied record. Matches the overhead in `pendingBytes`, to be comparable. */
 const RECORD_BYTES = 128;
 
 const progressSchema = z.strictObject({
-  /** The oldest revision. */
+  /** The legacy store's oldest revision, from which the copy starts. */
   from: z.int(),
-  /** The revision and the content sum of the old state when the copy began. */
+  /** The revision and the content sum of the legacy store when the copy began. */
   revision: z.int(),
   contentSum: z.string(),
-  /** Of the items of that revision that were copied. */
+  /** Running content sum of the copied items that were current at `revision`. */
   sum: z.string(),
   items: z.int(),
   /** The revision of the last copied change; `null` while items are copied. */
@@ -63,7 +63,7 @@ export function firstProgress({ contentSum, oldestRevision: from, revision }: St
   return { from, revision, contentSum, sum: '', items: 0, upTo, next, at: 0 };
 }
 
-/** `undefined` if the engine was not being filled by a copy. */
+/** The copy progress stored in the engine, or `undefined` if it has none. */
 export function progressOf({ progress }: Engine): Progress | undefined {
   return progressSchema.safeParse(JSON.parse(progress ?? 'null')).data;
 }
@@ -90,12 +90,12 @@ export class StateCopy {
     this.#next = Buffer.from(progress.next, 'base64');
   }
 
-  /** By the current or last call of `run`. */
+  /** Bytes copied by the current or last call of `run`. */
   get copiedBytes(): number {
     return this.#runBytes - this.#leftBytes;
   }
 
-  /** For an operator. `revision` is that of the old state. */
+  /** Describes the progress for an operator. `revision` is the legacy store's current one. */
   describe(revision: number): string {
     const { items, upTo } = this.#progress;
     if (upTo === null) return `${items} keys are copied`;
@@ -103,8 +103,8 @@ export class StateCopy {
   }
 
   /**
-   * Copies about so many bytes, and notes in the engine how far it got. `isAtEnd`: the engine has
-   * all that the database has.
+   * Copies about `bytes` bytes, and records the progress in the engine. Reports `isAtEnd` once the
+   * engine has everything that the database has.
    */
   run(bytes: number, done: PieceDone): void {
     this.#leftBytes = bytes;

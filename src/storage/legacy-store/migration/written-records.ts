@@ -1,4 +1,4 @@
-/** Finds the items that changes have written. Each is still current, or is history by now. */
+/** Finds the item that each change wrote, whether it is still current or has been superseded. */
 import type { Entry } from '../../database/database.ts';
 import { bytesAfter, type ReadableDatabase } from '../../database/scans.ts';
 import { caught, DamagedStateError } from '../../database/storage-error.ts';
@@ -7,14 +7,14 @@ import { isHead, revisionOf } from '../long-items.ts';
 import { checkItem, currentKey, itemPlaceOf, scanKey } from '../state-records.ts';
 
 export interface WrittenRecord {
-  /** Whole, and verified. */
+  /** The item's full record, with its checksum verified. */
   readonly value: Uint8Array;
   readonly supersededAt: number;
 }
 
 type Done = (error: Error | undefined, records: ReadonlyMap<Change, WrittenRecord>) => void;
 
-/** `database` returns whole items (whole-items.ts). None of the changes is a deletion. */
+/** Reads the records these puts wrote. `database` must return whole items (whole-items.ts). */
 export function readWritten(
   database: ReadableDatabase,
   changes: readonly Change[],
@@ -38,7 +38,7 @@ export function readWritten(
       ended();
     });
   };
-  // A search costs ten times as much as a look at the current item.
+  // Try the current items first: a scan costs ten times as much as a point lookup.
   database.getMany(
     changes.map(({ key }) => currentKey(key)),
     (error, values) => {
@@ -58,7 +58,7 @@ export function readWritten(
   );
 }
 
-/** `undefined` if the entry has another item of the key. Throws a `DamagedStateError`. */
+/** The change's record, or `undefined` if `entry` is another version. Throws if it is damaged. */
 function recordIn(entry: Entry | undefined, { key, revision }: Change): WrittenRecord | undefined {
   if (entry === undefined) return undefined;
   const [recordKey, value] = entry;
