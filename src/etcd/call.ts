@@ -19,22 +19,22 @@ import type { EtcdReplica, PortContext } from './port-context.ts';
 import type { Outgoing } from './protocol/messages.ts';
 import type { MethodName } from './protocol/methods.ts';
 
-/** What carries a call. */
+/** The transport underneath a call: gRPC or JSON. */
 export interface Wire<Response> {
   readonly share: Share;
-  /** Returns false if the client is behind with reading. The wire then calls `drained` later. */
+  /** Returns false on backpressure. The transport calls `drained` once the client catches up. */
   send(response: Response): boolean;
-  /** Sends the only response, and ends. */
+  /** Sends the response of a unary call and ends the call. */
   respond(response: Response): void;
   end(failure?: Failure): void;
-  /** No request and no half-close is delivered between these two. */
+  /** Stops delivering requests and the half-close until `resume`. */
   pause(): void;
   resume(): void;
-  /** The call has become a long-lived one. */
+  /** Tells the transport that the call has become long-lived. */
   makeLongLived?(): void;
 }
 
-/** What the client has said in its headers. */
+/** Call metadata from the request headers. */
 export interface CallHead {
   readonly method: MethodName;
   readonly caller: Caller;
@@ -86,12 +86,12 @@ export class Call<Response = never> {
     return Math.max(1, Math.min(limits.requestMs, Math.ceil(this.#untilMs - clock.nowMs())));
   }
 
-  /** Until the client's deadline; infinite if it has none. */
+  /** Time left until the client's deadline; infinite if it set none. */
   get timeLeftMs(): number {
     return this.#untilMs - this.port.clock.nowMs();
   }
 
-  /** What the call holds of the memory for responses. */
+  /** This call's share of the memory budget for responses. */
   get share(): Share {
     return this.#wire.share;
   }
@@ -133,14 +133,14 @@ export class Call<Response = never> {
     return !this.#isFull;
   }
 
-  /** For a stream that does not use `onDrain`: calls `resume` once, unless the call ends before. */
+  /** Calls `resume` once backpressure clears, unless the call ends. Do not mix with `onDrain`. */
   whenRoom(resume: () => void): void {
     this.#onDrain = undefined;
     if (this.#isFull) this.#onDrain = () => this.whenRoom(resume);
     else resume();
   }
 
-  /** Replaces the listener, which is called each time that a full stream has room again. */
+  /** Sets the single listener that is called each time backpressure clears. */
   onDrain(listener: () => void): void {
     this.#onDrain = listener;
   }
@@ -150,12 +150,12 @@ export class Call<Response = never> {
     if (!this.#isOver) this.#wire.pause();
   }
 
-  /** May deliver requests before it returns. */
+  /** Resumes a paused stream. May deliver requests synchronously. */
   resume(): void {
     if (!this.#isOver) this.#wire.resume();
   }
 
-  /** Calls `listener` once, however the call ends; at once if it is over. The result ends that. */
+  /** Calls `listener` when the call ends, or now if it has. Returns an unsubscribe function. */
   onEnd(listener: () => void): () => void {
     if (this.#isOver) listener();
     else (this.#onEnd ??= new Set()).add(listener);
@@ -173,7 +173,7 @@ export class Call<Response = never> {
   makeLongLived(): boolean {
     const { port } = this;
     if (this.#isOver || this.#isLongLived) return !this.#isOver;
-    // Callers without a token must leave room for the others.
+    // Streams that need no token get only half the limit, to leave room for the others.
     const streams = port.limits.streams / (this.#isPublicStream ? 2 : 1);
     if (port.isClosing) this.fail(FAILURES.stopped);
     else if (this.hasLostAccess()) this.fail(FAILURES.invalidToken);
@@ -189,17 +189,17 @@ export class Call<Response = never> {
     return this.#isLongLived;
   }
 
-  /** Names for the audit what the call asks for, in case it is refused. */
+  /** Sets the subject that the audit log records if the call is refused. */
   asksFor(subject: () => Subject): void {
     this.#subject = subject;
   }
 
-  /** Why the caller does not have this right, which is noted in the audit; else `undefined`. */
+  /** Returns and audits the refusal if the caller lacks this right; otherwise `undefined`. */
   refusalOf(right: Right, subject = this.#subject): Failure | undefined {
     return this.caller.has(right) ? undefined : this.#deny(subject?.() ?? []);
   }
 
-  /** Fails the call unless the caller has this right. A first check needs `withRight` instead. */
+  /** Fails the call if the caller lacks this right. Use `withRight` for a call's first check. */
   allows(right: Right): boolean {
     const refusal = this.refusalOf(right);
     if (refusal !== undefined) this.fail(refusal);
@@ -280,30 +280,30 @@ export class Call<Response = never> {
       done(result);
     };
     const submit = (): void => this.replica.write(operation, options, onOutcome);
-    // Its rights and its encoding each take much of a turn.
+    // Authorizing and encoding a large transaction each take much of an event loop turn.
     const isLarge = operation.type === 'transaction' && countParts(operation) > PARTS_AT_ONCE;
     if (isLarge) port.api.capacity.turns.later(submit);
     else submit();
   }
 
-  /** Notes a change in the audit. `write` and `tryWrite` do this themselves. */
+  /** Records a change in the audit log. `write` and `tryWrite` do this themselves. */
   record(subject: Subject, result: Failure | { readonly revision?: number }): void {
-    // Changes of access are recorded also while it is off, because they decide who gets in later.
+    // Access changes are audited even while access control is off: they decide who gets in later.
     if (!this.caller.isAudited && !('type' in subject && isAccessOperation(subject))) return;
     if (result instanceof Failure) {
-      // To the audit, 504 means that the outcome is unknown.
+      // In the audit log, 504 means that the outcome is unknown.
       const status = result === FAILURES.unknownOutcome ? 504 : result.httpStatus;
       this.caller.recordChange(subject, { status });
     } else this.caller.recordChange(subject, { status: 200, revision: result.revision });
   }
 
-  /** For the wire: the client has read what was sent. */
+  /** Called by the transport when the client has read everything sent so far. */
   drained(): void {
     this.#isFull = false;
     if (!this.#isOver) this.#onDrain?.();
   }
 
-  /** For the wire: the client has gone. */
+  /** Called by the transport when the client has disconnected or cancelled. */
   abandon(): void {
     if (this.#isOver) return;
     this.#isOver = true;

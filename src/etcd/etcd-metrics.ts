@@ -44,7 +44,7 @@ const calls = (help: string, labelNames: readonly string[], read: Metric['read']
   read,
 });
 
-/** By etcd's name. */
+/** Synod metrics that are also exported under an etcd name, keyed by that name. */
 const RENAMED: Readonly<Record<string, Renaming>> = {
   etcd_server_is_leader: { from: 'synod_leader' },
   etcd_server_leader_changes_seen_total: { from: 'synod_elections_total' },
@@ -67,7 +67,7 @@ const RENAMED: Readonly<Record<string, Renaming>> = {
   },
 };
 
-/** Returns a function that gives the text of all metrics of this port. */
+/** Returns a function that renders this port's `/metrics` page. */
 export function metricsPage(port: PortContext, sources: Sources): () => Promise<string> {
   const { metrics } = port.api;
   const own = new MetricSet();
@@ -108,7 +108,7 @@ function tableOf(
     grpc_server_started_total: calls('Calls that have begun.', GRPC_LABELS, () =>
       METHOD_NAMES.map((method) => [labelsOf(method), load.begun.get(method) ?? 0]),
     ),
-    // The dashboard subtracts these from those that have begun, so each method needs a value.
+    // etcd's dashboard subtracts handled calls from started ones, so every method needs a value.
     grpc_server_handled_total: calls('Calls that have ended.', [...GRPC_LABELS, 'grpc_code'], () =>
       METHOD_NAMES.flatMap((method) =>
         [...new Map([[CODE.ok, 0], ...(load.ended.get(method) ?? [])])].map(

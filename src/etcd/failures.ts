@@ -1,4 +1,4 @@
-/** The errors of the etcd port. Clients go by the code, and some by the text, so both are etcd's. */
+/** Errors of the etcd port. Clients match on the code or the message, so both follow etcd. */
 import type { Denial } from '../api/caller.ts';
 import {
   MAX_PERMISSIONS,
@@ -83,7 +83,7 @@ export const FAILURES = {
   ),
   unreadable: ofServer('unavailable', 'this member could not read its state'),
   tooManyRequests: ofServer('resourceExhausted', 'too many requests'),
-  /** The same for a stream. Under etcd's text, the Go client would take it for the other code. */
+  /** `tooManyRequests` for streams. With etcd's wording, Go clients would map it to that code. */
   busy: ofServer('unavailable', 'too many requests for now, try again'),
   noSpace: ofServer('resourceExhausted', 'mvcc: database space exceeded'),
   noMemory: ofServer('resourceExhausted', `mvcc: database space exceeded: ${MEMORY_REFUSAL}`),
@@ -109,7 +109,7 @@ export const FAILURES = {
   authNotEnabled: ofServer('failedPrecondition', 'authentication is not enabled'),
   authFailed: ofServer('invalidArgument', 'authentication failed, invalid user ID or password'),
   invalidAuthChange: ofServer('invalidArgument', 'invalid auth management'),
-  /** At this and the next one, etcd's clients authenticate again. */
+  /** etcd clients authenticate again after `noToken` or `invalidToken`. */
   noToken: ofServer('invalidArgument', 'user name is empty'),
   invalidToken: ofServer('unauthenticated', 'invalid auth token'),
   rulesChanged: ofServer('unavailable', 'the rules of the token have changed, try again'),
@@ -150,7 +150,7 @@ export function notDone(reason: NotDoneReason): Failure {
 }
 
 const DENIALS: Readonly<Record<Exclude<Denial['type'], 'badCertificate'>, Failure>> = {
-  // `etcdctl endpoint health` takes exactly this text for a sign of health.
+  // `etcdctl endpoint health` treats exactly this message as healthy.
   unknownName: FAILURES.permissionDenied,
   noToken: FAILURES.noToken,
   invalidToken: FAILURES.invalidToken,
@@ -177,7 +177,7 @@ const REFUSALS: Readonly<Partial<Record<CommandAnswer['type'], Failure>>> = {
   resultTooLarge: FAILURES.tooLarge,
 };
 
-/** The error for an answer of the state machine that refuses a command; else `undefined`. */
+/** The error to report if the state machine refused the command; otherwise `undefined`. */
 export function refusalIn(answer: CommandAnswer): Failure | undefined {
   return answer.type === 'usersRefused' ? USERS_FAILURES[answer.reason] : REFUSALS[answer.type];
 }

@@ -1,7 +1,7 @@
 /**
- * What a service is made of. Before a handler runs, the port has checked the token, its rate, the kind
- * of its rules, the size and shape of the request, and `hasleader`. For methods on keys and leases it has also made sure that the cluster
- * is at level 3 and the store at revision 1 or later. The handler checks the rights (call.ts).
+ * Handler types for the services. Before a handler runs, the port has checked the token, its rate
+ * limit and kind of rules, the request's size and shape, and `hasleader`. For key and lease methods
+ * it has also ensured cluster level 3 and revision 1 or later. The handler checks rights (call.ts).
  */
 import type { Call } from './call.ts';
 import type { METHODS, MethodName, RequestOf, ResponseOf } from './protocol/methods.ts';
@@ -9,20 +9,20 @@ import type { METHODS, MethodName, RequestOf, ResponseOf } from './protocol/meth
 export type CallOf<Name extends MethodName> = Call<ResponseOf<Name>>;
 
 /**
- * Gets the only request. It ends the call with `respond` or `fail`; or, if the responses are a stream,
- * uses `send` and `end`.
+ * Handles a method that takes a single request. It ends the call with `respond` or `fail`, or uses
+ * `send` and `end` if the responses are streamed.
  */
 export type UnaryHandler<Name extends MethodName> = (
   request: RequestOf<Name>,
   call: CallOf<Name>,
 ) => void;
 
-/** Is called when the stream opens, before its first request. */
+/** Handles a bidirectional stream. Called when the stream opens, before its first request. */
 export type StreamHandler<Name extends MethodName> = (
   call: CallOf<Name>,
 ) => StreamListener<RequestOf<Name>>;
 
-/** Neither is called while the call is paused, or after its end. */
+/** Receives a stream's requests. Never called while the call is paused or after it has ended. */
 export interface StreamListener<Request> {
   onRequest(request: Request): void;
   /** The client will send no more. The stream stays open until the service ends it. */

@@ -1,4 +1,4 @@
-/** Keys, ranges and items, as etcd's messages have them and as the store has them. */
+/** Converts keys, ranges and items between etcd's messages and the store's types. */
 import type { Item } from '../kv/item.ts';
 import { keyAfter, type KeyRange, withShortBounds } from '../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../kv/key.ts';
@@ -8,10 +8,10 @@ import type { Outgoing } from './protocol/messages.ts';
 /** The content type of every value that is written through this port. */
 export const CONTENT_TYPE = 'application/octet-stream';
 
-/** Holds no key. */
+/** A range that contains no key. */
 export const EMPTY_RANGE: KeyRange = { start: '\0', end: '\0' };
 
-/** Does not check the length. */
+/** Converts bytes to a key without checking its length. */
 export function keyOf(bytes: Uint8Array): Key {
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes);
   return buffer.toString('latin1');
@@ -21,7 +21,7 @@ export function bytesOf(key: Key): Uint8Array {
   return Buffer.from(key, 'latin1');
 }
 
-/** A key that the store can hold. */
+/** Converts bytes to a key, or returns a failure if it is empty or too long. */
 export function checkedKeyOf(bytes: Uint8Array): Key | Failure {
   if (bytes.length === 0) return FAILURES.emptyKey;
   return bytes.length > MAX_KEY_BYTES ? FAILURES.longKey : keyOf(bytes);

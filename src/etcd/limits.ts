@@ -3,15 +3,15 @@ import type { ApiLimits } from '../api/limits.ts';
 import { ETCD_TXN_OPERATIONS } from '../config/etcd-defaults.ts';
 
 export interface EtcdLimits extends ApiLimits {
-  /** One request in the binary format. */
+  /** Maximum size of one request, encoded as protobuf. */
   readonly requestBytes: number;
-  /** The same for a call that needs no token, and for a token without a right to any key. */
+  /** Maximum request size for calls that need no token, and for tokens with no right to any key. */
   readonly smallRequestBytes: number;
-  /** The keys and values of one response. */
+  /** Maximum total size of the keys and values in one response. */
   readonly rangeBytes: number;
-  /** Comparisons of a transaction, and operations in each of its branches. */
+  /** Maximum comparisons in a transaction, and maximum operations in each of its branches. */
   readonly transactionOperations: number;
-  /** Open streams, and calls that wait for a lock or an election. */
+  /** Maximum open streams, including calls that wait for a lock or an election. */
   readonly streams: number;
   /** How long a stream with `hasleader` stays open without a leader. */
   readonly leaderlessMs: number;
@@ -28,8 +28,8 @@ export const ETCD_LIMITS = {
   progressMs: 5000,
 } as const satisfies Partial<EtcdLimits>;
 
-/** After so many leader timeouts without a leader, etcd's clients are sent to another member. */
+/** After this many leader timeouts without a leader, etcd clients are sent to another member. */
 export const LEADERLESS_TIMEOUTS = 3;
 
-/** A larger transaction is checked and sent in several turns of the event loop. */
+/** A transaction with more parts is validated and submitted over several event loop turns. */
 export const PARTS_AT_ONCE = 1_000;

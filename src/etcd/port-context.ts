@@ -29,7 +29,7 @@ export interface LongLivedCall {
   fail(failure: Failure): void;
 }
 
-/** So many hex digits of the cluster's id fit into a number. */
+/** This many hex digits of the cluster id fit in a safe integer. */
 const CLUSTER_ID_DIGITS = 13;
 
 export class PortContext {
@@ -42,7 +42,7 @@ export class PortContext {
   /** Calls in flight that are not long-lived. */
   requests = 0;
   isClosing = false;
-  /** Or when the port was opened. */
+  /** When a leader was last seen, or when the port was opened if none has been. */
   leaderSeenAtMs: number;
   hasSeenLeader: boolean;
   #clusterId = '';
@@ -65,7 +65,7 @@ export class PortContext {
     return this.clock.nowMs() - this.leaderSeenAtMs >= this.limits.leaderlessMs + extraMs;
   }
 
-  /** The highest round of a leader that this replica has followed. It never goes back. */
+  /** Reported as the Raft term: the highest leader round followed so far. It never decreases. */
   get term(): number {
     this.#follow();
     return this.#term;

@@ -1,6 +1,6 @@
 /**
  * The etcd port: etcd's v3 API as gRPC and as JSON. This file is loaded only if the port is on. A call
- * takes this way:
+ * passes through:
  *
  *     listener/listener.ts        tells HTTP/2 from HTTP/1.1
  *     http2/connection.ts         turns the frames of HTTP/2 into streams
@@ -35,7 +35,7 @@ import { lockService } from './locks/lock-service.ts';
 import { watchService } from './watch/watch-stream.ts';
 
 export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOptions, 'replica'> {
-  /** Those of both ports, and any of its own that differ from the defaults. */
+  /** The limits shared by both client ports, plus overrides of the etcd port's defaults. */
   readonly limits: ApiLimits & Partial<EtcdLimits> & Pick<EtcdLimits, 'leaderlessMs'>;
   readonly dataDir: string;
   readonly tls?: PortTls | undefined;
@@ -125,7 +125,7 @@ export class EtcdPort {
   }
 }
 
-/** The services, one a line. Each is made once, and may keep state for all its calls. */
+/** Builds the handlers of all services. Each service is created once and may keep state. */
 function handlersOf(urls: MemberUrls, stateBytes: () => Promise<number>): Handlers {
   return {
     ...watchService(),

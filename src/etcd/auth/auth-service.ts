@@ -1,6 +1,6 @@
 /**
- * The part of etcd's Auth service that lets clients in. A token of Synod is a user too, whose password
- * is its text. `Authenticate` gives a text that works on every member (passwords.ts).
+ * Authentication in etcd's Auth service. A Synod token can sign in as a user, with its secret as
+ * the password. `Authenticate` returns a token that works on every member (passwords.ts).
  */
 import { anyRules } from '../../api/caller.ts';
 import { mayWriteAccess } from '../../kv/access/rules.ts';
@@ -22,7 +22,7 @@ export function authService(): Handlers {
         call.respond({ header: headerFor(call), enabled: access.isOn, authRevision: 1 }),
       );
     },
-    // This replica may not have applied yet that the user was added.
+    // Catch up first: this replica may not have applied the user's creation yet.
     Authenticate: (request, call) =>
       call.read({ consistency: 'linearizable' }, anyRules, () =>
         authenticate(request, call, passwords),
@@ -36,7 +36,7 @@ export function authService(): Handlers {
   };
 }
 
-/** While access control is off, only those get a token who need one to manage it. */
+/** While access control is off, only callers who need a token to manage it can get one. */
 function authenticate(
   { name, password: secret }: RequestOf<'Authenticate'>,
   call: CallOf<'Authenticate'>,

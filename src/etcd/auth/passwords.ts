@@ -1,10 +1,10 @@
 /**
- * Turns a user's password into the text of its token, with scrypt. The cluster keeps only the SHA-256
- * of that text, as for any token. So the text works on every replica, ends when the password changes,
- * and cannot be had from a backup without guessing the password.
+ * Derives a user's token from the password with scrypt. The cluster stores only the token's
+ * SHA-256, as for any token. So the token works on every replica, expires when the password
+ * changes, and cannot be recovered from a backup without guessing the password.
  *
- * scrypt runs on one of the few threads that the log needs too, so there is one at a time. Anybody can
- * ask for it, so addresses take turns.
+ * scrypt shares a small thread pool with the log, so only one derivation runs at a time. Anyone can
+ * trigger one, so client addresses are served round-robin.
  */
 import { createHmac, randomBytes, scrypt } from 'node:crypto';
 import { hashOfToken } from '../../api/access/access-control.ts';
@@ -14,9 +14,9 @@ import { FAILURES } from '../failures.ts';
 
 type Asking = Pick<Call, 'caller' | 'fail' | 'isOver' | 'port'>;
 
-/** 32 MiB and about 0.1 s. */
+/** scrypt parameters: one derivation takes 32 MiB and about 0.1 s. */
 const COST = { N: 32_768, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
-/** Names `COST`. The salt follows. */
+/** Prefix that identifies the scrypt parameters in `COST`. The salt follows it. */
 const RECIPE = 'scrypt1:';
 const SALT_BYTES = 16;
 const TEXT_BYTES = 32;
@@ -25,20 +25,20 @@ const WAITING_PER_ADDRESS = 1024;
 /** Marks a user who was added with `--no-password`. A user without any password may still get one. */
 export const LOCKED_RECIPE = 'locked';
 
-/** Nobody knows a text with its hash, so every version refuses to sign in with it. */
+/** A password with a random hash. Nothing matches it, so no version lets the user sign in. */
 export function lockedPassword(): Password {
   return { recipe: LOCKED_RECIPE, hash: randomBytes(TEXT_BYTES).toString('hex') };
 }
 
 export class Passwords {
   readonly #key = randomBytes(TEXT_BYTES);
-  /** etcd's clients authenticate for each stream, so a password that was right costs nothing again. */
+  /** Cache of verified passwords, because etcd clients authenticate again for each stream. */
   readonly #proven = new WeakMap<Password, { readonly mark: string; readonly text: string }>();
-  /** By address, in the order of their turns. */
+  /** Queued scrypt jobs by client address, in round-robin order. */
   readonly #waiting = new Map<string, (() => boolean)[]>();
   #isBusy = false;
 
-  /** Calls `done` unless the call is over by then. */
+  /** Hashes a new password with a fresh salt. Skips `done` if the call has ended by then. */
   make(call: Asking, secret: string, done: (password: Password) => void): void {
     const recipe = RECIPE + randomBytes(SALT_BYTES).toString('base64url');
     this.#inTurn(call, () =>
@@ -48,7 +48,7 @@ export class Passwords {
     );
   }
 
-  /** Calls `done` with the text of the token, or with `undefined` if the secret is wrong. */
+  /** Calls `done` with the user's token, or with `undefined` if the password is wrong. */
   check(
     call: Asking,
     secret: string,
@@ -74,7 +74,7 @@ export class Passwords {
     );
   }
 
-  /** `start` returns whether it has begun to derive a text. */
+  /** Queues a job under the caller's address. `start` returns whether it started scrypt. */
   #inTurn(call: Asking, start: () => boolean): void {
     const address = call.caller.address ?? '';
     const queue = this.#waiting.get(address) ?? [];

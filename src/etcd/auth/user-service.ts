@@ -23,7 +23,7 @@ import { LOCKED_RECIPE, lockedPassword, type Passwords } from './passwords.ts';
 
 type Changing = Call<Outgoing<'HeaderResponse'>>;
 
-/** `Authenticate` has a small limit, so a much longer one could never be used. */
+/** `Authenticate` accepts only small requests, so a much longer password would be unusable. */
 const MAX_PASSWORD_BYTES = 4096;
 
 const BAD_NAME = ofServer(
@@ -145,14 +145,14 @@ function changePassword(
 }
 
 /**
- * What is decided while access control is off holds when it is on. So whoever can manage it already
- * must do so. In a cluster where nobody can, anybody may, as in etcd.
+ * Whether access changes need credentials even while access control is off, since they take effect
+ * once it is on. If the cluster has no credentials yet, anyone may make them, as in etcd.
  */
 export function needsManager({ port, replica }: Pick<Call, 'port' | 'replica'>): boolean {
   return port.api.access.hasAdmin || replica.access().tokens.size > 0;
 }
 
-/** Fails the call if not. */
+/** Returns whether the caller may manage access, and fails the call if not. */
 function mayManage(call: Changing): boolean {
   if (call.port.api.access.isOn || !needsManager(call)) return call.allows(mayWriteAccess);
   if (mayWriteAccess(call.caller.sentToken?.rules ?? [])) return true;
@@ -169,14 +169,14 @@ export function changeAccess(call: Changing, operation: AccessOperation): void {
   );
 }
 
-/** While access control is off, the state machine does not judge the sender, so this replica catches up. */
+/** Catches up, then checks the caller: the state machine does not while access control is off. */
 function asManager(call: Changing, serve: (revision: number) => void): void {
   const judge = (): void =>
     call.read({ consistency: 'linearizable' }, mayWriteAccess, (revision) => {
       if (mayManage(call)) serve(revision);
     });
   if (mayWriteAccess(call.caller.sentToken?.rules ?? []) || !needsManager(call)) return judge();
-  // Unlike a read, this puts a refusal into the audit even if the client has hung up.
+  // Unlike a read, `catchUp` audits a refusal even if the client has disconnected.
   call.caller.catchUp(() => mayManage(call) && judge());
 }
 

@@ -22,7 +22,7 @@ export const HEALTH_SERVICE: Handlers = {
   HealthWatch: ({ service }, call) => watch(service, call),
 };
 
-/** Empty if the replica is healthy. Anybody may ask, so the reasons say little. */
+/** Why the replica is unhealthy, or an empty string. Kept vague, because anyone may ask. */
 export function illnessOf({ isClosing, replica }: PortContext): string {
   const { leader, level, ready } = replica.status();
   if (leader === undefined) return 'RAFT NO LEADER';

@@ -17,7 +17,7 @@ const GET = 0;
 const NO_ALARM = 0;
 const NO_SPACE = 1;
 
-/** `stateBytes` measures the files of the state. */
+/** `stateBytes` returns the size of the state files on disk. */
 export function maintenanceService(stateBytes: () => Promise<number>): Handlers {
   return {
     Status: (_request, call) =>
@@ -55,7 +55,7 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
   };
 }
 
-/** Concerns only this replica, as in etcd, but it keeps serving. The legacy store has nothing to do. */
+/** Defragments only this replica, as in etcd, but keeps serving. A no-op on the legacy store. */
 function defragment(call: CallOf<'Defragment'>): void {
   const { reclaimer } = call.replica.store;
   if (reclaimer === undefined) return call.respond({ header: call.header() });
@@ -67,7 +67,7 @@ function defragment(call: CallOf<'Defragment'>): void {
   call.onEnd(stopWaiting);
 }
 
-/** An alarm follows the free disk space and memory, so nobody can raise or clear one. */
+/** Alarms are derived from free disk space and memory, so clients cannot raise or clear them. */
 function alarm(request: RequestOf<'Alarm'>, call: CallOf<'Alarm'>): void {
   const isWanted = request.action === GET && [NO_ALARM, NO_SPACE].includes(request.alarm);
   const alarms = isWanted
@@ -87,7 +87,7 @@ function fullMembers({ replica }: Pick<CallOf<'Alarm'>, 'replica'>): readonly nu
     .map(({ id }) => id);
 }
 
-/** Covers the keys and their revisions, but no history: each replica keeps as much as it likes. */
+/** Hashes keys and their revisions, but not history, whose retention differs between replicas. */
 function* hash(
   call: CallOf<'HashKV'>,
   reading: Reading,
@@ -112,7 +112,7 @@ function* hash(
   };
 }
 
-/** A transfer is not a command, so its rights are not checked again. Hence this replica catches up first. */
+/** Catches up first: a leadership transfer is not a command, so nothing rechecks its rights. */
 function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLeader'>): void {
   call.read({ consistency: 'linearizable' }, mayWriteCluster, () => {
     if (call.replica.deciders()?.voters.includes(targetID) !== true)

@@ -10,7 +10,7 @@ import type { EtcdReplica } from '../port-context.ts';
 export interface UrlOptions {
   readonly replica: Pick<EtcdReplica, 'replicaId' | 'status'>;
   readonly ownUrl: () => string;
-  /** `undefined` if the peer does not answer. */
+  /** Asks a peer for its etcd URL. `done` gets `undefined` if the peer does not respond. */
   readonly askPeer: (peer: ReplicaId, done: (response: EtcdUrl | undefined) => void) => void;
 }
 
@@ -19,7 +19,7 @@ const WAIT_MS = 500;
 
 export class MemberUrls {
   readonly #options: UrlOptions;
-  /** The last response of each peer. It stays while the peer is down. */
+  /** The last URL that each peer reported. Kept while the peer is down. */
   readonly #urls = new Map<ReplicaId, string | null>();
   /** Peers that have answered since they last connected. */
   readonly #current = new Set<ReplicaId>();
@@ -29,20 +29,20 @@ export class MemberUrls {
     this.#options = options;
   }
 
-  /** Empty if the member has no etcd port, or has not answered since this replica started. */
+  /** A member's etcd URLs. Empty if it has no etcd port or has not responded since we started. */
   urlsOf(member: ReplicaId): readonly string[] {
     const { ownUrl, replica } = this.#options;
     const url = member === replica.replicaId ? ownUrl() : (this.#urls.get(member) ?? null);
     return url === null ? [] : [url];
   }
 
-  /** The peer may have restarted with other settings. */
+  /** Marks a reconnected peer's URL as stale: it may have restarted with other settings. */
   onLink(peer: ReplicaId): void {
     this.#current.delete(peer);
     this.#asked.delete(peer);
   }
 
-  /** Asks the peers whose URL is not known. Resolves when they have answered, or soon. */
+  /** Asks peers whose URL is unknown or stale, and waits at most `WAIT_MS` for them. */
   async refresh(): Promise<void> {
     const { level, members, replicaId } = this.#options.replica.status();
     // Below this level a peer may have a version that does not know the request.

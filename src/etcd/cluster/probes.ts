@@ -11,7 +11,7 @@ export interface ProbeResponse {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Resolves to what is wrong, or to an empty string. */
+/** A health check. Resolves to a description of the problem, or an empty string if healthy. */
 type Check = (port: PortContext) => Promise<string> | string;
 
 const TEXT = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };

@@ -5,7 +5,7 @@ import { EtcdTrailer } from '../../storage/state/etcd-trailer.ts';
 import { FAILURES, notDone, ofServer } from '../failures.ts';
 import type { CallOf } from '../handlers.ts';
 
-/** A piece of a backup can be larger than the 4 MiB that gRPC's clients take by default. */
+/** Maximum blob per message. A backup chunk can exceed gRPC clients' default limit of 4 MiB. */
 const BLOB_BYTES = 1024 * 1024;
 const TOO_MANY = ofServer('resourceExhausted', 'too many backups are being read: try again later');
 
@@ -24,7 +24,7 @@ export function snapshot(call: CallOf<'Snapshot'>): void {
       },
       write(piece, next) {
         trailer.add(piece);
-        // The size is not known beforehand, so this only says that more will come.
+        // The total size is not known in advance, so `remaining_bytes` only signals more to come.
         for (let at = 0; at < piece.length; at += BLOB_BYTES) {
           call.send({ remaining_bytes: 1, blob: piece.subarray(at, at + BLOB_BYTES) });
         }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Clock } from '../../api/deadline.ts';
 import { stateNumberOf } from '../../storage/state/state-directories.ts';
 
-/** How long one measurement serves all who ask. */
+/** How long a measured size is cached. */
 const FRESH_MS = 1000;
 
 export function stateSizeIn(dataDir: string, clock: Clock): () => Promise<number> {
@@ -16,7 +16,7 @@ export function stateSizeIn(dataDir: string, clock: Clock): () => Promise<number
   };
 }
 
-/** Files come and go while the database works. Those that cannot be measured count as empty. */
+/** Sums the sizes of the state files. A file that has vanished or is unreadable counts as 0. */
 async function measure(dataDir: string): Promise<number> {
   let bytes = 0;
   for (const name of await namesIn(dataDir)) {

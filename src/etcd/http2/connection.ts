@@ -34,9 +34,9 @@ import { Stream, type StreamContext } from './stream.ts';
 export interface ConnectionOptions {
   readonly limits: {
     readonly headerBytes: number;
-    /** For the preface with its SETTINGS, and for a header block. */
+    /** Timeout for receiving the preface with its SETTINGS, and for each header block. */
     readonly headersMs: number;
-    /** How long the socket may take no write. */
+    /** How long writes to the socket may stall. */
     readonly sendMs: number;
   };
   /** Divides the reading of all connections over turns of the event loop. */
@@ -46,18 +46,18 @@ export interface ConnectionOptions {
   };
   /** Calls `step` at the end of this turn of the event loop. */
   readonly later: (step: () => void) => unknown;
-  /** Calls `step` after about the time that a call takes. */
+  /** Calls `step` after a short delay, about the duration of a typical call. */
   readonly soon: (step: () => void) => unknown;
   readonly onStream: (stream: Stream) => void;
-  /** This limit has ended a stream or the connection. */
+  /** Called when a limit ends a stream or the connection. */
   readonly onLimit?: (limit: 'http2Streams' | 'http2Frames' | 'sendMs') => void;
   /** The header block of a response that tells the client why its request is refused. */
   readonly explain: (refusal: Refusal, headers: Headers) => Uint8Array;
 }
 
-/** SETTINGS counts as so many idle frames, because it may concern every stream. */
+/** SETTINGS counts as this many idle frames, because it may affect every stream. */
 const SETTINGS_WEIGHT = 10;
-/** To close a socket with unread bytes at once could lose the GOAWAY. */
+/** Sweeps before an ended socket is destroyed. Closing with unread bytes can lose the GOAWAY. */
 const LINGER_SWEEPS = 3;
 
 const MAX_STREAM_ID = 2 ** 31 - 1;
@@ -83,7 +83,7 @@ export class Connection {
   readonly #context: StreamContext;
   readonly #streams = new ChurnMap<number, Stream>();
   #longLived = 0;
-  /** It is never lowered: calls that are on their way would be refused. */
+  /** The advertised stream limit. Never lowered, because calls in transit would be refused. */
   #maxStreams: number = HTTP2_LIMITS.streams;
   /** Every stream up to this one is open or closed, and every other one is idle (5.1.1). */
   #lastStreamId = 0;
@@ -93,12 +93,12 @@ export class Connection {
   #hasSettings = false;
   /** `#lastStreamId` at the last PING. */
   #pingedAfterId = 0;
-  /** What the client has used of the connection's window, and has not got back. */
+  /** Bytes of the connection's receive window used since the last WINDOW_UPDATE. */
   #receivedBytes = 0;
-  /** `queued` waits for the intake, `blocked` for the socket or the next sweep. */
+  /** Read state. `queued` waits for its time slice, `blocked` for the socket or next sweep. */
   #input: 'read' | 'queued' | 'blocked' | 'ended' = 'read';
   #isPaused = false;
-  /** The first sweep that found the start or a header block incomplete, and a write not taken. */
+  /** When a sweep first saw an incomplete preface or header block, and a stalled write. */
   #incompleteSinceMs: number | undefined;
   #unreadSinceMs: number | undefined;
   #lingeredSweeps = 0;
@@ -131,7 +131,7 @@ export class Connection {
     this.#writer.number(FRAME.windowUpdate, 0, connectionWindowBytes - FIRST_WINDOW_BYTES);
   }
 
-  /** The chunk must never change. */
+  /** Accepts bytes from the socket. The chunk is not copied, so it must never be modified. */
   receive(chunk: Buffer): void {
     if (this.#input === 'ended') return;
     this.#frame.add(chunk);
@@ -150,14 +150,14 @@ export class Connection {
     return new Promise((resolve) => (this.#onWarned = resolve));
   }
 
-  /** Open streams continue. Later ones are not read, so that their client may send them elsewhere. */
+  /** Sends the final GOAWAY. Open streams continue; the client may retry later ones elsewhere. */
   goAway(why: string): void {
     if (this.#input === 'ended') return;
     this.#sendGoAway('none', why);
     this.#writer.flush();
   }
 
-  /** Loses all streams, and ends the socket. Call it too when the client has ended or has gone. */
+  /** Drops all streams and ends the socket. Also call it when the client ends or disconnects. */
   end(): void {
     if (this.#input === 'ended') return;
     this.#input = 'ended';
@@ -168,7 +168,7 @@ export class Connection {
     this.#setPaused(false);
   }
 
-  /** Call it twice a second. */
+  /** Enforces timeouts and refills the flood guard. Call it twice a second. */
   sweep(nowMs: number): void {
     const { headersMs, sendMs } = this.#options.limits;
     if (this.#input === 'ended') {
@@ -263,7 +263,7 @@ export class Connection {
         if (frame.streamId === 0) throw new ConnectionError('protocol', 'PRIORITY has no stream');
         return this.#guard.noteIdle('PRIORITY');
       case FRAME.goAway:
-        // It concerns only streams that a server opens. The client closes the socket itself.
+        // A client's GOAWAY affects only server-opened streams. The client closes the socket.
         requireNoStream(frame, 'GOAWAY');
         requireLength(frame, 'GOAWAY', frame.length >= 8);
         return this.#guard.noteIdle('GOAWAY');
@@ -280,7 +280,7 @@ export class Connection {
     if (frame.streamId % 2 === 0 && !this.#heads.isInBlock) {
       throw new ConnectionError('protocol', `a client cannot open stream ${frame.streamId}`);
     }
-    // Even a block that is dropped changes the table.
+    // Decode every header block: even one that is dropped updates the HPACK table.
     const head = this.#heads.read(frame);
     if (head === undefined) return;
     this.#incompleteSinceMs = undefined;
@@ -302,7 +302,7 @@ export class Connection {
     if (this.#finalStreamId !== undefined) return this.#guard.noteReset();
     if (this.#streams.size >= this.#maxStreams) {
       this.#options.onLimit?.('http2Streams');
-      // The code alone, because it tells clients that they may send the request again (8.7).
+      // Send a bare REFUSED_STREAM, which tells the client that it may retry (8.7).
       this.#writer.number(FRAME.reset, id, ERROR.refusedStream);
       return this.#guard.noteReset();
     }
@@ -314,7 +314,7 @@ export class Connection {
     else onStream(stream);
   }
 
-  /** The window of the connection is given back at once, so that no paused stream blocks another. */
+  /** DATA is credited to the connection window on arrival, so a paused stream blocks no other. */
   #onData(frame: FrameReader): void {
     const stream = this.#streamOf(frame, 'DATA');
     const isLast = frame.has(FLAG.endStream);
@@ -375,7 +375,7 @@ export class Connection {
     }
   }
 
-  /** `undefined` if it is closed. The client may not know that yet, so its frames are dropped (5.1). */
+  /** The frame's stream, or `undefined` if closed: late frames for it are dropped (5.1). */
   #streamOf({ streamId }: FrameReader, name: string): Stream | undefined {
     if (streamId % 2 === 1 && streamId <= this.#lastStreamId) return this.#streams.get(streamId);
     throw new ConnectionError(
@@ -384,7 +384,7 @@ export class Connection {
     );
   }
 
-  /** A reset has no text. So a response names the cause, or a GOAWAY if it is too late for that. */
+  /** RST_STREAM has no message, so the reason goes in a response, or in GOAWAY if one has begun. */
   #refuse(stream: Stream, refusal: Refusal | undefined): void {
     if (refusal === undefined) return;
     if (stream.hasResponded) throw new ConnectionError(refusal.error, refusal.why);

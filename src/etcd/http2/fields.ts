@@ -4,22 +4,22 @@ import type { Refusal } from './frames.ts';
 export interface Field {
   readonly name: string;
   readonly value: string;
-  /** What it counts in a table and in a list. */
+  /** The field's size as counted against the HPACK table and header list limits. */
   readonly bytes: number;
-  /** Why no request may have it. It is judged once, however often the table repeats the field. */
+  /** Why the field is invalid in a request. Computed once, however often HPACK reuses it. */
   readonly problem: string | undefined;
 }
 
-/** By name. The values of a repeated name are joined by commas. */
+/** Header values by name. The values of a repeated header are joined by commas. */
 export type Headers = Readonly<Record<string, string | undefined>>;
 
-/** What one header block says. */
+/** A decoded and validated header block. */
 export interface Head {
   readonly headers: Headers;
-  /** Whether it has pseudo-headers, which trailers do not. */
+  /** Whether the block has pseudo-headers. Requests do, and trailers do not. */
   readonly isRequest: boolean;
   readonly contentLength: number | undefined;
-  /** If there is one, `headers` has only `content-type`. */
+  /** Set if the block is invalid. `headers` then holds only `content-type`. */
   readonly refusal: Refusal | undefined;
 }
 
@@ -35,7 +35,7 @@ const HTTP1_HEADERS = new Set([
   'transfer-encoding',
   'upgrade',
 ]);
-/** Headers inherit no name. An object without any prototype would be a slow dictionary. */
+/** Empty prototype for header objects. With a null prototype they would be slow dictionaries. */
 const NO_HEADERS: object = Object.create(null);
 
 export function fieldOf(name: string, value: string): Field {

@@ -1,8 +1,8 @@
 /**
- * Limits what costs a client nothing and brings no request forward (10.5). Clients send such frames
- * along with real work, such as a PING and two WINDOW_UPDATE for a DATA frame, so work allows more.
+ * Limits frames that are cheap to send and advance no request (10.5). Clients send some with real
+ * work, such as a PING and two WINDOW_UPDATEs per DATA frame, so real work raises the allowance.
  *
- * A flood of resets looks like a client that cancels many calls, so it is slowed down, not ended.
+ * A flood of resets looks like a client that cancels many calls, so it is throttled, not ended.
  */
 import { ConnectionError } from './frames.ts';
 import { HTTP2_LIMITS } from './limits.ts';

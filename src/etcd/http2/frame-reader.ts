@@ -1,6 +1,6 @@
 /**
- * Finds the frames in the bytes of a connection. It shows one frame at a time in its own fields, and
- * copies only a frame that arrives in several chunks.
+ * Splits a connection's bytes into frames. The reader exposes one frame at a time in its own
+ * fields, and copies a frame only if it spans several chunks.
  */
 import {
   ConnectionError,
@@ -18,7 +18,7 @@ export class FrameReader {
   type = 0;
   flags = 0;
   streamId = 0;
-  /** Of the whole payload, with its padding. */
+  /** Length of the whole payload, including padding. */
   length = 0;
   /** The payload is in `bytes`, from `start` up to `end`. */
   bytes = NO_BYTES;
@@ -27,7 +27,7 @@ export class FrameReader {
   #chunk = NO_BYTES;
   #at = 0;
   #prefaceBytes = 0;
-  /** Room for the head of a divided frame, and then for all of it. */
+  /** Reassembly buffer for a frame that spans chunks: first its header, then the whole frame. */
   #divided = NO_BYTES;
   #dividedBytes = 0;
 
@@ -37,7 +37,7 @@ export class FrameReader {
     this.#at = 0;
   }
 
-  /** Shows the next frame. Returns false if that has not arrived yet. */
+  /** Advances to the next frame. Returns false if it has not fully arrived yet. */
   next(): boolean {
     if (this.#prefaceBytes < PREFACE.length) this.#readPreface();
     const chunk = this.#chunk;
@@ -71,7 +71,7 @@ export class FrameReader {
     }
   }
 
-  /** The payload, for someone who keeps it. */
+  /** Returns the payload in a buffer that the caller may keep. */
   payload(): Buffer {
     const { bytes, end, start } = this;
     if (start === end) return NO_BYTES;

@@ -3,7 +3,7 @@ import { assert } from '../../paxos/assert.ts';
 import { FLAG, FRAME, FRAME_BYTES, FRAME_HEAD_BYTES, NO_BYTES } from './frames.ts';
 import { EMPTY_TABLE } from './hpack.ts';
 
-/** What is needed of a socket. */
+/** The part of the socket interface that an HTTP/2 connection uses. */
 export interface Link {
   readonly writableLength: number;
   /** Calls `done` later, in the order of the writes, even if they fail. */
@@ -17,24 +17,24 @@ export interface Link {
 export interface WriterOptions {
   /** Calls `step` at the end of this turn of the event loop. */
   readonly later: (step: () => void) => unknown;
-  /** Calls `step` after about the time that a call takes. */
+  /** Calls `step` after a short delay, about the duration of a typical call. */
   readonly soon: (step: () => void) => unknown;
-  /** The socket has taken a write. */
+  /** Called when a write to the socket has completed. */
   readonly onWritten: () => void;
 }
 
-/** So much is written without waiting for the end of the turn. */
+/** Once this many bytes are buffered, they are flushed before the event loop turn ends. */
 const WRITE_BYTES = 64 * 1024;
 const FIRST_ROOM_BYTES = 256;
 
 export class FrameWriter {
-  /** The client has set the size of its table, so the next header block must say what is used. */
+  /** The client set its HPACK table size, so our next header block must carry a size update. */
   owesTableSize = false;
   readonly #link: Link;
   readonly #options: WriterOptions;
   #buffer = NO_BYTES;
   #length = 0;
-  /** The length of the last write, as a guess for the next. */
+  /** Initial size of the next buffer, estimated from the last write. */
   #roomBytes = FIRST_ROOM_BYTES;
   #callbacks: (() => void)[] = [];
   #isScheduled = false;
@@ -116,7 +116,7 @@ export class FrameWriter {
     });
   }
 
-  /** Behind a write that waits, frames stay here: many short writes would take far more memory. */
+  /** Frames stay buffered while a write is pending: many small writes would use far more memory. */
   readonly #endTurn = (): void => {
     this.#isScheduled = false;
     if (this.#writes === 0) this.flush();

@@ -1,13 +1,13 @@
-/** The numbers of HTTP/2. Sections in this folder are those of RFC 9113, unless they say otherwise. */
+/** HTTP/2 constants. Section numbers in this folder refer to RFC 9113 unless stated otherwise. */
 
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 export const NO_BYTES: Buffer = Buffer.alloc(0);
 
-/** Length, type, flags and stream (4.1). */
+/** Size of a frame header: length, type, flags and stream id (4.1). */
 export const FRAME_HEAD_BYTES = 9;
-/** The payload that every peer must accept (4.2). No longer one is sent or accepted here. */
+/** Maximum frame payload that we send or accept. Every peer must support this size (4.2). */
 export const FRAME_BYTES = 16_384;
-/** A window before any setting or update, and the largest one (6.9). */
+/** The initial and the maximum size of a flow-control window (6.9). */
 export const FIRST_WINDOW_BYTES = 65_535;
 export const MAX_WINDOW_BYTES = 2 ** 31 - 1;
 

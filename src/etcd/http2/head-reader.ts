@@ -1,4 +1,4 @@
-/** Joins HEADERS and its CONTINUATION frames, and decodes the block unless it is the last one again. */
+/** Joins HEADERS and CONTINUATION frames and decodes the block. The last block is cached. */
 import { type Head, headOf } from './fields.ts';
 import type { FrameReader } from './frame-reader.ts';
 import { ConnectionError, FLAG, FRAME, NO_BYTES } from './frames.ts';
@@ -6,18 +6,18 @@ import { HpackDecoder } from './hpack.ts';
 import { HTTP2_LIMITS } from './limits.ts';
 
 const PRIORITY_BYTES = 5;
-/** A longer block is not remembered. */
+/** Maximum size of a cached header block. */
 const REPEATED_BYTES = 512;
 
 export class HeadReader {
-  /** Of the last HEADERS frame. */
+  /** Stream id and END_STREAM flag of the last HEADERS frame. */
   streamId = 0;
   endsStream = false;
   readonly #decoder = new HpackDecoder();
   readonly #maxBytes: number;
   #fragments: Buffer[] | undefined;
   #fragmentBytes = 0;
-  /** The last block and its meaning, if it has left the table as it was. */
+  /** The last block and its decoded form, cached only if it left the HPACK table unchanged. */
   #lastBlock = NO_BYTES;
   #lastHead: Head | undefined;
 
@@ -25,7 +25,7 @@ export class HeadReader {
     this.#maxBytes = maxBytes;
   }
 
-  /** Whether a block has begun, so that every frame must come here (4.3). */
+  /** Whether a header block is incomplete, so that every frame must be passed to `read` (4.3). */
   get isInBlock(): boolean {
     return this.#fragments !== undefined;
   }

@@ -7,7 +7,7 @@ import { ConnectionError, NO_BYTES } from './frames.ts';
 import { decodeHuffman } from './huffman.ts';
 import { HTTP2_LIMITS } from './limits.ts';
 
-/** Appendix A. */
+/** The HPACK static table (RFC 7541, appendix A). */
 const STATIC_TABLE: readonly Field[] = (
   ':authority|:method=GET|:method=POST|:path=/|:path=/index.html|:scheme=http|:scheme=https|' +
   ':status=200|:status=204|:status=206|:status=304|:status=400|:status=404|:status=500|' +
@@ -28,16 +28,16 @@ const INDEXED = 0x80;
 const ADDED = 0x40;
 const TABLE_SIZE = 0x20;
 const HUFFMAN = 0x80;
-/** The further bytes of an integer have 7 bits each. Four are more than any limit needs. */
+/** An integer may have four continuation bytes of 7 bits each, more than any limit needs. */
 const INTEGER_BITS = 28;
 
-/** At the start of a block, it says that the sender uses no dynamic table. */
+/** A table size update to 0. It starts a header block to say that we use no dynamic table. */
 export const EMPTY_TABLE = Buffer.of(TABLE_SIZE);
 
 export class HpackDecoder {
-  /** Rises whenever the table changes. While it stays, the same block means the same fields. */
+  /** Incremented when the table changes. At the same version, equal blocks decode alike. */
   version = 0;
-  /** The newest entry is the first. */
+  /** The dynamic table, newest entry first. */
   readonly #table: Field[] = [];
   #tableBytes = 0;
   #maxTableBytes: number = HTTP2_LIMITS.tableBytes;
@@ -121,7 +121,7 @@ function malformed(what: string): ConnectionError {
   return new ConnectionError('compression', `a header block ${what}`);
 }
 
-/** Names are in lower case, and each character is one byte. */
+/** Encodes a header block. Names must be lower case, and all strings Latin-1. */
 export function encodeHeaders(headers: Readonly<Record<string, string | number>>): Buffer {
   const encoded = Object.entries(headers).map(([name, value]) => encodeField(name, `${value}`));
   return Buffer.from(encoded.join(''), 'latin1');

@@ -2,8 +2,8 @@
 import { ConnectionError } from './frames.ts';
 
 /**
- * The bytes by the length of their code. The code is canonical: in this order the codes count up,
- * and double with each further bit. The last code of 30 bits, all ones, stands for no byte.
+ * Symbols by code length in bits. The code is canonical: codes count up in this order, and double
+ * with each extra bit. The last 30-bit code, all ones, is the end-of-string marker.
  */
 export const BYTES_BY_BITS: Readonly<Record<number, string>> = {
   5: '012aceiost',
@@ -38,11 +38,11 @@ const SHORTEST_BITS = 5;
 const LONGEST_BITS = 30;
 const ROWS = Array.from({ length: LONGEST_BITS + 1 }, (_, bits) => BYTES_BY_BITS[bits] ?? '');
 
-/** Each character of the result is one byte. */
+/** Decodes a Huffman-coded string as Latin-1, one character per byte. */
 export function decodeHuffman(bytes: Buffer, start: number, end: number): string {
   const decoded = Buffer.allocUnsafe(Math.floor((8 * (end - start)) / SHORTEST_BITS));
   let length = 0;
-  // Of the code that is being read: its bits so far, and its place among those that are as long.
+  // The code being read: its length so far, and its index among the codes of that length.
   let bits = 0;
   let place = 0;
   for (let at = start; at < end; at += 1) {

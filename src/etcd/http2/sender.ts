@@ -13,9 +13,9 @@ import {
 import { HTTP2_LIMITS } from './limits.ts';
 
 export interface Source {
-  /** Whether it has something to send, and room in its own window. */
+  /** Whether the stream has data to send and room in its flow-control window. */
   readonly isReady: boolean;
-  /** Returns the length of the frame. */
+  /** Sends one DATA frame and returns its payload length. */
   sendFrame(maxBytes: number): number;
 }
 
@@ -30,7 +30,7 @@ export class Sender {
     this.#writer = writer;
   }
 
-  /** Call it whenever the source may have become ready. */
+  /** Sends from the source, or queues it. Call it whenever the source may have become ready. */
   offer(source: Source): void {
     if (!source.isReady) return;
     if (this.#waiting.size === 0 && this.#hasRoom) this.#serve(source);
@@ -53,7 +53,7 @@ export class Sender {
 
   sendWaiting(): void {
     if (this.#waiting.size === 0) return;
-    // The loop also comes to the sources that are added while it runs.
+    // The loop also visits sources that are added while it runs.
     for (const source of this.#waiting) {
       if (!this.#hasRoom) return;
       this.#waiting.delete(source);

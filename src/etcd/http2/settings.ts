@@ -3,7 +3,7 @@ import type { FrameReader } from './frame-reader.ts';
 import { ConnectionError, FRAME_BYTES, MAX_WINDOW_BYTES, SETTING } from './frames.ts';
 import { HTTP2_LIMITS } from './limits.ts';
 
-/** Those of a client that concern a server which never pushes, and sends only short frames. */
+/** The client settings that matter to a server that never pushes and sends only small frames. */
 export interface ClientSettings {
   readonly windowBytes: number | undefined;
   readonly hasTableSize: boolean;

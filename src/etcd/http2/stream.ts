@@ -18,7 +18,7 @@ import { HTTP2_LIMITS } from './limits.ts';
 import { badUpdate, type Sender, type Source } from './sender.ts';
 
 export interface BodyReader {
-  /** The chunk never changes. The last one may be empty. */
+  /** Receives a body chunk, which is never modified later. The last chunk may be empty. */
   onData(chunk: Buffer, isLast: boolean): void;
 }
 
@@ -29,7 +29,7 @@ export interface StreamContext {
   readonly guard: FloodGuard;
   readonly later: (step: () => void) => unknown;
   onLongLived(): void;
-  /** The protocol is done with this stream. */
+  /** Removes a closed stream from the connection. */
   remove(stream: Stream): void;
 }
 
@@ -49,7 +49,7 @@ const WRONG_LENGTH: Refusal = {
 export class Stream implements Source {
   readonly id: number;
   readonly headers: Headers;
-  /** Called once, and never inside a call of the owner: all is written, or the stream is lost. */
+  /** Called once, when all is written or the stream is lost; never within the owner's own call. */
   onClose: (() => void) | undefined;
   hasResponded = false;
   isLongLived = false;
@@ -57,11 +57,11 @@ export class Stream implements Source {
   #reader: BodyReader | undefined;
   #isPaused = false;
   #hasRequestEnded = false;
-  /** What `content-length` still promises. */
+  /** Body bytes still expected according to `content-length`. */
   #promisedBytes: number | undefined;
-  /** What the client has used of its window, and has not got back. */
+  /** Bytes of the stream's receive window used since the last WINDOW_UPDATE. */
   #receivedBytes = 0;
-  /** The window for the response, less the client's setting, which may change (6.9.2). */
+  /** The send window minus the client's initial window size, which may change (6.9.2). */
   #creditBytes = 0;
   #first: Piece | undefined;
   #last: Piece | undefined;
@@ -75,12 +75,12 @@ export class Stream implements Source {
     this.#promisedBytes = head.contentLength;
   }
 
-  /** Call it as soon as the stream is announced. Without a reader, the body is dropped. */
+  /** Sets the body reader. Call it as soon as the stream is announced, or the body is dropped. */
   read(reader: BodyReader): void {
     this.#reader = reader;
   }
 
-  /** The client gets no more window until `resume`. What it may send already still arrives. */
+  /** Withholds window updates until `resume`. Data within the current window still arrives. */
   pause(): void {
     this.#isPaused = true;
   }
@@ -90,7 +90,7 @@ export class Stream implements Source {
     this.#returnWindow();
   }
 
-  /** From now on it does not count against the limit of streams. */
+  /** Exempts this stream from the limit on concurrent streams. */
   makeLongLived(): void {
     if (this.#state === 'closed' || this.isLongLived) return;
     this.isLongLived = true;
@@ -104,7 +104,7 @@ export class Stream implements Source {
     this.#context.writer.headers(this.id, block, false);
   }
 
-  /** Calls `done` when the socket has taken all of it, unless the stream is lost before. */
+  /** Queues response bytes. Calls `done` once they are written, unless the stream is lost first. */
   write(bytes: Uint8Array, done?: () => void): void {
     if (this.#state !== 'open') return;
     const piece = { bytes, done, next: undefined };
@@ -114,7 +114,7 @@ export class Stream implements Source {
     this.#context.sender.offer(this);
   }
 
-  /** Ends after all that was written. Without `respond`, this block is the whole response. */
+  /** Ends the stream after the queued data. Without `respond`, the trailers are the response. */
   end(trailers?: Uint8Array): void {
     if (this.#state !== 'open') return;
     this.#state = 'ending';
@@ -122,7 +122,7 @@ export class Stream implements Source {
     if (this.#first === undefined) this.#finish();
   }
 
-  /** Ends at once, and drops what is not sent. */
+  /** Resets the stream immediately and discards unsent data. */
   reset(error: ErrorName): void {
     if (this.#state === 'closed') return;
     this.#context.writer.number(FRAME.reset, this.id, ERROR[error]);
@@ -130,21 +130,21 @@ export class Stream implements Source {
   }
 
   /**
-   * For the connection, like all below. The owner hears of it later, when it cannot answer on other
-   * streams that are dropped with this one.
+   * Closes the stream but defers `onClose`, so that the owner cannot respond on other streams being
+   * dropped with it. This method and those below are meant for the connection, not the owner.
    */
   drop(): void {
     this.#close();
     this.#context.later(() => this.onClose?.());
   }
 
-  /** The owner hears of it at once, so that it begins no work for a client that has cancelled. */
+  /** Closes the stream and tells the owner at once, so no work starts for a cancelled call. */
   lose(): void {
     this.#close();
     this.onClose?.();
   }
 
-  /** `frameBytes` includes the padding. */
+  /** Accepts a chunk of the request body. `frameBytes` includes the padding. */
   receive(chunk: Buffer, frameBytes: number, isLast: boolean): Refusal | undefined {
     if (this.#hasRequestEnded) return AFTER_END;
     this.#receivedBytes += frameBytes;
@@ -159,7 +159,7 @@ export class Stream implements Source {
     return undefined;
   }
 
-  /** The headers have ended the request. Its owner, who is told first, may end the response. */
+  /** Announces a request with no body. The owner may end the response inside `announce`. */
   announceWithoutBody(announce: (stream: Stream) => void): Refusal | undefined {
     if ((this.#promisedBytes ?? 0) > 0) return WRONG_LENGTH;
     this.#hasRequestEnded = true;

@@ -32,7 +32,7 @@ import { leavesOf, type Plan, planOf, type Step, transactionOf } from './txn-pla
 import { responsesOf } from './txn-responses.ts';
 import { deleteOf, putOf } from './writes.ts';
 
-/** Each replica deletes old revisions when it likes, so they would not all decide alike. */
+/** Replicas prune history independently, so a historical read in a command is nondeterministic. */
 const OLD_RANGE = ofServer(
   'unimplemented',
   'a txn that writes cannot read at a revision: leave the revision out',
@@ -144,7 +144,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
   });
 }
 
-/** For a write that the state machine has only as an action of a transaction. */
+/** Wraps a write in a transaction, for actions that the state machine supports only there. */
 function writeAlone(
   call: Call<unknown>,
   step: Step,
@@ -182,13 +182,13 @@ function deletesRange(operation: Operation): boolean {
   );
 }
 
-/** A million keys can take longer than `requestMs`, so a longer deadline of the client counts. */
+/** Deleting a million keys can outlast `requestMs`, so a longer client deadline is honoured. */
 function deadlineMsOf({ deadlineMs, timeLeftMs }: Call<unknown>, operation: Operation): number {
   if (timeLeftMs === Infinity || !deletesRange(operation)) return deadlineMs;
   return Math.max(deadlineMs, Math.min(MAX_DELETE_MS, Math.ceil(timeLeftMs)));
 }
 
-/** etcd has no limit on a range delete, so its users are told the way out. */
+/** Adds a workaround to the error for an oversized range delete, which etcd does not limit. */
 function explained(failure: Failure, operation: Operation): Failure {
   if (!deletesRange(operation)) return failure;
   if (failure === FAILURES.noSpace && !grows(operation)) return NO_SPACE_TO_DELETE;

@@ -10,14 +10,14 @@ export interface RangeQuery {
   readonly range: KeyRange;
   /** Present if the request names one key. */
   readonly key: Key | undefined;
-  /** 0 to only count, infinite for all. */
+  /** Maximum keys to return: 0 only counts them, and `Infinity` returns all. */
   readonly limit: number;
   readonly revision: number;
   readonly keysOnly: boolean;
   readonly options: Omit<ListOptions, 'count'>;
 }
 
-/** By the numbers of `SortTarget`. */
+/** Sort fields, indexed by etcd's `SortTarget` enum. */
 const TARGETS: readonly ListOrder['by'][] = [
   'key',
   'version',
@@ -27,10 +27,10 @@ const TARGETS: readonly ListOrder['by'][] = [
 ];
 const DESCEND = 2;
 const NO_OPTIONS = {};
-/** No key has been written at this revision. */
+/** A revision higher than that of any key. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
-/** Why the store can have nothing to do with this `key` and `range_end`; else `undefined`. */
+/** Validates `key` and `range_end`. Returns the failure, or `undefined` if they are valid. */
 export function refusalOfKeys({
   key,
   range_end,

@@ -72,7 +72,7 @@ function* readFirst(
   return { kvs, count, more: true };
 }
 
-/** Sorting and filters need every key of the range. */
+/** Reads a sorted or filtered range, which requires scanning all of its keys. */
 function* select(
   { keysOnly, limit, range, options }: RangeQuery,
   revision: number,

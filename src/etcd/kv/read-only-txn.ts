@@ -8,7 +8,7 @@ import { type RangeTools, readRange } from './range.ts';
 import type { Reading, Work } from './reading.ts';
 import type { Plan } from './txn-plan.ts';
 
-/** `header` is that of the transaction itself; the one in `tools` is for its ranges. */
+/** `header` goes on the transaction's response, and `tools.header` on its range responses. */
 export function* readTxn(
   plan: Plan,
   header: Outgoing<'ResponseHeader'>,

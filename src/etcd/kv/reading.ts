@@ -1,6 +1,6 @@
 /**
- * Reads for one call, all as of one grant. The work is a generator that yields whenever it waits for
- * the disk, so a read of single keys is answered at once and a long one lets others run.
+ * Runs all reads of one call at a single granted revision. The work is a generator that yields to
+ * wait for the disk, so point reads complete at once and long reads let other calls run.
  */
 
 import type { Right } from '../../api/caller.ts';
@@ -17,7 +17,7 @@ import type { PageEntry } from '../../storage/state/state.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 
-/** Starts something, and calls `done` when it has ended. A failure ends the work. */
+/** An asynchronous step that calls `done` when finished. Passing a failure aborts the read. */
 type Wait = (done: (failure?: Failure) => void) => void;
 
 export type Work<Result> = Generator<Wait, Result, void>;
@@ -25,16 +25,16 @@ export type Work<Result> = Generator<Wait, Result, void>;
 export interface ReadRequest<Response> {
   readonly consistency: ReadOptions['consistency'];
   readonly right: Right;
-  /** Those that the work begins with. Any other that is not in memory is read as a page. */
+  /** Keys to preload before the work starts. Other keys not in memory are read by a page scan. */
   readonly keys?: ReadOptions['keys'];
   readonly work: (reading: Reading) => Work<Response>;
 }
 
-/** What a read does with the items that it reads. All that it keeps is in the memory budget. */
+/** What a read retains of the items it scans. Retained data counts against the memory budget. */
 export type Keeping = 'items' | 'keys' | 'nothing';
 
 interface ReadingWalk extends Omit<Walk, 'keptIn' | 'keysOnly' | 'afterPage'> {
-  /** Nothing, if absent. */
+  /** What the scan retains of each item. Defaults to `nothing`. */
   readonly keeps?: Keeping;
   afterPage?(): Work<void>;
 }
@@ -44,11 +44,11 @@ interface ReadingWalk extends Omit<Walk, 'keptIn' | 'keysOnly' | 'afterPage'> {
  * only reads whose clients have allowed them more time.
  */
 const KEYS_PER_MS = 1000;
-/** What an entry of a response counts against `rangeBytes`, beside its key and value. */
+/** Overhead that each response entry counts against `rangeBytes`, on top of its key and value. */
 const RESPONSE_ENTRY_BYTES = 128;
-/** How often a read of the latest revision begins, if that revision is compacted while it is read. */
+/** Maximum attempts to read the latest revision, if it is compacted during the read. */
 const ATTEMPTS = 3;
-/** Stands for that case. */
+/** Sentinel failure: the revision was compacted during the read, so the read may be retried. */
 const OVERTAKEN = new Failure(FAILURES.timedOut.code, FAILURES.timedOut.text);
 
 const TOO_LONG = ofServer(
@@ -83,13 +83,13 @@ export function scanOf(call: Call<unknown>, deadline: Deadline = deadlineOf(call
   });
 }
 
-/** For a scan at a revision that the client has not named: it only has to ask again if that is gone. */
+/** The error for a stopped scan at a revision that we chose, where compaction only means retry. */
 export function failureOf({ type }: ScanStop): Failure {
   if (type === 'tooManyKeys') return TOO_MANY_KEYS;
   return type === 'unreadable' || type === 'ahead' ? FAILURES.unreadable : FAILURES.timedOut;
 }
 
-/** Answers the call with the result of the work. */
+/** Runs the read and responds to the call with its result. */
 export function respondByReading<Response>(
   call: Call<Response>,
   request: ReadRequest<Response>,
@@ -110,16 +110,16 @@ export function respondByReading<Response>(
   });
 }
 
-/** Ends the work. */
+/** Aborts the read with this failure. */
 function* failWith(failure: Failure): Work<never> {
   yield (done) => done(failure);
   throw new Error('work continued after a failure');
 }
 
 export class Reading {
-  /** That of the grant. */
+  /** The revision at which the read was granted. */
   readonly revision: number;
-  /** Until the first wait, the store is at the grant, and the replica repairs damage that is found. */
+  /** True until the first wait: the store is still at `revision`, and damage triggers a repair. */
   isAtGrant = true;
   readonly #call: Call<unknown>;
   readonly #deadline: Deadline;
@@ -145,7 +145,7 @@ export class Reading {
     step();
   }
 
-  /** The revision that a request means. */
+  /** Resolves a requested revision (0 is the latest). Fails if it is compacted or in the future. */
   *revisionFor(wanted: number): Work<number> {
     if (wanted <= 0) return this.revision;
     if (wanted > this.revision) return yield* failWith(FAILURES.futureRevision);
@@ -171,7 +171,7 @@ export class Reading {
     return found;
   }
 
-  /** Waits for a walk of the range scan. What it keeps counts as part of the response. */
+  /** Scans a range. The entries that it retains count towards the response size. */
   *walk({ keeps = 'nothing', ...walk }: ReadingWalk): Work<void> {
     yield (done) =>
       this.#rangeScan.walk(
@@ -204,7 +204,7 @@ export class Reading {
     return count;
   }
 
-  /** These entries were kept, but will not be in the response. */
+  /** Releases the budget of retained entries that will not be in the response after all. */
   drop(entries: readonly PageEntry[], keeps: Keeping): void {
     this.#responseBytes -= responseBytesOf(entries, keeps);
     this.#call.share.keep(-memoryOf(entries, keeps === 'keys'));
@@ -218,7 +218,7 @@ export class Reading {
     }
   }
 
-  /** Waits for a later turn if this one has had its share of long work. */
+  /** Yields to the event loop if this turn's time slice for long work is used up. */
   *pause(): Work<void> {
     const { turns } = this.#call.port.api.capacity;
     if (turns.isSpent()) yield (done) => turns.later(done);
@@ -248,7 +248,7 @@ export class Reading {
     return revision === this.revision ? OVERTAKEN : FAILURES.compacted;
   }
 
-  /** `trim` may drop entries first. */
+  /** Fails the read if the response exceeds `rangeBytes`. `trim` may drop entries first. */
   *#checkSize(trim?: Work<void>): Work<void> {
     if (trim !== undefined) yield* trim;
     if (this.#responseBytes > this.#call.port.limits.rangeBytes) yield* failWith(TOO_LONG);

@@ -1,4 +1,4 @@
-/** A `Txn` request, checked as far as the request itself allows. */
+/** Turns a `Txn` request into a plan, with all validation that does not need the store. */
 import type { Steps } from '../../api/turns.ts';
 import {
   type Action,
@@ -34,7 +34,7 @@ interface RangeStep {
 type Leaf = RangeStep | PutAction | DeleteAction | DeleteKeys;
 export type Step = Leaf | Plan;
 
-/** An inner transaction may have as many operations as the outer one leaves of `room`. */
+/** Validates a transaction. Nested ones get what the outer one leaves of the `room` operations. */
 export function* planOf(
   request: Incoming<'TxnRequest'>,
   limits: EtcdLimits,
@@ -52,7 +52,7 @@ export function* planOf(
     : { type: 'plan', guards: guards.flat(), success, failure };
 }
 
-/** Pauses before each inner transaction. Without those, a transaction has few operations. */
+/** Plans one branch. Yields only before nested transactions, since a flat one is always small. */
 function* stepsOf(
   operations: readonly Incoming<'RequestOp'>[],
   limits: EtcdLimits,
@@ -74,7 +74,7 @@ function leafOf(operation: Incoming<'RequestOp'>, limits: EtcdLimits): Leaf | Fa
   const { request_delete_range, request_put, request_range } = operation;
   if (request_put !== null) return putOf(request_put, limits);
   if (request_delete_range !== null) return deleteOf(request_delete_range);
-  // This is what etcd says to an empty operation.
+  // etcd returns this error for an empty operation.
   if (request_range === null) return FAILURES.keyNotFound;
   const query = queryOf(request_range);
   return query instanceof Failure
@@ -106,7 +106,7 @@ export function leavesOf(plan: Plan, leaves: Leaf[] = []): readonly Leaf[] {
   return leaves;
 }
 
-/** Ignores the revisions of ranges. */
+/** Converts a plan to a state machine transaction, ignoring any revision given in a range. */
 export function transactionOf({ failure, guards, success }: Plan): Transaction {
   return {
     type: 'transaction',
@@ -120,7 +120,7 @@ function actionOf(step: Step): Action {
   if (step.type === 'plan') return transactionOf(step);
   if (step.type !== 'range') return step;
   const { key, keysOnly, limit, range, options } = step.query;
-  // A list would scan the disk while all later commands wait.
+  // Use `get` for one key: a `list` would scan the disk while all later commands wait.
   if (key !== undefined) return { type: 'get', key };
   return {
     type: 'list',
@@ -130,14 +130,14 @@ function actionOf(step: Step): Action {
     keysOnly: false,
     withoutValues: keysOnly,
     ...options,
-    // A complete list is its own count.
+    // Without a limit or filter, the count is simply the length of the list.
     count: limit !== Infinity || options.filter !== undefined,
   };
 }
 
-/** By the numbers of `CompareResult`. */
+/** Comparison operators, indexed by etcd's `CompareResult` enum. */
 const COMPARISONS: readonly Comparison[] = ['=', '>', '<', '!='];
-/** By the numbers of `CompareTarget`: the guard, and the field with its operand. */
+/** Guard type and operand field, indexed by etcd's `CompareTarget` enum. */
 const TARGETS = [
   ['version', 'version'],
   ['createRevision', 'create_revision'],
@@ -149,7 +149,7 @@ const TARGETS = [
 const UNKNOWN = ofServer('invalidArgument', 'a comparison has an unknown target or result');
 const NO_BYTES = new Uint8Array();
 
-/** The comparison holds if all of these guards do. */
+/** Converts an etcd comparison to guards. It holds if all of the guards do. */
 function guardsOf(compare: Incoming<'Compare'>): readonly Guard[] | Failure {
   const comparison = COMPARISONS[compare.result];
   const target = TARGETS[compare.target];
@@ -160,14 +160,14 @@ function guardsOf(compare: Incoming<'Compare'>): readonly Guard[] | Failure {
   const keys = compare.range_end.length === 0 ? { key } : { key, end };
   if (target[0] === 'value') {
     const guard: Guard = { type: 'value', ...keys, comparison, operand: compare.value ?? NO_BYTES };
-    // To etcd, an absent key has no value that could differ.
+    // In etcd, `!=` on a value is false if the key is absent.
     return comparison === '!=' ? [guard, { type: 'exists', ...keys, operand: true }] : [guard];
   }
   const [type, field] = target;
   const operand = compare[field] ?? 0;
   if (operand >= 0 && Number.isSafeInteger(operand))
     return [{ type, ...keys, comparison, operand }];
-  // No key has such a number, so the result is known.
+  // The operand is out of range for every key, so the result is constant.
   const never: Guard = { type, ...keys, comparison: '<', operand: 0 };
   return comparison === '!=' || comparison === (operand < 0 ? '>' : '<') ? [] : [never];
 }

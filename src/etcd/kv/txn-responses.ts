@@ -12,7 +12,7 @@ import type { Plan, Step } from './txn-plan.ts';
 type Results = Pick<TransactionDone, 'succeeded' | 'results'>;
 type Header = Outgoing<'ResponseHeader'>;
 
-/** After an inner transaction with more responses, the work may be interrupted. */
+/** Response building yields after a nested transaction with more responses than this. */
 const MANY_RESPONSES = 32;
 
 /** Each response has the revision of the store after its operation: the new one from the first change on. */

@@ -12,7 +12,7 @@ import type { WideId } from '../protocol/wide-id.ts';
 
 export const SECOND_MS = 1_000;
 
-/** Whether the store could have such a lease. 0 stands for no lease, so it is never found. */
+/** Whether the id is in the valid range for leases. 0 means no lease, so it is never found. */
 export function isLeaseIdOrZero(id: number | WideId): id is number {
   return typeof id === 'number' && Number.isSafeInteger(id) && id >= 0;
 }
@@ -21,7 +21,7 @@ export function isShown({ ending, lock }: Lease): boolean {
   return ending === undefined && lock === undefined;
 }
 
-/** Call it while a read of the lease's key is granted. */
+/** Looks up a lease visible to etcd clients. Requires a granted read of the lease's key. */
 export function shownLease(store: StoreReader, id: LeaseId): Lease | undefined {
   const lease = livingLease(store, id);
   return lease !== undefined && isShown(lease) ? lease : undefined;
@@ -48,7 +48,7 @@ export function findLease(
   });
 }
 
-/** Rounded up, because a lease from `/v1` may be shorter than a second, and 0 means that it is gone. */
+/** The TTL in seconds, rounded up: a `/v1` lease may be under a second, and 0 means expired. */
 export function ttlSecondsOf(ttlMs: number): number {
   return Math.ceil(ttlMs / SECOND_MS);
 }

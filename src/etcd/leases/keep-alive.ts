@@ -1,4 +1,4 @@
-/** A stream of renewals. Several are on their way at once, and their responses keep their order. */
+/** A stream of lease renewals. They are pipelined, and responses are sent in request order. */
 import { mayUseLeases } from '../../kv/access/rules.ts';
 import { Failure, FAILURES } from '../failures.ts';
 import type { CallOf, StreamListener } from '../handlers.ts';
@@ -9,13 +9,13 @@ import { writeUntilKnown } from './retried-write.ts';
 
 interface Renewal {
   readonly id: number | WideId;
-  /** Taken before the renewal, so a lease that is renewed was alive at this revision. */
+  /** The store's revision before the renewal, so a renewed lease was alive at this revision. */
   readonly revision: number;
   /** The time to live in seconds; 0 if the lease is gone. */
   result: number | Failure | undefined;
 }
 
-/** With so many renewals unanswered, the stream takes no more. */
+/** Backpressure limit: the stream pauses when this many renewals are pending. */
 const OPEN_RENEWALS = 128;
 
 export class KeepAliveStream implements StreamListener<Incoming<'LeaseKeepAliveRequest'>> {

@@ -29,7 +29,7 @@ import {
 } from './client-leases.ts';
 import { KeepAliveStream } from './keep-alive.ts';
 
-/** A shorter time to live is raised to this one, as in etcd. */
+/** Minimum lease TTL. Shorter ones are raised to it, as in etcd. */
 const MIN_TTL_MS = 2_000;
 /** The time to live of a lease that is gone. */
 const GONE = -1;
@@ -82,7 +82,7 @@ function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTi
   respondByReading(call, { consistency: 'linearizable', keys, right: mayReadLeases, work });
 }
 
-/** Leaves out the keys that the caller may not read by the time they have all been found. */
+/** Lists a lease's keys, filtered by the caller's read rights at the end of the scan. */
 function* keysOfLease(
   call: CallOf<'LeaseTimeToLive'>,
   reading: Reading,

@@ -1,11 +1,11 @@
-/** Writes that do no harm if they are applied twice, so that a change of leader need not fail them. */
+/** Retries writes that are safe to apply twice, so that a leader change need not fail them. */
 import type { CommandAnswer } from '../../kv/answer.ts';
 import type { Operation } from '../../kv/operation.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES } from '../failures.ts';
 
 interface Retries {
-  /** No attempt starts later than this. */
+  /** How long to keep retrying. No attempt starts after this time. */
   readonly forMs: number;
   readonly isWanted: () => boolean;
 }

@@ -16,7 +16,7 @@ import type { PortContext } from '../port-context.ts';
 import { METHOD_NAMES, type MethodName, METHODS } from '../protocol/methods.ts';
 import type { Message } from './routes.ts';
 
-/** Clients call these before they authenticate. Patroni asks for the members first. */
+/** Methods that clients call before they authenticate. Patroni lists the members first. */
 const PUBLIC: ReadonlySet<MethodName> = new Set([
   'Check',
   'HealthWatch',
@@ -26,8 +26,8 @@ const PUBLIC: ReadonlySet<MethodName> = new Set([
 ]);
 
 /**
- * What a token needs, as far as the method tells. The handler checks the rest. `Watch` is not here
- * because its clients expect each watch to be refused, not the stream.
+ * The minimum right that each method requires. The handler checks the rest. `Watch` is absent
+ * because clients expect individual watches to be refused, not the stream.
  */
 const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   Range: hasKeys,
@@ -67,7 +67,7 @@ const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   Resign: hasKeys,
 };
 
-/** Their clients take the revision of a response for that of the store. */
+/** Methods whose clients treat the revision in a response as the store's revision. */
 const ON_STORE: ReadonlySet<MethodName> = new Set(
   METHOD_NAMES.filter(
     (name) =>
@@ -88,7 +88,7 @@ const BAD_TIMEOUT = ofServer(
   'grpc-timeout must be up to 8 digits and a unit, such as 5S',
 );
 
-/** gRPC's metadata, which JSON clients send under the names of etcd's gateway. */
+/** Parses a call's gRPC metadata. JSON clients send it under the names of etcd's gateway. */
 export function headOf(
   { api }: PortContext,
   method: MethodName,
@@ -107,7 +107,7 @@ export function tokenIn(headers: IncomingHttpHeaders): string | undefined {
   return text === '' ? undefined : text?.replace(/^Bearer +/i, '');
 }
 
-/** Of repeated metadata the first counts, as in etcd. Python's `etcd3` sends its token twice over TLS. */
+/** The first of repeated values wins, as in etcd. Python's `etcd3` repeats its token over TLS. */
 function firstOf(joined: string | string[] | undefined): string | undefined {
   return typeof joined === 'string' ? joined.split(', ', 1)[0] : undefined;
 }
@@ -118,7 +118,7 @@ function timeoutOf(text: string | string[] | undefined): number | undefined {
   return Number.parseInt(text, 10) * (UNIT_MS[text.slice(-1)] ?? 1);
 }
 
-/** Until it runs, a replica can judge neither a token nor a request. */
+/** Whether the call must wait for startup, before which no token or request can be checked. */
 export function waitsForStart({ isClosing, replica }: PortContext, method: MethodName): boolean {
   return replica.briefStatus() === undefined && !isClosing && !isHealthCheck(method);
 }
@@ -132,7 +132,7 @@ export function isInDoubt({ caller, method }: CallHead): boolean {
   return !PUBLIC.has(method) && caller.isInDoubt(NEEDS[method] ?? anyRules);
 }
 
-/** The token comes first, so that nobody without one learns anything about the cluster. */
+/** Admits or refuses a call. The token is checked first, so that strangers learn nothing. */
 export function admit(
   port: PortContext,
   wire: Wire<Message>,
@@ -148,7 +148,7 @@ export function admit(
   return failure;
 }
 
-/** The largest request of this call, in the binary format. Only keys and values need much room. */
+/** Maximum protobuf request size for this call. Only keys and values need the large limit. */
 export function requestBytesOf({ caller, method, port }: Call<Message>): number {
   const isSmall = PUBLIC.has(method) || !caller.has(hasKeys);
   return isSmall ? port.limits.smallRequestBytes : port.limits.requestBytes;
@@ -166,18 +166,18 @@ function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failur
   if (status === undefined) return FAILURES.noLeader;
   if (status.level < ETCD_OPERATIONS) return FAILURES.levelTooLow;
   if (replica.isRemoved()) return FAILURES.removed;
-  // The Go client opens a stream again as soon as its member has died, which is just when the
-  // others elect.
+  // Tolerate a short time without a leader: the Go client reopens a stream as soon as its member
+  // dies, which is exactly when the others hold an election.
   const lacksLeader = needsLeader && status.leaderRound === undefined && port.isLongLeaderless;
   return lacksLeader ? FAILURES.noLeader : undefined;
 }
 
-/** To etcd's clients revision 0 means "the latest", so the store must have left it. */
+/** etcd clients read revision 0 as "the latest", so the store must first advance to revision 1. */
 export function needsFirstRevision({ method, replica }: Call<Message>): boolean {
   return replica.store.revision === 0 && ON_STORE.has(method);
 }
 
-/** Calls `done` once this replica has applied it, or fails the call. */
+/** Advances the store to revision 1. Calls `done` once applied locally, or fails the call. */
 export function makeFirstRevision(call: Call<Message>, done: () => void): void {
   const options = { deadlineMs: call.deadlineMs };
   call.replica.write({ type: 'firstRevision' }, options, (outcome) => {

@@ -1,9 +1,9 @@
-/** Bytes that arrive in pieces, and are taken from the front. They are copied only to join pieces. */
+/** A FIFO buffer of received bytes. It copies only to join chunks. */
 const NO_BYTES: Buffer = Buffer.alloc(0);
 const ROOM_FACTOR = 4;
 
 export class ArrivedBytes {
-  /** The bytes are those from `#start` up to `#end`. There may be room after them. */
+  /** Holds the data from `#start` up to `#end`, possibly followed by spare capacity. */
   #buffer = NO_BYTES;
   #start = 0;
   #end = 0;
@@ -23,7 +23,7 @@ export class ArrivedBytes {
     this.#end += chunk.copy(this.#buffer, this.#end);
   }
 
-  /** The next `take` will want so many bytes. */
+  /** Hints that the next `take` will need this many bytes. */
   expect(bytes: number): void {
     this.#expectedBytes = bytes;
   }
@@ -37,7 +37,7 @@ export class ArrivedBytes {
     return this.#buffer.readUInt32BE(this.#start + at);
   }
 
-  /** Removes `count` bytes, and returns them without the first `skipped`. They never change. */
+  /** Removes `count` bytes and returns all but the first `skipped`. They are never overwritten. */
   take(count: number, skipped = 0): Buffer {
     const taken = this.#buffer.subarray(this.#start + skipped, this.#start + count);
     this.#start += count;
@@ -51,8 +51,8 @@ export class ArrivedBytes {
   }
 
   /**
-   * A client may announce more than it sends, so room follows what has arrived. The sizes are counted
-   * down from the announced one, so that no more than a quarter of it is copied at once.
+   * Picks the next buffer size from what has arrived, since a client may announce more than it
+   * sends. Sizes are fractions of the announced size, so at most a quarter of it is copied at once.
    */
   #roomFor(bytes: number): number {
     if (bytes > this.#expectedBytes) return this.length + bytes;

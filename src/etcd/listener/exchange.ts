@@ -1,6 +1,6 @@
 /**
- * One call on its way between a connection and a handler. This is the part that gRPC and JSON share:
- * the order of requests, the memory that they hold, and clients that are slow.
+ * Carries one call between a connection and its handler. This base class has what gRPC and JSON
+ * share: request ordering, memory accounting, and backpressure and timeouts for slow clients.
  */
 import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { TrafficKind } from '../../api/metrics/traffic.ts';
@@ -39,7 +39,7 @@ const TRAFFIC: Partial<Record<Route['name'], TrafficKind>> = {
   Txn: 'writes',
 };
 
-/** A stream is full when its client has this much to read. */
+/** Backpressure limit: a stream is full at this many unsent bytes. */
 const FULL_BYTES = 256 * 1024;
 /** How long a client may keep sending after the end. An earlier reset could lose the response. */
 const LINGER_MS = 1000;
@@ -68,24 +68,24 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   #head: CallHead | undefined;
   #call: Call<Message> | undefined;
   #listener: StreamListener<Message> | undefined;
-  /** The only request of a method that takes one. */
+  /** The request, for methods that take exactly one. */
   #request: Message | undefined;
-  /** It had to wait for the replica to start or to catch up before it could be admitted. */
+  /** Whether admission of this call had to wait for the replica to start or catch up. */
   #isEarly = false;
   #isPaused = false;
   #isDelivering = false;
-  /** For a later turn of the event loop, or for the rate of the token. */
+  /** Whether delivery is waiting for a later event loop turn or for the token's rate limit. */
   #isWaiting = false;
   #rateTimer: NodeJS.Timeout | undefined;
   #hasStreamed = false;
   #rest: Unfinished | undefined;
   #input: 'open' | 'ended' | 'delivered' = 'open';
   #heldBytes = 0;
-  /** Made for the first message that is not written at once. */
+  /** Created lazily, for the first message that cannot be written immediately. */
   #outbox: Outbox | undefined;
   #isFull = false;
   #isClosed = false;
-  /** Since when a request is arriving, the client has read nothing, and the call is over. */
+  /** Start times of the receive, send and linger timeouts. `Infinity` while not running. */
   #receivingSinceMs = Infinity;
   #unreadSinceMs = Infinity;
   #endedAtMs = Infinity;
@@ -108,11 +108,11 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   /** Writes the only response and ends, or writes one message of a stream. */
   protected abstract writeResponse(response: Message): void;
   protected abstract writeMessage(response: Message): void;
-  /** The same bytes as these two write, for `writePiece`. `writeEnd` follows a response. */
+  /** Encodes a response or stream message in chunks for `writePiece`. Does not end the call. */
   protected abstract piecesOf(response: Message, isOnlyResponse: boolean): Pieces;
   protected abstract writePiece(piece: Uint8Array | string, done: () => void): void;
   protected abstract writeEnd(failure: Failure | undefined): void;
-  /** Ends the exchange at once, and causes `closed`. */
+  /** Aborts the exchange immediately, which leads to a call of `closed`. */
   protected abstract cut(): void;
 
   /**
@@ -157,7 +157,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
 
   #admit(head: CallHead): void {
     const { port, route } = this;
-    // Even if the client has gone, so that a refusal is in the audit.
+    // Run admission even if the client has disconnected, so that a refusal is audited.
     const call = admit(port, this, head);
     if (this.#isOver) return call instanceof Failure ? undefined : call.abandon();
     if (call instanceof Failure) return this.end(call);
@@ -243,7 +243,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     else if (isSent && this.#input === 'open' && nowMs - this.#endedAtMs > LINGER_MS) this.cut();
   }
 
-  /** Counts bytes until the returned function is called. Call it before they are written. */
+  /** Counts bytes as unsent until the returned function is called. Call it before writing them. */
   protected sending(bytes: number): () => void {
     this.#addUnsent(bytes);
     return () => this.#onSent(bytes);
@@ -267,7 +267,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     return undefined;
   }
 
-  /** Everything is sent, or the client has gone. */
+  /** Releases the exchange's resources once everything is sent or the client has disconnected. */
   protected closed(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -355,13 +355,13 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     else call.fail(NOT_ONE);
   }
 
-  /** A stream holds a request only until its handler has it. */
+  /** Releases the memory counted for stream requests that the handler has already received. */
   #holdOnlyArrived(): void {
     if (this.#listener === undefined || this.#rest !== undefined || this.#isClosed) return;
     this.#hold(this.arrived.length - this.#heldBytes);
   }
 
-  /** A stream is slowed down, not ended: etcd's clients would give up all its watches. */
+  /** Throttles a stream over its rate limit. Ending it would make clients drop all its watches. */
   #waitForRate(waitMs: number): void {
     if (waitMs === 0) return;
     this.#isWaiting = true;

@@ -16,20 +16,20 @@ import type { Message, Route } from './routes.ts';
 const HEAD = { ':status': 200, 'content-type': 'application/grpc' };
 const HEAD_BLOCK = encodeHeaders(HEAD);
 const OK_BLOCK = encodeHeaders(statusOf(undefined));
-/** Even if each is escaped, so many fit into one frame. */
+/** Maximum length of `grpc-message`. It fits in one frame even if every character is escaped. */
 const MESSAGE_CHARS = 1500;
-/** A request up to this size is counted and built in one step. */
+/** A request up to this size is measured and decoded in one step. */
 const AT_ONCE_BYTES = 4096;
 
 const MALFORMED = ofServer('invalidArgument', 'the request is not a valid message of this method');
 const BAD_ENCODING = new Failure(CODE.unimplemented, 'grpc: only gzip is known as an encoding');
 
-/** Not gRPC-Web, nor another encoding of messages than protobuf. */
+/** Whether this is plain gRPC with protobuf. gRPC-Web and other encodings do not count. */
 export function isGrpc(headers: Headers): boolean {
   return /^application\/grpc(?:\+proto)?(?:$|\s*;)/.test(headers['content-type'] ?? '');
 }
 
-/** The header block that answers a call before any message. */
+/** Encodes a trailers-only gRPC response, which ends a call before any message. */
 export function grpcRefusal(failure: Failure | undefined): Uint8Array {
   return encodeHeaders({ ...HEAD, ...statusOf(failure) });
 }
@@ -109,15 +109,15 @@ export class GrpcExchange extends Exchange {
   }
 
   /**
-   * After `CANCEL` or `REFUSED_STREAM`, etcd's Go client retries even a write. After `CANCEL` or
-   * `ENHANCE_YOUR_CALM` it gives up a watch.
+   * Resets the stream with `INTERNAL_ERROR`. etcd's Go client retries even a write after `CANCEL`
+   * or `REFUSED_STREAM`, and abandons a watch after `CANCEL` or `ENHANCE_YOUR_CALM`.
    */
   protected override cut(): void {
     this.#stream.reset('internal');
   }
 }
 
-/** A value of a header cannot end with a space. */
+/** Builds the gRPC status trailers. The message is trimmed: a header cannot end with a space. */
 export function statusOf(failure: Failure | undefined): Readonly<Record<string, string>> {
   if (failure === undefined) return { 'grpc-status': '0' };
   const encoded = Buffer.from(failure.text.slice(0, MESSAGE_CHARS).trim())

@@ -1,14 +1,14 @@
-/** What requests and responses of HTTP/1.1 and of HTTP/2 have in common, and whole responses to them. */
+/** Request and response interfaces shared by HTTP/1.1 and HTTP/2, with response helpers. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Failure } from '../failures.ts';
 import type { BodyReader } from '../http2/stream.ts';
 
-/** The bytes that the client sends. Some may still arrive after `pause`. */
+/** A request body. Some bytes may still arrive after `pause`. */
 export interface Body {
   read(reader: BodyReader): void;
   pause(): unknown;
   resume(): unknown;
-  /** Only in HTTP/2. */
+  /** Exempts the request from the limit on concurrent streams. HTTP/2 only. */
   makeLongLived?(): void;
 }
 
@@ -17,7 +17,7 @@ export interface HttpRequest {
   readonly url: string | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly socket: { readonly remoteAddress?: string | undefined };
-  /** Stands for the connection in the intake and in the memory budget. */
+  /** Identifies the connection for request scheduling and for the memory budget. */
   readonly connection: object;
   readonly body: Body;
 }
@@ -26,7 +26,7 @@ export type ResponseHeaders = Readonly<Record<string, string | number>>;
 
 export interface HttpResponse {
   readonly headersSent: boolean;
-  /** `null` while the response to an earlier request of the connection is not sent. */
+  /** The socket, or `null` while an earlier pipelined response is still being sent. */
   readonly socket: object | null;
   writeHead(status: number, headers: ResponseHeaders): unknown;
   write(piece: Uint8Array | string, done: () => void): unknown;

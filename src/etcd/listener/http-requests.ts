@@ -68,7 +68,7 @@ export function serveHttp(
   else void probe(context.port, path, new URLSearchParams(url.slice(path.length))).then(respond);
 }
 
-/** Like the response to a call, this one counts against the budget, and must be read in time. */
+/** Returns a function that sends a response, subject to the memory budget and send timeout. */
 function responderOf(
   { load, port }: ListenerContext,
   { connection }: HttpRequest,
@@ -114,7 +114,7 @@ function wrongMethod(allow: string): WholeResponse {
   return { status: 405, body: errorJson(WRONG_METHOD), headers: { allow } };
 }
 
-/** Browsers say where a request comes from. Any page may send a POST with text to any address. */
+/** Detects cross-site browser requests (CSRF): any page may POST plain text to any address. */
 function isCrossSite(headers: IncomingHttpHeaders): boolean {
   const { origin, 'sec-fetch-site': site } = headers;
   if (site !== undefined) return site !== 'same-origin' && site !== 'none';

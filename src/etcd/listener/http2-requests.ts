@@ -1,4 +1,4 @@
-/** Joins a socket to the framing of HTTP/2, and gives each stream to gRPC or to the JSON gateway. */
+/** Runs HTTP/2 on a socket, and routes each stream to gRPC or to the JSON gateway. */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { CODE, Failure } from '../failures.ts';
@@ -11,7 +11,7 @@ import { GrpcExchange, grpcRefusal, isGrpc, statusOf } from './grpc-exchange.ts'
 import type { HttpRequest, HttpResponse, ResponseHeaders } from './http-messages.ts';
 import { foreignHostOf, type ListenerContext, serveHttp } from './http-requests.ts';
 
-/** How long the reply to a PING between calls may wait for a response to travel with. */
+/** How long a PING reply between calls may be delayed to share a write with a response. */
 const PONG_MS = 40;
 const UNKNOWN_METHOD = new Failure(CODE.unimplemented, 'unknown service or method');
 
@@ -31,7 +31,7 @@ export function serveHttp2(context: ListenerContext, socket: Socket | TLSSocket)
       else serveHttp(context, request, new StreamResponse(body));
     },
   });
-  // RFC 9113, 9.2.1.
+  // HTTP/2 forbids TLS renegotiation (RFC 9113, 9.2.1).
   if ('disableRenegotiation' in socket) socket.disableRenegotiation();
   socket.on('data', (chunk: Buffer) => connection.receive(chunk));
   socket.on('end', () => connection.end());
@@ -48,7 +48,7 @@ function serveGrpc(context: ListenerContext, request: HttpRequest, stream: Strea
   else new GrpcExchange(context, route, stream, request.connection).begin(request);
 }
 
-/** A client of JSON gets the same two headers: a body could not be sent without its window. */
+/** Explains a refusal in gRPC status headers, even for JSON: a body would need window space. */
 function explain({ error, why }: Refusal, headers: Headers): Uint8Array {
   const isTooLarge = error === 'enhanceYourCalm';
   const failure = new Failure(isTooLarge ? CODE.resourceExhausted : CODE.internal, why);
@@ -56,7 +56,7 @@ function explain({ error, why }: Refusal, headers: Headers): Uint8Array {
   return encodeHeaders({ ':status': isTooLarge ? 431 : 400, ...statusOf(failure) });
 }
 
-/** A stream as the response of HTTP/1.1 that the JSON gateway writes to. */
+/** Adapts an HTTP/2 stream to the HTTP/1.1 response interface that the JSON gateway uses. */
 class StreamResponse implements HttpResponse {
   readonly socket: Stream;
 

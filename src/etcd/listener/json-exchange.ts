@@ -1,4 +1,4 @@
-/** A call in JSON, as etcd's gateway has it: a POST, whose response is one object or one a line. */
+/** A JSON call, as in etcd's gateway: a POST that returns one object, or one object per line. */
 import { STATUS_CODES } from 'node:http';
 import type { Steps } from '../../api/turns.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
@@ -18,9 +18,9 @@ import { JsonSeries } from './json-series.ts';
 import { sliced } from './outbox.ts';
 import type { Message, Route } from './routes.ts';
 
-/** JSON may be this many times as long as the binary format, for its base64 and its names. */
+/** A JSON request may be this many times the protobuf limit, for base64 and field names. */
 const JSON_FACTOR = 2;
-/** A message of a stream is one chunk up to this size. */
+/** A stream message up to this size is sent as a single HTTP chunk. */
 const CHUNK_BYTES = 8 * 1024 * 1024;
 
 export class JsonExchange extends Exchange {
@@ -71,7 +71,7 @@ export class JsonExchange extends Exchange {
     this.#response.write(piece, done);
   }
 
-  /** Otherwise later responses could fill the memory that the first one waits for. */
+  /** Serves pipelined calls in order, or later responses could take the memory the first needs. */
   protected override whenFirst(serve: () => void): void {
     if (this.#response.socket === null) this.#response.on('socket', () => setImmediate(serve));
     else serve();
@@ -99,7 +99,7 @@ export class JsonExchange extends Exchange {
     return this.#readOn(steps, count, 0);
   }
 
-  /** Does one step, and counts the memory of what it has built. */
+  /** Runs one parsing step and accounts for the memory of what it decoded. */
   #readOn(steps: Steps<Message>, count: PartCount, heldBytes: number): Message | Failure {
     try {
       const step = steps.next();
@@ -114,7 +114,7 @@ export class JsonExchange extends Exchange {
     }
   }
 
-  /** The limit applies to the request in the binary format. */
+  /** Applies the size limit to the request as it would be encoded in protobuf. */
   *#within(maxBytes: number, reading: Steps<Message>): Steps<Message | Failure> {
     const request = yield* reading;
     yield;
@@ -133,7 +133,7 @@ export class JsonExchange extends Exchange {
   }
 }
 
-/** Some clients parse each chunk. APISIX reads until a chunk ends with a line feed. */
+/** Joins a line into one chunk. Some clients parse each chunk; APISIX needs a final line feed. */
 function* lineOf(pieces: Pieces): Pieces {
   const chunk = [Buffer.from('{"result":')];
   let bytes = 0;

@@ -6,7 +6,7 @@ const BACKSLASH = 0x5c;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const SPACE = 0x20;
-/** In UTF-8. Editors on Windows put it at the start of a file. */
+/** The UTF-8 byte order mark, which editors on Windows put at the start of a file. */
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 export class JsonSeries {

@@ -27,9 +27,9 @@ import { serveHttp2 } from './http2-requests.ts';
 
 const PREFACE = 'PRI';
 const CONNECTIONS_CHECK_MS = 1000;
-/** After this much silence the system begins to ask whether the client's machine is still there. */
+/** Idle time before the kernel starts sending TCP keep-alive probes. */
 const TCP_KEEP_ALIVE_MS = 30_000;
-/** While the port closes: how often it looks for connections that have become idle. */
+/** How often to poll during shutdown for whether all calls have finished. */
 const CLOSE_CHECK_MS = 20;
 /** The longest wait for clients to confirm the first GOAWAY. */
 const ROUND_TRIP_MS = 1000;
@@ -37,12 +37,12 @@ const STOPPING = 'the replica is stopping';
 
 export class Listener {
   readonly #context: ListenerContext;
-  /** Accepts all connections, and serves those of HTTP/1.1. */
+  /** Accepts all connections, and serves the HTTP/1.1 ones itself. */
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  /** Those of the sockets that are beyond the limit. */
+  /** Connections over the limit, which may only request health probes and metrics. */
   readonly #probes = new ProbeConnections(['/metrics', ...PROBE_PATHS]);
-  /** The bytes of connections that have closed. */
+  /** Byte counts of connections that have already closed. */
   readonly #closed = { received: 0, sent: 0 };
   readonly #http2 = new Set<Connection>();
   readonly #closeTls: (() => void) | undefined;
@@ -74,7 +74,7 @@ export class Listener {
     return this.#sockets.size;
   }
 
-  /** The bytes of all connections so far, without those of TLS itself. */
+  /** Total bytes received and sent on all connections, excluding TLS overhead. */
   get traffic(): { readonly received: number; readonly sent: number } {
     const sum = { ...this.#closed };
     for (const socket of this.#sockets) addBytes(sum, socket);
@@ -88,7 +88,7 @@ export class Listener {
     return typeof bound === 'object' && bound !== null ? bound.port : port;
   }
 
-  /** Call it twice a second. */
+  /** Enforces the timeouts of all calls and HTTP/2 connections. Call it twice a second. */
   sweep(nowMs: number): void {
     for (const exchange of this.#context.load.open) exchange.sweep(nowMs);
     for (const connection of this.#http2) connection.sweep(nowMs);

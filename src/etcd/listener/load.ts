@@ -1,28 +1,28 @@
-/** What the etcd port holds in memory for its clients, and what it has answered. */
+/** Tracks the etcd port's open calls, their memory use, and call counters. */
 import type { Share } from '../../api/memory-budget.ts';
 import { ChurnSet } from '../../replica/churn-map.ts';
 import type { Code } from '../failures.ts';
 import type { MethodName } from '../protocol/methods.ts';
 
-/** An exchange or another response, until its last byte is sent. */
+/** A call or plain HTTP response that is tracked until its last byte is sent. */
 export interface Open {
   readonly share: Share;
-  /** Ends it if its client has taken too long. */
+  /** Ends the call or response if its client has timed out. */
   sweep(nowMs: number): void;
 }
 
 export class Load {
   readonly open = new ChurnSet<Open>();
-  /** Each lets its call go on if the replica runs now, or its time is up. */
+  /** Poll callbacks of calls that wait for startup. Each proceeds once started or timed out. */
   readonly awaitingStart = new Set<() => void>();
   /** How many calls have begun, by method. */
   readonly begun = new Map<MethodName, number>();
   /** How many calls have ended, by method and status. */
   readonly ended = new Map<MethodName, Map<Code, number>>();
-  /** Of requests that are arriving, or wait for their handler or their response. */
+  /** Memory held by requests that are arriving, or waiting for their handler or response. */
   heldBytes = 0;
 
-  /** Of responses that clients have not read yet. */
+  /** Response bytes that clients have not read yet. */
   get unsentBytes(): number {
     let bytes = 0;
     for (const { share } of this.open) bytes += share.unsentBytes;

@@ -10,20 +10,20 @@ export interface OutboxOptions {
   readonly share: Share;
   readonly turns: Turns;
   write(piece: Uint8Array | string, done: () => void): void;
-  /** The client has read something, which frees so many bytes. */
+  /** Called when the client has read data, with the number of budget bytes that this frees. */
   onSent(bytes: number): void;
 }
 
-/** So much may be written that the client has not read. */
+/** Backpressure limit: maximum unread bytes. */
 const AHEAD_BYTES = 256 * 1024;
 const SLICE_BYTES = 128 * 1024;
 const NO_BYTES: Uint8Array = new Uint8Array();
 
 interface Letter {
   readonly pieces: Pieces | undefined;
-  /** What it holds of the budget. */
+  /** Bytes that the message holds in the memory budget. */
   readonly bytes: number;
-  /** Called when its last piece is written. */
+  /** Called when the message's last piece is written. */
   readonly onWritten: (() => void) | undefined;
 }
 
@@ -31,7 +31,7 @@ export class Outbox {
   readonly #options: OutboxOptions;
   readonly #letters: Letter[] = [];
   #aheadBytes = 0;
-  /** Of the letters that are written, but not read. */
+  /** Budget bytes of messages that are fully written but not yet read. */
   #writtenBytes = 0;
   #isScheduled = false;
 
@@ -39,12 +39,12 @@ export class Outbox {
     this.#options = options;
   }
 
-  /** Whether something is not written yet, so that everything else must go through here too. */
+  /** Whether messages are queued. Later ones must then be queued too, to stay in order. */
   get isBusy(): boolean {
     return this.#letters.length > 0;
   }
 
-  /** Without pieces, `onWritten` is only called in its turn. */
+  /** Queues a message. Without `pieces`, it only calls `onWritten` on reaching the front. */
   add(bytes: number, pieces: Pieces | undefined, onWritten?: () => void): void {
     this.#letters.push({ pieces, bytes, onWritten });
     this.#schedule();
@@ -72,7 +72,7 @@ export class Outbox {
       letter.onWritten?.();
     }
     if (this.#aheadBytes === 0 && done === true) this.#onRead(0);
-    // While the client waits for this replica, it does not count as one that has stopped reading.
+    // The client is waiting for us to encode, so do not count it as a stalled reader.
     else if (this.#aheadBytes === 0) this.#options.share.sent(0);
     if (piece === undefined) return;
     const { length } = piece;
@@ -89,7 +89,7 @@ export class Outbox {
   }
 }
 
-/** Joins short pieces, and cuts long ones, which shows that a slow client is still reading. */
+/** Merges small pieces, and splits large ones so that a slow reader's progress is visible. */
 export function* sliced(pieces: Pieces): Pieces {
   let short = NO_BYTES;
   for (const piece of pieces) {

@@ -1,4 +1,4 @@
-/** The methods with their codecs and handlers, by their paths. From here on a message has no type. */
+/** Maps paths to methods with their codecs and handlers. The listener sees messages as untyped. */
 import type { Call } from '../call.ts';
 import type { Handlers, StreamListener } from '../handlers.ts';
 import { binaryCodecOf } from '../protocol/binary.ts';
@@ -10,7 +10,7 @@ import {
   METHODS,
 } from '../protocol/methods.ts';
 
-/** Any message. The table of methods makes sure that a codec and a handler mean the same one. */
+/** An untyped message. The method table ensures that a codec and its handler agree on the type. */
 export type Message = object;
 
 export interface Route {
@@ -19,7 +19,7 @@ export interface Route {
   /** Throws if the bytes are malformed. */
   readonly decode: (bytes: Uint8Array) => Message;
   frame(response: Message): Uint8Array;
-  /** At most one of these two is there. */
+  /** The handler: `serve` for a single request, `open` for a request stream. At most one is set. */
   serve?(request: Message, call: Call<Message>): void;
   open?(call: Call<Message>): StreamListener<Message>;
 }

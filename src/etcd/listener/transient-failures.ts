@@ -7,7 +7,7 @@ import { type Failure, FAILURES } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import type { MethodName } from '../protocol/methods.ts';
 
-/** The streams, and the call that a client makes before it opens one. */
+/** Streams that clients reopen, and `Authenticate`, which they call before opening one. */
 const REOPENED: ReadonlySet<MethodName> = new Set([
   'Watch',
   'LeaseKeepAlive',
@@ -15,7 +15,7 @@ const REOPENED: ReadonlySet<MethodName> = new Set([
   'Authenticate',
 ]);
 
-/** What the client is told of this failure. */
+/** Maps a failure to the one that the client sees, so that transient ones are retried. */
 export function toldFailure(port: PortContext, head: CallHead, failure: Failure): Failure {
   if (!REOPENED.has(head.method)) return failure;
   if (failure === FAILURES.tooManyRequests) return FAILURES.busy;

@@ -26,13 +26,13 @@ import { awaitChange, type Position, readQueueWhenReady } from './queue-reader.t
 
 interface ContendRequest {
   readonly name: Uint8Array;
-  /** 0 asks for a lease of its own. */
+  /** The lease for the contender's key. If 0, the port grants a new one. */
   readonly lease: LeaseId;
-  /** Absent for a lock, whose key is empty or keeps what it has. */
+  /** The election value. Absent for a lock, whose key is empty or keeps its current value. */
   readonly value?: Uint8Array;
 }
 
-/** The key held at `revision`. */
+/** A won lock or election: the key was first in the queue at `revision`. */
 export interface Victory extends Position {
   readonly lease: LeaseId;
   readonly revision: number;
@@ -51,7 +51,7 @@ const LEAVE_MS = 60_000;
 
 const SESSION_EXPIRED = new Failure(CODE.unknown, 'mutex: session is expired');
 
-/** Calls `onWon`, which must answer the call, or ends the call. */
+/** Waits for the lock or leadership, then calls `onWon`, which must respond. May fail the call. */
 export function contend(
   call: Call<unknown>,
   request: ContendRequest,
@@ -104,7 +104,7 @@ class Contender {
   join(lease: LeaseId, value: Uint8Array | undefined): void {
     const call = this.#call;
     const key = contenderKey(this.#prefix, lease);
-    // Even if the client has gone: only the answer tells whether there is a key to delete.
+    // Retry even if the client has left: only the result tells whether there is a key to delete.
     const retries = { forMs: call.port.limits.requestMs, isWanted: () => true };
     writeUntilKnown(call, joining(key, lease, value), retries, (answer) => {
       if (answer instanceof Failure) return call.fail(answer);
@@ -136,7 +136,7 @@ class Contender {
     );
   }
 
-  /** Orders the operation when the call ends without a victory. */
+  /** Submits this cleanup operation if the call ends without winning. */
   #unlessWon(operation: Operation): void {
     const call = this.#call;
     call.onEnd(() => {
@@ -164,7 +164,7 @@ function createRevisionIn(answer: CommandAnswer): number {
   return result.prev?.createRevision ?? answer.revision;
 }
 
-/** A key that an earlier call created stays if it holds, because that call may have won. */
+/** Leaves the queue, but keeps an earlier call's key if it is first: that call may have won. */
 function leaving(prefix: Key, { createRevision, key, written }: Joined): Transaction {
   const isUntouched: Guard = { type: 'revision', key, comparison: '=', operand: written };
   const remove: Transaction = {

@@ -46,7 +46,7 @@ function proclaim(request: RequestOf<'Proclaim'>, call: CallOf<'Proclaim'>): voi
   });
 }
 
-/** It is not an error if the caller does not lead any more. */
+/** Gives up leadership. Succeeds even if the caller is no longer the leader. */
 function resign(request: RequestOf<'Resign'>, call: CallOf<'Resign'>): void {
   const claim = claimOf(request.leader);
   if (claim instanceof Failure) return call.fail(claim);
@@ -72,7 +72,7 @@ function observe({ name }: RequestOf<'Observe'>, call: CallOf<'Observe'>): void 
   else new Observer(call, prefix).start();
 }
 
-/** A client says that it leads with this key, which it created at this revision. */
+/** A client's claim to leadership: its key, and the revision at which it created the key. */
 interface Claim {
   readonly key: Key;
   readonly revision: number;

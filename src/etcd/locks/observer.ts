@@ -12,7 +12,7 @@ import { awaitChange, readQueueWhenReady } from './queue-reader.ts';
 export class Observer {
   readonly #call: CallOf<'Observe'>;
   readonly #prefix: Key;
-  /** The revision at which the last value that was told had been written. */
+  /** The mod revision of the last value sent to the client. */
   #told = 0;
 
   constructor(call: CallOf<'Observe'>, prefix: Key) {
@@ -29,7 +29,7 @@ export class Observer {
     });
   }
 
-  /** The queue was empty at `after`, so the first key that is put leads. */
+  /** Waits for a candidate. The queue was empty at `after`, so the first key put is the leader. */
   #awaitCandidate(after: number): void {
     const watched = [{ type: 'prefix', prefix: this.#prefix }] as const;
     awaitChange(this.#call, { after, watched }, (result) => {

@@ -1,7 +1,7 @@
 /**
  * The queue of a lock or an election, as etcd's clients keep it: each contender puts the key
- * `NAME/LEASE` with its lease, and the key with the lowest create revision holds. Clients that lock by
- * transactions of their own use the same keys, so both kinds exclude each other.
+ * `NAME/LEASE` with its lease, and the key with the lowest create revision holds the lock. Clients
+ * that lock with their own transactions use the same keys, so both kinds exclude each other.
  */
 import type { Right } from '../../api/caller.ts';
 import { mayReadRange } from '../../kv/access/rules.ts';
@@ -15,7 +15,7 @@ import { keyOf } from '../keys.ts';
 const HEX = 16;
 const LONGEST_LEASE = Number.MAX_SAFE_INTEGER.toString(HEX);
 
-/** What all keys of the queue begin with. */
+/** The common prefix of all keys in the queue of this lock or election. */
 export function prefixOf(name: Uint8Array): Key | Failure {
   const fits = name.length + 1 + LONGEST_LEASE.length <= MAX_KEY_BYTES;
   return fits ? `${keyOf(name)}/` : FAILURES.longKey;
@@ -29,7 +29,7 @@ export function mayReadQueue(prefix: Key): Right {
   return (rules) => mayReadRange(rules, rangeOfPrefix(prefix)) === 'all';
 }
 
-/** Holds if the key has not been deleted since it was created at this revision. */
+/** A guard that passes if the key has not been deleted since its creation at this revision. */
 export function createdAt(key: Key, revision: number): Guard {
   return { type: 'createRevision', key, comparison: '=', operand: revision };
 }

@@ -15,11 +15,11 @@ import { mayReadQueue } from './queue-keys.ts';
 /** The queue at one revision. */
 export interface QueueView {
   readonly revision: number;
-  /** The key that holds. */
+  /** The head of the queue, which holds the lock or the leadership. */
   readonly first: PageEntry | undefined;
-  /** The key that was asked for, if it is the one that was created at that revision. */
+  /** The caller's own key, if it still exists with the expected create revision. */
   readonly own: PageEntry | undefined;
-  /** The last key that was created before it. */
+  /** The key immediately ahead of the caller's in the queue. */
   readonly ahead: Key | undefined;
 }
 
@@ -33,7 +33,7 @@ interface QueueQuery {
   readonly position?: Position;
 }
 
-/** A linearizable read. `done` is not called if the call is over. */
+/** Reads the queue linearizably. `done` is not called if the call has ended. */
 export function readQueue(
   call: Call<unknown>,
   query: QueueQuery,
@@ -77,7 +77,7 @@ function viewAt(
   });
 }
 
-/** Like `readQueue`, but outlasts a time without a leader. It fails the call if it never can read. */
+/** Like `readQueue`, but retries transient failures such as no leader. Others fail the call. */
 export function readQueueWhenReady(
   call: Call<unknown>,
   query: QueueQuery,

@@ -11,9 +11,9 @@ import { BadRequest, type PartCount } from './part-count.ts';
 import { WideId } from './wide-id.ts';
 
 interface Layout {
-  /** By their names in both spellings: `range_end` and `rangeEnd`. */
+  /** Fields by name, in both spellings: `range_end` and `rangeEnd`. */
   readonly fields: ReadonlyMap<string, NamedField>;
-  /** The message with all fields left out. */
+  /** The message with every field at its default value. */
   readonly empty: Readonly<Record<string, unknown>>;
 }
 
@@ -50,7 +50,7 @@ export function fromJson<Name extends MessageName>(
   count: PartCount,
 ): Steps<Incoming<Name>>;
 export function fromJson(name: MessageName, bytes: Buffer, count: PartCount): Steps<unknown> {
-  // The steps keep the text, and not the bytes too.
+  // Decode outside the generator, so that it retains only the string and not the bytes too.
   return readRequest(new JsonTokens(bytes, count), name);
 }
 
@@ -118,7 +118,7 @@ function* bytesOf(text: unknown): Steps<Uint8Array | undefined> {
   return Buffer.from(text, 'base64');
 }
 
-/** The command `base64` breaks its lines. Of a piece that is not base64, one wrong character stays. */
+/** Strips the line breaks that `base64` adds. Invalid input shrinks to one invalid character. */
 function base64In(piece: string): string {
   const text = piece.replaceAll(LINE_BREAKS, '');
   return BASE64.test(text) ? text : '!';

@@ -1,9 +1,9 @@
-/** JSON, token by token. Every method throws `BadRequest` if it is not valid. */
+/** A JSON tokenizer. Every method throws `BadRequest` on invalid JSON. */
 import { StringDecoder } from 'node:string_decoder';
 import type { Steps } from '../../api/turns.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
 
-/** So much text is read in one step. */
+/** Number of characters to read between yields. */
 export const STEP_CHARS = 16_384;
 
 const BYTE_ORDER_MARK = '\xef\xbb\xbf';
@@ -12,14 +12,14 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const LETTER_U = 0x75;
 const SPACES = /[ \t\n\r]*/y;
-/** What stands for itself in a string. */
+/** Matches a run of ASCII string characters that need no unescaping. */
 const PLAIN = /[\x20\x21\x23-\x5b\x5d-\x7f]*/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 /** A string with escapes costs about as much as this many fields. */
 const FIELDS_OF_ESCAPED = 4;
-/** And as much as reading this many characters. */
+/** A string with escapes costs about as much as reading this many characters. */
 const CHARS_OF_ESCAPED = 64;
-/** Any field or element costs about as much as reading this many. */
+/** A field or list element costs about as much as reading this many characters. */
 const CHARS_OF_MEMBER = 32;
 
 type Clean = (piece: string) => string;
@@ -29,7 +29,7 @@ export class JsonTokens {
   lastNumber = '';
   /** Counts each field and element. */
   readonly count: PartCount;
-  /** One character a byte. */
+  /** The input decoded as Latin-1, so that each character is one byte. */
   readonly #text: string;
   #at: number;
   #pauseAt = STEP_CHARS;
@@ -57,7 +57,7 @@ export class JsonTokens {
     if (!this.isAtEnd) refuse();
   }
 
-  /** Takes this token, if it is the next. */
+  /** Consumes this token if it comes next, and returns whether it did. */
   takes(token: string): boolean {
     this.#skipSpaces();
     if (!this.#text.startsWith(token, this.#at)) return false;
@@ -65,7 +65,7 @@ export class JsonTokens {
     return true;
   }
 
-  /** After a field or an element: takes the comma, or else the bracket. */
+  /** After a field or element, consumes a comma (returns true) or the closing bracket (false). */
   goesOn(bracket: '}' | ']'): boolean {
     this.count.addFields(1);
     this.#pauseAt -= CHARS_OF_MEMBER;
@@ -73,7 +73,7 @@ export class JsonTokens {
     return this.takes(bracket) ? false : refuse();
   }
 
-  /** The name of a field. Takes its colon too. */
+  /** Reads a field name and the colon after it. */
   *name(): Steps<string> {
     const name = this.takes('"') ? (this.#plainString() ?? (yield* this.#anyString())) : refuse();
     return this.takes(':') ? name : refuse();
@@ -106,7 +106,7 @@ export class JsonTokens {
     return undefined;
   }
 
-  /** After the first quote: takes the rest of a string, if it is ASCII without escapes. */
+  /** Fast path after an opening quote: reads the string if it is ASCII without escapes. */
   #plainString(): string | undefined {
     const from = this.#at;
     this.#skip(PLAIN);
@@ -132,7 +132,7 @@ export class JsonTokens {
     }
   }
 
-  /** Up to the closing quote or the end of a step. An escape, `\n` or `\u00e9`, is never split. */
+  /** Reads up to the closing quote or for `STEP_CHARS`, never splitting an escape sequence. */
   #pieceOfString(): string {
     const text = this.#text;
     const from = this.#at;

@@ -18,7 +18,7 @@ export function namedFieldsOf(fields: Readonly<Record<string, Field>>): readonly
   return Object.entries(fields).map(([name, [, type, rule]]) => ({ name, type, rule }));
 }
 
-/** Leaves out what is 0, false or empty, but no message that is there. */
+/** Encodes a message as JSON. Omits 0, false and empty fields, but keeps empty submessages. */
 export function toJson<Name extends MessageName>(name: Name, message: Outgoing<Name>): string;
 export function toJson(name: MessageName, message: unknown): string {
   return writeValue(message, name);

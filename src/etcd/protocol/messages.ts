@@ -5,7 +5,7 @@
 
 import type { WideId } from './wide-id.ts';
 
-/** The position of a name in its list is its number. */
+/** Protobuf enums. A name's index in its list is its numeric value. */
 export const ENUMS = {
   EventType: ['PUT', 'DELETE'],
   SortOrder: ['NONE', 'ASCEND', 'DESCEND'],
@@ -22,10 +22,10 @@ export const ENUMS = {
 export const EVENT_TYPE = { PUT: 0, DELETE: 1 } as const;
 export const FILTER_TYPE = { NOPUT: 0, NODELETE: 1 } as const;
 
-/** The number, the type, and whether it is a list or one of the message's alternatives. */
+/** A protobuf field: its number, its type, and whether it is repeated or part of a oneof. */
 export type Field = readonly [number: number, type: string, rule?: 'repeated' | 'oneof'];
 
-/** How deeply messages may be nested. Each of 128 transactions within each other takes two levels. */
+/** Maximum message nesting. Allows 128 nested transactions, each of which takes two levels. */
 export const MAX_DEPTH = 300;
 
 const header = [1, 'ResponseHeader'] as const;
@@ -240,10 +240,10 @@ type Messages = typeof MESSAGES;
 export type MessageName = keyof Messages;
 
 /**
- * A message that has arrived. A field that was left out is 0, false or empty; a message or an
- * alternative that was left out is `null`. An integer beyond 2^53 is rounded, so it fails
- * `Number.isSafeInteger`; only an `exactId` is a `WideId` then. An enum is a number, and may be one that has no name. Bytes are views of the
- * request: copy what you keep for long.
+ * A decoded message. An omitted field is 0, false or empty; an omitted message or oneof field is
+ * `null`. An integer beyond 2^53 is rounded, so it fails `Number.isSafeInteger`, except that an
+ * `exactId` becomes a `WideId`. An enum is a number, possibly one without a name. Bytes are views
+ * into the request: copy any that you keep for long.
  */
 export type Incoming<Name extends MessageName> = {
   readonly [Key in keyof Messages[Name]]: IncomingField<Messages[Name][Key]>;

@@ -2,7 +2,7 @@
 import type { MessageName, Incoming, Outgoing } from './messages.ts';
 
 export interface Method {
-  /** With its package, as in the path of a gRPC call. */
+  /** The service name including its package, as in the path of a gRPC call. */
   readonly service: string;
   readonly request: MessageName;
   readonly response: MessageName;
@@ -34,7 +34,7 @@ function refused(service: string, path: string) {
   return unary(service, ['Empty', 'Empty'], path);
 }
 
-/** By the name that each has in its service. `HealthWatch` is the second `Watch`. */
+/** All methods by gRPC name. The health service's `Watch` is listed as `HealthWatch`. */
 export const METHODS = {
   Range: unary(KV, ['RangeRequest', 'RangeResponse'], '/kv/range'),
   RangeStream: {
@@ -145,7 +145,7 @@ export const METHOD_NAMES = Object.keys(METHODS).filter(
   (name): name is MethodName => name in METHODS,
 );
 
-/** Such as `/etcdserverpb.KV/Range`. */
+/** A method's gRPC path, such as `/etcdserverpb.KV/Range`. */
 export function grpcPathOf(name: MethodName): string {
   return `/${METHODS[name].service}/${name === 'HealthWatch' ? 'Watch' : name}`;
 }

@@ -5,18 +5,18 @@
 import { MAX_TRANSACTION_PARTS } from '../../kv/transactions/transaction.ts';
 import { MAX_DEPTH } from './messages.ts';
 
-/** An operation of a transaction is two messages, one within the other. */
+/** Maximum messages in a request. Each transaction operation is two nested messages. */
 export const MAX_MESSAGES = 1 + 2 * MAX_TRANSACTION_PARTS;
-/** Fields and elements of lists, known or not. */
+/** Maximum fields and list elements in a request, including unknown ones. */
 export const MAX_FIELDS = 10 * MAX_TRANSACTION_PARTS;
 
-/** About what a message takes in memory once it is built, without its keys and values. */
+/** Approximate memory of a decoded message, excluding its keys and values. */
 const MESSAGE_BYTES = 256;
 
 /** A request that is refused. The text is for the client, and says what is wrong. */
 export class BadRequest extends Error {}
 
-/** Its methods throw `BadRequest`. */
+/** Counts a request's messages and fields, and throws `BadRequest` when a limit is exceeded. */
 export class PartCount {
   #messages = 0;
   #fields = 0;
@@ -26,11 +26,11 @@ export class PartCount {
     return Math.max(0, this.#messages - 1) * MESSAGE_BYTES;
   }
 
-  /** `depth`: how many messages are around it. */
+  /** Counts one message. `depth` is the number of messages that enclose it. */
   addMessage(depth: number): void {
     this.checkDepth(depth);
     this.#messages += 1;
-    // Only a transaction has lists of messages. The text is etcd's.
+    // Only transactions have lists of messages, so use etcd's error for oversized transactions.
     if (this.#messages > MAX_MESSAGES) {
       throw new BadRequest('etcdserver: too many operations in txn request');
     }

@@ -8,7 +8,7 @@ import { binaryCodecOf, PREFIX_BYTES } from './binary.ts';
 import { toJson } from './json.ts';
 import { type Field, MESSAGES, type MessageName } from './messages.ts';
 
-/** `undefined` stands for a step of work that has given no bytes yet. */
+/** The chunks of an encoded message. `undefined` marks a step that produced no bytes yet. */
 export type Pieces = Generator<Uint8Array | string | undefined, void, void>;
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -18,18 +18,18 @@ type Part =
   | { readonly type: 'whole'; readonly fields: Fields }
   /** A long value, which is not copied. */
   | { readonly type: 'bytes'; readonly bytes: Uint8Array }
-  /** A message inside that is too large itself. */
+  /** A nested message that is itself too large for one piece. */
   | { readonly type: 'inner'; readonly name: MessageName; readonly message: Fields };
 
-/** By `memoryOfMessage`. Only the binary format has larger pieces: the values themselves. */
+/** Maximum piece size, per `memoryOfMessage`. In protobuf, one large value may exceed it. */
 export const PIECE_BYTES = 128 * 1024;
-/** A longer list is judged by so many of its elements. */
+/** The size of a long list is estimated from a sample of this many elements. */
 const WEIGHED_ELEMENTS = 4096;
 const LENGTH_DELIMITED = 2;
 /** A multiple of 3, so that the slices need no padding. */
 const BASE64_SLICE_BYTES = 96 * 1024;
 
-/** About what the message takes in memory. It stops counting beyond `enoughBytes`. */
+/** Estimates the memory that a message uses. Stops counting beyond `enoughBytes`. */
 export function memoryOfMessage(value: unknown, enoughBytes = Infinity): number {
   if (typeof value !== 'object' || value === null) return 0;
   if (value instanceof Uint8Array) return value.length;
@@ -45,7 +45,7 @@ export function memoryOfMessage(value: unknown, enoughBytes = Infinity): number 
   return bytes;
 }
 
-/** With gRPC's prefix. That has the length, so each piece is encoded twice. */
+/** Encodes a gRPC message in pieces. The length comes first, so each piece is encoded twice. */
 export function* binaryPieces(name: MessageName, message: object): Pieces {
   const makers: (() => Uint8Array)[] = [];
   const prefix = Buffer.alloc(PREFIX_BYTES);
@@ -54,7 +54,7 @@ export function* binaryPieces(name: MessageName, message: object): Pieces {
   for (const make of makers) yield make();
 }
 
-/** Without gRPC's prefix. */
+/** The length of a message in protobuf, excluding the gRPC prefix. */
 export function binaryLength(name: MessageName, message: object): Steps<number> {
   return measure(name, { ...message }, []);
 }

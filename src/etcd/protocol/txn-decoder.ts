@@ -9,7 +9,7 @@ import { type Incoming, MESSAGES } from './messages.ts';
 
 type Txn = Incoming<'TxnRequest'>;
 
-/** About so many bytes are decoded in one step. */
+/** Approximate number of bytes to decode between yields. */
 const STEP_BYTES = 16_384;
 
 const { decode } = binaryCodecOf('TxnRequest');
@@ -18,7 +18,7 @@ const FAILURE = MESSAGES.TxnRequest.failure[0];
 const INNER_TXN = MESSAGES.RequestOp.request_txn[0];
 const NO_OTHERS = { request_range: null, request_put: null, request_delete_range: null };
 
-/** Gives what `decode` does. Count the bytes first, because this does not limit the depth. */
+/** Incremental version of `decode`. Run `countBinary` first: this does not limit nesting. */
 export function* decodeTxn(bytes: Uint8Array): Steps<Txn> {
   const reader = protobuf.Reader.create(bytes);
   const runs: Txn[] = [];

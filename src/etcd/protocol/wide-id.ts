@@ -1,6 +1,6 @@
 /** A lease id beyond 2^53. Synod has no such lease, but clients expect the exact id in the response. */
 export class WideId {
-  /** The two halves, as protobufjs takes them. */
+  /** The id's low and high 32 bits, in the form that protobufjs accepts. */
   readonly low: number;
   readonly high: number;
 

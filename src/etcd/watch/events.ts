@@ -1,11 +1,11 @@
-/** Changes of the store as etcd's events. */
+/** Converts store changes to etcd watch events. */
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { bytesOf, keyValueOf } from '../keys.ts';
 import { EVENT_TYPE, type Outgoing } from '../protocol/messages.ts';
 
-/** At least what the numbers and field tags of a key and its value take in the binary format. */
+/** Upper bound on the protobuf overhead of a `KeyValue`: its integers and field tags. */
 const KEY_VALUE_BYTES = 56;
-/** The same for the rest of a response. */
+/** Upper bound on the protobuf size of a watch response without its events. */
 const RESPONSE_BYTES = 64;
 
 export function eventOf(change: ChangedItem, withPrev: boolean): Outgoing<'Event'> {
@@ -16,7 +16,7 @@ export function eventOf(change: ChangedItem, withPrev: boolean): Outgoing<'Event
   return { type: EVENT_TYPE.DELETE, kv, prev_kv: prev };
 }
 
-/** An upper bound of the size in the binary format. */
+/** Upper bound on an event's size in protobuf. */
 function bytesOfEvent({ kv, prev_kv: prev }: Outgoing<'Event'>): number {
   return bytesOfKeyValue(kv) + bytesOfKeyValue(prev);
 }
@@ -25,7 +25,7 @@ function bytesOfKeyValue(kv: Outgoing<'KeyValue'> | undefined): number {
   return kv === undefined ? 0 : KEY_VALUE_BYTES + (kv.key?.length ?? 0) + (kv.value?.length ?? 0);
 }
 
-/** Divides events between revisions. Each batch fits into `maxBytes`, unless it is one revision. */
+/** Splits events at revision boundaries. Only a single-revision batch may exceed `maxBytes`. */
 export function batchesOf(
   events: readonly Outgoing<'Event'>[],
   maxBytes: number,

@@ -1,7 +1,7 @@
 /**
- * A watch of one key that may begin before the history does. If the key had the same item all the
- * time, nothing is missing. Its client therefore needs no newer revision to resume from, and is spared
- * the progress notifications that it has not asked for.
+ * A single-key watch that may start before the oldest retained revision: if the key has not changed
+ * since, no event is missing. Its client therefore needs no newer revision to resume from, and gets
+ * no unrequested progress notifications.
  */
 import { RangeScan, type Walk } from '../../api/range-scan.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
@@ -56,7 +56,7 @@ export class KeyWatch implements Watch {
     return this.#port.replica.watch({ watched, after, withBefore: this.#withBefore });
   }
 
-  /** Continues where the history begins. What a client has compacted stays refused, as in etcd. */
+  /** Skips to the oldest retained revision. Explicit compaction still fails a watch, as in etcd. */
   #bridge(compacted: WatchResult, done: PullDone): void {
     const { api, replica } = this.#port;
     const { store } = replica;

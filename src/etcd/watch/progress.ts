@@ -7,10 +7,10 @@ import type { StreamWatch } from './stream-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
 import { NO_WATCH_ID } from './watch-request.ts';
 
-/** A watch advances silently over changes of other keys, so it has to be looked at again. */
+/** Polling backoff. Watches advance silently past changes to other keys, so they are polled. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 100;
-/** Further requests that wait at the same time share these responses. */
+/** Maximum pending progress responses. Further concurrent requests share the last one. */
 const OWED_RESPONSES = 16;
 
 export class WatchProgress {
@@ -18,7 +18,7 @@ export class WatchProgress {
   readonly #watches: ReadonlyMap<number, StreamWatch>;
   /** Watches that owe their client a notification. */
   readonly #silent = new Set<StreamWatch>();
-  /** For each request that waits, the lowest revision that answers it. Ascending. */
+  /** The minimum revision that satisfies each pending progress request, in ascending order. */
   readonly #requests: number[] = [];
   #timer: NodeJS.Timeout | undefined;
   #pauseMs = FIRST_PAUSE_MS;
@@ -41,7 +41,7 @@ export class WatchProgress {
   notify(watch: StreamWatch): void {
     this.#silent.add(watch);
     this.#pauseMs = FIRST_PAUSE_MS;
-    // The watches of a stream often fall silent together.
+    // Delay to batch notifications: the watches of a stream often go idle together.
     this.#enqueueLater();
   }
 

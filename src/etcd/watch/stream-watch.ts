@@ -20,9 +20,9 @@ interface StreamWatchOptions {
   readonly after: number;
   readonly request: WatchRequest;
   readonly output: WatchOutput;
-  /** Its client has asked for progress and heard nothing for `progressMs`, or needs a newer revision to resume from. */
+  /** Called when a progress notification is due: after `progressMs`, or to renew a resume point. */
   readonly onSilent: (watch: StreamWatch) => void;
-  /** It has told its client that the history is gone. */
+  /** Called when the watch is cancelled because its history has been compacted. */
   readonly onCompacted: (watch: StreamWatch) => void;
 }
 
@@ -30,10 +30,10 @@ type Events = readonly Outgoing<'Event'>[];
 
 export class StreamWatch implements Resumable {
   readonly id: number;
-  /** It tells changes above this revision. */
+  /** The watch reports changes after this revision. */
   readonly after: number;
   readonly #options: StreamWatchOptions;
-  /** What keys held before this revision had been compacted when the watch began. */
+  /** The compacted revision when the watch began. Events up to it carry no `prev_kv`. */
   readonly #compactedRevision: number;
   readonly #silence: NodeJS.Timeout | undefined;
   #source: Watch;
@@ -41,7 +41,7 @@ export class StreamWatch implements Resumable {
   #stoppedAt: number | undefined;
   /** The revision of the last event or header that tells the client where to resume. */
   #known: number;
-  /** The same, or one less: a Go client resumes with the revision of a header, not after it. */
+  /** `#known`, or one less: a Go client resumes at a header's revision, not after it. */
   #resumesAfter: number;
   /** Up to this revision, the client can resume without any history (key-watch.ts). */
   #unchangedUpTo = 0;
@@ -79,20 +79,20 @@ export class StreamWatch implements Resumable {
     return this.#resumesAfter < this.#options.output.call.replica.store.compactedRevision - 1;
   }
 
-  /** Only for the running step of the queue. */
+  /** Sends a progress notification. Call it only from the send queue's running step. */
   tellProgress(revision: number): void {
     this.#silence?.refresh();
     this.notePromise(revision);
     this.#options.output.send(revision, { watch_id: this.id });
   }
 
-  /** The client is told that it has every event up to this revision. */
+  /** Records that the client was told it has every event up to this revision. */
   notePromise(revision: number): void {
     this.#known = revision;
     this.#resumesAfter = revision - 1;
   }
 
-  /** etcdctl prints a notification that it has not asked for, so none is sent without need. */
+  /** Advances the resume point. Notifies only if needed: etcdctl prints unrequested progress. */
   renewResumePoint(): void {
     const { onSilent, output, request } = this.#options;
     const { store } = output.call.replica;
@@ -100,7 +100,7 @@ export class StreamWatch implements Resumable {
     if (toldUpTo <= this.#known || this.#stoppedAt !== undefined) return;
     const { wantsPrev: withBefore, watched } = request;
     const isOfKey = watched.type === 'key' && !this.#isCompacted;
-    // Only its revision is needed, so the disk is not read.
+    // Only the item's revision is needed, which takes no disk read.
     const item = isOfKey ? store.itemToReplace(watched.key) : undefined;
     if (needsNoHistory(item, { after: this.#resumesAfter, withBefore }))
       this.#unchangedUpTo = toldUpTo;
@@ -127,7 +127,7 @@ export class StreamWatch implements Resumable {
     this.#source.pull((error, result) => {
       // The watches of a stream that has ended are closed over several turns.
       if (call.isOver) return;
-      // The client continues at another member.
+      // After a read error, the client resumes its watches on another member.
       if (error !== undefined) call.fail(FAILURES.unreadable);
       else done(result);
     });
@@ -158,7 +158,7 @@ export class StreamWatch implements Resumable {
     });
   }
 
-  /** A method of its own, so that the step does not keep the changes alive. */
+  /** A separate method, so that the queued closure does not keep the changes in memory. */
   #readAgainLater(after: number, bytes: number): void {
     this.#options.output.queue.add(() => {
       if (!this.#isClosed) this.#readAgain(after, bytes);
@@ -166,8 +166,8 @@ export class StreamWatch implements Resumable {
   }
 
   /**
-   * Waits until so much more memory is this stream's. The queue waits too, also for the read. Otherwise
-   * these changes could find no room again and again.
+   * Reserves `bytes` of memory, then re-reads the changes. The send queue is held throughout,
+   * because otherwise these changes could be starved of memory indefinitely.
    */
   #readAgain(after: number, bytes: number): void {
     const { call, queue } = this.#options.output;
@@ -189,7 +189,7 @@ export class StreamWatch implements Resumable {
     else call.share.takeLater(bytes, undefined, read);
   }
 
-  /** Only for the running step of the queue, which lasts until all events are made. */
+  /** Sends changes from the queue's running step, and holds the queue until all are converted. */
   #send(result: WatchedChanges, after: number): void {
     const { changes } = result;
     const { output } = this.#options;
@@ -262,7 +262,7 @@ export class StreamWatch implements Resumable {
     this.#known = events.at(-1)?.kv?.mod_revision ?? this.#known;
     this.#resumesAfter = this.#known;
     for (const [at, part] of parts.entries()) {
-      // A response without events would be a promise of progress.
+      // A response without events would be taken for a progress notification.
       if (part.length === 0) continue;
       const next = parts[at + 1]?.[0]?.kv?.mod_revision;
       const fragment = request.wantsFragments && next !== undefined;
@@ -277,7 +277,7 @@ export class StreamWatch implements Resumable {
     this.#options.output.queue.add(() => this.#tellCompacted(oldestRevision));
   }
 
-  /** Tells the lowest revision at which a new watch can start. */
+  /** Cancels the watch, reporting the lowest revision at which a new one can start. */
   #tellCompacted(oldestRevision: number): void {
     const { onCompacted, output } = this.#options;
     const ended = { watch_id: this.id, canceled: true, compact_revision: oldestRevision + 1 };

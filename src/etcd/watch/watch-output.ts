@@ -4,27 +4,27 @@ import type { CallOf } from '../handlers.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import type { Call } from '../call.ts';
 
-/** What all streams of the port use together. */
+/** Totals across all watch streams of the port. */
 export interface WatchTotals {
   watches: number;
 }
 
-/** The most that one stream holds for a client that is behind. */
+/** Maximum bytes of events that one stream buffers for a slow client. */
 const HELD_BYTES = 4 * 1024 * 1024;
-/** A client that reads again may have thousands of steps waiting. So many take a few milliseconds. */
+/** Steps per event loop turn, a few milliseconds' worth. A slow client may have thousands. */
 const STEPS_AT_ONCE = 128;
 
 export class WatchOutput {
   readonly call: CallOf<'Watch'>;
   readonly queue: SendQueue<Outgoing<'WatchResponse'>>;
-  /** Events that wait until their client reads. */
+  /** The memory budget share for events that are buffered until the client reads. */
   readonly #held: Share;
   #revision = 1;
 
   constructor(call: CallOf<'Watch'>) {
     this.call = call;
     this.queue = new SendQueue(call);
-    // It has nothing unsent, so it is never cut.
+    // This share never has unsent bytes, so the budget never disconnects it.
     this.#held = call.port.api.capacity.memory.open(this, () => {});
     call.onEnd(() => this.#held.close());
   }
@@ -39,7 +39,7 @@ export class WatchOutput {
     return Math.max(this.#revision, this.call.replica.store.revision);
   }
 
-  /** Only for the running step of the queue. */
+  /** Sends a watch response. Call it only from the send queue's running step. */
   send(revision: number, response: Omit<Outgoing<'WatchResponse'>, 'header'>): void {
     this.#revision = Math.max(this.#revision, revision);
     this.queue.send({ header: this.call.header(this.#revision), ...response });
@@ -61,7 +61,7 @@ export class WatchOutput {
 /** A step may send several messages. Nothing comes between them. */
 type Step = () => void;
 
-/** Decides when a stream may send: one step after the other, and only while the client reads. */
+/** Runs a stream's send steps one at a time, and pauses under backpressure. */
 class SendQueue<Response> {
   readonly #call: Call<Response>;
   readonly #steps = new Set<{ readonly run: Step }>();
@@ -87,14 +87,14 @@ class SendQueue<Response> {
     return this.#isFull || this.#holds > 0;
   }
 
-  /** May run the step before it returns. */
+  /** Queues a step, and may run it synchronously. */
   add(run: Step): void {
     if (this.#call.isOver) return;
     this.#steps.add({ run });
     this.#run();
   }
 
-  /** Only for the step that is running. */
+  /** Sends a message. Only the running step may call this. */
   send(response: Response): void {
     if (!this.#call.send(response)) this.#isFull = true;
   }

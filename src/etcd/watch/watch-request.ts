@@ -1,18 +1,18 @@
-/** What a request to create a watch asks for. */
+/** Parses and validates a request to create a watch. */
 import type { Watched } from '../../host/watches/watch-index.ts';
 import { prefixEnd } from '../../kv/key-range.ts';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { rangeOf } from '../keys.ts';
 import { FILTER_TYPE, type Incoming } from '../protocol/messages.ts';
 
-/** In a response, it stands for no watch or for all of them. */
+/** The `watch_id` of a response that refers to no watch, or to all of them. */
 export const NO_WATCH_ID = -1;
 
 export interface WatchRequest {
-  /** `undefined` if the stream chooses it. */
+  /** The watch id chosen by the client, or `undefined` to have the stream assign one. */
   readonly id: number | undefined;
   readonly watched: Watched;
-  /** `undefined` for the current revision. */
+  /** The watch starts after this revision, or after the current one if `undefined`. */
   readonly after: number | undefined;
   readonly wantsPuts: boolean;
   readonly wantsDeletes: boolean;
@@ -47,7 +47,7 @@ export function watchRequestOf(request: CreateRequest): WatchRequest | string {
   };
 }
 
-/** The index of watches finds keys and prefixes faster than other ranges. */
+/** Classifies a range as a key or prefix if possible: the watch index matches those faster. */
 function watchedOf(key: Uint8Array, rangeEnd: Uint8Array): Watched {
   const range = rangeOf(cut(key), cut(rangeEnd));
   const { end, start } = range;
@@ -56,7 +56,7 @@ function watchedOf(key: Uint8Array, rangeEnd: Uint8Array): Watched {
   return end === prefixEnd(start) ? { type: 'prefix', prefix: start } : { type: 'range', ...range };
 }
 
-/** Further bytes make no difference to which keys are in a range. */
+/** Truncates a range bound. Bytes beyond this length cannot affect which keys match. */
 function cut(bound: Uint8Array): Uint8Array {
   return bound.subarray(0, MAX_KEY_BYTES + 1);
 }

@@ -25,11 +25,11 @@ type Request =
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'progress' };
 
-/** With so many requests waiting, the stream takes no more. */
+/** Backpressure limit: the stream pauses when this many requests are pending. */
 const WAITING_REQUESTS = 256;
 
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
-/** Clients compare the whole text. */
+/** The cancel reason for a denied watch. Clients compare the whole string. */
 const DENIED = `rpc error: code = PermissionDenied desc = ${FAILURES.permissionDenied.text}`;
 
 export function watchService(): Handlers {
@@ -67,10 +67,10 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     this.#takeArrived();
   }
 
-  /** The watches continue: a client of the JSON API has no other way to send its request. */
+  /** Watches survive a half-close, because a JSON client must end its body to send a request. */
   onHalfClose(): void {}
 
-  /** All requests that have arrived share one round to the leader. */
+  /** Processes the pending requests as a batch that shares one round trip to the leader. */
   #takeArrived(): void {
     if (this.#isBusy || this.#arrived.length === 0) return;
     const requests = this.#arrived;
@@ -97,7 +97,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     replica.read({ consistency: 'linearizable', deadlineMs, requiresLeader: true }, (grant) => {
       if (grant.type === 'granted') return done(grant.revision);
       if (grant.reason === 'noLeader') return done(replica.store.revision);
-      // Go clients give their watches up at any other code, and at the text "no leader".
+      // Go clients abandon their watches on other status codes, and on the message "no leader".
       const isLast = grant.reason === 'closing' || grant.reason === 'removed';
       call.fail(isLast ? notDone(grant.reason) : FAILURES.timedOut);
     });
@@ -127,7 +127,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     if (this.#totals.watches >= watches) {
       this.#call.port.api.onLimit('watches', 'etcd');
       const full = `${FAILURES.tooManyRequests.text}: this member has ${watches} watches open, its limit`;
-      // A refused watch ends for good. A stream that has nothing to lose can try another member.
+      // A refused watch is never retried. Failing an empty stream lets it try another member.
       if (this.#watches.size > 0) return this.#refuse(full, revision);
       return this.#call.fail(new Failure(CODE.unavailable, full));
     }
@@ -186,7 +186,7 @@ function mayWatch(watched: Watched): Right {
   return (rules) => mayReadRange(rules, rangeOfWatched(watched)) === 'all';
 }
 
-/** `undefined` for a kind of request that this version does not know, which etcd ignores too. */
+/** Parses a watch request. Returns `undefined` for an unknown kind, which etcd ignores too. */
 function requestOf(message: Incoming<'WatchRequest'>): Request | undefined {
   const { cancel_request: cancel, create_request: create, progress_request: progress } = message;
   if (create !== null) {
