@@ -19,11 +19,11 @@ export interface CertificateRequest {
    * `127.0.0.1`, `::1`) are always added.
    */
   readonly hosts: readonly string[];
-  /** Of the replica's files, `NAME.crt` and `NAME.key`. Default: `replica`. */
+  /** Base name of the replica's files, `NAME.crt` and `NAME.key`. Default: `replica`. */
   readonly name?: string | undefined;
-  /** Makes only a client's certificate, with this common name. By default it names the files too. */
+  /** Issues only a client certificate with this common name, which is also the default `name`. */
   readonly user?: string | undefined;
-  /** How long the certificates are valid. Default: 365. That of the CA lasts ten years. */
+  /** Days for which the certificates are valid. Default: 365. The CA is valid for ten years. */
   readonly days?: number | undefined;
   /** Whether the certificates and keys of replica and client may be replaced. The CA never is. */
   readonly mayReplace?: boolean | undefined;
@@ -39,19 +39,19 @@ export type CertificatesMade =
     }
   /** Nothing was written, because this file exists and `mayReplace` is not set. */
   | { readonly type: 'exists'; readonly file: string }
-  /** Nothing was written. `problem` says what is wrong with the order or with the folder. */
+  /** Nothing was written. `problem` says what is wrong with the request or the folder. */
   | { readonly type: 'refused'; readonly problem: string };
 
 const OWN_HOSTS = ['localhost', '127.0.0.1', '::1'];
 const DEFAULT_DAYS = 365;
 const CA_DAYS = 3_650;
 const DAY_MS = 86_400_000;
-/** Certificates are valid from a little earlier on, for machines whose clock is slow. */
+/** Certificates are backdated by this much, to allow for clock skew. */
 const EARLIER_MS = 3_600_000;
 const KEY_MODE = 0o600;
 const CERTIFICATE_MODE = 0o644;
 
-/** Never rejects because of the order or the disk. */
+/** Issues certificates into a folder. Invalid requests and I/O errors are returned, not thrown. */
 export async function makeCertificates(
   folder: string,
   order: CertificateRequest,
@@ -96,7 +96,7 @@ export async function makeCertificates(
   }
 }
 
-/** `[::1]` is the address `::1`. */
+/** Normalizes a host: trims it, lowercases it, and strips IPv6 brackets as in `[::1]`. */
 function plainHost(host: string): string {
   return host
     .trim()
@@ -176,7 +176,7 @@ async function newCa(): Promise<Ca> {
   };
 }
 
-/** Returns what is wrong with the CA in the folder, as text. */
+/** Loads the CA from the folder, or returns a string that says what is wrong with it. */
 async function readCa(folder: string): Promise<Ca | string> {
   const advice = 'use an empty folder, or put back the files of the CA';
   const files = ['ca.crt', 'ca.key'].map((name) => path.join(folder, name));
@@ -216,12 +216,12 @@ async function readCa(folder: string): Promise<Ca | string> {
 
 interface Wanted {
   readonly name: string;
-  /** If absent, the certificate is for a client only. */
+  /** The subject alternative names. If absent, the certificate is for a client only. */
   readonly hosts?: readonly string[];
   readonly validUntil: Date;
 }
 
-/** Replicas also are clients of each other. */
+/** Issues a certificate. A replica's also allows `clientAuth`, for connecting to its peers. */
 async function issue(ca: Ca, { name, hosts, validUntil }: Wanted): Promise<Made> {
   const x509 = await loadLibrary();
   const keys = await newKeys();
@@ -292,7 +292,7 @@ function filesOf(name: string, { certificate, key }: Made, whom: string): readon
   ];
 }
 
-/** Replaces a file in one step, because a running replica may read it at any time. */
+/** Replaces a file atomically, because a running replica may read it at any time. */
 function write(file: string, { mode, text }: NewFile): void {
   const draft = `${file}.${process.pid}.new`;
   try {

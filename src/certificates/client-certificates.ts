@@ -1,7 +1,7 @@
 /**
- * The certificates that clients have shown to a port. A handshake judges a certificate only once, so
- * its connection is closed when it expires or its CA is removed. The client's next handshake then
- * shows a renewed one, or learns what is wrong.
+ * Tracks the certificates that clients have presented to a port. TLS verifies a certificate only in
+ * the handshake, so its connection is closed when it expires or its CA is removed. The client's
+ * next handshake then presents a renewed one, or reveals the problem.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
@@ -11,12 +11,12 @@ const NAMES = new WeakMap<object, string>();
 const PROBLEMS = new WeakMap<object, string>();
 const MAX_WARNINGS = 10;
 
-/** The common name of a trusted certificate. One with several names has none. */
+/** The common name of the connection's trusted certificate, if it has exactly one. */
 export function clientNameOf(socket: object): string | undefined {
   return NAMES.get(socket);
 }
 
-/** Why the certificate of a connection that is served all the same names nobody. */
+/** Why the certificate of an accepted connection identifies no user. */
 export function certificateProblemOf(socket: object): string | undefined {
   return PROBLEMS.get(socket);
 }
@@ -27,7 +27,7 @@ export function noteCertificateProblem(socket: object, why: string): void {
 
 export class ClientCertificates {
   readonly #open = new Map<TLSSocket, X509Certificate>();
-  /** By subject: those that are near their end. A daily job counts as using its certificate. */
+  /** Certificates near expiry, by subject. Kept for a day after last use, to cover daily jobs. */
   readonly #expiring = new Map<string, { readonly untilMs: number; readonly seenAtMs: number }>();
 
   get warnings(): readonly string[] {
@@ -41,8 +41,8 @@ export class ClientCertificates {
   }
 
   /**
-   * Call it only if a CA of the port has signed the certificate. A peer is no user: it warns of its own
-   * certificate, and keeps its connection past the end, because its messages are signed anyway.
+   * Tracks a connection whose certificate one of the port's CAs has signed. Expiry is ignored for
+   * peers (`isUser` false): they warn about their own certificates, and sign their messages anyway.
    */
   add(socket: TLSSocket, certificate: X509Certificate, isUser: boolean): void {
     this.#open.set(socket, certificate);
@@ -56,7 +56,7 @@ export class ClientCertificates {
     this.#watchExpiry(socket, subject, validityOf(certificate));
   }
 
-  /** Also closes connections whose signer is an intermediate CA, whose own signer may have gone. */
+  /** Disconnects clients whose issuer is a removed CA, or an intermediate that may rely on one. */
   replaceCas(before: readonly X509Certificate[], after: readonly X509Certificate[]): void {
     const kept = new Set(after.map(({ fingerprint256 }) => fingerprint256));
     const removed = before.filter(({ fingerprint256 }) => !kept.has(fingerprint256));

@@ -17,7 +17,7 @@ interface Repeats {
 
 export function tlsFailureLog(port: Port, warn: (text: string) => void): OnTlsFailure {
   const settings = port === 'peer' ? 'tls.peer' : 'tls.client';
-  /** By cause, since its last line. */
+  /** Suppressed failures by cause, counted since that cause was last logged. */
   const held = new Map<string, Repeats>();
   const hold = (cause: string): void => {
     const repeats = { count: 0, address: '' };
@@ -42,7 +42,7 @@ export function tlsFailureLog(port: Port, warn: (text: string) => void): OnTlsFa
   };
 }
 
-/** To follow `a client `. */
+/** Describes a TLS failure, as a phrase that follows "a client at ADDRESS" in the log. */
 function causeOf(failure: TlsFailure, settings: string): string {
   switch (failure.type) {
     case 'noTls':
@@ -53,7 +53,7 @@ function causeOf(failure: TlsFailure, settings: string): string {
     }
     case 'badCertificate': {
       const advice = `give it one with the purpose clientAuth, from a CA in ${settings}.caFile`;
-      // Go's clients hold back a certificate that is not from one of the CAs that the port names.
+      // Go clients send no certificate unless theirs is from a CA that the port advertises.
       return failure.why === NO_CERTIFICATE
         ? `shows no certificate, which ${settings}.requireCertificate demands: ${advice}`
         : `has no valid certificate, as ${failure.why}: ${advice}`;

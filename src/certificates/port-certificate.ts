@@ -1,7 +1,7 @@
 /**
- * Reads the certificate of a port with its key and CAs. What makes them useless at all
- * times is a problem, and the port does not take them. What depends on the date or on the other
- * side of a connection is a complaint (validation.ts).
+ * Reads a port's certificate, key and CAs. Files that could never work are refused here. Problems
+ * that depend on the date or on the other end of a connection are validation errors, which
+ * validation.ts reports.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync, type Stats, statSync } from 'node:fs';
@@ -15,17 +15,17 @@ export interface CertificateFiles {
   readonly caFile?: string;
 }
 
-/** In the form that Node's TLS takes: strings in PEM format. */
+/** A port's certificate, key and CAs, as the PEM strings that Node's TLS takes. */
 export interface PortCertificate {
   readonly cert: string;
   readonly key: string;
-  /** `undefined`: the CAs that this machine trusts. */
+  /** The trusted CAs, or `undefined` for those that this machine trusts by default. */
   readonly ca: string | undefined;
-  /** What `cert` holds: the certificate of the port, and those that it sends along. */
+  /** The parsed contents of `cert`: the port's certificate, then the chain sent with it. */
   readonly chain: Certificates;
-  /** What `ca` holds. */
+  /** The parsed contents of `ca`. */
   readonly caCertificates: readonly X509Certificate[];
-  /** Who has signed the certificate of the port, who has signed that, and so on, in both files. */
+  /** The issuer chain of the port's certificate, nearest first, drawn from `cert` and `ca`. */
   readonly signers: readonly X509Certificate[];
 }
 
@@ -37,10 +37,10 @@ const FOR_SERVERS = '1.3.6.1.5.5.7.3.1';
 const PEM = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 const MAX_FILE_BYTES = 4_194_304;
 
-/** A sentence for the operator, which begins with the name of the setting. */
+/** An error for the operator. Its message begins with the name of the setting. */
 class Refusal extends Error {}
 
-/** `port` is the name of its settings, such as `tls.client`. */
+/** Loads and checks a port's TLS files. `port` is its settings prefix, such as `tls.client`. */
 export function readCertificate(port: string, files: CertificateFiles): CertificateRead {
   const { caFile, certFile, keyFile } = files;
   try {
@@ -80,12 +80,12 @@ export function readCertificate(port: string, files: CertificateFiles): Certific
   }
 }
 
-/** Of a CA that was renewed, the certificate that lasts longest counts. */
+/** Builds a certificate's issuer chain. For a renewed CA, picks the copy that expires last. */
 function signersOf(
   signed: X509Certificate,
   others: readonly X509Certificate[],
 ): readonly X509Certificate[] {
-  // `checkIssued` alone would hide a signer that may not sign, which the handshake must see.
+  // `checkIssued` alone would skip an issuer not allowed to sign, which the handshake must see.
   const isSigner = (one: X509Certificate): boolean =>
     (signed.checkIssued(one) || one.subject === signed.issuer) && signed.verify(one.publicKey);
   const signer = isSigner(signed) ? undefined : lastToExpire(others.filter(isSigner));
@@ -98,7 +98,7 @@ export function lastToExpire(all: readonly X509Certificate[]): X509Certificate |
   return all.toSorted((one, other) => Date.parse(one.validTo) - Date.parse(other.validTo)).at(-1);
 }
 
-/** It has rules of its own, such as for the length of keys, which differ between versions of Node. */
+/** Why OpenSSL rejects the files, if it does. Its rules, as for key size, vary by Node version. */
 function opensslProblem({ ca, ...own }: Pick<PortCertificate, 'ca' | 'cert' | 'key'>) {
   try {
     const { createSecureContext } = process.getBuiltinModule('node:tls');
@@ -122,7 +122,7 @@ function statOf(setting: string, file: string): Stats {
   return reading(setting, () => statSync(file));
 }
 
-/** The file may disappear at any moment, while somebody replaces it. */
+/** Turns I/O errors into refusals: a file may vanish at any moment while it is being replaced. */
 function reading<T>(setting: string, read: () => T): T {
   try {
     return read();
@@ -145,7 +145,7 @@ function certificatesIn(where: string, text: string): Certificates {
   }
 }
 
-/** OpenSSL's errors could quote the file, so they are not repeated. */
+/** Parses a private key. OpenSSL's errors are not passed on, because they could quote the file. */
 function keyIn(where: string, text: string): KeyObject {
   try {
     return createPrivateKey(text);

@@ -34,8 +34,8 @@ export class PortTls {
   }
 
   /**
-   * For both ends of a connection. Every certificate in `caFile` is trusted, as in Go and curl.
-   * OpenSSL by itself trusts only a root.
+   * TLS options for both incoming and outgoing connections. Every certificate in `caFile` is
+   * trusted, as in Go and curl. By default OpenSSL trusts only root CAs.
    */
   get context(): SecureContextOptions {
     const { ca, cert, key } = this.#certificate;
@@ -50,7 +50,7 @@ export class PortTls {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Call the returned function to end it. */
+  /** Calls `listener` when the certificate is replaced. Returns a function that unsubscribes. */
   onReplaced(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -58,8 +58,8 @@ export class PortTls {
 }
 
 /**
- * The end of connections that accepts them. It completes a handshake whatever certificate a client
- * shows, so that the client can be told the reason: Node would close the connection silently.
+ * Creates the server that terminates TLS. It completes the handshake even for a bad client
+ * certificate, so that the client can be told why: Node would close the connection silently.
  */
 export function createTerminator(tls: PortTls, options: TlsOptions): Server {
   const { createServer } = process.getBuiltinModule('node:tls');
@@ -79,8 +79,8 @@ export function renewTerminator(terminator: Server, tls: PortTls): void {
 }
 
 /**
- * A port that judges certificates resumes no sessions, because OpenSSL would not verify the chain
- * again. Node keeps no sessions itself, so it is enough to issue no tickets.
+ * Disables session resumption on a port that verifies certificates, because OpenSSL would not
+ * verify the chain again. Node has no session cache of its own, so disabling tickets is enough.
  */
 function serverContextOf({ context }: PortTls): SecureContextOptions {
   return context.ca === undefined

@@ -2,21 +2,21 @@
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-/** The client can still be told why. */
+/** A TLS failure after which the client can still be sent an explanation. */
 export type TlsRefusal =
-  /** `beginning` is what the client sent, for the caller to recognize it. */
+  /** The client sent plain text. `beginning` holds its first bytes, to identify the protocol. */
   | { readonly type: 'plainText'; readonly beginning: string }
   /** `why` says what is wrong with the client's certificate. */
   | { readonly type: 'badCertificate'; readonly why: string };
 
 export type TlsFailure =
   | TlsRefusal
-  /** `code` is that of Node's error. */
+  /** The handshake failed with this Node error code. */
   | { readonly type: 'handshake'; readonly code: string }
   /** The client begins a handshake, but the port has no certificate. */
   | { readonly type: 'noTls' };
 
-/** `address` is that of the client. */
+/** Callback for a TLS failure. `address` is the client's IP address. */
 export type OnTlsFailure = (failure: TlsFailure, address: string) => void;
 
 const HANDSHAKE = 0x16;
@@ -54,11 +54,11 @@ const TROUBLES: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,
   DEPTH_ZERO_SELF_SIGNED_CERT: 'it is signed by itself, and not a known one',
-  // Node has no code for the rest, such as a constraint on names or a weak signature.
+  // Node has no specific code for other failures, such as name constraints or weak signatures.
   UNSPECIFIED: 'it breaks a rule for certificates; `openssl verify` says which',
 };
 
-/** To follow `the certificate of ... is refused: `. */
+/** Explains an OpenSSL verification code, as a phrase such as "it has expired". */
 export function certificateTrouble(code: string): string {
   return TROUBLES[code] ?? code;
 }

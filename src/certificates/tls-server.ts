@@ -20,19 +20,19 @@ import {
 
 export interface TlsServerOptions {
   readonly tls: PortTls;
-  /** Returns a whole HTTP response. `address` is that of the client. */
+  /** Builds the raw HTTP response that refuses the client at `address`. */
   readonly refuse: (refusal: TlsRefusal, address: string) => string;
-  /** Hears of each refusal, and of each handshake that fails. */
+  /** Called for each refusal and each failed handshake. */
   readonly onFailure?: OnTlsFailure | undefined;
   /**
-   * How many connections may not have finished their handshake; 1,024 unless given. A new one
-   * displaces the oldest, so this must be less than what the server accepts at all.
+   * Maximum pending handshakes; 1,024 by default. A new connection evicts the oldest, so this must
+   * be below the server's connection limit.
    */
   readonly maxHandshakes?: number;
   readonly onDisplaced?: () => void;
-  /** For ALPN, the preferred one first; only HTTP/1.1 unless given. */
+  /** ALPN protocols in order of preference. Defaults to HTTP/1.1 only. */
   readonly protocols?: readonly string[];
-  /** Whether a port with a CA asks for a certificate although it needs none, to name the user. */
+  /** Whether a port with a CA requests an optional client certificate, to identify the user. */
   readonly namesClients?: boolean;
 }
 
@@ -43,15 +43,15 @@ const LINGER_MS = 1_000;
 const BEGINNING_CHARS = 64;
 
 /**
- * Call it once the server has all its listeners for connections. The returned function ends the
- * connections that are not yet the server's own.
+ * Adds TLS to an HTTP server. Call it after all `connection` listeners are attached. The returned
+ * function closes the connections that have not yet been handed to the server.
  */
 export function speakTls(server: Server, options: TlsServerOptions): () => void {
   const { maxHandshakes = MAX_HANDSHAKES, protocols = ['http/1.1'] } = options;
   const { onFailure, refuse, tls } = options;
-  // SIGHUP does not change this.
+  // `requireCertificate` is read once: SIGHUP does not change it.
   const { requireCertificate } = tls.settings;
-  // Without a CA of its own, Node would trust every public one.
+  // Request an optional certificate only if the port has a CA, or Node would trust all public CAs.
   const asks = (): boolean =>
     requireCertificate || (options.namesClients === true && tls.context.ca !== undefined);
   const listeners = server.listeners('connection');
@@ -80,7 +80,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
     renewTerminator(terminator, tls);
     Object.assign(terminator, { requestCert: asks() });
   });
-  /** Why a handshake has failed, by connection, until that has closed. */
+  /** The handshake error code of each connection, kept until it is reported on close. */
   const errors = new WeakMap<Socket, string | undefined>();
   terminator.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
     const connection = opening.get(remoteEndOf(socket));
@@ -89,7 +89,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   });
   terminator.on('secureConnection', (socket) => {
     opening.delete(remoteEndOf(socket));
-    // As every connection of an HTTP server.
+    // Allow half-open connections, as Node's HTTP server does for its own sockets.
     socket.allowHalfOpen = true;
     const certificate = socket.getPeerX509Certificate();
     const why = certificate === undefined ? NO_CERTIFICATE : certificateProblem(socket);
@@ -157,14 +157,14 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   };
 }
 
-/** The same for a connection and for the TLS on top of it. */
+/** A connection key that is the same for a TCP socket and the TLS socket that wraps it. */
 function remoteEndOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }
 
 function certificateProblem(socket: TLSSocket): string | undefined {
   if (socket.authorized) return undefined;
-  // Node's types call it an error, but it is the code.
+  // `authorizationError` is typed as an `Error`, but is really the error code.
   return certificateTrouble(String(socket.authorizationError));
 }
 

@@ -1,6 +1,6 @@
 /**
- * Lets a port shake hands with itself, in memory. OpenSSL has more rules for certificates than are
- * worth repeating, and they differ between its versions, so it is asked.
+ * Tests a port's certificate with an in-memory TLS handshake against itself. OpenSSL's rules for
+ * certificates are too many to duplicate here, and differ between its versions.
  */
 import { Duplex, PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -10,17 +10,17 @@ import { createTerminator, type PortTls } from './port-tls.ts';
 export interface HandshakeFailure {
   /** The role in which the certificate was refused. */
   readonly role: 'server' | 'client';
-  /** Those of Node's error. */
+  /** The code and message of Node's error. */
   readonly code: string;
   readonly message: string;
 }
 
-/** As two replicas with these settings do. Names are not checked. */
+/** Tries a handshake between two replicas with these settings. Host names are not checked. */
 export function tryAsPeers(tls: PortTls) {
   return shakeHands(tls, tls.context, tls.settings.requireCertificate);
 }
 
-/** As a client does that trusts the last known signer of the certificate. Names are not checked. */
+/** Tries a handshake as a client trusting the topmost known issuer. Host names are not checked. */
 export function tryAsClient(tls: PortTls) {
   const { caCertificates, chain, signers } = tls.certificate;
   const trusted = [
@@ -38,7 +38,7 @@ async function shakeHands(
   const [there, back] = [new PassThrough(), new PassThrough()];
   const near = Duplex.from({ readable: back, writable: there }).on('error', ignore);
   const far = Duplex.from({ readable: there, writable: back }).on('error', ignore);
-  // Each end parses its certificates, and a running replica sends no heartbeat meanwhile.
+  // Yield before creating each end: parsing certificates blocks the replica's heartbeats.
   await nextTurn();
   const terminator = createTerminator(tls, { requestCert });
   await nextTurn();

@@ -1,6 +1,6 @@
 /**
- * What is wrong with certificates that a port can use nevertheless: their dates, their names, and
- * what a handshake makes of them. The port works on, and the replica reports it.
+ * Finds non-fatal problems with a port's certificates: validity dates, host names, and trial
+ * handshake failures. The port keeps serving, and the replica reports them.
  */
 import type { X509Certificate } from 'node:crypto';
 import { lastToExpire } from './port-certificate.ts';
@@ -9,21 +9,21 @@ import { certificateTrouble, UNKNOWN_CA } from './tls-failures.ts';
 import type { HandshakeFailure } from './trial-handshake.ts';
 import { dateText, type Validity, validityOf, WARN_BEFORE_MS, warnBeforeMs } from './validity.ts';
 
-/** A `caFile` with more is a bundle such as that of the system, in which some CA always expires. */
+/** A `caFile` with more CAs counts as a system bundle, where some CA is always about to expire. */
 const MAX_WATCHED_CAS = 16;
 
 export interface ValidationError {
   readonly text: string;
-  /** Whether connections fail because of it already. */
+  /** Whether this problem already makes connections fail. */
   readonly isBroken: boolean;
 }
 
 export interface Circumstances {
   /** The name of the port's settings. */
   readonly port: 'tls.client' | 'tls.peer';
-  /** Where others reach the port. Only `https://` needs a certificate with its name. */
+  /** The port's advertised URLs. The certificate must cover the hosts of the `https://` ones. */
   readonly urls: readonly string[];
-  /** Of a trial handshake. */
+  /** Why the trial handshake failed, or `undefined` if it succeeded. */
   readonly failure: HandshakeFailure | undefined;
   readonly nowMs: number;
 }
@@ -46,7 +46,7 @@ export function validateCertificate(
   ].filter((validationError) => validationError !== undefined);
 }
 
-/** Of the certificate whose end breaks connections first: that of the port, or that of a CA. */
+/** Validity of the certificate whose expiry breaks connections first: the port's or a CA's. */
 export function firstToExpire(tls: PortTls): Validity {
   return [tls.certificate.chain[0], ...tls.certificate.signers, lastForClients(tls)]
     .filter((one) => one !== undefined)
@@ -54,7 +54,7 @@ export function firstToExpire(tls: PortTls): Validity {
     .reduce((first, one) => (one.validUntilMs < first.validUntilMs ? one : first));
 }
 
-/** Once it has expired, no client has a valid certificate. */
+/** The CA that expires last, if client certificates are required. After that, none is valid. */
 function lastForClients({ certificate, settings }: PortTls): X509Certificate | undefined {
   return settings.requireCertificate ? lastToExpire(certificate.caCertificates) : undefined;
 }
@@ -76,7 +76,7 @@ function dateErrors(tls: PortTls, { failure, nowMs, port }: Circumstances) {
   }
   for (const one of watchedCas(tls)) {
     const validity = validityOf(one);
-    // A CA that ends before a certificate that it has signed is not one that is renewed daily.
+    // A CA that expires before the port's certificate is not one renewed daily, so warn early.
     const isEarly = validity.validUntilMs <= own.validUntilMs;
     const validationError = dateError(
       validity,
@@ -98,7 +98,7 @@ function dateErrors(tls: PortTls, { failure, nowMs, port }: Circumstances) {
   return found;
 }
 
-/** Not those that were renewed: the files have them a second time, with a later end. */
+/** The CAs to check for expiry. Skips those for which the files also hold a renewed copy. */
 function watchedCas(tls: PortTls): readonly X509Certificate[] {
   const { caCertificates, chain, signers } = tls.certificate;
   const isBundle = caCertificates.length > MAX_WATCHED_CAS;
@@ -117,7 +117,7 @@ function watchedCas(tls: PortTls): readonly X509Certificate[] {
   return [...new Set(all)].filter((one) => latestOf(one) === one);
 }
 
-/** Its text follows the name of the certificate. */
+/** Checks a certificate's dates. The error's text is a phrase to append to its description. */
 function dateError(
   { validFromMs, validUntilMs }: Validity,
   beforeMs: number,
@@ -191,12 +191,12 @@ function handshakeError(
 const PURPOSE_ADVICE =
   'it needs the key usage `digitalSignature`, and each signer must be a CA that allows `serverAuth`';
 
-/** Without the address of a thread and the line of the source, which some messages have. */
+/** Extracts the reason from an OpenSSL error, dropping any thread address and source line. */
 function opensslReason(message: string): string {
   return /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message;
 }
 
-/** As after a renewal by another intermediate CA. Nobody here knows what clients trust. */
+/** Flags a chain without the leaf's issuer, as after renewal. Clients may still trust the leaf. */
 function strayChainError(
   { certificate: { chain, signers }, settings }: PortTls,
   { port }: Circumstances,

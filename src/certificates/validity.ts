@@ -1,10 +1,10 @@
-/** When a certificate is valid, and from when on its end deserves a warning. */
+/** Certificate validity periods, and when to warn about expiry. */
 import type { X509Certificate } from 'node:crypto';
 
 export const DAY_MS = 86_400_000;
-/** Earlier than this before its end, a certificate causes no warning. */
+/** Expiry warnings start at most this long before a certificate expires. */
 export const WARN_BEFORE_MS = 14 * DAY_MS;
-/** Certificates that live for hours are renewed when less than this of their life is left. */
+/** Short-lived certificates cause a warning only in this final fraction of their lifetime. */
 const WARN_SHARE = 0.2;
 
 export interface Validity {
@@ -16,7 +16,7 @@ export function validityOf({ validFrom, validTo }: X509Certificate): Validity {
   return { validFromMs: Date.parse(validFrom), validUntilMs: Date.parse(validTo) };
 }
 
-/** In UTC, to the minute: `2026-12-24 07:00 UTC`. */
+/** Formats a time in UTC, to the minute: `2026-12-24 07:00 UTC`. */
 export function dateText(atMs: number): string {
   return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }

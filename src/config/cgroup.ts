@@ -31,7 +31,7 @@ export function cgroupMemoryBytes(read: ReadFile = readIfPossible): number {
   return Math.min(...limits.map(Number).filter((bytes) => bytes > 0));
 }
 
-/** Where both versions are mounted, the memory controller belongs to version 1 if that lists it. */
+/** Finds the process's memory cgroup. Prefers cgroup v1 if that has the memory controller. */
 export function memoryCgroup(read: ReadFile = readIfPossible): MemoryCgroup | undefined {
   const memberships = read('/proc/self/cgroup');
   const inVersion1 = /^\d+:(?:\w+,)*memory(?:,\w+)*:(.+)$/m.exec(memberships)?.[1];

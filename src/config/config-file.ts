@@ -17,7 +17,7 @@ export function rereadProblem(file: string): string | undefined {
     if (!statSync(file).isFIFO()) return undefined;
     return 'is a pipe, which is read only at the start: use a regular file, or restart the replica';
   } catch {
-    // Reading it will say why.
+    // The read that follows will report the error.
     return undefined;
   }
 }

@@ -29,7 +29,7 @@ export interface RunnableConfig {
   /** The configuration file, if there is one. */
   readonly file: string | undefined;
   readonly secrets: Secrets;
-  /** If it is set, clients need a token. */
+  /** The admin token. If it is set, clients need a token. */
   readonly adminToken: string | undefined;
 }
 
@@ -107,7 +107,7 @@ const TYPES: Readonly<Record<string, string>> = {
   string: 'a string',
 };
 
-/** What the value must be. It is never repeated, because it could be a secret. */
+/** Describes what a setting must be. Never quotes the given value, which could be a secret. */
 function ruleOf(issue: z.core.$ZodIssue): string {
   switch (issue.code) {
     case 'invalid_type':
@@ -127,7 +127,7 @@ function ruleOf(issue: z.core.$ZodIssue): string {
   }
 }
 
-/** Includes the groups of settings. */
+/** The dotted names of all settings and of their groups. */
 function settingNames(): readonly string[] {
   const paths = settingsOf(configSchema).map(({ path }) => path);
   const groups = paths.flatMap((path) => path.map((_, depth) => path.slice(0, depth).join('.')));

@@ -4,21 +4,21 @@ import { z } from 'zod';
 import type { Config } from './settings-schema.ts';
 
 /**
- * Files that clients cannot use: 1,000 tables of LevelDB, 256 segments, 1,024 connections of peers,
- * connections that are being closed, and a margin. If the limit is low, half of it is reserved.
+ * File descriptors reserved for 1,000 LevelDB tables, 256 segments, 1,024 peer connections, closing
+ * connections, and a margin. If the limit is low, half of it is reserved instead.
  */
 const RESERVED_FILES = 4_096;
-/** Only Linux has this file. */
+/** Lists the process's resource limits. Linux only. */
 const LIMITS_FILE = '/proc/self/limits';
 
 const reportSchema = z.object({
   userLimits: z.object({ open_files: z.object({ soft: z.number() }) }),
 });
 
-/** `Infinity` if there is no limit, or if the system does not report it. */
+/** Maximum client connections. `Infinity` if the open-file limit is unlimited or unknown. */
 export const MAX_CONNECTIONS = connectionsOf(openFilesLimit());
 
-/** For each port that serves clients. With the etcd port there are two. */
+/** Maximum connections per client port. If the etcd port is on, each port gets half. */
 export function mostConnectionsOf({ listen }: Config): number {
   return listen.etcd.port === undefined ? MAX_CONNECTIONS : Math.floor(MAX_CONNECTIONS / 2);
 }
@@ -28,8 +28,8 @@ function connectionsOf(files: number): number {
 }
 
 /**
- * A report of Node has the limit on all systems, but takes several milliseconds. It is made before
- * there are connections, because it would look up the host names of all of them.
+ * Reads the open-file limit. The portable fallback, Node's diagnostic report, takes several
+ * milliseconds, and must run before any connection exists because it resolves their host names.
  */
 function openFilesLimit(): number {
   const [, soft] = /^Max open files +(\d+)/m.exec(limitsOfLinux()) ?? [];

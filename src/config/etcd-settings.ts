@@ -1,10 +1,10 @@
-/** What follows from the settings of the etcd port. */
+/** Defaults and addresses derived from the etcd port's settings. */
 import type { Config } from './settings-schema.ts';
 
-/** Kubernetes has objects of up to 1.5 MiB, and compacts every 5 minutes what is older than 5. */
+/** Kubernetes has objects up to 1.5 MiB, and every 5 minutes compacts history older than that. */
 const DEFAULTS = { limits: { valueBytes: 1_572_864 }, timing: { historyMs: 900_000 } };
 
-/** `isGiven` says whether a source has the setting with this path. */
+/** Applies the etcd port's defaults to settings that `isGiven` says the operator left unset. */
 export function withEtcdDefaults(
   config: Config,
   isGiven: (path: readonly string[]) => boolean,
@@ -18,7 +18,7 @@ export function withEtcdDefaults(
   };
 }
 
-/** `undefined` if the port is off. */
+/** The etcd port's listen address, or `undefined` if the port is off. */
 export function etcdAddressOf({
   listen,
 }: Config): { readonly host: string; readonly port: number } | undefined {
@@ -26,7 +26,7 @@ export function etcdAddressOf({
   return port === undefined ? undefined : { host, port };
 }
 
-/** Where clients reach the port. Unless a setting says it, the host is that of the member's `clientUrl`. */
+/** The etcd port's advertised URL. By default it uses the host of the member's `clientUrl`. */
 export function etcdUrlOf({ listen, tls }: Config, clientUrl: string): string {
   const scheme = tls.client === undefined ? 'http' : 'https';
   return listen.etcd.url ?? `${scheme}://${new URL(clientUrl).hostname}:${listen.etcd.port}`;

@@ -16,14 +16,14 @@ export function readJson(text: string): ReadJson {
 }
 
 /**
- * Values that follow each other, in a part of a file that begins with `firstLine`. A whole number
+ * Parses consecutive JSON values from a part of a file that starts at line `firstLine`. An integer
  * above 2^53 becomes a `bigint`.
  */
 export function readJsonValues(text: string, firstLine: number): ReadJson<readonly unknown[]> {
   return attempt(() => [...new JsonReader(text, { firstLine, isExact: true }).readEach()]);
 }
 
-/** The line of what is at `path` in the value number `index` that `readJsonValues` found. */
+/** The line number of the element at `path` in the `index`th value from `readJsonValues`. */
 export function lineOfValue(text: string, index: number, path: readonly string[]): number {
   const places: number[] = [];
   let current = -1;
@@ -48,7 +48,7 @@ class WrongJson extends Error {}
 
 const MAX_DEPTH = 32;
 const SPACE = /[ \t\n\r]*/y;
-/** Inside a string. One pattern for all of it would run out of stack with some megabytes. */
+/** Finds a quote, line break or escape. Matching a whole long string would overflow the stack. */
 const STRING_MARK = /["\n\r]|\\[^\n\r]/g;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.+-])/y;
 const WORD = /(?:true|false|null)(?!\w)/y;
@@ -61,7 +61,7 @@ const MISPLACED: readonly (readonly [pattern: RegExp, problem: string])[] = [
   [/['\u2018\u2019\u201c\u201d]/y, 'strings need double quotes: "'],
   [/[^\S \t\n\r]|\u200b/y, 'an unusual space: replace it with an ordinary one'],
 ];
-/** More mistakes, where a value is expected. */
+/** Common mistakes at a position where a value is expected, with their messages. */
 const MISWRITTEN: readonly (readonly [pattern: RegExp, problem: string])[] = [
   ...MISPLACED,
   [/[-+.\d]/y, 'not a JSON number: write it as 5, -5 or 0.5'],

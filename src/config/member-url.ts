@@ -7,34 +7,32 @@
 
 export const MAX_URL_CHARS = 2_048;
 
-/** The address for other replicas. */
+/** Whether the URL is valid as a member's address for other replicas. */
 export function isPeerUrl(url: string): boolean {
   return isOrigin(url);
 }
 
-/** The address for clients, which may be that of a proxy with TLS. */
+/** Whether the URL is valid as a member's address for clients, which may be a TLS proxy's. */
 export function isClientUrl(url: string): boolean {
   return isOrigin(url);
 }
 
-/** Only a scheme, a host and perhaps a port: the paths are fixed. */
+/** Whether the URL has only a scheme, a host and an optional port. Paths are not configurable. */
 function isOrigin(url: string): boolean {
   const isShort = url.length <= MAX_URL_CHARS;
   // On Node 20, `URL.canParse` refuses Latin-1 letters once its caller is optimized.
   return isShort && /^https?:\/\/[^/?#@\\\s]+\/?$/.test(url) && URL.parse(url) !== null;
 }
 
-/** In the spelling of `URL`. */
+/** The wildcard addresses, as `URL` normalizes them. */
 const UNSPECIFIED = new Set(['0.0.0.0', '[::]', '[::ffff:0:0]']);
 
-/**
- * Why peers cannot use this address, to follow the name of the setting; `undefined` if they can.
- */
+/** Why a peer URL is unusable, as a phrase to follow the setting's name; else `undefined`. */
 export function peerUrlProblem(text: string): string | undefined {
   return addressProblem(text, 'http://10.0.0.4:7601');
 }
 
-/** The same for clients. */
+/** Like `peerUrlProblem`, for a client URL. */
 export function clientUrlProblem(text: string): string | undefined {
   return addressProblem(text, 'http://10.0.0.4:7600');
 }

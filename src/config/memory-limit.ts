@@ -4,7 +4,7 @@ import { cgroupMemoryBytes } from './cgroup.ts';
 import type { Config } from './settings-schema.ts';
 
 const MIB = 1024 * 1024;
-/** Node, the code and uncollected garbage take most of this, so smaller buffers would not help. */
+/** Minimum memory limit. Node, code and garbage use most of it, so smaller buffers do not help. */
 export const MIN_MEMORY_BYTES = 256 * MIB;
 /** From this limit on, caches and buffers have their full size. */
 const AMPLE_MEMORY_BYTES = 2048 * MIB;
@@ -12,10 +12,10 @@ const AMPLE_MEMORY_BYTES = 2048 * MIB;
 const OTHER_BYTES = 384 * MIB;
 const MIN_KEY_SHARE = 1 / 8;
 
-/** Read once, so that all parts are sized from the same figure, also after a reload. */
+/** The system's memory limit. Cached so that all parts use one figure, even after a reload. */
 let systemBytes: number | undefined;
 
-/** The setting, or else the limit of the cgroup, or else the memory of the machine. */
+/** The memory limit: the setting if given, else the lower of the cgroup limit and total RAM. */
 export function memoryLimitOf(setting: number | undefined): number {
   // Where there is no limit, Node reports 0 or a huge number.
   return (
@@ -28,14 +28,14 @@ export function memoryLimitOf(setting: number | undefined): number {
   );
 }
 
-/** Half of what is left, because a replica that fetches a peer's state holds the keys of both. */
+/** Memory for keys: half of what is left, as fetching a snapshot holds two sets of keys. */
 export function keyMemoryOf(limitBytes: number): number {
   return Math.floor(Math.max((limitBytes - OTHER_BYTES) / 2, limitBytes * MIN_KEY_SHARE));
 }
 
 /**
- * Each size grows linearly from the minimum limit to an ample one. The smallest still holds the
- * largest request. All are local to a replica, so the members of a cluster may differ.
+ * Cache and buffer sizes, scaled linearly between the minimum and the ample memory limit. The
+ * smallest still fit the largest request. They are local, so members of a cluster may differ.
  */
 export function bufferSizesOf({ memoryBytes }: Pick<Config['limits'], 'memoryBytes'>) {
   const growth =
@@ -58,7 +58,7 @@ export function bufferSizesOf({ memoryBytes }: Pick<Config['limits'], 'memoryByt
 
 export const SIZED_SETTINGS = ['stateCacheBytes', 'pendingBytes', 'peerQueueBytes'] as const;
 
-/** Sizes the settings that the operator has not given. */
+/** Derives defaults from the memory limit for buffer settings that the operator left unset. */
 export function withMemoryDefaults(
   config: Config,
   isGiven: (path: readonly string[]) => boolean,

@@ -4,13 +4,13 @@ import { bufferSizesOf, memoryLimitOf, MIN_MEMORY_BYTES, SIZED_SETTINGS } from '
 import type { Config } from './settings-schema.ts';
 
 const MIB = 1024 * 1024;
-/** A limit of this size has room for the garbage of a heap that is sized for any machine. */
+/** From this memory limit on, there is room for garbage however large Node sized its heap. */
 const ANY_HEAP_BYTES = 1024 * MIB;
 
 export interface ProcessMemory {
-  /** What the cgroups and the machine allow. */
+  /** The memory that the cgroups and the machine allow. */
   readonly allowedBytes: number;
-  /** What Node has sized its heap for: the limit of the own cgroup, or the machine's memory. */
+  /** The memory that Node sized its heap for: its own cgroup's limit, or the machine's total. */
   readonly assumedBytes: number;
   /** Node's options, from its command line and from `NODE_OPTIONS`. */
   readonly nodeOptions: string;
@@ -24,7 +24,7 @@ function processMemory(): ProcessMemory {
   };
 }
 
-/** For the log and `--check`: all of `memoryWarnings`, and a limit below the minimum. */
+/** Warnings for the log and `--check`: `memoryWarnings`, plus one if the limit is too low. */
 export function memoryWarningsAtStart(
   limits: Config['limits'],
   memory = processMemory(),
@@ -41,7 +41,7 @@ export function memoryWarningsAtStart(
   ];
 }
 
-/** The settings, of Synod or of Node, that do not fit the limit. */
+/** Warnings about Synod or Node settings that do not fit the memory limit. */
 export function memoryWarnings(
   limits: Config['limits'],
   memory = processMemory(),
@@ -63,7 +63,7 @@ export function memoryWarnings(
     );
   }
   if (isHeapOversized(limitBytes, memory)) {
-    // About what Node chooses where it sees the limit.
+    // Suggest roughly the heap sizes that Node would choose if it saw the limit.
     const youngMiB = Math.floor(limitBytes / MIN_MEMORY_BYTES) * 2;
     const oldMiB = Math.floor(Math.max(MIN_MEMORY_BYTES, limitBytes / 2) / MIB);
     warnings.push(
@@ -75,7 +75,7 @@ export function memoryWarnings(
   return warnings;
 }
 
-/** Below the minimum, the remedy is more memory, and not a smaller heap. */
+/** Whether Node's heap is too large for the limit. Below the minimum, only more memory helps. */
 function isHeapOversized(
   limitBytes: number,
   { assumedBytes, nodeOptions }: ProcessMemory,

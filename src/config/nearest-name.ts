@@ -1,6 +1,6 @@
 /** Suggests the right name for a misspelled one. */
 
-/** Shorter names are too ambiguous. */
+/** Minimum letters for matching a name with words left out. Shorter names are too ambiguous. */
 const MIN_LETTERS = 4;
 
 /** `; did you mean NAME?`, or an empty string if no name is close. */
@@ -10,8 +10,8 @@ export function nearestOf(name: string, known: readonly string[]): string {
 }
 
 /**
- * Ignores case and punctuation, so that `logLevel` matches `log.level`. `undefined` if no name is
- * close.
+ * Finds the closest known name, or `undefined` if none is close. Ignores case and punctuation, so
+ * that `logLevel` matches `log.level`.
  */
 export function nearestName(written: string, known: readonly string[]): string | undefined {
   const bare = lettersOf(written);
@@ -47,7 +47,7 @@ function lettersOf(name: string): string {
   return name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
 }
 
-/** How many letters must be inserted, deleted, replaced, or swapped with their neighbor. */
+/** Edit distance, counting insertions, deletions, substitutions and adjacent swaps. */
 function distanceOf(from: string, to: string): number {
   let beforeLast: readonly number[] = [];
   let last: readonly number[] = Array.from({ length: to.length + 1 }, (_, at) => at);

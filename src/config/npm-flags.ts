@@ -3,7 +3,7 @@
  * variable behind. `npm start --admin-token-file=F` would start a replica that is open to all.
  */
 
-/** What is wrong, if npm has kept one of these flags from this script. */
+/** An error message if npm consumed one of these flags instead of passing it to the script. */
 export function flagKeptByNpm(
   env: Readonly<Record<string, string | undefined>>,
   script: string,

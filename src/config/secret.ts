@@ -39,13 +39,13 @@ function readSecret(
   return readSecretFile(file, names);
 }
 
-/** The secrets of the cluster. Two are accepted while an operator changes it. */
+/** The cluster's secrets. Both are accepted during a rotation. */
 export interface Secrets {
   readonly secret: Uint8Array | undefined;
   readonly previous: Uint8Array | undefined;
 }
 
-/** Values of the variables, which override the files. */
+/** Secrets from environment variables, which override the files. */
 export interface SecretVariables {
   readonly secret: string | undefined;
   readonly previousSecret: string | undefined;
@@ -101,7 +101,7 @@ function readSecretFile(file: string, { setting }: SecretNames): SecretRead {
   });
   let descriptor;
   try {
-    // Otherwise a named pipe would be waited for.
+    // O_NONBLOCK, because opening a named pipe would otherwise block.
     descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (error) {
     return refused(messageOf(error));

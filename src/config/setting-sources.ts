@@ -13,18 +13,18 @@ import { flagKeptByNpm } from './npm-flags.ts';
 import type { SecretVariables } from './secret.ts';
 
 export interface ConfigSources {
-  /** Without `node` and the script. */
+  /** Command-line arguments, without `node` and the script's path. */
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Used in place of a configuration file. */
+  /** Settings to use in place of a configuration file. */
   readonly settings?: Tree | undefined;
   /** Other flags of the CLI, to suggest them for misspelled ones. */
   readonly otherFlags?: readonly string[];
-  /** The replica runs already. */
+  /** Whether a running replica is reloading its configuration. */
   readonly isReload?: boolean;
 }
 
-/** A setting that can be given by a variable or a flag. Lists and booleans are written as JSON, and names also with commas. */
+/** A setting as a variable or flag. Lists and booleans are JSON; names may be comma-separated. */
 interface Setting {
   readonly path: readonly string[];
   readonly variable: string;
@@ -168,7 +168,7 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
   };
 }
 
-/** Those of a flag or a variable stay relative to the working directory. */
+/** Resolves the config file's paths against `folder`. Flags and variables stay relative to cwd. */
 function resolvePaths(tree: Tree, folder: string, isInFile: (name: string) => boolean): void {
   for (const [name, value] of Object.entries(tree)) {
     if (isTree(value)) resolvePaths(value, folder, (inner) => isInFile(`${name}.${inner}`));
@@ -204,7 +204,7 @@ interface Flags {
 /** Flags without a value. */
 const SWITCHES = ['--help', '-h', '--version', '--check'];
 
-/** Errors never repeat what follows `=`, which could be a secret. */
+/** Parses the flags. Errors never quote what follows `=`, which could be a secret. */
 function readFlags({ argv, otherFlags = [] }: ConfigSources, known: readonly Setting[]): Flags {
   const given: Given[] = [];
   const problems: string[] = [];
@@ -234,7 +234,7 @@ function readFlags({ argv, otherFlags = [] }: ConfigSources, known: readonly Set
   return { given, problems, configFile, help, version, check: argv.includes('--check') };
 }
 
-/** `known` lists all flags. */
+/** The error message for an unknown flag, with a suggestion from the `known` flags. */
 export function describeUnknownFlag(name: string, known: readonly string[]): string {
   if (name === '--secret') {
     return '--secret: other users can read arguments; use secretFile or SYNOD_SECRET instead';

@@ -9,7 +9,7 @@ import { clientUrlProblem, peerUrlProblem } from './member-url.ts';
 import { MAX_TRANSACTION_PARTS } from '../kv/transactions/transaction.ts';
 import { ETCD_TXN_OPERATIONS, ETCD_VERSION } from './etcd-defaults.ts';
 
-/** Keeps campaigns and the table of members small. Paxos itself has no such limit. */
+/** Maximum members, to keep elections and the member table small. Paxos has no such limit. */
 const MAX_MEMBERS = 9;
 
 const port = z.int().min(1).max(65_535);
@@ -91,7 +91,7 @@ const listenSchema = z.strictObject({
     .prefault({}),
 });
 
-/** `whom`: who connects to the port. */
+/** Schema of one port's TLS settings. `whom` names who connects to it, for the help. */
 function portTlsSchema(whom: string) {
   return z
     .strictObject({
@@ -369,7 +369,7 @@ const logSchema = z.strictObject({
     .describe('json, pretty, or auto: pretty on a terminal, otherwise JSON'),
 });
 
-/** Each setting by itself. setting-conflicts.ts checks them against each other. */
+/** Validates each setting on its own. setting-conflicts.ts checks them against each other. */
 export const configSchema = z.strictObject({
   replicaId: replicaId.describe('id of this replica among the members, from 1'),
   dataDir: z

@@ -1,4 +1,4 @@
-/** Looking at values of unknown type: what was thrown, and what `JSON.parse` returned. */
+/** Helpers for values of unknown type, such as thrown values and results of `JSON.parse`. */
 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
@@ -8,7 +8,7 @@ export function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
 
-/** An object of JSON: neither `null` nor an array. */
+/** Whether the value is a JSON object: neither `null` nor an array. */
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

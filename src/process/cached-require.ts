@@ -12,7 +12,7 @@ type Require = (id: string) => any;
 export function cachedRequire(folder: string, cacheFolder: string): Require {
   const modules = new Map<string, { exports: unknown }>();
   const uncached = new Map<string, InstanceType<typeof Script>>();
-  // By then, the functions that ran have been compiled too.
+  // Save the cache at exit, when it also holds the functions that were compiled lazily.
   process.once('exit', (status) => {
     if (status === 0) for (const [file, script] of uncached) store(cacheFolder, file, script);
   });
@@ -23,7 +23,7 @@ export function cachedRequire(folder: string, cacheFolder: string): Require {
     const known = modules.get(id);
     if (known !== undefined) return known.exports;
     const filename = `${folder}${id.slice(1)}`;
-    // Of the source, V8 only compares the length.
+    // Key the cache by inode and ctime, because V8 checks only the length of the source.
     const { ctimeMs, ino } = fs.statSync(filename);
     const cacheFile = `${cacheFolder}${id.slice(1)}-${process.version}-${ino}-${ctimeMs}`;
     const cachedData = stored(cacheFile);
@@ -45,7 +45,7 @@ function stored(file: string): Buffer | undefined {
   }
 }
 
-/** V8 does not notice damage, so the file only gets its name once it is whole and on disk. */
+/** Writes a cache file atomically (fsync, then rename), because V8 does not detect corruption. */
 function store(folder: string, file: string, script: InstanceType<typeof Script>): void {
   const draft = `${file}.${process.pid}`;
   try {

@@ -31,7 +31,7 @@ const POLL_MS = 5_000;
 const SETTLE_MS = 1_000;
 const MAX_REPLACED = 4;
 
-/** The part of the network between replicas that follows the secrets. */
+/** The part of the peer network that is notified when the secrets change. */
 interface SecretUser {
   setSecrets(secrets: PeerSecrets): void;
   readonly isSecretEverywhere: boolean;
@@ -41,7 +41,7 @@ export interface CredentialsOptions {
   readonly loaded: RunnableConfig;
   readonly variables: SecretVariables;
   readonly ports: TriedPorts;
-  /** Its files are watched, and its warnings reported, with those of the credentials. */
+  /** Tracks settings that need a restart. Its files are polled and its warnings logged here. */
   readonly restart?: PendingRestart;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
@@ -51,7 +51,7 @@ type Files = Pick<Config, 'secretFile' | 'previousSecretFile' | 'tls'>;
 export class Credentials {
   readonly tls: Readonly<Record<Port, PortTls | undefined>>;
   readonly #ports: Partial<Record<Port, TriedTls>>;
-  /** Ends when the certificates that are being read have been tried, one reading after the other. */
+  /** Serializes certificate reloads. Resolves when all queued ones have been tested. */
   #reading = Promise.resolve();
   readonly #logger: CredentialsOptions['logger'];
   readonly #variables: SecretVariables;
@@ -65,7 +65,7 @@ export class Credentials {
   #replaced: readonly Uint8Array[] = [];
   #addresses: Addresses;
   #user: SecretUser | undefined;
-  /** Problems with files that were read again, by what they are for. */
+  /** Reload errors, keyed by port name or `secret`. */
   readonly #refused = new Map<string, string>();
   #warnings: readonly string[] = [];
   #stamps: Promise<string>;
@@ -88,7 +88,7 @@ export class Credentials {
     return this.#warnings;
   }
 
-  /** By port. */
+  /** For each TLS port, the validity period of the certificate that expires first. */
   get certificates(): Readonly<Record<string, Validity>> {
     return Object.fromEntries(
       PORTS.flatMap((port) => {
@@ -109,7 +109,7 @@ export class Credentials {
     return { secret: own, previousSecret, olderSecrets };
   }
 
-  /** Tells the network of each change. Call the returned function to end that. */
+  /** Notifies the network of each secret change. Returns a function that unsubscribes. */
   follow(user: SecretUser): () => void {
     this.#user = user;
     return () => {
@@ -117,13 +117,13 @@ export class Credentials {
     };
   }
 
-  /** The membership names these addresses, so the certificates must have them. */
+  /** Sets this replica's addresses from the membership, which the certificates must cover. */
   setAddresses(addresses: Addresses | undefined): void {
     this.#addresses = { ...addresses, etcdUrl: this.#addresses.etcdUrl };
     this.#report();
   }
 
-  /** After SIGHUP: the settings may name other files now. */
+  /** Reloads secrets and certificates after SIGHUP, possibly from different files. */
   reload({ config, secrets }: Pick<RunnableConfig, 'config' | 'secrets'>): Promise<void> {
     this.#files = config;
     this.#restart?.check();
@@ -140,7 +140,7 @@ export class Credentials {
     const known = this.#stamps;
     const before = await known;
     const found = await this.#readStamps();
-    // What was refused may be right by now: a certificate for tomorrow, or for a new address.
+    // Retry refused files too: a certificate may have become valid, or our address may now match.
     if (found !== before || this.#refused.size > 0) {
       await new Promise<void>((resolve) => setTimeout(resolve, SETTLE_MS).unref());
       const isSettled = (await this.#readStamps()) === found;
@@ -153,14 +153,14 @@ export class Credentials {
       }
     }
     this.#forgetReplaced();
-    // A date has passed, so a handshake may end differently now.
+    // The warnings changed, as when a certificate expires, so repeat the trial handshakes.
     if (this.#currentWarnings().join() !== this.#warnings.join()) {
       await this.#forEachPort((port) => this.#tryAgain(port));
     }
     this.#plan();
   }
 
-  /** Changes whenever one of the files does, also if a link now leads to another file. */
+  /** A fingerprint of all watched files. It also changes when a symlink is repointed. */
   async #readStamps(): Promise<string> {
     const { previousSecretFile, secretFile, tls } = this.#files;
     const certificates = PORTS.flatMap((port) => {
@@ -174,7 +174,7 @@ export class Credentials {
       ...certificates,
       ...(this.#restart?.files ?? []),
     ]) {
-      // One after the other: if the disk hangs, this occupies one thread only.
+      // Stat the files sequentially, so that a hung disk blocks only one thread.
       if (file !== undefined) stamps.push(await stampOf(file));
     }
     return stamps.join('\n');
@@ -230,7 +230,7 @@ export class Credentials {
     const wanted = this.#files.tls[port];
     if (current === undefined || wanted === undefined) return;
     const { tls } = current;
-    // The port asks for certificates as it did when it opened.
+    // `requireCertificate` keeps its value from startup; changing it needs a restart.
     const settings = { ...wanted, requireCertificate: tls.settings.requireCertificate };
     if (settings.requireCertificate && settings.caFile === undefined) {
       const problem = `tls.${port}.caFile: is needed until a restart ends requireCertificate`;

@@ -1,4 +1,4 @@
-/** The host `::` stands for all addresses of IPv6 and IPv4, also on a kernel without IPv6. */
+/** Falls back from the listen address `::` to `0.0.0.0` on a kernel without IPv6. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { Config } from '../config/config.ts';
@@ -20,7 +20,7 @@ async function hasIpv6(): Promise<boolean> {
     server.close();
     return true;
   } catch (error) {
-    // Any other error is for the real ports to report.
+    // Other errors are reported later, when the real ports are opened.
     return !(error instanceof Error && 'code' in error && error.code === 'EAFNOSUPPORT');
   }
 }

@@ -6,18 +6,18 @@ export const EXIT = {
   usage: 2,
   noKey: 3,
   conditionFailed: 4,
-  /** By none of the attempts, so that it can be repeated. */
+  /** No attempt took effect, so the command is safe to retry. */
   notDone: 5,
-  /** It may have happened. */
+  /** The outcome is unknown: the operation may have taken effect. */
   unknown: 6,
   notAllowed: 7,
   unhealthy: 8,
 } as const;
 
-/** Ends the command with a message for people: what is wrong, and in `hints` what to do. */
+/** Ends a command with a user-facing message. `hints` suggest what to do about it. */
 export class CommandError extends Error {
   override readonly name = this.constructor.name;
-  /** One of `EXIT`, or that of a program that was run. */
+  /** The exit status: one of `EXIT`, or the status of a child program. */
   readonly status: number;
   readonly hints: readonly string[];
 

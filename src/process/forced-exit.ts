@@ -42,9 +42,9 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
       if (isBlocked) blockedLooks.set(id, (blockedLooks.get(id) ?? 0) + 1);
     }
     if (performance.now() >= untilMs) {
-      // A busy thread is in a system call only some of the time.
+      // Kill if a thread was blocked in most polls. A merely busy one is blocked in only some.
       if (threads.some(({ id }) => (blockedLooks.get(id) ?? 0) > looks / 2)) killNow();
-      // But its next call may hang.
+      // No thread is stuck, but its next system call may hang, so arrange a delayed kill.
       killFromOutside();
       process.exit(status);
     }
@@ -84,7 +84,7 @@ export function killLater(afterMs: number, lastWords = ''): () => void {
     worker.on('error', () => undefined).unref();
     return () => void worker.terminate();
   } catch {
-    // The system has no thread left. As long as this thread works, the process ends by itself.
+    // No thread could be created. The process still exits as long as the main thread is not stuck.
     return () => undefined;
   }
 }
@@ -134,7 +134,7 @@ function closeSockets({ closeSync, readdirSync, readlinkSync }: typeof fs): void
 
 interface BusyThread {
   readonly id: string;
-  /** In a system call, or waiting for a page from the disk. */
+  /** Whether the thread is in a system call or waiting for a page from disk. */
   readonly isBlocked: boolean;
 }
 
@@ -157,7 +157,7 @@ function threadIds(): string[] {
 function stateOf(id: string): 'idle' | 'running' | 'blocked' {
   const idleCalls = IDLE_CALLS[process.arch];
   try {
-    // A thread of the kernel for io_uring. Exiting does not wait for it.
+    // Ignore the kernel's io_uring threads: exiting does not wait for them.
     if (fs.readFileSync(`${TASKS}/${id}/comm`, 'utf8').startsWith('iou-')) return 'idle';
     if (idleCalls === undefined) return stateByLetter(id);
     const [call = ''] = fs.readFileSync(`${TASKS}/${id}/syscall`, 'utf8').split(/\s/);

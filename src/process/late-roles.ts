@@ -1,10 +1,9 @@
 import type { ReplicaEvent } from '../replica/ports.ts';
 
 /**
- * Reports a change of role only after the turn that made it. That turn starts a write of the log or
- * sends the messages that an election waits for, and the code that reports runs too seldom to be
- * fast. Other events are reported at once, because the process may end after them. All keep their
- * order.
+ * Defers reporting a role change until after the current event loop turn. That turn starts a log
+ * write or sends messages that an election waits for, and the reporting code is cold and slow.
+ * Other events are reported immediately, because the process may exit after them. Order is kept.
  */
 export function withLateRoles(
   report: (event: ReplicaEvent) => void,

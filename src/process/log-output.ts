@@ -8,17 +8,17 @@
  */
 import { constants, fstatSync, openSync, write, writeSync } from 'node:fs';
 
-/** What may wait for a slow reader: more than 100,000 lines of the audit. */
+/** Maximum bytes buffered for a slow reader: more than 100,000 audit lines. */
 const MAX_WAITING_BYTES = 33_554_432;
-/** Other processes that write to the same pipe cannot get into the middle of so many bytes. */
+/** PIPE_BUF: pipe writes up to this size are atomic, so other writers cannot interleave. */
 const PIPE_BYTES = 4096;
-/** The longest wait before trying again if the reader is slow. */
+/** Maximum backoff before retrying a write to a slow reader. */
 const ROOM_MS = 100;
 /** How long to wait before trying again after an error, such as a full disk. */
 const RETRY_MS = 1000;
 /** A reader that takes nothing for this long has stopped, and `drain` gives up. */
 const STOPPED_MS = 3000;
-/** The interval of attempts while the process ends. */
+/** How long `finish` waits for a write that is in progress on a thread. */
 const POLL_MS = 10;
 const COMPLAINT_MS = 300;
 
@@ -33,9 +33,9 @@ interface Batch {
   text: string;
   /** Where each line ends, in bytes. */
   readonly ends: number[];
-  /** From the first attempt to write it. No line is added then. */
+  /** The encoded batch, set on the first write attempt. No lines are added after that. */
   bytes?: Buffer;
-  /** How many dropped lines its only line reports; 0 for ordinary lines. */
+  /** For a notice about dropped lines, how many it reports. 0 for an ordinary batch. */
   readonly reports: number;
 }
 
@@ -49,16 +49,16 @@ export class LogOutput {
   #writtenBytes = 0;
   /** Only a part of a line was written, and the rest was dropped. */
   #isTorn = false;
-  /** A thread is writing. */
+  /** Whether an asynchronous write is in progress on the thread pool. */
   #isWriting = false;
   #isFinishing = false;
   #timer: NodeJS.Timeout | undefined;
-  /** The last wait for a slow reader; 0 if it has taken something since. */
+  /** The current backoff for a slow reader. Reset to 0 by a successful write. */
   #roomMs = 0;
   #dropped = 0;
   #unreported = 0;
 
-  /** `report` makes the line that reports dropped ones. */
+  /** `report` formats the notice that says how many lines were dropped. */
   constructor(
     target: LogTarget,
     report: (dropped: number) => string,
@@ -100,7 +100,7 @@ export class LogOutput {
       return;
     }
     this.#waiting.push({ text, ends: [bytes], reports: 0 });
-    // One turn of the event loop may log more than a pipe holds, so a timer alone would fall behind.
+    // Retry now: one event loop turn can log more than a pipe holds, so a timer would fall behind.
     if (this.#roomMs > 0) this.#stopTimer();
     this.#writeWaiting();
   }

@@ -15,7 +15,7 @@ import { onTerminal, printable } from './terminal-text.ts';
 /** How long to wait for a slow reader when the process ends. */
 const FINISH_MS = 300;
 
-/** One line for each entry, without the fields that its text repeats. */
+/** pino-pretty options: one line per entry, omitting fields that the message repeats. */
 const PRETTY = {
   singleLine: true,
   ignore: 'replica,role,ballot,leader,clients,peers,peer,direction,linked,from,chosenUpTo',
@@ -30,7 +30,7 @@ export interface Log {
   finish(): void;
   /** Waits for a slow reader as long as it reads, but at most `withinMs`. */
   drain(withinMs: number): Promise<void>;
-  /** The last thing to do: says on standard error how many lines are missing, if any are. */
+  /** Reports the number of unwritten lines, if any, on standard error. Call it just before exit. */
   reportUnwritten(): void;
 }
 
@@ -68,14 +68,14 @@ export async function openLog(config: Config['log'], replica: number): Promise<L
   };
 }
 
-/** The result takes a line of JSON. Keys and strings from clients cannot steer a terminal. */
+/** Returns a formatter for JSON log lines that escapes terminal control codes in client data. */
 export async function logFormat(
   format: Config['log']['format'],
   isTerminal: boolean,
 ): Promise<(line: string) => string> {
   if (format === 'pretty' || (format === 'auto' && isTerminal)) {
     const pretty = (await import('pino-pretty')).prettyFactory(PRETTY);
-    // Afterwards, the colours could not be told from what a name contains.
+    // Escape before formatting: afterwards, injected codes would look like our own colours.
     return (line) => pretty(JSON.parse(line, asText));
   }
   return isTerminal ? onTerminal : (line) => line;
@@ -86,7 +86,7 @@ function asText(name: string, value: unknown): unknown {
   return name === 'stack' ? onTerminal(value) : printable(value);
 }
 
-/** Anything can be thrown. */
+/** Converts a thrown value, which need not be an `Error`, to log fields. */
 function errorFields(error: unknown): object {
   if (!(error instanceof Error)) return { message: inspect(error) };
   const fields = pino.stdSerializers.err(error);

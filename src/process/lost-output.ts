@@ -10,10 +10,10 @@ const { fstatSync, writeFileSync } = process.getBuiltinModule('fs');
 const STDOUT = 1;
 const FAILED = 1;
 
-/** Call it before the first write. A second call does nothing. */
+/** Installs error handlers on stdout and stderr. Call it before the first write. Idempotent. */
 export function guardOutput(): void {
   if (process.stderr.listenerCount('error') > 0) return;
-  // There is nowhere left to report this.
+  // Ignore errors on stderr: there is nowhere left to report them.
   process.stderr.on('error', () => undefined);
   let hasFailed = false;
   process.stdout.on('error', (error: Error) => {
@@ -24,16 +24,16 @@ export function guardOutput(): void {
   process.once('exit', (status) => {
     if (hasFailed && status === 0) process.exitCode = FAILED;
   });
-  // After a plain `fstatSync` of a pipe, Node's `require` no longer resolves the next link.
+  // Use `bigint`: a plain `fstatSync` of a pipe stops `require` from resolving the next symlink.
   if (fstatSync(STDOUT, { bigint: true }).isFile()) noticeShortWrites();
 }
 
-/** For a command that only prints, perhaps for ever. */
+/** Exits when stdout fails or is closed. For commands that only print, possibly forever. */
 export function endWithReader(): void {
   process.stdout.once('error', () => process.exit());
 }
 
-/** For output that is worthless if cut. `loss` says what follows from that, and what to do. */
+/** Fails the command if its output is truncated. `loss` gives the consequence and the remedy. */
 export function needWholeOutput(loss: string): void {
   process.stdout.once('error', (error: Error) => {
     const why = isClosed(error) ? `synod: ${writeProblem(error)}\n` : '';
@@ -42,7 +42,7 @@ export function needWholeOutput(loss: string): void {
   });
 }
 
-/** Why a write failed, for people. */
+/** A user-facing explanation of a failed write. */
 export function writeProblem(error: Error): string {
   if (isClosed(error)) return 'the reader closed the pipe before the end';
   const isFull = 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
@@ -53,7 +53,7 @@ function isClosed(error: Error): boolean {
   return 'code' in error && (error.code === 'EPIPE' || error.code === 'ECONNRESET');
 }
 
-/** Node takes a write to a file for done even if only a part of it fitted on the disk. */
+/** Detects short writes to a file on a full disk, which Node's stdout reports as successful. */
 function noticeShortWrites(): void {
   // oxlint-disable-next-line no-underscore-dangle -- the name is Node's
   process.stdout._write = (chunk: Uint8Array, _encoding, done) => {

@@ -10,7 +10,7 @@ let timer: NodeJS.Timeout | undefined;
 
 export function endWithNpm(): void {
   const { npm_lifecycle_event: script = '', npm_package_name: name } = process.env;
-  // The children of a launcher inherit its variables, but have a channel to it.
+  // Skip a launcher's children, which inherit npm's variables but have an IPC channel.
   if (name !== 'synod' || !SCRIPTS.includes(script) || process.channel !== undefined) return;
   const { ppid } = process;
   timer ??= setInterval(() => {
@@ -20,7 +20,7 @@ export function endWithNpm(): void {
   }, POLL_MS).unref();
 }
 
-/** The process is ending already, and a second signal would cut that short. */
+/** Stops polling the parent once shutdown has begun: a second signal would cut it short. */
 export function stopWatchingNpm(): void {
   clearInterval(timer);
 }

@@ -7,17 +7,17 @@ interface OpenPort {
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** What clients are told. */
+  /** The URL that is advertised to clients. */
   readonly url: string | undefined;
 }
 
-/** `undefined` if there is nothing to warn about. */
+/** A warning if the client port is exposed without TLS or access control; else `undefined`. */
 export function openPortWarning(config: Config, isAccessControlled: boolean): string | undefined {
   const url = config.members.find(({ id }) => id === config.replicaId)?.clientUrl;
   return warningOf({ name: 'client', ...config.listen.client, url }, config, isAccessControlled);
 }
 
-/** The same for the etcd port. */
+/** Like `openPortWarning`, for the etcd port. */
 export function openEtcdPortWarning(
   config: Config,
   isAccessControlled: boolean,
@@ -37,7 +37,7 @@ function warningOf(
   isAccessControlled: boolean,
 ): string | undefined {
   if (isLoopback(host)) return undefined;
-  // Such an address without `tls.client` means that a proxy in front of this port speaks TLS.
+  // An `https:` URL without `tls.client` means that a proxy terminates TLS for this port.
   const isEncrypted = config.tls.client !== undefined || url?.startsWith('https:');
   const missing = [
     ...(isEncrypted === true ? [] : ['TLS (set tls.client)']),

@@ -34,7 +34,7 @@ export function loadAgain(sources: ConfigSources): LoadedConfig {
   }
 }
 
-/** What cannot change while the replica runs. No restart changes the members of a cluster. */
+/** The settings that only a restart applies. Members are left out: no restart changes them. */
 function fixedPartOf({ adminToken, config, secrets }: RunnableConfig): object {
   const [client, peer] = [config.tls.client, config.tls.peer].map(
     (port) => port && { requireCertificate: port.requireCertificate },

@@ -1,4 +1,4 @@
-/** The certificates of the ports of a replica, as its configuration names them, and their checks. */
+/** Loads and validates the certificates configured for a replica's ports. */
 import { type ValidationError, validateCertificate } from '../certificates/validation.ts';
 import { readCertificate } from '../certificates/port-certificate.ts';
 import { PortTls } from '../certificates/port-tls.ts';
@@ -11,7 +11,7 @@ export type Port = (typeof PORTS)[number];
 
 export interface TriedTls {
   readonly tls: PortTls;
-  /** Of its trial handshake. */
+  /** Why the port's trial handshake failed, or `undefined` if it succeeded. */
   readonly failure: HandshakeFailure | undefined;
 }
 
@@ -21,7 +21,7 @@ export type TlsOpened =
   | { readonly type: 'tls'; readonly ports: TriedPorts }
   | { readonly type: 'refused'; readonly problems: readonly string[] };
 
-/** Reads and tries the certificates of the ports that have one. */
+/** Loads each TLS port's certificate and tests it with a trial handshake. */
 export async function openTls(config: Config): Promise<TlsOpened> {
   const ports: Partial<Record<Port, TriedTls>> = {};
   const problems: string[] = [];
@@ -35,7 +35,7 @@ export async function openTls(config: Config): Promise<TlsOpened> {
   return problems.length > 0 ? { type: 'refused', problems } : { type: 'tls', ports };
 }
 
-/** The CAs of the client port sign the certificates of clients, not its own. */
+/** Runs a trial handshake. The client port's CAs sign its clients' certificates, not its own. */
 export async function tryTls(port: Port, tls: PortTls): Promise<TriedTls> {
   return { tls, failure: await (port === 'peer' ? tryAsPeers(tls) : tryAsClient(tls)) };
 }
@@ -51,7 +51,7 @@ export function ownAddresses({ listen, members, replicaId }: Config): Addresses 
   return { ...members.find(({ id }) => id === replicaId), etcdUrl: listen.etcd.url };
 }
 
-/** What is wrong with certificates that the ports can use nevertheless. */
+/** Validation errors of certificates that the ports can still load and use. */
 export function tlsValidationErrors(
   ports: TriedPorts,
   addresses: Addresses,

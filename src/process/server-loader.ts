@@ -10,13 +10,13 @@
 const { existsSync } = process.getBuiltinModule('fs');
 const { fileURLToPath } = process.getBuiltinModule('url');
 
-/** A start is over by then, and has compiled what the next one needs. */
+/** Delay before flushing the compile cache. By then all startup code has been compiled. */
 const FLUSH_MS = 3_000;
 
 /** What `startReplica` gives a replica in place of a configuration file and a log to watch. */
 export interface Embedding {
   readonly settings: Record<string, unknown>;
-  /** All ports are open. */
+  /** Called once all ports are listening. */
   readonly onListening: () => void;
 }
 
@@ -25,12 +25,12 @@ type RunReplica = (argv: readonly string[], embedding?: Embedding) => Promise<vo
 /** `argv` has the flags of the replica. */
 export async function startServer(argv: readonly string[], embedding?: Embedding): Promise<void> {
   refuseWindows();
-  // Before the server is loaded, which takes a while: debugger-signal.ts says why.
+  // Ignore SIGUSR1 before the slow load of the server (see debugger-signal.ts).
   process.on('SIGUSR1', () => undefined);
   useCompileCache();
   const { runReplica } = await loadServer();
   void runReplica(argv, embedding);
-  // Otherwise Node stores what it has compiled when the process exits, and one that is killed does not.
+  // Flush the compile cache early: Node writes it at exit, which a killed process never reaches.
   const nodeModule = process.getBuiltinModule('module');
   const flush = 'flushCompileCache' in nodeModule ? nodeModule.flushCompileCache : undefined;
   if (typeof flush === 'function') setTimeout(() => void flush(), FLUSH_MS).unref();
@@ -45,7 +45,7 @@ export function refuseWindows(): void {
   process.exit(1);
 }
 
-/** Node 20 has no compile cache. The folder is the project's own: other users must not write to it. */
+/** Enables the compile cache (absent in Node 20). Other users must not be able to write to it. */
 function useCompileCache(): void {
   const nodeModule = process.getBuiltinModule('module');
   if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') {

@@ -26,7 +26,7 @@ export function nameAllSources(stack: string): string {
   return nameSources(nameSources(stack, THIS_FILE), ETCD_FILE);
 }
 
-/** Replaces the places in this file by those that its source map names, if it has one. */
+/** Maps the stack trace's positions in `file` through its source map, if it has one. */
 export function nameSources(stack: string, file = THIS_FILE): string {
   if (!stack.includes(file)) return stack;
   if (!maps.has(file)) maps.set(file, readMap(file));
@@ -56,7 +56,7 @@ function readMap(file: string): SourceMap | undefined {
     const map = mapSchema.parse(JSON.parse(readFileSync(`${file}.map`, 'utf8')));
     return new SourceMap({ ...map, file, sourcesContent: [], sourceRoot: '' });
   } catch {
-    // Without the map, the trace still names the places in this file.
+    // Without a source map, the stack trace keeps its positions in the built file.
     return undefined;
   }
 }

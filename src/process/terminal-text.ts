@@ -1,13 +1,13 @@
 /**
- * Names and values on a terminal. A control character could move the cursor or fill the clipboard,
- * and one that changes the direction of writing could show another name than is there. They are
- * written as JSON escapes them, so a line of JSON keeps its meaning.
+ * Escapes names and values for a terminal. A control character could move the cursor or set the
+ * clipboard, and a bidirectional override could disguise a name. They are written as JSON escapes,
+ * so a line of JSON keeps its meaning.
  */
 
 const OBEYED = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
 const LAYOUT = /(\r?\n|\t)/;
 
-/** On one line. */
+/** Escapes all control characters, including line breaks, so the result is a single line. */
 export function printable(text: string): string {
   return text.replaceAll(OBEYED, (character) => {
     const escaped = JSON.stringify(character).slice(1, -1);
@@ -17,7 +17,7 @@ export function printable(text: string): string {
   });
 }
 
-/** Keeps line ends and tabs. */
+/** Escapes control characters, except line breaks and tabs. */
 export function onTerminal(text: string): string {
   const parts = text.split(LAYOUT);
   return parts.map((part, at) => (at % 2 === 0 ? printable(part) : part)).join('');

@@ -1,7 +1,7 @@
 /**
- * Remembers the addresses of peers by name. A name server may not answer for minutes. Connections
- * then soon get the last known address, either from an earlier look-up or from a connection that
- * the peer itself opened to us.
+ * Caches peer addresses by host name. A DNS server may be unresponsive for minutes. Connections
+ * then quickly fall back to the last known address, from an earlier lookup or from a connection
+ * that the peer opened to us.
  */
 import type { LookupAddress } from 'node:dns';
 import type { LookupFunction } from 'node:net';
@@ -9,7 +9,7 @@ import type { Timers } from './timers.ts';
 
 export type Found = (addresses: readonly LookupAddress[]) => void;
 
-/** Calls back exactly once, however late. The list is empty if no address was found. */
+/** Resolves a host name. Calls back exactly once, however late, with an empty list on failure. */
 export type FindAddresses = (name: string, found: Found) => void;
 
 export interface AddressBookOptions {
@@ -19,9 +19,9 @@ export interface AddressBookOptions {
 
 /** After this time a look-up counts as slow, and the last known address is used meanwhile. */
 export const LOOKUP_WAIT_MS = 200;
-/** How long the result of a look-up is used again. */
+/** How long the result of a lookup is cached. */
 export const FRESH_MS = 3_000;
-/** There are fewer members than this. Names that an operator mistyped are forgotten. */
+/** Maximum cached names, more than a cluster has members. Mistyped names are evicted in time. */
 const MAX_NAMES = 256;
 
 interface Entry {
@@ -44,7 +44,7 @@ export class AddressBook {
     this.#options = options;
   }
 
-  /** For `net.connect`. */
+  /** The `lookup` option for `net.connect`. */
   readonly lookup: LookupFunction = (name, { all }, callback) => {
     this.#find(name, (addresses) => {
       const [first] = addresses;
@@ -54,14 +54,14 @@ export class AddressBook {
     });
   };
 
-  /** The peer with this name has proved its identity from this address. */
+  /** Records the address from which the peer with this host name has authenticated. */
   noteHeard(name: string, address: LookupAddress): void {
     const entry = this.#entry(name);
     entry.heard = [address];
     if (entry.round?.isSlow === true) this.#answer(entry);
   }
 
-  /** Cancels all timers. Waiting callers get no answer any more. */
+  /** Cancels all timers. Pending lookups are never called back. */
   close(): void {
     this.#isClosed = true;
     for (const entry of this.#entries.values()) entry.cancelTimer();
@@ -126,10 +126,7 @@ export class AddressBook {
     this.#answer(entry);
   }
 
-  /**
-   * Answers everybody who waits. While a look-up is in progress, only if there is an address to
-   * try.
-   */
+  /** Calls back all waiters, unless a lookup is in progress and there is no fallback address. */
   #answer(entry: Entry): void {
     const { found: known, heard, isFresh, round } = entry;
     const addresses = isFresh ? known : [...known, ...heard];

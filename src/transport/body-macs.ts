@@ -21,19 +21,19 @@ const SALT_CHARS = 32;
 const NONCE_CHARS = 24;
 const TAG_CHARS = 32;
 const TAG_AT = SALT_CHARS + NONCE_CHARS;
-/** The salt, the nonce and the tag, in hexadecimal digits. */
+/** Length of a body MAC in hex digits: the salt, the nonce and the tag. */
 export const BODY_MAC_CHARS = TAG_AT + TAG_CHARS;
 const BODY_MAC = new RegExp(`^[0-9a-f]{${BODY_MAC_CHARS}}$`);
 
 const KEY_BYTES = 32;
 const PURPOSE = 'synod body';
-/** Each start of a peer adds one. A key that was dropped is derived again when it is needed. */
+/** Maximum cached keys. Each peer restart adds one. Evicted keys are derived again on demand. */
 const MAX_KEYS = 256;
 
 export class BodyMacs {
   readonly #salt = randomBytes(SALT_CHARS / 2).toString('hex');
   #nonce = 0;
-  /** By secret, then by salt. */
+  /** Cache of derived keys, by secret and then by salt. */
   readonly #keys = new WeakMap<KeyObject, Map<string, KeyObject>>();
 
   sign(secret: KeyObject, body: Buffer): string {
@@ -43,7 +43,7 @@ export class BodyMacs {
     return start + this.#tagOf(secret, start, body).toString('hex');
   }
 
-  /** `bodyMac` must be known to come from a peer, because it may cost the derivation of a key. */
+  /** Verifies a body. Authenticate `bodyMac` first, because it may trigger a key derivation. */
   isValid(secret: KeyObject, bodyMac: string, body: Buffer): boolean {
     if (!BODY_MAC.test(bodyMac)) return false;
     const given = Buffer.from(bodyMac.slice(TAG_AT), 'hex');

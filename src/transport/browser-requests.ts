@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** Monitors say `compatible`. */
+/** Matches a browser's User-Agent, but not PowerShell or monitors, which say `compatible`. */
 const BROWSER = /^Mozilla\/5\.0 \((?!compatible)(?!.*PowerShell)/;
 
 /**

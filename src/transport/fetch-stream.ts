@@ -130,7 +130,7 @@ export class FetchStream<Frame> {
     if (this.#isConnected) this.#body.push(Buffer.from(`${this.#credit}\n`));
   }
 
-  /** The frames that have arrived can still be taken. */
+  /** Closes the connection. Frames that have already arrived can still be taken. */
   #disconnect(): void {
     this.#isConnected = false;
     this.#abort();

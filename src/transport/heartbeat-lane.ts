@@ -9,15 +9,15 @@ import { bytesOfLine } from './line-splitter.ts';
 import type { PeerLink } from './peer-link.ts';
 
 /**
- * Nobody reports what the socket's buffers hold. So a slow link is assumed, which carries this much
- * from one heartbeat to the next.
+ * Assumed bytes drained per heartbeat interval. Socket buffer usage is not observable, so the
+ * backlog estimate assumes a slow link.
  */
 const BYTES_PER_BEAT = 4 * 1024;
-/** Ends the copies a while after a burst, however large it was. */
+/** Caps the backlog estimate, so heartbeat copies stop a bounded time after any burst. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
-/** Less than this is not a reason to open a stream. */
+/** Minimum estimated backlog at which heartbeats are copied to the second stream. */
 const MIN_BACKLOG_BYTES = 32 * 1024;
-/** Votes, statuses and the like back nothing up. */
+/** Lines up to this size, such as votes and statuses, do not count towards the backlog. */
 const SHORT_LINE_BYTES = 2 * 1024;
 
 export function isBeat({ type }: { readonly type: string }): boolean {
@@ -34,7 +34,7 @@ export class HeartbeatLane {
     this.#open = open;
   }
 
-  /** Call it for each line of the first stream. Returns whether a copy was sent. */
+  /** Call for each line sent on the main stream. Returns whether a copy was sent on this lane. */
   accompany(message: { readonly type: string }, line: readonly Buffer[]): boolean {
     if (!isBeat(message)) {
       const bytes = bytesOfLine(line);
@@ -48,7 +48,7 @@ export class HeartbeatLane {
     return this.#link.send(line);
   }
 
-  /** The peer is there again. */
+  /** Skips the reconnect backoff, because the peer is known to be back. */
   hurry(): void {
     this.#link?.hurry();
   }

@@ -51,7 +51,7 @@ import { HEARTBEATS_PATH } from './routes.ts';
 import { SNAPSHOT } from './messages/snapshot-messages.ts';
 import type { Timers } from './timers.ts';
 
-/** For the log. `to`: our stream to the peer. `from`: the peer's stream to us. */
+/** A link change to log. `to` is our stream to the peer, and `from` is its stream to us. */
 export interface LinkChange {
   readonly peer: ReplicaId;
   readonly direction: 'to' | 'from';
@@ -65,7 +65,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly tls?: PortTls | undefined;
   /** Port 0 picks a free port; read it from `port`. */
   readonly listen: { readonly host: string; readonly port: number };
-  /** May include this replica. After genesis the addresses in the membership are used instead. */
+  /** Initial peers, possibly including this replica. After genesis the membership takes over. */
   readonly peers: readonly Peer[];
   readonly handlers: NetworkHandlers;
   /** What this replica tells its peers about its etcd port; absent if it has none. */
@@ -73,16 +73,16 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly moveRoom?: () => MigrationCapacity;
   readonly report?: () => Report | undefined;
   readonly onLinkChange: (change: LinkChange) => void;
-  /** A peer cannot work with this replica, or can again. */
+  /** Called when a warning about an incompatible peer starts, repeats or clears. */
   readonly onPeerWarning: (news: PeerWarning) => void;
-  /** A connection to the peer port failed because of TLS, and no warning says so. */
+  /** Called for TLS failures on the peer port that no peer warning covers. */
   readonly onTlsFailure?: OnTlsFailure;
   readonly onLimit?: (limit: 'peerConnections' | 'tlsHandshakes') => void;
   readonly timers: Timers;
   /** Returns a number from 0 up to, not including, 1. */
   readonly random: () => number;
   readonly limits?: Partial<TransportLimits>;
-  /** How much longer than usual the replica waits for its leader at the moment. */
+  /** How much the adaptive leader timeout currently exceeds its minimum. */
   readonly extraMs?: () => number;
   /** Replaces the usual name look-up. */
   readonly findAddresses?: FindAddresses;
@@ -133,7 +133,7 @@ export class HttpNetwork implements Network {
     const limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#limits = {
       ...limits,
-      // The end of a leader's stream starts an election, so it must not come before the timeout.
+      // Follow the adaptive timeout: ending the leader's stream sooner would start an election.
       get silentPeriods() {
         return limits.silentPeriods + Math.floor((options.extraMs?.() ?? 0) / limits.keepAliveMs);
       },
@@ -233,7 +233,7 @@ export class HttpNetwork implements Network {
     return this.#otherMembers.every((peer) => this.#keys.isUpToDate(peer));
   }
 
-  /** Without those that were just removed, which stay peers for a while and get no new secret. */
+  /** The other members, excluding just-removed ones, which remain peers but get no new secret. */
   get #otherMembers(): readonly ReplicaId[] {
     const { membership, peers, self } = this.#directory;
     if (membership === undefined) return [...peers.keys()];
@@ -348,7 +348,7 @@ export class HttpNetwork implements Network {
   }
 
   /**
-   * Calls no handler any more. Sends what is queued for up to `drainMs`, then closes every
+   * Stops calling handlers, flushes queued messages for up to `drainMs`, then closes every
    * connection, listener and timer.
    */
   async close(): Promise<void> {
@@ -405,7 +405,7 @@ export class HttpNetwork implements Network {
       random,
       tls,
       onRefused: (reason) => {
-        // The peer may have missed a change of the secret, or we have.
+        // Alternate between secrets: either side may have missed a rotation.
         if (reason === 'badMac') showsNewest = !showsNewest;
         this.#warnings.note(who, reason);
       },
@@ -417,7 +417,7 @@ export class HttpNetwork implements Network {
     });
   }
 
-  /** Reports nothing: whatever keeps this stream from opening does the same to the first one. */
+  /** Opens a heartbeat lane. It reports no errors, because the main stream hits the same ones. */
   #openLane({ id, peerUrl }: Peer): PeerLink {
     const { timers, random, tls } = this.#options;
     return new PeerLink({

@@ -28,7 +28,7 @@ export interface IncomingStreamOptions {
   readonly onReceived: (received: VerifiedMessage<StreamMessage>) => void;
   /** Called for an invalid frame, the first or a later one. `address` is the sender's. */
   readonly onRefused: (reason: RefusalReason, from: RefusedSender) => void;
-  /** Called once, after everything else. */
+  /** Called once when the stream ends, after all other callbacks. */
   readonly onEnd: (stream: IncomingStream) => void;
 }
 
@@ -41,13 +41,13 @@ export interface Sender {
 
 export interface RefusedSender {
   readonly address: string;
-  /** Known once an earlier frame has proved it. */
+  /** The sender's id, if an earlier frame has authenticated it. */
   readonly id: ReplicaId | undefined;
 }
 
-/** To read such a line and to act on it would together hold the event loop too long. */
+/** Lines this long are parsed and handled in separate turns, to avoid blocking the event loop. */
 const LONG_LINE_BYTES = 1024 * 1024;
-/** A frame that is incomplete for this long is reported, before the peer's core sends it again. */
+/** Delay before telling the peer that a frame is still arriving, so it does not retransmit. */
 const REPORT_MS = 50;
 
 export class IncomingStream {
@@ -134,7 +134,7 @@ export class IncomingStream {
       request.pause();
       timers.after(0, () => {
         this.#release();
-        // After the replica has acted on it. Another timer could fire before that.
+        // Resume only after the replica has handled the message. A timer could fire before that.
         setImmediate(() => request.resume());
       });
     }

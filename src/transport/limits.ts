@@ -3,40 +3,38 @@
  * Its sender hears of that, or sends it again as the core does anyway.
  */
 export interface TransportLimits {
-  /**
-   * One line of a stream or of a catch-up response. Has room for a command of `MAX_COMMAND_BYTES`.
-   */
+  /** Maximum line length in a stream or catch-up response. Fits `MAX_COMMAND_BYTES`. */
   readonly lineBytes: number;
-  /** The first line of a request, whose sender has not proved its identity yet. */
+  /** Maximum length of a request's first line, whose sender is not yet authenticated. */
   readonly firstLineBytes: number;
-  /** What may wait for one peer before `send` returns false. */
+  /** Backpressure limits on the send queue of one peer. Beyond them, `send` returns false. */
   readonly queueBytes: number;
   readonly queueMessages: number;
-  /** How much is passed to the socket at once. A longer frame is sent alone. */
+  /** Maximum bytes batched into one socket write. A longer frame is sent alone. */
   readonly writeBytes: number;
   /** Both ends of a stream write something at least this often. */
   readonly keepAliveMs: number;
   /** A stream is dead after this many keep-alive periods without any data. */
   readonly silentPeriods: number;
-  /** For each step of opening a stream: the connection, TLS, and the response to the hello. */
+  /** Timeout for each step of opening a stream: TCP, TLS, and the response to the hello. */
   readonly handshakeMs: number;
   readonly minBackOffMs: number;
   readonly maxBackOffMs: number;
-  /** Both ends give up a request after this much silence. A catch-up may take any time. */
+  /** Idle timeout of a request, at both ends. A catch-up has no limit on its total duration. */
   readonly fetchMs: number;
   /**
-   * Asking a replica who it is. It can answer at once, and the membership request that waits for
-   * the response has a longer limit.
+   * Timeout for probing a replica's identity. The replica can respond immediately, and the
+   * membership request that waits for the probe has a longer timeout.
    */
   readonly probeMs: number;
-  /** Asking a member for its report, for which a client waits. */
+  /** Timeout for fetching a member's report while a client waits for it. */
   readonly reportMs: number;
-  /** Requests of one kind in progress with all peers together: sent and served. */
+  /** Maximum concurrent requests of one kind across all peers: outgoing and incoming. */
   readonly fetches: number;
   readonly fetchesServed: number;
-  /** Commands in one catch-up response, before base64. A longer command is sent alone. */
+  /** Maximum command bytes in a catch-up response, before base64. A longer command goes alone. */
   readonly chosenBytes: number;
-  /** Connections that have not sent a valid frame yet. A new one displaces the oldest. */
+  /** Maximum connections that have not sent a valid frame yet. A new one evicts the oldest. */
   readonly strangers: number;
   readonly connections: number;
   readonly headersMs: number;
@@ -71,24 +69,24 @@ export const DEFAULT_LIMITS: TransportLimits = {
   drainMs: 250,
 };
 
-/** `slotBytes` is 4 MiB. The rest is room for what a batch adds to its commands. */
+/** Maximum command size: the 4 MiB ceiling of `slotBytes`, plus room for batch overhead. */
 export const MAX_COMMAND_BYTES = 5 * MIB;
 export const MAX_VALUE_BYTES = 5 * MIB;
 export const MAX_REPLICA_ID = 65_535;
-/** Parts of one promise. */
+/** Maximum number of parts that one promise is split into. */
 export const MAX_PARTS = 1_000_000;
-/** Proposals in one part of a promise, or in one catch-up response. */
+/** Maximum proposals in one part of a promise, or in one catch-up response. */
 export const MAX_PROPOSALS = 65_536;
 export const MAX_REASON_CHARS = 256;
-/** In the report about a change of membership. */
+/** Maximum warnings in the report of a membership change. */
 export const MAX_WARNINGS = 16;
 /** How long an operator may wait for a request: an hour. */
 export const MAX_MEMBERSHIP_REQUEST_MS = 3_600_000;
 export const MAX_VERSION_CHARS = 64;
-/** Records in one chunk of a snapshot. Has room for the longest record. */
+/** Maximum record bytes in one snapshot chunk. Large enough for the longest record. */
 export const MAX_SNAPSHOT_BYTES = 6_000_000;
 export const MAX_SNAPSHOT_KEY_BYTES = 4_096;
-/** How long the client of a forwarded request may still wait: one day. */
+/** Maximum remaining deadline of a forwarded request: one day. */
 export const MAX_REMAINING_MS = 86_400_000;
 
 /** A fetch stream runs ahead of its replica by at most this, plus one frame. */

@@ -4,8 +4,8 @@ import { Buffer } from 'node:buffer';
 const NEWLINE = 0x0a;
 const MIN_PENDING_BYTES = 4 * 1024;
 /**
- * The buffer of longer lines is released after this many shorter ones. Long lines often come in a
- * row, and new memory for each would cost ten times as much as to fill it.
+ * A buffer grown for long lines is released after `KEPT_FOR_LINES` short ones. Long lines often
+ * come in a row, and allocating a buffer for each would cost ten times as much as filling it.
  */
 const LONG_LINE_BYTES = 128 * 1024;
 const KEPT_FOR_LINES = 100;

@@ -1,7 +1,4 @@
-/**
- * The changes of membership that an operator can request, what a replica is asked first, and the
- * answers.
- */
+/** Types for an operator's membership changes, the probe that precedes them, and outcomes. */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Address, Epoch, Incarnation, QuorumSizes } from '../paxos/membership.ts';
@@ -39,14 +36,14 @@ export type RequestedChange =
   /** Ends an upgrade. The rules of this level apply from the next epoch on. */
   | { readonly type: 'level'; readonly level: Level };
 
-/** What a replica says about itself when it is asked. */
+/** A replica's response to a probe. */
 export interface Probed {
   readonly incarnation: Incarnation;
   readonly version: string;
-  /** From the genesis that it has. Empty if it has none. */
+  /** The cluster id from the replica's genesis, or empty if it has none. */
   readonly clusterId: string;
   readonly disk: CapacityLevel;
-  /** Its wall clock in ms since 1970. Only used for a warning. */
+  /** The replica's wall clock, in Unix milliseconds. Only used for a warning. */
   readonly wallMs: number;
 }
 
@@ -81,11 +78,11 @@ export const MEMBERSHIP_NOT_DONE = [
 export type MembershipNotDone = (typeof MEMBERSHIP_NOT_DONE)[number];
 
 export interface MembershipRequest {
-  /** Named as on the wire. */
+  /** The requested change. The field is called `order` on the wire. */
   readonly order: RequestedChange;
   /** Reports what would change, without changing anything. */
   readonly dryRun: boolean;
-  /** How long the operator still waits. Sent as whole milliseconds. */
+  /** Time left until the operator's deadline. Sent as whole milliseconds. */
   readonly remainingMs: number;
 }
 

@@ -18,7 +18,7 @@ export interface VerifiedMessage<Body> {
   readonly body: Body;
 }
 
-/** For a shorter body, setting up a cipher costs more than it saves. */
+/** Minimum body size for GMAC. Below it, setting up the cipher costs more than it saves. */
 const LONG_BODY_BYTES = 4_096;
 
 export class MessageSigner {
@@ -32,7 +32,7 @@ export class MessageSigner {
   #lastMessage: StreamMessage | undefined;
   #lastBody: Buffer = Buffer.alloc(0);
 
-  /** One key is enough where the secret never changes. */
+  /** `keys` may be a single key if the secret is never rotated. */
   constructor(keys: PeerKeys | KeyObject, directory: PeerDirectory, maxLineBytes: number) {
     this.#keys = keys instanceof PeerKeys ? keys : new PeerKeys({ newest: keys });
     this.#directory = directory;
@@ -63,13 +63,13 @@ export class MessageSigner {
     return signLongFrame(key, header, this.#lastSigned);
   }
 
-  /** Shows the peer that we know the newest secret, whichever one it gets otherwise. */
+  /** Signs a hello with the newest secret to advertise it, whichever secret the peer uses now. */
   signNewestHello(to: ReplicaId): Buffer {
     const header = this.#directory.headerTo(to, 'hello');
     return signFrame(this.#keys.newest, header, encodeBody({ type: 'hello' }));
   }
 
-  /** The pieces of the line; `undefined` if it would be longer than any peer accepts. */
+  /** Signs a message as a line in pieces. Returns `undefined` if it exceeds the line limit. */
   signIfFits(to: ReplicaId, message: StreamMessage): readonly Buffer[] | undefined {
     const body = this.#bodyOf(message);
     return this.#fits(body) ? this.#signInPieces(to, message.type, body) : undefined;

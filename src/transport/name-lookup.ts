@@ -18,7 +18,7 @@ export type DnsAnswer = readonly LookupAddress[] | 'silent';
 export interface Ways {
   readonly inHosts: (name: string) => readonly LookupAddress[];
   readonly byDns: (name: string) => Promise<DnsAnswer>;
-  /** Occupies a worker thread until it calls back. */
+  /** Resolves a name with getaddrinfo, which occupies a worker thread until it calls back. */
   readonly bySystem: FindAddresses;
 }
 
@@ -74,7 +74,7 @@ function isMulticast(name: string): boolean {
   return /^[^.]+\.local\.?$/i.test(name);
 }
 
-/** Time limit of one DNS query, and how often it is sent. */
+/** Timeout of one DNS query, and the number of attempts. */
 const DNS_TIMEOUT_MS = 1_000;
 const DNS_TRIES = 2;
 const MAX_SEARCH_DOMAINS = 32;

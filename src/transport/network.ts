@@ -34,7 +34,7 @@ export type ChosenResponse =
 /** Asks for the next chunk of a peer's state. */
 export interface SnapshotRequest {
   readonly epoch: Epoch;
-  /** Only the state at a higher slot is useful. */
+  /** The snapshot must be of a slot higher than this one. */
   readonly above: Slot;
   /** The snapshot that is being fetched. Empty to start a new one. */
   readonly id: string;
@@ -80,7 +80,7 @@ export interface KnownWrites {
 
 export const NO_KNOWN_WRITES: KnownWrites = { sequence: 0, witnessed: 0 };
 
-/** Gets `undefined` if the fetch failed. `hasNext`: the following response has arrived too. */
+/** Fetch callback. Gets `undefined` on failure. `hasNext`: the next response has arrived too. */
 export type Fetched<Response> = (response: Response | undefined, hasNext?: boolean) => void;
 
 /** A part of the response has arrived. Returning false aborts the fetch, without a call of `done`. */
@@ -94,8 +94,8 @@ export interface Network {
    */
   send(to: ReplicaId, message: PeerMessage): boolean;
   /**
-   * Uses a separate connection, and fails on silence, never on duration. The network may read ahead
-   * of a caller that requests consecutive slots.
+   * Fetches chosen slots on a separate connection, with an idle timeout but no overall timeout. The
+   * network may read ahead of a caller that requests consecutive slots.
    */
   fetchChosen(
     to: ReplicaId,
@@ -103,7 +103,7 @@ export interface Network {
     done: Fetched<ChosenResponse>,
     onProgress?: OnProgress,
   ): void;
-  /** The same for a chunk of a snapshot. */
+  /** Like `fetchChosen`, but fetches one chunk of a snapshot. */
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,
@@ -136,7 +136,7 @@ export interface NetworkHandlers {
    * now is for the replica to decide.
    */
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void;
-  /** Called for every message to this peer, when it is sent. */
+  /** Returns the write counts to attach to a message. Called for each one sent to this peer. */
   knownWritesFor(peer: ReplicaId): KnownWrites;
   /**
    * Whether no leader has been known for a long time, or the replica has lost its state. Replicas
@@ -147,13 +147,13 @@ export interface NetworkHandlers {
   onLink(peer: ReplicaId): void;
   /** The peer's stream to us ended, and there is no newer one. */
   onLinkClosed(peer: ReplicaId): void;
-  /** Answers `undefined` if it cannot be served now. `by`: the replica that asks. */
+  /** Serves chosen slots to replica `by`. Calls `done` with `undefined` if it cannot right now. */
   serveChosen(
     request: ChosenRequest,
     done: (response: ChosenResponse | undefined) => void,
     by: ReplicaId,
   ): void;
-  /** The same for a chunk of a snapshot. Each peer has at most one snapshot at a time. */
+  /** Like `serveChosen`, for a snapshot chunk. Each peer has at most one snapshot at a time. */
   serveSnapshot(
     from: ReplicaId,
     request: SnapshotRequest,
@@ -161,7 +161,7 @@ export interface NetworkHandlers {
   ): void;
   /** The peer is still receiving chunks that were served, so its snapshot is not idle. */
   keepSnapshot?(from: ReplicaId): void;
-  /** Answers any replica that has the cluster's secret. `undefined` if it cannot answer yet. */
+  /** Responds to a probe from any replica with the cluster's secret. `undefined` if not ready. */
   serveProbe(): Probed | undefined;
   serveMembershipRequest(
     request: MembershipRequest,

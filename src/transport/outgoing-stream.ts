@@ -19,7 +19,7 @@ import type { Timers } from './timers.ts';
 
 export interface OutgoingStreamOptions extends ConnectOptions {
   readonly peerUrl: string;
-  /** `STREAM_PATH` if absent. */
+  /** The request path. Defaults to `STREAM_PATH`. */
   readonly path?: string;
   readonly hello: Buffer;
   readonly limits: TransportLimits;
@@ -27,7 +27,7 @@ export interface OutgoingStreamOptions extends ConnectOptions {
   readonly onLinked: () => void;
   /** The server at this address refused the stream. */
   readonly onRefused: (reason: RefusalReason) => void;
-  /** Only an operator can make the stream open. `what` follows its name in a sentence. */
+  /** Reports a failure that needs an operator. `what` is appended to the peer's name. */
   readonly onTrouble: (what: string) => void;
   /** Called once, after everything else, even after our own `close`. `why` is for the log. */
   readonly onEnd: (why: string) => void;
@@ -39,10 +39,10 @@ const MAX_PROBLEM_CHARS = 1_024;
 
 export class OutgoingStream {
   readonly #options: OutgoingStreamOptions;
-  /** undici reads from it as long as the socket takes more. It buffers one chunk at most. */
+  /** The request body. undici reads it while the socket has room. It buffers at most one chunk. */
   readonly #body = new Readable({ highWaterMark: 0, read: () => this.#onDrain() });
   readonly #abort: () => void;
-  /** If the status of the response is not 200. */
+  /** The response's status and body, set only if the status is not 200. */
   #refusal: { readonly status: number; problem: string } | undefined;
   #state: 'opening' | 'linked' | 'closing' | 'ended' = 'opening';
   #queue: Buffer[] = [];
@@ -87,7 +87,7 @@ export class OutgoingStream {
     return this.#isBackedUp;
   }
 
-  /** Takes a line in pieces. False: it was not accepted, and nothing of it is sent. */
+  /** Queues a line, given in pieces. Returns false if it was refused; then none of it is sent. */
   send(line: readonly Buffer[]): boolean {
     const { limits } = this.#options;
     if (this.#state !== 'linked' || this.#queue.length >= limits.queueMessages) return false;
@@ -151,7 +151,7 @@ export class OutgoingStream {
     this.#cancelTimer = timers.after(limits.keepAliveMs, () => {
       this.#silentPeriods += 1;
       if (this.#silentPeriods > limits.silentPeriods) return this.#end('the peer is silent');
-      // The queue may begin in the middle of a line.
+      // Send a keep-alive only if the queue is empty: it may start in the middle of a line.
       const isIdle = !this.#hasWrittenThisPeriod && !this.#socketFull && this.#queue.length === 0;
       if (isIdle) this.#write(EMPTY_LINE);
       this.#hasWrittenThisPeriod = false;

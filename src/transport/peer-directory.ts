@@ -18,7 +18,7 @@ import type { RefusalReason } from './refusal.ts';
 
 export interface Peer {
   readonly id: ReplicaId;
-  /** For example `http://127.0.0.1:7601`. */
+  /** The URL of the peer's port, for example `http://127.0.0.1:7601`. */
   readonly peerUrl: string;
 }
 
@@ -45,8 +45,8 @@ export class PeerDirectory {
   readonly #heardFrom = new Map<ReplicaId, Incarnation>();
 
   /**
-   * `isLost`: no member of the membership answers, so replicas that are not members may show a
-   * later one.
+   * `isLost` returns true when no known member responds. Non-members may then send us a newer
+   * membership.
    */
   constructor(
     self: Self,

@@ -23,20 +23,20 @@ import { type Envelope, macKey, olderMacKeys, verifyFrame } from './signed-frame
 import type { RefusalReason } from './refusal.ts';
 
 export interface PeerSecrets {
-  /** At least `MIN_SECRET_BYTES` long. May only be `undefined` on a loopback host. */
+  /** The cluster secret, at least `MIN_SECRET_BYTES` long. Optional only on a loopback host. */
   readonly secret: Buffer | undefined;
-  /** Accepted too. */
+  /** The previous secret, which is still accepted during a rotation. */
   readonly previousSecret?: Buffer | undefined;
-  /** Secrets before that one, which a peer may still use. */
+  /** Secrets older than `previousSecret`, which a peer may still use. */
   readonly olderSecrets?: readonly Buffer[];
 }
 
 export interface AcceptedKeys {
   readonly newest: KeyObject;
   readonly previous?: KeyObject | undefined;
-  /** Of the secrets before the previous one. */
+  /** Keys for the secrets older than the previous one. */
   readonly beforeThat?: readonly KeyObject[];
-  /** Other forms of all of these, which only replicas of older versions use. */
+  /** Variants of all these keys, as older versions of Synod derive them. */
   readonly older?: readonly KeyObject[];
 }
 
@@ -50,14 +50,14 @@ export function keysFor({ olderSecrets = [], previousSecret, secret }: PeerSecre
 }
 
 export class PeerKeys {
-  /** All that are accepted, the newest first. */
+  /** All accepted keys, newest first. */
   #accepted: readonly KeyObject[] = [];
   #newest: KeyObject;
   #previous: KeyObject | undefined;
-  /** `#previous` and those before it. */
+  /** The keys of the previous secret and of all older ones. */
   #outdated: readonly KeyObject[] = [];
   readonly #usedBy = new Map<ReplicaId, KeyObject>();
-  /** Peers that have answered each other's newest secret, so that this ends. */
+  /** Peers whose hello with the newest secret we have answered. Prevents an endless exchange. */
   readonly #answered = new Set<ReplicaId>();
 
   constructor(keys: AcceptedKeys) {
@@ -126,8 +126,8 @@ export class PeerKeys {
   }
 
   /**
-   * `isHello`: the peer says which secret it wants to use. Any other message may have been on its
-   * way since before the peer knew a newer one.
+   * Records the key that a peer signed with. Only a hello can switch back to an older key: any
+   * other message may have been in flight since before the peer learned the newer one.
    */
   noteUse(peer: ReplicaId, key: KeyObject, isHello: boolean): void {
     const used = this.#usedBy.get(peer);

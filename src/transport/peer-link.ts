@@ -1,7 +1,6 @@
 /**
- * Keeps a stream open to one peer. When the stream ends it is opened again, after a random delay
- * that starts small and doubles with each failure. The delay starts over once the peer has answered
- * for a while.
+ * Keeps a stream open to one peer, reconnecting with exponential backoff and jitter. The backoff
+ * resets once the link has stayed up for a while.
  */
 import type { Buffer } from 'node:buffer';
 import type { PeerMessage } from './messages/messages.ts';
@@ -40,7 +39,7 @@ export class PeerLink {
     return this.#stream?.isLinked ?? false;
   }
 
-  /** Call it before each message. True if an earlier copy of it may still be on its way. */
+  /** Whether an earlier copy of this message may still be in flight. Call it before each send. */
   isCarrying(message: PeerMessage): boolean {
     return this.#repeats.isRepeat(message) && this.#stream?.isBackedUp === true;
   }
@@ -49,7 +48,7 @@ export class PeerLink {
     return this.#stream?.send(line) ?? false;
   }
 
-  /** The peer is there: connects to it now instead of waiting any longer. */
+  /** Skips the backoff and reconnects now, because the peer is known to be up. */
   hurry(): void {
     if (this.#stream !== undefined || this.#closed !== undefined) return;
     this.#cancelTimer();

@@ -15,15 +15,15 @@ import { STREAM_TYPE } from './routes.ts';
 
 export interface ConnectOptions {
   readonly lookup: LookupFunction;
-  /** That of our own peer port: its certificate also proves who we are to the peer. */
+  /** Our own peer port's TLS settings. Its certificate is also our client certificate. */
   readonly tls?: PortTls | undefined;
 }
 
 export interface PeerRequest extends ConnectOptions {
   readonly body: Buffer | Readable;
-  /** A longer body of the response is an error. */
+  /** Maximum size of the response body. A larger one fails the request. */
   readonly maxResponseBytes?: number;
-  /** TCP has connected, and once more when TLS has. */
+  /** Called when TCP has connected, and again when the TLS handshake is done. */
   readonly onConnected?: () => void;
   readonly onStatus: (status: number) => void;
   readonly onData: (piece: Buffer) => void;
@@ -60,7 +60,7 @@ export function postToPeer(url: URL, request: PeerRequest): () => void {
   client.dispatch(
     { method: 'POST', path: url.pathname, headers: { 'content-type': STREAM_TYPE }, body },
     {
-      // undici tells its current kind of handler from the older one by this method.
+      // undici detects its newer handler interface by the presence of this method.
       onRequestStart: () => {},
       onResponseStart: (_, status) => status < 200 || report(() => onStatus(status)),
       onResponseData: (_, piece) => report(() => onData(piece)),
@@ -81,7 +81,7 @@ function openSocket(url: URL, { lookup, tls }: ConnectOptions): Socket {
   const options = { ...address, ...name, ...tls?.context };
   const socket = process.getBuiltinModule('node:tls').connect(options).setNoDelay();
   return socket.once('secureConnect', () => {
-    // The connection ends if the CA of the peer is removed.
+    // Track the peer's certificate, so that the connection is closed if its CA is removed.
     const certificate = socket.getPeerX509Certificate();
     if (options.ca !== tls?.context.ca)
       socket.destroy(new Error('the CAs changed during the handshake'));
@@ -89,14 +89,14 @@ function openSocket(url: URL, { lookup, tls }: ConnectOptions): Socket {
   });
 }
 
-/** For the log. undici calls a response that is cut off a violation of HTTP, without a code. */
+/** Describes an error for the log. undici reports truncation as an HTTP violation with no code. */
 export function failureText({ message }: Error): string {
   return message.includes('Invalid EOF state') ? 'connection closed' : message;
 }
 
 /**
- * Why requests to a peer fail for as long as nobody does something about it, to follow the name of
- * the peer; `undefined` if the error may pass by itself.
+ * Describes an error that persists until an operator fixes it, as a phrase to append to the peer's
+ * name. Returns `undefined` if the error may be transient.
  */
 export function lastingTrouble(error: NodeJS.ErrnoException): string | undefined {
   if (error.message.includes('WebAssembly')) {

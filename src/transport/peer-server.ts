@@ -74,11 +74,11 @@ export interface PeerServerOptions {
   readonly onReceived: (received: VerifiedMessage<StreamMessage>) => void;
   readonly onRefused: (reason: RefusalReason, from: RefusedSender) => void;
   readonly tls: PortTls | undefined;
-  /** A peer could not connect because of TLS. `why` follows its name in a sentence. */
+  /** Called when TLS keeps a peer from connecting. `why` is appended to the peer's name. */
   readonly onTlsRefused: (why: string, address: string) => void;
-  /** Any other connection that fails because of TLS. */
+  /** Called for TLS failures that `onTlsRefused` does not cover. */
   readonly onTlsFailure?: OnTlsFailure | undefined;
-  /** This limit has closed a connection. */
+  /** Called when a limit closes a connection. */
   readonly onLimit?: ((limit: 'peerConnections' | 'tlsHandshakes') => void) | undefined;
   readonly onLink: (sender: Sender) => void;
   readonly onLinkClosed: (sender: Sender) => void;
@@ -97,13 +97,13 @@ type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 export class PeerServer {
   readonly #options: PeerServerOptions;
   readonly #server: Server;
-  /** By path. */
+  /** Request handlers by URL path. */
   readonly #requestServers: ReadonlyMap<string | undefined, { readonly serve: Serve }>;
   readonly #strangers = new Set<Duplex>();
   readonly #streams = new Set<IncomingStream>();
-  /** The newest stream of each sender. Another incarnation under the same id displaces none. */
+  /** The newest stream of each sender, keyed by replica id and incarnation. */
   readonly #current = new Map<string, IncomingStream>();
-  /** The same for the streams of heartbeats (heartbeat-lane.ts). They open and end unreported. */
+  /** The newest heartbeat lane of each sender (heartbeat-lane.ts). Lanes cause no link events. */
   readonly #lanes = new Map<string, IncomingStream>();
   #closeTls = (): void => {};
   #isClosed = false;
@@ -178,14 +178,14 @@ export class PeerServer {
       server.once('error', reject);
       server.listen(port, host, () => {
         server.off('error', reject);
-        // For example, there was no file descriptor left for a connection. The next one may work.
+        // Accept errors, such as running out of file descriptors, may be transient.
         server.on('error', () => this.#options.counters.count('unavailable'));
         resolve(portOf(server.address()));
       });
     });
   }
 
-  /** Whether a frame has partly arrived on the peer's first stream. */
+  /** Whether a frame has partly arrived on the peer's main stream. */
   isReceiving(peer: ReplicaId): boolean {
     return [...this.#current.values()].some((it) => it.sender?.id === peer && it.isReceiving);
   }
@@ -299,7 +299,7 @@ export class PeerServer {
     this.#streams.add(stream);
   }
 
-  /** Once the sender's first stream has ended, a late heartbeat must not make it seem alive. */
+  /** Once the sender's main stream has ended, a late heartbeat must not make it seem alive. */
   #mayTakeLane({ body, frame }: VerifiedMessage<StreamMessage>): boolean {
     const sender = { id: frame.from, incarnation: frame.fromIncarnation };
     return isBeat(body) && this.#current.has(senderKey(sender));
@@ -339,10 +339,7 @@ export class PeerServer {
     sendProblem(response, reason);
   }
 
-  /**
-   * For connections without a response object, because the parser gave up before there was a
-   * request.
-   */
+  /** Writes a refusal straight to the socket, for when the parser produced no response object. */
   #refuseRaw(socket: Duplex, reason: RefusalReason): void {
     this.#options.counters.count(reason);
     socket.end(refusalText(reason), () => socket.destroy());
@@ -390,7 +387,7 @@ function judgeRequest(request: IncomingMessage): RefusalReason | undefined {
     return 'badRequest';
   }
   const { headers } = request;
-  // Without a secret, a web page could pose as a peer. No name of this port is meant for browsers.
+  // Refuse browsers under any host name: without a secret, a web page could pose as a peer.
   if (isFromBrowser(headers)) return 'fromBrowser';
   const encoding = headers['transfer-encoding'];
   if (encoding !== undefined && encoding.toLowerCase() !== 'chunked') return 'badRequest';

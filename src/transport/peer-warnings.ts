@@ -14,15 +14,15 @@ export interface PeerWarning {
 
 /** A warning is over after this time without a new occurrence. Peers try again every second. */
 export const QUIET_MS = 10_000;
-/** A lasting warning is repeated after this many such periods. */
+/** A persistent warning is repeated after this many `QUIET_MS` periods. */
 const AGAIN_AFTER = 90;
-/** Limited, because anybody who reaches the peer port can cause one for each address they have. */
+/** Maximum active warnings. Anyone who reaches the peer port can cause one per source address. */
 const MAX_WARNINGS = 32;
 
 export class PeerWarnings {
   readonly #timers: Timers;
   readonly #report: (news: PeerWarning) => void;
-  /** By text. */
+  /** Active warnings, keyed by their message. */
   readonly #lasting = new Map<string, { isSeen: boolean; cancelTimer: () => void }>();
 
   constructor(timers: Timers, report: (news: PeerWarning) => void) {
@@ -35,15 +35,15 @@ export class PeerWarnings {
   }
 
   /**
-   * `who` is `replica 3 at ADDRESS`, or as much as is known. Reasons that pass by themselves cause
-   * no warning.
+   * Warns about a refusal, unless its reason is transient. `who` is `replica 3 at ADDRESS`, or as
+   * much of that as is known.
    */
   note(who: string, reason: RefusalReason): void {
     const what = WHAT[reason];
     if (what !== undefined) this.say(who, what);
   }
 
-  /** `what` follows `who` in a sentence, and says what to do. */
+  /** Raises or refreshes the warning "`who` `what`". `what` should include the remedy. */
   say(who: string, what: string): void {
     const text = `${who} ${what}`;
     const lasting = this.#lasting.get(text);

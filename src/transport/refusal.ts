@@ -40,7 +40,7 @@ export class RefusalCounters {
     this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + 1);
   }
 
-  /** Contains only reasons that have occurred. */
+  /** Refusal counts by reason. Reasons that never occurred are omitted. */
   read(): Readonly<Partial<Record<RefusalReason, number>>> {
     return Object.fromEntries(this.#counts);
   }
@@ -51,7 +51,7 @@ export function problemText(reason: RefusalReason): string {
   return JSON.stringify({ status: REFUSAL_STATUS[reason], reason });
 }
 
-/** Also closes the connection: whatever else arrives on it is not worth reading. */
+/** Sends a refusal and closes the connection, since nothing more on it is worth reading. */
 export function sendProblem(response: ServerResponse, reason: RefusalReason): void {
   if (response.headersSent) {
     response.destroy();

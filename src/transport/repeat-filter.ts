@@ -1,6 +1,6 @@
 /**
- * Recognizes the long messages that the core sends again for lack of a response. While a slow link
- * still carries the first copy, another one only delays what follows, which is then repeated too.
+ * Detects the core's retransmissions of large messages. While a slow link still carries the first
+ * copy, a second one only delays later messages, which are then retransmitted too.
  */
 import { isSame } from '../paxos/ballot.ts';
 import type { Accept } from '../paxos/messages.ts';
@@ -10,7 +10,7 @@ export class RepeatFilter {
   #highestAccept: Pick<Accept, 'ballot' | 'epoch' | 'slot'> | undefined;
   #promise = { name: '', parts: new Set<number>() };
 
-  /** Call it for each message to one peer. */
+  /** Whether the message is a retransmission. Call it for every message sent to the peer. */
   isRepeat(message: PeerMessage): boolean {
     if (message.type === 'accept') {
       const { ballot, epoch, slot } = message;

@@ -18,7 +18,7 @@ import type { RequestKind } from './messages/request-kind.ts';
 import type { RefusalCounters } from './refusal.ts';
 import { SilenceTimer, type Timers } from './timers.ts';
 
-/** To verify and to parse a longer response would be too much for one turn of the event loop. */
+/** A response larger than this is verified and parsed in separate turns of the event loop. */
 const LONG_RESPONSE_BYTES = 2 * 1024 * 1024;
 
 export interface RequestClientOptions extends ConnectOptions {
@@ -39,7 +39,7 @@ interface OpenStream {
 export class RequestClient<Request, Response> {
   readonly #kind: RequestKind<Request, Response>;
   readonly #options: RequestClientOptions;
-  /** Stops each request in progress. */
+  /** One abort function for each request in progress. */
   readonly #inProgress = new Set<() => void>();
   /** The stream that is reading ahead, and the encoded request whose response it has next. */
   #ahead: { readonly stream: OpenStream; readonly request: string } | undefined;
@@ -82,7 +82,7 @@ export class RequestClient<Request, Response> {
       onStatus: (status) => status === 200 || finish(),
       onData: (piece) => {
         pieces.push(piece);
-        // The other kinds have short responses, for which a client waits with a deadline.
+        // Only catch-ups extend the timeout. Other responses are short and have a client waiting.
         if (stream !== undefined) silence.restart();
         if (lineOf(piece) === undefined && onProgress?.() === false) stop();
       },
@@ -114,7 +114,7 @@ export class RequestClient<Request, Response> {
     }, onProgress);
   }
 
-  /** The stream whose next frame is the response to this request. Closes one that has another. */
+  /** Returns the read-ahead stream if its next frame matches this request. Otherwise closes it. */
   #continued(peer: Peer, wanted: Request): OpenStream | undefined {
     const { request, stream } = this.#ahead ?? {};
     this.#ahead = undefined;

@@ -38,7 +38,7 @@ interface Admitted<Request> {
 }
 
 const HEADERS = { 'content-type': STREAM_TYPE, 'cache-control': 'no-store', connection: 'close' };
-/** A single response is written in pieces of this size, each of which shows that the peer reads. */
+/** Responses are written in pieces of this size. Each completed write resets the idle timeout. */
 const PIECE_BYTES = 32 * 1024;
 const CREDIT = /^\d{1,15}$/;
 
@@ -90,7 +90,7 @@ export class RequestServer<Request, Response> {
     });
   }
 
-  /** The peer closes the connection. A close from here could discard frames that are on their way. */
+  /** Serves a fetch stream. The peer closes it: closing here could discard frames in flight. */
   #serveStream(request: IncomingMessage, response: ServerResponse, silence: SilenceTimer): void {
     const { limits, onCredit } = this.#options;
     const splitter = new LineSplitter();
@@ -116,9 +116,9 @@ export class RequestServer<Request, Response> {
     request.on('end', () => this.#refuse(response, 'badFrame'));
   }
 
-  /** Returns the function that takes credit. Whatever the credit, only one frame is in memory. */
+  /** Returns a callback that grants credit. At most one frame is in memory, whatever the credit. */
   #streamTo(response: ServerResponse, admitted: Admitted<Request>): (credit: number) => void {
-    /** `undefined` while a frame is being read or written, and after the last one. */
+    /** The next request to serve. `undefined` while one is in progress, and after the last. */
     let next: Request | undefined = admitted.request;
     let [sent, credit] = [0, 0];
     const sendNext = (): void => {
@@ -141,7 +141,7 @@ export class RequestServer<Request, Response> {
     };
   }
 
-  /** Returns `undefined` if it has refused the request. */
+  /** Verifies and admits a request. On failure, sends the refusal and returns `undefined`. */
   #admit(response: ServerResponse, line: Buffer | undefined): Admitted<Request> | undefined {
     const { limits, onKnown, signer } = this.#options;
     if (line === undefined) return this.#refuse(response, 'badFrame');

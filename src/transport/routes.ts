@@ -11,9 +11,9 @@ export const ETCD_URL_PATH = '/paxos/v1/etcd-url';
 export const MIGRATION_CAPACITY_PATH = '/paxos/v1/move-room';
 export const REPORT_PATH = '/paxos/v1/report';
 
-/** One frame per line. */
+/** Content type of peer traffic: one frame per line. */
 export const STREAM_TYPE = 'application/x-ndjson';
-/** Explains a refusal (RFC 9457). */
+/** Content type of a refusal's body (RFC 9457). */
 export const PROBLEM_TYPE = 'application/problem+json';
 
 /**

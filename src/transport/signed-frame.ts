@@ -41,28 +41,28 @@ const WIRE_VERSION = 5;
 export const MIN_SECRET_BYTES = 16;
 
 export interface FrameHeader {
-  /** Empty while the sender has no genesis. */
+  /** The cluster id. Empty while the sender has no genesis. */
   readonly cluster: string;
   readonly from: ReplicaId;
   readonly fromIncarnation: Incarnation;
   readonly to: ReplicaId;
-  /** Empty while the sender does not know it. */
+  /** The receiver's incarnation. Empty while the sender does not know it. */
   readonly toIncarnation: Incarnation;
   readonly knownWrites: KnownWrites;
 }
 
 export interface Envelope extends FrameHeader {
-  /** Not validated yet. */
+  /** The parsed JSON body, not yet validated. */
   readonly body: unknown;
 }
 
 const MAC_START = '{"mac":"';
 const MAC_CHARS = 64;
 const FRAME_START = '","frame":';
-/** As long as `FRAME_START`. */
+/** Must be as long as `FRAME_START`, so that `SIGNED_AT` holds for both frame formats. */
 const BODY_MAC_START = '","gmac":"';
 const BODY_START = ',"body":';
-/** Where the bytes begin that `mac` covers. */
+/** Offset of the first byte that `mac` covers. */
 const SIGNED_AT = MAC_START.length + MAC_CHARS + FRAME_START.length;
 const NEWLINE = 0x0a;
 const CLOSING_BRACE = 0x7d;
@@ -110,7 +110,7 @@ export function signFrame(key: KeyObject, header: FrameHeader, body: Buffer): Bu
   return line;
 }
 
-/** The line in pieces, so that all peers share the body. `bodyMac` was made with the same key. */
+/** Returns the line in pieces, so all peers share one body. `bodyMac` must use the same key. */
 export function signLongFrame(
   key: KeyObject,
   header: FrameHeader,
@@ -130,10 +130,10 @@ function headOf(header: FrameHeader): string {
   );
 }
 
-/** The most that a frame adds to the length of its body, whatever its header. */
+/** Maximum bytes that framing adds to a body, for any header. */
 export const MAX_FRAMING_BYTES = 512;
 
-/** `line` comes without its line break. `bodyMacs` remembers keys from one line to the next. */
+/** Verifies and parses a line, given without its line break. `bodyMacs` caches derived keys. */
 export function verifyFrame(
   key: KeyObject,
   line: Buffer,
@@ -205,7 +205,7 @@ function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
   }
 }
 
-/** Checked first, because a frame of another version may have other fields. */
+/** The version is checked first, because a frame of another version may have other fields. */
 function hasOurVersion(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || !('version' in value)) {
     return refuse('no version');

@@ -17,11 +17,11 @@ export interface WriteTrace {
   readonly proposedUs: number;
   /** The leader's own write of the slot. Absent while it is not durable. */
   readonly sync?: { readonly startedUs: number; readonly durableUs: number };
-  /** In the order in which the leader heard of them. */
+  /** The acceptors' votes, in the order in which the leader received them. */
   readonly accepted: readonly AcceptedTrace[];
   /**
-   * When a quorum had accepted it. Absent if it has not yet, or if the leader learned of it in
-   * another way.
+   * When a quorum had accepted the slot. Absent if none has yet, or if the leader learned in
+   * another way that the slot was chosen.
    */
   readonly chosenUs?: number;
   readonly appliedUs?: number;
@@ -33,16 +33,16 @@ export interface AcceptedTrace {
   readonly id: ReplicaId;
   readonly atUs: number;
   /**
-   * How much of this time the acceptor spent between receiving the `accept` and its own durable
-   * write, by its own clock. Absent if it did not say.
+   * The part of `atUs` that the acceptor spent between receiving the `accept` and making it
+   * durable, by its own clock. Absent if the acceptor did not report it.
    */
   readonly heldUs?: number;
 }
 
 export interface ForwardedTrace {
   readonly by: ReplicaId;
-  /** Before the command was sent to the leader. */
+  /** How long the command waited before it was sent to the leader. */
   readonly waitedUs: number;
-  /** From then until the answer arrived. */
+  /** Time from sending the command to the leader until its answer arrived. */
   readonly roundTripUs: number;
 }

@@ -3,7 +3,7 @@ import { InvalidArgumentError } from 'commander';
 
 type Parser<Value> = (text: string) => Value;
 
-/** Both are inclusive. */
+/** A numeric range. Both bounds are inclusive. */
 interface Range {
   readonly min?: number;
   readonly max?: number;
@@ -40,7 +40,7 @@ export function oneOf<const Value extends string | number>(
   };
 }
 
-/** Values separated by commas. */
+/** Returns a parser for comma-separated values. */
 export function listOf<Value>(parse: Parser<Value>): Parser<readonly Value[]> {
   return (text) => text.split(',').map((one) => parse(one.trim()));
 }

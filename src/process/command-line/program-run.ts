@@ -9,23 +9,23 @@ import { onTerminal } from '../terminal-text.ts';
 import { StrictCommand } from './strict-command.ts';
 import { commanderWords, readCommandLine } from './word-reader.ts';
 
-/** Returns the exit status, unless it is 0 or set already. */
+/** A program's main function. Returns the exit status, or nothing if it is 0 or already set. */
 type Work = () => Promise<number | void> | number | void;
 
-/** A program of its own. `typed` is how people call it, and `epilogue` ends its help. */
+/** Creates a standalone command. `typed` is how users invoke it; `epilogue` ends its help. */
 export function scriptCommand(typed: string, description: string, epilogue: string): StrictCommand {
   const command = new StrictCommand(typed).standalone();
   return command.description(description).addHelpText('after', `\n${epilogue}`);
 }
 
-/** Throws `UsageError`. If help is wanted, prints it and throws what `runProgram` expects. */
+/** Parses arguments or throws `UsageError`. For `--help`, prints it and throws to `runProgram`. */
 export function parseCommandLine(script: StrictCommand, words: readonly string[]): StrictCommand {
   const line = readCommandLine(script, words);
   if (line.wantsHelp) line.command.help();
   return script.parse(commanderWords(line), { from: 'user' });
 }
 
-/** `name` begins the message of a failure. A tool for developers `showsBugs` with their stack. */
+/** Runs a program, prefixing errors with `name`. `showsBugs` rethrows unexpected errors. */
 export async function runProgram(
   name: string,
   work: Work,

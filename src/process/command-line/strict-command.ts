@@ -5,12 +5,12 @@ import { UsageError } from '../exit-status.ts';
 
 /** The words of a command line, sorted by their meaning. */
 export interface Words {
-  /** Each is one word: `--ttl=30s`. */
+  /** The options, each normalized to one word such as `--ttl=30s`. */
   readonly options: readonly string[];
   readonly args: readonly string[];
   /** What `lock`, `elect` or `watch` should run; otherwise empty. */
   readonly program: readonly string[];
-  /** Of a command that takes settings; otherwise empty. Each is one word, like an option. */
+  /** Replica settings, one word each like the options. Empty unless the command takes settings. */
   readonly settings: readonly string[];
 }
 
@@ -18,13 +18,13 @@ export class StrictOption extends Option {
   isRepeatable = false;
   mayBeEmpty = false;
 
-  /** It may be given several times. Its value is a list, unless it gets another parser. */
+  /** Lets the option be given several times. Its value is a list unless the parser is replaced. */
   repeatable(): this {
     this.isRepeatable = true;
     return this.argParser((value, earlier?: readonly string[]) => [...(earlier ?? []), value]);
   }
 
-  /** For any other option, an empty value is a variable of the shell that was not set. */
+  /** Allows an empty value, which is otherwise refused as a likely unset shell variable. */
   allowEmpty(): this {
     this.mayBeEmpty = true;
     return this;
@@ -36,15 +36,15 @@ export class StrictCommand extends Command {
   declare readonly options: readonly StrictOption[];
   declare parent: StrictCommand | null;
 
-  /** What it was called with. */
+  /** The words that this command was invoked with. */
   words: Words = { options: [], args: [], program: [], settings: [] };
   isStandalone = false;
   takesSettings = false;
-  /** What to say to somebody who types one of these unknown words after this command. */
+  /** Hints to print for particular unknown options or subcommands, keyed by the word. */
   readonly advice = new Map<string, string>();
-  /** The lines that end its help. */
+  /** Example lines at the end of the command's help. */
   examples: readonly string[] = [];
-  /** Adds what only help and completion need, if that takes long to load. */
+  /** Lazily loads slow details that only help and completion need. */
   loadDetails: (() => Promise<void>) | undefined;
 
   constructor(name?: string) {
@@ -53,21 +53,21 @@ export class StrictCommand extends Command {
   }
 
   /**
-   * A program in its own right. It takes no options of the commands above it, and its subcommands
-   * take its own.
+   * Marks the command as a separate program: it inherits no options from its parents, and its
+   * subcommands inherit its options.
    */
   standalone(): this {
     this.isStandalone = true;
     return this;
   }
 
-  /** Options that it does not have are settings of a replica, which `src/config` checks. */
+  /** Treats unknown options as replica settings, which `src/config` validates. */
   withSettings(): this {
     this.takesSettings = true;
     return this;
   }
 
-  /** The command whose options this one takes beside its own. */
+  /** The command whose options this one inherits: the nearest standalone command, or the root. */
   get scope(): StrictCommand {
     return this.isStandalone || this.parent === null ? this : this.parent.scope;
   }
@@ -76,30 +76,30 @@ export class StrictCommand extends Command {
     return this.scope === this ? this.options : [...this.options, ...this.scope.options];
   }
 
-  /** Its name and those of the commands above it, without the first: `['leader', 'transfer']`. */
+  /** The command's path below the root command, such as `['leader', 'transfer']`. */
   get path(): readonly string[] {
     return this.parent === null ? [] : [...this.parent.path, this.name()];
   }
 
-  /** As it is typed: `synod leader transfer`. */
+  /** The command as users type it, such as `synod leader transfer`. */
   get fullName(): string {
     return this.parent === null ? this.name() : `${this.parent.fullName} ${this.name()}`;
   }
 
-  /** The settings that it was called with, as `loadConfig` takes them. */
+  /** The settings given to this command, in the form that `loadConfig` takes. */
   get settingSources(): ConfigSources {
     const otherFlags = this.options.map(({ long = '' }) => long);
     return { argv: this.words.settings, env: process.env, otherFlags };
   }
 
-  /** Refuses the first typed option that is unused. `when`: `with --list`. */
+  /** Refuses the first given option that has no effect. `when` is a phrase like `with --list`. */
   refuseUnused(isUnused: (name: string) => boolean, when: string): void {
     const typed = this.words.options.map((word) => word.replace(/^--|=.*/gs, ''));
     const name = typed.find(isUnused);
     if (name !== undefined) this.error(`--${name} has no effect ${when}`);
   }
 
-  /** commander reports every mistake here. Whoever runs the program prints it. */
+  /** Throws each of commander's errors as a `UsageError`, for the program's runner to print. */
   override error(message: string, advice?: string | object): never {
     const hints = typeof advice === 'string' ? [advice] : [];
     throw new UsageError(
@@ -110,7 +110,7 @@ export class StrictCommand extends Command {
     );
   }
 
-  /** For a mistake that the command's own code has found. Other errors are thrown as they are. */
+  /** Rethrows a command's own `UsageError` with the usage line, and other errors unchanged. */
   throwWithUsage(error: unknown): never {
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(error.message, ...error.hints, this.#usageLine, this.#more);
@@ -124,7 +124,7 @@ export class StrictCommand extends Command {
     return `("${this.fullName} --help" says more)`;
   }
 
-  /** Without the common options, which would push the error off the screen. */
+  /** Brief help for an error. Omits the global options, which would push the error off screen. */
   #shortHelp(): readonly string[] {
     if (this.examples.length === 0) return [];
     const rows = [

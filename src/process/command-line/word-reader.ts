@@ -16,14 +16,14 @@ const PROGRAM = 'command';
 const HELP = ['-h', '--help'];
 const NEGATIVE = /^-(\d+|\d*\.\d+)(e[+-]?\d+)?$/;
 
-/** Throws `UsageError`. The command that is called gets its `words`. */
+/** Parses a command line and sets `words` on the invoked command. Throws `UsageError`. */
 export function readCommandLine(root: StrictCommand, words: readonly string[]): CommandLine {
   const line = new WordReader(root, words).read();
   line.command.words = line;
   return line;
 }
 
-/** From these, commander checks and converts the values, and calls the action. */
+/** Builds the unambiguous argv from which commander parses the values and calls the action. */
 export function commanderWords({ args, command, options }: CommandLine): readonly string[] {
   return [...command.path, ...options, '--', ...args];
 }
@@ -54,7 +54,7 @@ class WordReader {
     const options = [...this.#given].flatMap(([{ long = '', required }, values]) =>
       required ? values.map((value) => `${long}=${value}`) : [long],
     );
-    // Status 0 would tell a script that its value `-h` was written.
+    // Fail if `-h` may be meant as a value: status 0 would tell a script that it was written.
     const mayBeValue = args.length > 0 && !command.scope.isStandalone;
     if (mayBeValue && (this.#wantsHelp || options.includes('--version'))) {
       if (this.#wantsHelp) command.outputHelp();
@@ -78,7 +78,7 @@ class WordReader {
     return this.#command.registeredArguments.at(-1)?.name() === PROGRAM;
   }
 
-  /** Without the program. */
+  /** Maximum positional arguments, not counting the program to run. */
   get #mostArguments(): number {
     const { registeredArguments: all } = this.#command;
     if (this.#runsProgram) return all.length - 1;
@@ -101,7 +101,7 @@ class WordReader {
     this.#isAfterDashes = true;
     if (!this.#runsProgram || lacksName) return;
     this.#program = this.#left.splice(0);
-    // In a script, this is a variable that was empty.
+    // In a script, a missing command after `--` usually comes from an empty variable.
     if (this.#program.length === 0) this.#refuse('the command after -- is missing');
   }
 
@@ -126,14 +126,14 @@ class WordReader {
     }
   }
 
-  /** Every setting has a value. */
+  /** Reads a replica setting. Every setting takes a value, after `=` or in the next word. */
   #readSetting(word: string): void {
     const [next = '--'] = this.#left;
     const isWhole = word.includes('=') || next.startsWith('--') || HELP.includes(next);
     this.#settings.push(isWhole ? word : `${word}=${this.#left.shift()}`);
   }
 
-  /** Such as `-l0`. Only the command's own options can be joined. */
+  /** Reads combined short options such as `-l0`. Inherited options cannot be combined. */
   #readLetters(word: string): void {
     for (const letter of word.slice(1)) {
       const option = this.#command.options.find(({ short }) => short === `-${letter}`);
@@ -146,7 +146,7 @@ class WordReader {
     }
   }
 
-  /** An empty variable of the shell must not turn the next option into the value. */
+  /** Reads an option's value. An empty shell variable must not make the next option the value. */
   #valueOf(flag: string): string {
     const value = this.#left.shift();
     if (value === undefined || value === '--') this.#refuse(`${flag} needs a value`);
@@ -201,7 +201,7 @@ class WordReader {
     this.#command = inner;
   }
 
-  /** Without `--`. etcdctl would keep an option that follows, and Consul would pass it on. */
+  /** Reads a program without `--`. Later flags are ambiguous: etcdctl keeps them, unlike Consul. */
   #readProgram(first: string): void {
     if (first === '--') return this.#readDashes();
     const rest = this.#left.splice(0);

@@ -11,7 +11,7 @@ import { type RequestKind, requestParser, responseParser } from './request-kind.
 import { COUNT, integerIn, listOf, POSITIVE, variant } from './value-schemas.ts';
 
 const TYPE = 'fetchChosen';
-/** The most that a request may ask for. The response may contain less. */
+/** Upper bound on a catch-up request's `maxBytes`. The response may contain less. */
 const MAX_FETCH_BYTES = 1024 ** 3;
 
 const REQUEST = z.strictObject({
@@ -48,7 +48,7 @@ export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: 
   return asciiOf([`${head},"proposals":[`, ...pieces, ']}']);
 }
 
-/** `nonce` and `from` belong to the request. */
+/** Parses a catch-up response and checks it against the request's `nonce` and `from` slot. */
 export function parseChosen(value: unknown, nonce: string, from: number): ChosenResponse {
   const response = parseResponse(value, nonce);
   if (response.type === 'trimmed') {

@@ -37,7 +37,7 @@ export function parseItem(value: unknown): Item {
   };
 }
 
-/** In the form of kv/lifetime.ts. */
+/** Parses an item's lifetime, whose JSON has the same shape as the type in kv/lifetime.ts. */
 function parseLifetime(value: unknown): { readonly lifetime: Lifetime } {
   const type = typeOf(value);
   if (type === 'lease') {

@@ -1,5 +1,5 @@
 /**
- * Checks by hand for what every write sends between replicas: the frame, and `accept`, `accepted`,
+ * Hand-written validators for the messages on the write path: the frame, and `accept`, `accepted`,
  * `heartbeat`, `forward` and `forwarded`. Other messages have zod schemas (value-schemas.ts).
  *
  * The checks are exact: anything not described is refused. Each returns the value with its type, or
@@ -95,8 +95,8 @@ export function list<T>(value: unknown, max: number, parse: (item: unknown) => T
 }
 
 /**
- * Long bytes are converted to and from base64 in slices of this size. Their whole text would be a
- * string in new memory, which is slow to get. A multiple of 3, so that only the last has padding.
+ * Slice size for base64 conversion of large buffers, because one huge string is slow to allocate.
+ * It is a multiple of 3, so that only the last slice has padding.
  */
 export const BASE64_SLICE_BYTES = 48 * 1024;
 

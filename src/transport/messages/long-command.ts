@@ -7,9 +7,9 @@
 import { Buffer } from 'node:buffer';
 import { BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';
 
-/** Shorter frames are not worth it. */
+/** Minimum frame size at which this fast path pays off. */
 const MIN_FRAME_BYTES = 4_096;
-/** The most that comes before and after the command. */
+/** Maximum length of the JSON before and after the command. */
 const MAX_START_BYTES = 640;
 const MAX_END_BYTES = 48;
 const SLICE_LETTERS = base64Length(BASE64_SLICE_BYTES);
@@ -19,14 +19,14 @@ const DIGITS = '"([0-9a-f]*)"';
 
 const BALLOT = `"ballot":\\{"round":${NUMBER},"leader":${NUMBER}\\}`;
 
-/** Numbers and hexadecimal digits only, so there is no second way to read the text. */
+/** Matches a frame's envelope. Only numbers and hex digits are allowed, so it is unambiguous. */
 const ENVELOPE = new RegExp(
   `^\\{"version":${NUMBER},"cluster":${DIGITS},"from":${NUMBER},"fromIncarnation":${DIGITS},` +
     `"to":${NUMBER},"toIncarnation":${DIGITS},"sequence":${NUMBER},"witnessed":${NUMBER},"body":`,
 );
 
 interface Shape {
-  /** The text before and after the command. */
+  /** Patterns for the JSON before and after the command. */
   readonly start: RegExp;
   readonly end: RegExp;
   readonly bodyOf: (start: RegExpExecArray, bytes: Buffer, last: number) => object;
@@ -58,7 +58,7 @@ const FORWARD: Shape = {
 const CATCH_UP = /^\{"type":"(chosenSlots|snapshotChunk)"/;
 const CLOSING_BRACE = 0x7d;
 
-/** `undefined` for any other frame, which may still be valid. */
+/** Fast path for a long command. Returns `undefined` for other frames, which may be valid too. */
 export function parseLongCommand(frame: Buffer): unknown {
   if (frame.length < MIN_FRAME_BYTES) return undefined;
   const envelope = ENVELOPE.exec(frame.toString('latin1', 0, MAX_START_BYTES));
@@ -119,9 +119,9 @@ function frameOf(envelope: RegExpExecArray, body: unknown): object {
 }
 
 /**
- * `undefined` unless the text is the canonical base64 of some bytes. Node skips characters that are
- * not base64, so the result is then too short. It accepts two more letters, and it ignores spare
- * bits at the end.
+ * Decodes canonical base64, or returns `undefined`. Node's decoder is lenient in three ways, all
+ * checked here: it skips invalid characters (so the result is too short), accepts `-` and `_`, and
+ * ignores spare bits at the end.
  */
 function decodeBase64(text: Buffer): Buffer | undefined {
   if (text.length % 4 !== 0 || text.includes('-') || text.includes('_')) return undefined;

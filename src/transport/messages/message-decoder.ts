@@ -14,7 +14,7 @@ import { parseOutcome } from './outcome-json.ts';
 import { belongsTo, parseCommand, parseUsedBallot } from './proposal-json.ts';
 import { parseWith } from './value-schemas.ts';
 
-/** Throws `Malformed`. */
+/** Validates a stream message. Throws `Malformed` if it is invalid. */
 export function parseMessage(value: unknown): StreamMessage {
   switch (typeOf(value)) {
     case 'accept':

@@ -48,14 +48,14 @@ export function encodeMessage(message: StreamMessage): string {
   }
 }
 
-/** The same text in UTF-8. */
+/** Like `encodeMessage`, but returns UTF-8 bytes. */
 export function encodeBody(message: StreamMessage): Buffer {
   if (message.type === 'forward') return asciiOf(forwardPieces(message));
   const isBatch = message.type === 'accept' && message.command.type === 'batch';
   return isBatch ? asciiOf(acceptPieces(message)) : Buffer.from(encodeMessage(message));
 }
 
-/** To join long strings first would copy them twice more. */
+/** Writes the pieces straight into one buffer. Joining them first would cost two more copies. */
 export function asciiOf(pieces: readonly Piece[]): Buffer {
   const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + lengthOf(piece), 0));
   let at = 0;

@@ -83,7 +83,7 @@ export const MESSAGE = z.discriminatedUnion('type', [
   variant('genesisRefused', { clusterId: HEX_128, reason: REASON }),
 ]);
 
-/** Slots ascend, so none comes twice, and none was accepted in a ballot above the promised one. */
+/** Checks a promise: slots strictly ascend, and no accepted ballot exceeds the promised one. */
 function isConsistent({ accepted, ballot, epoch, part, parts }: PromiseMessage): boolean {
   return (
     part < parts &&
@@ -102,7 +102,7 @@ const ACCEPTED_TRACE = z.strictObject({
   heldUs: COUNT.exactOptional(),
 });
 
-/** In a `forwarded`, if the client asked for it. */
+/** The write trace in a `forwarded` message, present if the client asked for one. */
 export const WRITE_TRACE = z.strictObject({
   slot: POSITIVE,
   ...IN_BALLOT,

@@ -28,16 +28,13 @@ import type { WriteTrace } from '../write-trace.ts';
 export interface Forward {
   readonly type: 'forward';
   readonly id: CommandId;
-  /**
-   * The ballot of the leader that it is meant for. No other leader accepts it, nor the same one in
-   * another ballot.
-   */
+  /** The intended leader's ballot. Any other leader, or that one in another ballot, refuses. */
   readonly ballot: Ballot;
-  /** The epoch of that ballot. From level 4 on. */
+  /** The epoch of `ballot`. Sent from cluster level 4 on. */
   readonly epoch?: Epoch;
-  /** Encoded by `encodeCommand` of kv. */
+  /** The client's command, encoded by `encodeCommand` in `kv`. */
   readonly command: Uint8Array;
-  /** How long the client still waits. Sent as whole milliseconds. */
+  /** Time left until the client's deadline. Sent as whole milliseconds. */
   readonly remainingMs: number;
   /** The client asked for a trace. */
   readonly trace?: true;
@@ -52,12 +49,12 @@ export interface Forwarded {
   readonly type: 'forwarded';
   readonly id: CommandId;
   readonly outcome: ForwardedOutcome;
-  /** The attempt that is refused, from level 4 on. All attempts of a command have the same id. */
+  /** Identifies the refused attempt, since all attempts share one id. Sent from level 4 on. */
   readonly stamp?: { readonly epoch: Epoch; readonly ballot: Ballot };
   readonly trace?: WriteTrace;
 }
 
-/** Sent once, and so is its answer. If either is lost, the trace has a gap. */
+/** Asks acceptors to time a slot. Neither it nor its reply is resent, so a loss leaves a gap. */
 export interface Trace {
   readonly type: 'trace';
   readonly ballot: Ballot;
@@ -68,7 +65,7 @@ export interface Traced {
   readonly type: 'traced';
   readonly ballot: Ballot;
   readonly slot: Slot;
-  /** From receiving the `accept` to the durable write that `accepted` depends on. */
+  /** Time from receiving the `accept` until the write that `accepted` depends on was durable. */
   readonly heldUs: number;
 }
 
@@ -92,7 +89,7 @@ export interface GenesisStored {
   readonly clusterId: string;
 }
 
-/** The sender has another genesis, of this cluster. */
+/** Refuses a genesis or an introduction. `clusterId` is from the sender's genesis, if any. */
 export interface GenesisRefused {
   readonly type: 'genesisRefused';
   readonly clusterId: string;
@@ -129,8 +126,8 @@ export function isBootstrap(message: PeerMessage): message is BootstrapMessage {
 }
 
 /**
- * Includes membership requests, because a suspect may only know an old membership whose members
- * have rejoined in other incarnations since.
+ * Message types that need not name the receiver's incarnation. Membership requests are included: a
+ * suspect may know only an old membership whose members have since rejoined as new incarnations.
  */
 const FOR_ANY_INCARNATION: ReadonlySet<string> = new Set(['hello', 'introduce', 'probe', 'order']);
 
@@ -140,7 +137,7 @@ export function isForAnyIncarnation(type: string): boolean {
 }
 
 /**
- * Asks a replica that is to become a member who it is, so it is allowed between strangers. It
- * changes nothing.
+ * A probe asks a prospective member for its identity, so it is allowed between replicas that do not
+ * know each other. It has no side effects.
  */
 export const PROBE_TYPE = 'probe';

@@ -24,15 +24,15 @@ const ROOM = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
 
 export interface MigrationCapacity {
   readonly room: z.infer<typeof ROOM>;
-  /** `null` if the member has not counted its keys, or has moved already. */
+  /** What the migration needs. `null` if the keys are not counted yet, or it is already done. */
   readonly needs: z.infer<typeof ROOM> | null;
-  /** Size of its state on the disk when it started. */
+  /** Size of the member's state on disk when it started. */
   readonly stateBytes: number;
 }
 
 const NO_FIELDS = z.strictObject({}).transform(() => undefined);
 
-/** Who a replica is that is to become a member. Allowed between replicas of any cluster or none. */
+/** Asks a prospective member for its identity. Allowed between replicas of any cluster or none. */
 export const PROBE = question<Probed>(
   PROBE_PATH,
   PROBE_TYPE,
@@ -45,14 +45,14 @@ export const PROBE = question<Probed>(
   }).transform(withoutType),
 );
 
-/** Where the etcd port of a member is. Versions before cluster level 3 do not have this route. */
+/** Asks a member for its etcd URL. Versions before cluster level 3 lack this route. */
 export const ETCD_URL = question<EtcdUrl>(
   ETCD_URL_PATH,
   'etcdUrl',
   variant('etcdUrl', { url: CLIENT_URL.nullable() }).transform(withoutType),
 );
 
-/** Whether a member can move its state to the engine. Versions before level 4 lack this route. */
+/** Asks if a member has capacity to migrate to the engine. Versions before level 4 lack it. */
 export const MIGRATION_CAPACITY = question<MigrationCapacity>(
   MIGRATION_CAPACITY_PATH,
   'moveRoom',
@@ -61,7 +61,7 @@ export const MIGRATION_CAPACITY = question<MigrationCapacity>(
   ),
 );
 
-/** The figures, traffic and events of a member. Versions before 0.4.0 lack this route. */
+/** Asks a member for its statistics, traffic and events. Versions before 0.4.0 lack this route. */
 export const OWN_REPORT = question<Report>(
   REPORT_PATH,
   'report',

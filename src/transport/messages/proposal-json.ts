@@ -16,7 +16,7 @@ export function ballotText(ballot: Ballot): string {
   return `{"round":${ballot.round},"leader":${ballot.leader}}`;
 }
 
-/** A piece of JSON text. Bytes stand for their base64. */
+/** A fragment of JSON. Byte arrays are written as base64. */
 export type Piece = string | Uint8Array;
 
 export function textOf(pieces: readonly Piece[]): string {
@@ -49,7 +49,7 @@ export function proposalText(proposal: Proposal): string {
   return `{"slot":${slot},"ballot":${ballotText(ballot)},"command":${commandText(command)}}`;
 }
 
-/** In ASCII: the URLs of a stop may have other characters, which are escaped. */
+/** Encodes a proposal as ASCII JSON, escaping any other characters in a stop command's URLs. */
 export function epochProposalPieces({ ballot, command, epoch, slot }: EpochProposal): Piece[] {
   const head = `{"epoch":${epoch},"slot":${slot},"ballot":${ballotText(ballot)},"command":`;
   if (command.type !== 'stop') return [head, ...commandPieces(command), '}'];

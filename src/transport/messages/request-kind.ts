@@ -13,7 +13,7 @@ export interface RequestKind<Request, Response> {
   encodeRequest(nonce: string, request: Request): string;
   /** Throws `Malformed` if the request is invalid, as `parseResponse` does for a response. */
   parseRequest(value: unknown): { readonly nonce: string; readonly request: Request };
-  /** The result has at most `maxBytes` if the response can be shortened. */
+  /** Encodes a response, truncated to `maxBytes` if its kind allows truncation. */
   encodeResponse(nonce: string, response: Response, maxBytes: number): string | Buffer;
   parseResponse(value: unknown, nonce: string, request: Request): Response;
   /** Present if the responses can be streamed (fetch-stream.ts). */

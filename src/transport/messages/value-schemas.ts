@@ -9,19 +9,19 @@ import { MAX_MEMBERS, type Membership, membershipProblem } from '../../paxos/mem
 import { MAX_REASON_CHARS, MAX_REPLICA_ID, MAX_VERSION_CHARS } from '../limits.ts';
 import { bytes, refuse } from './json-checks.ts';
 
-/** Throws `Malformed`. */
+/** Validates a value against a zod schema. Throws `Malformed` if it does not match. */
 export function parseWith<T>(schema: z.ZodType<T>, value: unknown): T {
   const parsed = schema.safeParse(value);
   return parsed.success ? parsed.data : refuse(parsed.error.issues[0]?.message ?? 'invalid');
 }
 
-/** For a part that the messages of every write have too, so that it is described once. */
+/** Wraps a hand-written check from the write path as a zod schema, so it is defined only once. */
 export function checkedBy<T>(check: (value: unknown) => T): z.ZodType<T> {
   // `exactOptional` runs its schema for an absent field too, and `check` would throw.
   return z.custom<unknown>((value) => value !== undefined).transform(check);
 }
 
-/** zod would accept -0. */
+/** Schema for an integer in a range. Rejects -0, which zod would accept. */
 export function integerIn(min: number, max = Number.MAX_SAFE_INTEGER) {
   const schema = z.int().min(min).max(max);
   return min > 0 ? schema : schema.refine((value) => !Object.is(value, -0));
@@ -32,7 +32,7 @@ function stringUpTo(maxChars: number) {
   return z.string().refine((value) => value.length <= maxChars, { abort: true });
 }
 
-/** zod's `max` would first check each item of a list that is too long. */
+/** Schema for a list that checks the length first. zod's `max` would check every item first. */
 export function listOf<T>(item: z.ZodType<T>, max: number): z.ZodType<readonly T[]> {
   return z
     .custom<unknown>((value) => Array.isArray(value) && value.length <= max)
@@ -65,7 +65,7 @@ export const ADDRESS = z.strictObject({
   peerUrl: stringUpTo(MAX_URL_CHARS).refine(isPeerUrl),
   clientUrl: CLIENT_URL,
 });
-/** The first level is never written. */
+/** A cluster level on the wire. The first level is implicit and never sent. */
 export const LEVEL = integerIn(FIRST_LEVEL + 1, NEWEST_LEVEL);
 export const QUORUMS = z.strictObject({
   phase1: integerIn(1, MAX_MEMBERS),
