@@ -16,7 +16,8 @@ export async function grant({
 }: Call<{ readonly id?: string }>): Promise<void> {
   const id = options.id === undefined ? undefined : `${parseWhole('--id', options.id, 1)}`;
   const ttl = apiDuration(parseDuration('TTL', args[0] ?? ''));
-  const lease = await session.write({ undone: 'no lease was granted' }, ({ leases }, call) =>
+  const write = { undone: 'no lease was granted', check: ['lease', 'show'] };
+  const lease = await session.write(write, ({ leases }, call) =>
     leases.grant(ttl, { id, ...call }),
   );
   session.out.line(session.isJson ? JSON.stringify(lease) : lease.id);
