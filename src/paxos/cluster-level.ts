@@ -10,7 +10,7 @@
  *      - retries of a request may differ in `timeout` and `trace` (http/request/write.ts)
  *      - access control for the whole cluster (kv/access)
  *      - members may have a `peerUrl` with TLS
- *      - long items have a record of their own on the disk (storage/state/long-items.ts)
+ *      - long items have a record of their own on the disk (storage/legacy-store/long-items.ts)
  *   3  the operations that etcd's clients need (kv/etcd-operations.ts)
  *   4  - writes that survive their leader
  *      - users and roles (kv/access/users.ts)

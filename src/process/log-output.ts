@@ -19,7 +19,7 @@ const RETRY_MS = 1000;
 /** A reader that takes nothing for this long has stopped, and `drain` gives up. */
 const STOPPED_MS = 3000;
 /** How long `finish` waits for a write that is in progress on a thread. */
-const POLL_MS = 10;
+const WRITE_WAIT_MS = 10;
 const COMPLAINT_MS = 300;
 
 interface LogTarget {
@@ -126,7 +126,7 @@ export class LogOutput {
     this.#isFinishing = true;
     // The thread completes its batch without the event loop.
     if (this.#isWriting) {
-      sleep(POLL_MS);
+      sleep(WRITE_WAIT_MS);
       this.#isWriting = false;
       this.#wrote(this.#waiting[0]?.bytes?.length ?? 0);
     }

@@ -7,7 +7,7 @@ import type { Database } from '../storage/database/database.ts';
 import { salvageEngine } from '../storage/engine/salvage.ts';
 import { salvageRecords } from '../storage/legacy-store/legacy-items.ts';
 import type { StateIdentity, StateMeta } from '../storage/state/state-meta.ts';
-import { completeHead, type WholeState } from './surviving-state.ts';
+import { completeManifest, type WholeState } from './surviving-state.ts';
 
 export interface DamagedState {
   readonly database: Database;
@@ -24,7 +24,7 @@ export interface SalvagedState extends WholeState {
 /** Salvages a state and lists its damage. Rejects with a `StorageError` if it is unreadable. */
 export async function salvageState(damaged: DamagedState): Promise<SalvagedState> {
   const { database, identity, meta } = damaged;
-  const head = completeHead(database);
+  const head = completeManifest(database);
   const salvage = (onDamaged: (description: string) => void) =>
     head === undefined
       ? salvageRecords(database, onDamaged)

@@ -79,17 +79,19 @@ export function readStateSummary(database: Database): StateSummary | undefined {
 /** The meta record of an engine or legacy store, or `undefined` if missing or unreadable. */
 export function storedMeta(database: Database): Pick<WholeState, 'identity' | 'meta'> | undefined {
   const found = caught(() => {
-    const head = completeHead(database);
-    const stored = head === undefined ? database.get(META_KEY) : undefined;
-    return stored === undefined ? head : parseMeta(stored);
+    const manifest = completeManifest(database);
+    const stored = manifest === undefined ? database.get(META_KEY) : undefined;
+    return stored === undefined ? manifest : parseMeta(stored);
   });
   return found instanceof StorageError ? undefined : found;
 }
 
 /** The manifest of a complete engine, if any. It takes precedence over leftover legacy records. */
-export function completeHead(database: Database): Manifest | undefined {
-  const head = caught(() => readManifest(database));
-  return head instanceof StorageError || head?.progress !== undefined ? undefined : head;
+export function completeManifest(database: Database): Manifest | undefined {
+  const manifest = caught(() => readManifest(database));
+  return manifest instanceof StorageError || manifest?.progress !== undefined
+    ? undefined
+    : manifest;
 }
 
 /**
@@ -120,7 +122,7 @@ export async function checkSurvivingState(
 
 function checkEmpty({ files }: Database, done: (error: Error | undefined) => void): void {
   files.list((error, found) => {
-    done(found.size === 0 ? error : new StorageError('it has segments, but no complete head'));
+    done(found.size === 0 ? error : new StorageError('it has segments, but no complete manifest'));
   });
 }
 

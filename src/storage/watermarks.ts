@@ -21,6 +21,6 @@ export function roomLevelOf(
   return isBelow(roomBytes, softBytes, before !== 'ok') ? 'low' : 'ok';
 }
 
-function isBelow(roomBytes: number, spanBytes: number, wasBelow: boolean): boolean {
-  return roomBytes < (wasBelow ? spanBytes + Math.floor(spanBytes / 8) : spanBytes);
+function isBelow(roomBytes: number, watermarkBytes: number, wasBelow: boolean): boolean {
+  return roomBytes < (wasBelow ? watermarkBytes + Math.floor(watermarkBytes / 8) : watermarkBytes);
 }

@@ -202,10 +202,10 @@ describe('a state', () => {
     },
   );
 
-  test('whose segments have lost their head is not taken for an empty one', async () => {
+  test('whose segments have lost their manifest is not taken for an empty one', async () => {
     const root = await directory();
     await withDirectory(root, 1, ({ state }) => write(state, [{ key: MANIFEST_KEY }]));
-    expect(await problemsOf(root)).toEqual([expect.stringContaining('no complete head')]);
+    expect(await problemsOf(root)).toEqual([expect.stringContaining('no complete manifest')]);
   });
 
   test("that is behind another replica's is not the best one", async () => {

@@ -32,8 +32,8 @@ interface Now extends Pick<StateMeta, 'revision' | 'timeMs'> {
   readonly flushedRevision: number;
 }
 
-const MARK_TAG = 0x66;
-export const MARK_KEYS = { gte: Buffer.of(MARK_TAG), lt: Buffer.of(MARK_TAG + 1) } as const;
+const SPAN_TAG = 0x66;
+export const SPAN_KEYS = { gte: Buffer.of(SPAN_TAG), lt: Buffer.of(SPAN_TAG + 1) } as const;
 
 export class History {
   readonly #limits: HistoryLimits & { readonly spanBytes: number };
@@ -185,7 +185,7 @@ export class History {
 }
 
 function spanKey(offset: number): Buffer {
-  const key = Buffer.alloc(1 + UINT64_BYTES, MARK_TAG);
+  const key = Buffer.alloc(1 + UINT64_BYTES, SPAN_TAG);
   writeUint64(key, offset, 1);
   return key;
 }
@@ -202,7 +202,7 @@ function spanWrite({ length, offset, revision, superseded, timeMs }: RevisionSpa
 export function* readRevisionSpans(database: Database): Task<RevisionSpan[]> {
   const spans: RevisionSpan[] = [];
   const take = ([key, value]: Entry): boolean => {
-    const content = openRecord(key, value, "a mark of the state's history");
+    const content = openRecord(key, value, "a revision span of the state's history");
     const field = (at: number): number => content.readDoubleBE(at * UINT64_BYTES);
     const offset = readUint64(Buffer.from(key), 1);
     spans.push({
@@ -214,6 +214,6 @@ export function* readRevisionSpans(database: Database): Task<RevisionSpan[]> {
     });
     return true;
   };
-  yield (done) => scanRange(database, MARK_KEYS, take, done);
+  yield (done) => scanRange(database, SPAN_KEYS, take, done);
   return spans;
 }

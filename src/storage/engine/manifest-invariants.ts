@@ -17,7 +17,10 @@ export function assertNextManifest(
     previousEnd = offset + length;
     replayedBytes += Math.max(0, previousEnd - Math.max(offset, checkpoint.from));
   }
-  assert(previousEnd <= end && end <= segments.written, 'F1: a head names only durable records');
+  assert(
+    previousEnd <= end && end <= segments.written,
+    'F1: a manifest names only durable records',
+  );
 
   assert(end >= before.end, 'F2: the end never goes back');
   assert(meta.appliedUpTo >= before.meta.appliedUpTo, 'F2: the slot never goes back');
@@ -25,7 +28,7 @@ export function assertNextManifest(
   assert(meta.oldestRevision >= before.meta.oldestRevision, 'F2: history never comes back');
   assert(checkpoint.from >= before.checkpoint.from, 'F2: the checkpoint never goes back');
 
-  assert(replayedBytes === end - checkpoint.from, 'F3: a head names all that a start replays');
+  assert(replayedBytes === end - checkpoint.from, 'F3: a manifest names all that a start replays');
 
   const named = new Set(manifest.segments.map(({ offset }) => offset));
   for (const segment of segments.all) {

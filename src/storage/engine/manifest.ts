@@ -39,7 +39,7 @@ export interface Manifest {
 }
 
 export const MANIFEST_KEY: Buffer = Buffer.from('e');
-export const MANIFEST_NAME = "the state's head";
+export const MANIFEST_NAME = "the state's manifest";
 
 const count = z.int().nonnegative();
 /** On disk, a segment's `offset` is called `place`, and `spans` is called `marks`. */

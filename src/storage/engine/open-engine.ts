@@ -16,7 +16,7 @@ import {
   readManifest,
   saltOf,
 } from './manifest.ts';
-import { History, MARK_KEYS, readRevisionSpans } from './history.ts';
+import { History, SPAN_KEYS, readRevisionSpans } from './history.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { entryOf, type StoredRecord } from './record.ts';
 import { RecordCache } from './record-cache.ts';
@@ -81,7 +81,7 @@ function* opening(database: Database, identity: StateIdentity, options: OpenOpti
   const spans = yield* readRevisionSpans(database);
   if (spans.length !== manifest.spans) {
     const problem = `${spans.length} are there instead of ${manifest.spans}`;
-    throw new DamagedStateError("the marks of the state's history", problem);
+    throw new DamagedStateError("the revision spans of the state's history", problem);
   }
   const segments = new Segments(
     database.files,
@@ -153,7 +153,7 @@ function* discarding(database: Database): Task<void> {
 
 function* spanKeys(database: Database): Task<readonly Uint8Array[]> {
   const keys: Uint8Array[] = [];
-  const range = { ...MARK_KEYS, keysOnly: true };
+  const range = { ...SPAN_KEYS, keysOnly: true };
   yield (done) => scanRange(database, range, ([key]) => keys.push(key) > 0, done);
   return keys;
 }

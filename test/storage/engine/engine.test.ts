@@ -12,7 +12,7 @@ import type { Changes, State } from '../../../src/storage/state/state.ts';
 import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';
 import { KeyIndex } from '../../../src/storage/engine/index/key-index.ts';
 import { scanRange } from '../../../src/storage/database/scans.ts';
-import { MARK_KEYS } from '../../../src/storage/engine/history.ts';
+import { SPAN_KEYS } from '../../../src/storage/engine/history.ts';
 import { flush, page, write as writeRecords } from '../calls.ts';
 import { IDENTITY, textOf } from '../records.ts';
 import { called, open, scrub, settle, write } from './engines.ts';
@@ -222,17 +222,17 @@ describe('damage', () => {
     await called((done) => scrub(store, done));
   });
 
-  it('is found by the scrub in a mark of the history', async () => {
+  it('is found by the scrub in a revision span of the history', async () => {
     const database = new MemoryDatabase();
     const store = await open(database, SMALL);
     write(store, numbered(20, 'value'));
     await settle(store);
     const keys: Uint8Array[] = [];
-    await called((done) => scanRange(database, MARK_KEYS, ([key]) => keys.push(key) > 0, done));
+    await called((done) => scanRange(database, SPAN_KEYS, ([key]) => keys.push(key) > 0, done));
     const damaged = keys.slice(0, 1).map((key) => ({ key, value: Buffer.alloc(64) }));
     await called((done) => database.write(damaged, { sync: true }, done));
     await expect(called((done) => scrub(store, done))).rejects.toThrow(
-      /a mark of the state's history/,
+      /a revision span of the state's history/,
     );
   });
 
@@ -265,7 +265,7 @@ describe('damage', () => {
     await expect(open(ours)).rejects.toThrow(/belongs elsewhere/);
   });
 
-  it('is found at the start if a file is missing or short, or the head or a mark is lost', async () => {
+  it('is found at the start if a file is missing or short, or the manifest or a revision span is lost', async () => {
     const { database } = await filled();
     const files = database.files.durableCopy();
     for (const [name, content] of files) {
@@ -277,9 +277,9 @@ describe('damage', () => {
     database.files.replace(files);
     await open(database);
     await writeRecords(database, [{ key: Buffer.from('f\0\0\0\0\0\0\0\0') }]);
-    await expect(open(database)).rejects.toThrow(/marks/);
+    await expect(open(database)).rejects.toThrow(/revision spans/);
     await writeRecords(database, [{ key: MANIFEST_KEY }]);
-    await expect(open(database)).rejects.toThrow(/head: it is missing/);
+    await expect(open(database)).rejects.toThrow(/manifest: it is missing/);
   });
 });
 

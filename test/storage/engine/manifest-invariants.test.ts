@@ -15,15 +15,15 @@ function follow(change: Partial<Manifest>): void {
   assertNextManifest(BEFORE, { ...BEFORE, ...change }, { all, written: 40 });
 }
 
-test('a head may drop a dead segment', () => {
+test('a manifest may drop a dead segment', () => {
   expect(() => follow({ segments: [HISTORY, LIVE, REPLAYED] })).not.toThrow();
 });
 
 test.each<[string, Partial<Manifest>]>([
-  ['F1: a head names only durable records', { end: 41 }],
+  ['F1: a manifest names only durable records', { end: 41 }],
   ['F1: segments ascend', { segments: all.toReversed() }],
   ['F2: the checkpoint never goes back', { checkpoint: { ...checkpoint, from: 20 } }],
-  ['F3: a head names all that a start replays', { segments: [HISTORY, LIVE] }],
+  ['F3: a manifest names all that a start replays', { segments: [HISTORY, LIVE] }],
   ['F4: nothing lives in a dropped segment', { segments: [HISTORY, REPLAYED] }],
   ['F4: no history is in a dropped segment', { segments: [LIVE, REPLAYED] }],
 ])('%s', (invariant, change) => {

@@ -30,7 +30,7 @@ async function written(options: EngineOptions) {
   }
   await apply((revision) => ({ revision, writes: [{ key: 'gone', item: undefined }] }));
   const manifest = readManifest(database);
-  if (manifest === undefined) throw new Error('no head');
+  if (manifest === undefined) throw new Error('no manifest');
   const salvaged = () => {
     const leftOut: string[] = [];
     const items = [...salvageEngine(database, manifest, (text) => leftOut.push(text))].flat();

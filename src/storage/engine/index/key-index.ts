@@ -253,10 +253,10 @@ export class KeyIndex {
     if (root === undefined) return;
     walk(root, bounds, filter, (leaf, first, end) => {
       const prefix = leaf.prefix();
-      const manifest = prefix === '' ? undefined : untagged(prefix);
+      const keyPrefix = prefix === '' ? undefined : untagged(prefix);
       for (let i = first; i < end; i += 1) {
         if (!filter.wants(leaf, i)) continue;
-        const key = manifest === undefined ? leaf.key(i) : manifest + leaf.suffix(i);
+        const key = keyPrefix === undefined ? leaf.key(i) : keyPrefix + leaf.suffix(i);
         if (!visit(key, leaf.entry(i))) return false;
       }
       return true;

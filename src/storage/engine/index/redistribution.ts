@@ -50,10 +50,10 @@ function partOf(leaves: readonly Page[], first: number, end: number): Part {
     if (from < to) ranges.push({ page, first: from, end: to });
     before += page.count;
   }
-  const [manifest] = ranges;
+  const [head] = ranges;
   const tail = ranges.at(-1);
-  assert(manifest !== undefined && tail !== undefined, 'a single cell fits into a page');
-  const lowest = manifest.page.taggedKey(manifest.first);
+  assert(head !== undefined && tail !== undefined, 'a single cell fits into a page');
+  const lowest = head.page.taggedKey(head.first);
   const highest = tail.page.taggedKey(tail.end - 1);
   return { prefix: lowest.slice(0, commonLength(lowest, highest)), ranges };
 }

@@ -49,7 +49,7 @@ export const ENGINE: readonly Mutant[] = [
     id: 'O300a',
     priority: 'P0',
     title: 'a dead segment is deleted before a checkpoint covers it',
-    expected: ['a head names all that a start replays', 'I12', 'I13', 'I21'],
+    expected: ['a manifest names all that a start replays', 'I12', 'I13', 'I21'],
     mutations: [
       {
         file: 'storage/engine/flusher.ts',
@@ -164,7 +164,7 @@ export const ENGINE: readonly Mutant[] = [
   {
     id: 'O303b',
     priority: 'P0',
-    title: 'the head names records that are not synced',
+    title: 'the manifest names records that are not synced',
     expected: ['I21'],
     mutations: [
       {
@@ -223,7 +223,7 @@ export const ENGINE: readonly Mutant[] = [
   {
     id: 'O310',
     priority: 'P0',
-    title: 'the first head of a move makes an empty engine count as the state',
+    title: 'the first manifest of a move makes an empty engine count as the state',
     expected: ['I18'],
     mutations: [
       {

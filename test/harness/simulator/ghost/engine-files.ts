@@ -1,5 +1,5 @@
 /**
- * Checks what each flush of an engine leaves on the disk. Its head has the sum of the items of its
+ * Checks what each flush of an engine leaves on the disk. Its manifest has the sum of the items of its
  * slot (I12), and names only files that are there (I13). Once its maintenance is done, it has no other
  * files, and their size depends on the items and the history, not on how much was ever written (I25).
  */
@@ -102,7 +102,7 @@ export class EngineFiles {
     for (const [name, bytes] of named) {
       check(
         name === growing ? (files.get(name) ?? 0) >= bytes : files.get(name) === bytes,
-        "I13: the engine's files are as its head says",
+        "I13: the engine's files are as its manifest says",
         `${name}, ${text}`,
       );
     }
