@@ -1,6 +1,6 @@
 /**
- * Everything that opens at `#/learn/NAME`: the scenarios, and two stories without a script. Without
- * a `step`, the addresses of these two open the sandbox with its running cluster.
+ * The pages under `#/learn/NAME`: the scripted scenarios, plus two empty ones for manual play.
+ * Without a query such as `?step=0`, the URLs of those two open the live cluster simulation.
  */
 import { assert } from '../paxos/assert.ts';
 import { readStory, type Scenario } from './engine/scenario.ts';

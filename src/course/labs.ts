@@ -1,4 +1,4 @@
-/** The labs, as the web UI and `npm run lab` present them. */
+/** The list of programming labs, shared by the web UI and `npm run lab`. */
 import type { Role } from '../paxos/single-decree/messages.ts';
 import type { Language } from './engine/words.ts';
 
@@ -15,7 +15,7 @@ export interface Lab {
   readonly hint: Bilingual;
 }
 
-/** Folder for the reader's copies of the exercises. Git, the build and the tests ignore it. */
+/** Folder for the user's copies of the exercises. Git, the build and the tests ignore it. */
 export const LABS_FOLDER = 'examples/labs';
 
 export const LABS: readonly Lab[] = [

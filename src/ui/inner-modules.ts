@@ -15,5 +15,6 @@ const map = document.createElement('script');
 map.type = 'importmap';
 map.text = JSON.stringify({ imports });
 document.head.append(map);
-// The import map stays active. Keep it out of saved copies: its blob URLs expire with this tab.
+// Remove the element so that saved copies of the page omit its blob URLs, which expire with this
+// tab. The import map itself stays in effect.
 map.remove();

@@ -1,8 +1,7 @@
 /**
- * The Paxos rules that a reader can break. Each is a small wrapper that alters a state machine's
- * input or memory. The state machine itself is the server's own code.
- *
- * `remember` needs no code here: the acceptor's writes do not reach its disk.
+ * Lets the user break individual Paxos rules. Each rule is broken by a small wrapper that alters
+ * the input or state of the server's own, unmodified state machines. The `remember` rule needs no
+ * wrapper: it is broken by discarding the acceptor's disk writes.
  */
 import { isHigher } from '../../paxos/ballot.ts';
 import type { CoreState } from '../../paxos/core-state.ts';

@@ -1,4 +1,4 @@
-/** What is broken in a run: processes, links and rules. */
+/** The faults active in a run: crashed or paused processes, cut links and broken Paxos rules. */
 import type { Actor, Rule } from './run.ts';
 
 export interface Link {
@@ -31,7 +31,7 @@ export class Faults {
   }
 }
 
-/** Whether an actor ever sends something to another one. Replicas talk to all others. */
+/** Whether the process `from` ever sends messages to `to`. Replicas are fully connected. */
 export function isLink(from: Actor | undefined, to: Actor | undefined): boolean {
   if (from === undefined || to === undefined || from.name === to.name) return false;
   if (from.role === 'replica') return true;

@@ -1,11 +1,11 @@
 /**
- * A run as a short text for the fragment of a link. It begins with a version and ends with a
- * checksum, so that a link which somebody cut is not taken for a shorter run:
+ * Encodes a run as a short string for a URL fragment. It begins with a format version and ends with
+ * a checksum, so that a truncated link is not mistaken for a shorter run:
  *
  *     1.AP1-P2-A1-A2-A3-L1.RP2-1.pP1-cat-A1-A2.d1-3.pP2-dog-A2-A3.d4-5-6.k3x0
  *
- * Each part is a letter and its words, with `-` between them. A letter keeps its meaning for ever,
- * because links do. What an older web UI could not read needs a new version.
+ * Each part is a letter followed by `-`-separated arguments. Never change a letter's meaning, since
+ * old links must keep working. Bump the version for any change that an older web UI cannot parse.
  */
 import { unreachable } from '../../paxos/assert.ts';
 import { type Action, type BackOff, RULES, type Run, type Setting } from './run.ts';
@@ -63,7 +63,7 @@ function checksum(text: string): string {
   return (hash >>> 0).toString(36).padStart(CHECKSUM_LENGTH, '0').slice(-CHECKSUM_LENGTH);
 }
 
-/** Prefixes of the setting's fields in a link. Upper case, because actions use lower case. */
+/** The letter that prefixes each `Setting` field in a link. Actions use lower-case letters. */
 const SETTING_LETTERS = {
   actors: 'A',
   rounds: 'R',
@@ -168,7 +168,7 @@ export function encodeActions(actions: readonly Action[]): readonly string[] {
   let before: Action | undefined;
   for (const action of actions) {
     const part = partOf(ACTION_LETTERS[action.type], wordsIn(action));
-    // Consecutive message actions of the same type share one letter, as in `d4-5-6`.
+    // Merge consecutive message actions of the same type: three deliveries are encoded as `d4-5-6`.
     const continues = 'message' in action && action.type === before?.type;
     if (continues) parts.push(`${parts.pop() ?? ''}-${action.message}`);
     else parts.push(part);

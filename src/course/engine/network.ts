@@ -1,6 +1,6 @@
 /**
- * The network and the clock of a run. It holds the messages in flight, executes one action after
- * another, and writes down each moment. The processes decide what a message causes.
+ * The simulated network and clock of a run. Holds the in-flight messages, applies actions in order,
+ * and records the resulting events. Message handling is delegated to the processes.
  */
 import { AssertionFailed, unreachable } from '../../paxos/assert.ts';
 import { Faults, isLink, type Link } from './faults.ts';
@@ -12,7 +12,7 @@ import { Retries } from './retries.ts';
 import type { Reason } from './why.ts';
 import type { Words } from './words.ts';
 
-/** How many ticks longer a delayed message travels, if the clock runs. */
+/** Extra latency of a delayed message, in ticks. Applies only while the simulated clock runs. */
 const DELAY_TICKS = 5;
 const BREAKING = {
   remember: 'breaksRemember',
@@ -189,7 +189,7 @@ export class Network<Message extends Typed> {
     if (order.to.length > 0) this.#contacts.set(who, order.to);
     const value = order.value === undefined ? '' : ` '${order.value}'`;
     const reaction = this.#try(who, () => this.#processes.action(who, order));
-    // A tick is recorded only if it changed something.
+    // Record a clock tick as an event only if it changed the process's state.
     if (order.verb !== 'tick' || reaction.facts.length > 0) {
       this.#journal.note(
         { kind: 'action', from: who, text: `${who}: ${order.verb}${value}` },

@@ -1,4 +1,4 @@
-/** The actions that a reader can choose from. */
+/** Lists the actions available to the user in the current state of a run. */
 import { type Faults, isLink } from './faults.ts';
 import { type Action, type MessageInFlight, RULES } from './run.ts';
 import type { Processes, Typed } from './processes.ts';

@@ -8,13 +8,13 @@ export interface Typed {
 
 export interface Processes<Message extends Typed> {
   readonly actors: readonly Actor[];
-  /** Whether two proposers have used the same round, which then no longer names one ballot. */
+  /** True if two proposers have used the same round, so a round alone cannot identify a ballot. */
   readonly sharesRound: boolean;
   /** The commands that this process can currently execute. */
   verbsOf(name: string): readonly Verb[];
   action(name: string, order: Order): Reaction<Message>;
   receive(name: string, from: string, message: Message): Reaction<Message>;
-  /** Ends the process. What is not on its disk is lost. */
+  /** Crashes the process, discarding all state that is not on its disk. */
   crash(name: string): void;
   /** Restarts the process from the state on its disk. */
   restart(name: string): Reaction<Message>;
@@ -36,7 +36,7 @@ export interface Processes<Message extends Typed> {
 
 export type Verb = 'propose' | 'campaign' | 'retransmit' | 'ask' | 'tick';
 
-/** What a process is told to do. */
+/** A command for a simulated process, such as `propose` or `tick`. */
 export interface Order {
   readonly verb: Verb;
   /** The value to propose. */
@@ -57,7 +57,7 @@ export interface Reaction<Message extends Typed> {
   readonly learned?: string | undefined;
   /** Why the process refused the message, if it did. */
   readonly refusal?: string | undefined;
-  /** A higher ballot beat this attempt: the back-off decides when the process tries again. */
+  /** True if a higher ballot preempted this attempt. The backoff policy schedules any retry. */
   readonly isPreempted?: boolean;
 }
 

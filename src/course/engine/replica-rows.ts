@@ -1,4 +1,4 @@
-/** What a replica knows, as rows of a table, and the log of all of them as a grid. */
+/** Formats each replica's state as table rows, and all the replicas' logs as a grid. */
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
@@ -17,7 +17,7 @@ export interface Disk {
 export interface Replica {
   readonly core: CoreState;
   readonly disk: Disk;
-  /** What the state machine has executed, in slot order. */
+  /** The commands that the state machine has executed, in slot order. */
   readonly executed: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** Multi-Paxos in a run: R1, R2... are replicas that run the core of the server. */
+/** Simulated Multi-Paxos replicas (R1, R2...), each running the server's real Paxos core. */
 import { assert } from '../../paxos/assert.ts';
 import { type Ballot, formatBallot, isHigher, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -28,7 +28,7 @@ export class Replicas implements Processes<LogMessage> {
   readonly #showBallot: (ballot: Ballot) => string;
   readonly #replicas = new Map<string, Replica>();
   readonly #votes = new Votes();
-  /** The replica that used a round first. */
+  /** Maps each round number to the first replica that used it. */
   readonly #owners = new Map<number, number>();
   #broken: ReadonlySet<Rule> = new Set();
   #sharesRound = false;
@@ -236,7 +236,7 @@ export class Replicas implements Processes<LogMessage> {
     return this.#words.leads(name, this.#showBallot(effect.ballot));
   }
 
-  /** Tallies a vote globally, to detect the moment its slot is chosen. No replica can see this. */
+  /** Adds a vote to the simulation's global tally, to detect exactly when its slot is chosen. */
   #count(voter: string, record: LogRecord): Choice | undefined {
     if (record.type !== 'accepted') return undefined;
     const { command, slot } = record;
@@ -251,7 +251,8 @@ function written(disk: Disk, effects: readonly Effect[]): Disk {
   let { chosenUpTo, promised } = disk;
   const proposals = new Map(disk.proposals);
   for (const effect of effects) {
-    // While `remember` is broken, the disk misses votes. It cannot replay the log beyond them.
+    // Advance the durable chosen prefix only over slots whose vote is on disk. With the `remember`
+    // rule broken, votes can be missing, and the log cannot be replayed past such a gap.
     const isNext = effect.type === 'chosen' && effect.slot === chosenUpTo + 1;
     if (isNext && proposals.has(effect.slot)) chosenUpTo = effect.slot;
     if (effect.type !== 'write') continue;

@@ -1,8 +1,8 @@
 /**
- * A run of Paxos in the course: the code of the server (`src/paxos`) executes, and the reader decides
- * what the network, the disks and the clock do. A run is a setting and a list of actions. The same
- * actions always lead to the same scene (`scene.ts`), so going back is a shorter list, and an action
- * there starts a branch.
+ * Types for a simulated Paxos run in the course. The server's real code (`src/paxos`) executes,
+ * while the user controls the network, the disks and the clock. A run is an initial `Setting` plus
+ * a list of actions. Replay is deterministic (`scene.ts`), so stepping back replays a prefix of the
+ * list, and a new action at that point starts a branch.
  */
 import type { CoreLimits } from '../../paxos/core-limits.ts';
 import type { Role } from '../../paxos/core-state.ts';
@@ -34,7 +34,7 @@ export interface Setting {
   readonly limits?: Partial<CoreLimits>;
   /** Seeds the jitter of each replica's election timeout. */
   readonly seed?: number;
-  /** A crash is a power cut: no connection is closed, so the others only notice the silence. */
+  /** If true, a crash closes no connections, as in a power cut. Peers detect it by timeout. */
   readonly areCrashesSilent?: boolean;
 }
 
@@ -43,21 +43,23 @@ export type BackOff =
   | { readonly how: 'never' }
   /** Retries after a random delay of `low` to `high` ticks. Equal bounds give a fixed delay. */
   | { readonly how: 'random'; readonly low: number; readonly high: number; readonly seed: number }
-  /** Only the leader tries again. */
+  /** Only the proposer designated as leader retries. */
   | { readonly how: 'leader'; readonly leader: string };
 
 /**
- * The rules that the reader can break, named for what they demand: an acceptor remembers its promise
- * and its vote after a restart; only a majority decides; a proposer gives up its own value for one
- * that may be chosen; an acceptor accepts nothing below its promise; a vote binds it as a promise
- * does.
+ * The Paxos rules that the user can break:
+ * - `remember`: an acceptor keeps its promise and its vote across a restart.
+ * - `majority`: a decision requires a majority.
+ * - `inherit`: a proposer adopts a value that may already be chosen, instead of its own.
+ * - `promise`: an acceptor accepts no ballot lower than the one it promised.
+ * - `bind`: accepting a ballot also counts as promising it.
  */
 export const RULES = ['remember', 'majority', 'inherit', 'promise', 'bind'] as const;
 export type Rule = (typeof RULES)[number];
 
-/** What the reader or a scenario does. Plain data, so that a link can hold a whole run. */
+/** An action by the user or a script. Plain data, so that a whole run can be encoded in a URL. */
 export type Action =
-  /** `to` names the acceptors to contact; without it, all of them. */
+  /** Makes a process propose or campaign. `to` lists the acceptors to contact (default: all). */
   | {
       readonly type: 'propose' | 'campaign';
       readonly who: string;
@@ -73,8 +75,8 @@ export type Action =
       readonly message: number;
     }
   /**
-   * `crash` keeps the disk, and `wipe` empties it. `retransmit` repeats the request of a proposer,
-   * and `ask` asks the acceptors for their votes.
+   * Actions on one process. `crash` preserves its disk, and `wipe` erases it. `retransmit` resends
+   * a proposer's request, and `ask` queries the acceptors for their votes.
    */
   | {
       readonly type: 'crash' | 'restart' | 'wipe' | 'pause' | 'resume' | 'retransmit' | 'ask';
@@ -83,22 +85,22 @@ export type Action =
   /** Cuts or heals one direction of a link. Messages that arrive over a cut link are lost. */
   | { readonly type: 'cut' | 'heal'; readonly from: string; readonly to: string }
   | { readonly type: 'break' | 'mend'; readonly rule: Rule }
-  /** Time passes for one replica, which may then send a heartbeat or campaign. 1 tick by default. */
+  /** Advances one replica's clock (default: 1 tick), which may trigger a heartbeat or election. */
   | { readonly type: 'tick'; readonly who: string; readonly ticks?: number }
-  /** Time passes for everybody, and messages that are due arrive. 1 tick by default. */
+  /** Advances the global clock (default: 1 tick), and delivers the messages that are due. */
   | { readonly type: 'wait'; readonly ticks?: number }
   | { readonly type: 'backOff'; readonly backOff: BackOff }
-  /** Messages of this type are neither delivered nor shown, until `show`. */
+  /** `hide` stops delivering and displaying one type of message, and `show` undoes that. */
   | { readonly type: 'hide' | 'show'; readonly messages: string };
 
 /** One event of a run, drawn as one row of the diagram. */
 export interface Moment {
-  /** `refused`: the message arrived, and its receiver refused it. */
+  /** The kind of event. `refused` means that a message arrived but its receiver rejected it. */
   readonly kind: 'action' | 'arrives' | 'refused' | 'lost';
   /** The sender, or the process that acted. Absent if the action affects every process. */
   readonly from?: string;
   readonly to?: string;
-  /** Index of the moment in which the message was sent. */
+  /** Index of the event that sent the message. */
   readonly sentAt?: number;
   readonly text: string;
   /** Human-readable descriptions of the event's immediate effects. */
@@ -106,9 +108,9 @@ export interface Moment {
   readonly why: Why;
   /** Why the receiver refused the message, in a few words. */
   readonly refusal?: string;
-  /** The state of the process from here on, if it changed. */
+  /** The process's new status, if this event changed it. */
   readonly becomes?: 'up' | 'down' | 'paused';
-  /** The value that was chosen in this moment, whether or not anybody knows it yet. */
+  /** The value chosen by this event, even if no process has learned it yet. */
   readonly chosen?: string;
   /** The slot in which the value was chosen. Multi-Paxos only. */
   readonly slot?: number;
@@ -116,7 +118,7 @@ export interface Moment {
   readonly isSecondValue?: boolean;
   /** The value just learned by the receiver `to`, or by `from` if the event is an action. */
   readonly learned?: string;
-  /** Index of the action that led to this moment. */
+  /** Index of the action that caused this event. */
   readonly action: number;
 }
 
@@ -136,7 +138,7 @@ export interface MessageInFlight {
   readonly from: string;
   readonly to: string;
   readonly text: string;
-  /** Index of the moment in which the message was sent. */
+  /** Index of the event that sent the message. */
   readonly sentAt: number;
   /** The ticks at which the message was sent and is due to arrive, if the clock runs. */
   readonly ticks: readonly [sent: number, due: number];
@@ -162,7 +164,7 @@ export interface Table {
 
 export interface Office {
   readonly role: Role['name'];
-  /** How much of a follower's election timer is left, from 1 to 0. */
+  /** Remaining fraction of a follower's election timeout, from 1 down to 0. */
   readonly timer: number;
 }
 
@@ -171,9 +173,9 @@ export interface Cell {
   readonly who: string;
   /** The proposal that the replica accepted last in this slot. */
   readonly accepted?: { readonly ballot: string; readonly command: string };
-  /** The replica knows that the command is chosen. */
+  /** Whether the replica has learned that this slot's command is chosen. */
   readonly isLearned: boolean;
-  /** The replica's state machine has executed the command. */
+  /** Whether the replica's state machine has executed this slot's command. */
   readonly isApplied: boolean;
   /** The executed command: `NOOP`, or a client command in quotes. */
   readonly executed?: string;
@@ -188,7 +190,7 @@ export interface Scene {
   /** The replicas' logs, by slot. Empty for single-decree Paxos. */
   readonly log: readonly {
     readonly slot: number;
-    /** The command that a majority accepted, whether or not anybody knows it yet. */
+    /** The command accepted by a majority, even if no replica has learned that yet. */
     readonly chosen?: string;
     readonly cells: readonly Cell[];
   }[];
@@ -196,6 +198,6 @@ export interface Scene {
   readonly cuts: readonly { readonly from: string; readonly to: string }[];
   /** The actions available now. A `propose` without a value stands for any value. */
   readonly possible: readonly Action[];
-  /** Indices of actions that were not possible. They changed nothing. */
+  /** Indices of the actions that were skipped because they were impossible at that point. */
   readonly ignored: readonly number[];
 }

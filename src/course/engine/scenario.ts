@@ -1,4 +1,4 @@
-/** A scenario of the course: a setting and actions, read from a script. */
+/** Parses a course scenario's script into an initial configuration and a list of actions. */
 import type { Action, Setting } from './run.ts';
 import { networkAtStart } from './scene.ts';
 import { actionsOf, linesOf, settingOf } from './script.ts';
@@ -23,7 +23,7 @@ export interface Story {
 export interface Scenario extends Omit<Story, 'script'> {
   readonly setting: Setting;
   readonly actions: readonly Action[];
-  /** What to tell the reader before the action with the index `before`. */
+  /** The scenario's narration. Each note is shown ahead of the action at index `before`. */
   readonly notes: readonly Note[];
 }
 
@@ -65,7 +65,7 @@ function textAt(lines: readonly string[], index: number): Bilingual | undefined 
   return { en: english, 'zh-CN': chinese };
 }
 
-/** Folds a `backOff` or `hide` at the start of a script into the run's setting. */
+/** Merges a script's leading `backOff` or `hide` action into the run's initial configuration. */
 function arrangedBy(action: Action, setting: Setting): Setting | undefined {
   if (action.type === 'backOff') return { ...setting, backOff: action.backOff };
   if (action.type !== 'hide') return undefined;

@@ -27,7 +27,7 @@ export function sceneAfter(
   return { ...network.scene(before), ignored };
 }
 
-/** The network before the first action. */
+/** Creates the simulated network in its initial state, before any action is applied. */
 export function networkAtStart(
   setting: Setting,
   language: Language,

@@ -1,13 +1,13 @@
 /**
- * A story as a script, one step a line; `#` opens a comment. `test/scenarios` draws such scripts as
- * text, and the web UI plays them.
+ * Parses scenario scripts: one step per line, and `#` starts a comment. `test/scenarios` renders
+ * the scripts as text, and the web UI plays them.
  *
  *   processes P1 P2 A1 A2 A3 L1     proposers, acceptors and learners; or replicas R1 R2 R3
- *   round P2 1                      the highest round that P2 has heard of at the start
+ *   round P2 1                      the highest round that P2 has seen at the start
  *   ballots full                    show ballots as round.proposer, if two proposers share a round
  *   hide heartbeat heard            messages of these types are neither delivered nor shown
  *   show heartbeat                  these are delivered and shown again
- *   say TEXT                        what happens next, for the reader
+ *   say TEXT                        narration for the next step
  *   zh TEXT                         the same in Chinese
  *   propose P1 cat to A1 A2         P1 contacts A1 and A2; without `to`, all acceptors
  *   campaign P1                     P1 tries again in a higher ballot
@@ -18,7 +18,7 @@
  *   cut P1 > A1 | heal P1 > A1      one direction of a link
  *   break inherit | mend inherit    a rule: remember, majority, inherit, promise or bind
  *   deliver prepare P1 > A1 A2      from one process to several, or from several to one
- *   deliver accept@3 R1 > R2        the one for slot 3
+ *   deliver accept@3 R1 > R2        only the accept message for slot 3
  *   deliver rest                    everything in flight arrives, oldest first
  *   drop prepare P1 > A3            the message is lost
  *   duplicate prepare P1 > A1       a copy arrives, and the message stays in flight
@@ -28,10 +28,10 @@
  *   leader P1                       with a clock: only P1 tries again
  *   wait 50                         run the clock for 50 ticks, or until nothing is left to happen
  *
- * These are for the drawing as text only:
+ * These commands affect only the text rendering:
  *
  *   quiet | loud                    leave the events out of the drawing | draw them again
- *   lanes                           the names above the lanes
+ *   lanes                           draw the lane headings
  *   box                             draw the proposed values and the learned ones
  */
 import type { Link } from './faults.ts';
@@ -40,7 +40,7 @@ import type { networkAtStart } from './scene.ts';
 
 export type Opened = ReturnType<typeof networkAtStart>;
 
-/** The steps of a script, without comments, and with repeated lines written out. */
+/** Splits a script into lines, stripping comments and expanding `repeat` blocks. */
 export function linesOf(script: string): readonly string[] {
   const lines = script.split('\n').map((line) => line.replace(/#.*$/, '').trim());
   return unrolled(lines.filter((line) => line !== ''));

@@ -1,4 +1,4 @@
-/** What each machine of single-decree Paxos knows, as rows of a table. */
+/** Formats the state of each single-decree Paxos process as table rows. */
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { AcceptorRecord } from '../../paxos/single-decree/acceptor.ts';
 import type { Learner } from '../../paxos/single-decree/learner.ts';

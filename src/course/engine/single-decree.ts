@@ -1,4 +1,4 @@
-/** Single-decree Paxos in a run: P1, P2... propose, A1, A2... accept, L1, L2... learn. */
+/** Simulated single-decree Paxos: proposers (P1...), acceptors (A1...) and learners (L1...). */
 import { assert, unreachable } from '../../paxos/assert.ts';
 import { type Ballot, formatBallot, isHigher } from '../../paxos/ballot.ts';
 import { majorities } from '../../paxos/membership.ts';
@@ -44,7 +44,7 @@ export class SingleDecree implements Processes<Message> {
   readonly #usedBallots = new Map<string, Ballot>();
   readonly #records = new Map<string, AcceptorRecord>();
   readonly #votes = new Votes();
-  /** The proposer that used a round first. */
+  /** Maps each round number to the first proposer that used it. */
   readonly #owners = new Map<number, string>();
   #broken: ReadonlySet<Rule> = new Set();
   #sharesRound = false;
@@ -196,7 +196,7 @@ export class SingleDecree implements Processes<Message> {
     };
   }
 
-  /** Starts a process from its disk. */
+  /** Starts a process from the state saved on its simulated disk. */
   #start(name: string): void {
     const { id, role } = partyOf(name);
     if (role === 'proposer') {
@@ -255,7 +255,7 @@ export class SingleDecree implements Processes<Message> {
     return this.#broken.has('majority') ? 1 : majorities(this.#acceptors.size).phase2;
   }
 
-  /** Every write is durable at once: a run shows messages, not slow disks. */
+  /** Converts a step's effects to a `Reaction`. Simulated disk writes are durable immediately. */
   #react(name: string, effects: readonly Effect[], why: Reason): Reaction<Message> {
     const facts: string[] = [];
     const sends: { to: string; message: Message }[] = [];

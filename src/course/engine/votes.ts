@@ -1,6 +1,6 @@
 /**
- * Counts the votes of all acceptors. No process can see this: a value is chosen at the moment in
- * which a majority has accepted it in one ballot, and is learned later (PMS 2.3).
+ * A global tally of all acceptors' votes, hidden from the simulated processes. A value is chosen as
+ * soon as a majority accepts it in one ballot, before any process learns it (PMS 2.3).
  */
 import type { Choice } from './processes.ts';
 
@@ -14,12 +14,12 @@ export interface Vote {
 
 export class Votes {
   readonly #voters = new Map<string, Set<string>>();
-  /** All values that were chosen in a slot. If there are two, a rule is broken. */
+  /** The values chosen in each slot. More than one value in a slot is a safety violation. */
   readonly #chosen = new Map<number, readonly string[]>();
 
   /** Counts a vote. Returns the newly chosen value, if any. */
   add({ ballot, slot, value, voter }: Vote, quorum: number): Choice | undefined {
-    // A proposer that lost its disk can use one ballot for two values.
+    // Count votes per value too: a proposer that lost its disk can use one ballot for two values.
     const key = `${slot ?? 0} in ${ballot} for ${value}`;
     const voters = this.#voters.get(key) ?? new Set<string>();
     if (voters.has(voter)) return undefined;

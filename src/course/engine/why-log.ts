@@ -161,7 +161,8 @@ export function whyReplica(
     const proposed = effects.filter(
       (effect) => effect.type === 'write' && effect.record.type === 'accepted',
     );
-    // The last command is the leader's own `NOOP`. Those before it were inherited, or fill gaps.
+    // A new leader proposes its own `NOOP` last. Any earlier proposals carry over commands from
+    // previous ballots or fill gaps in the log.
     return { name: proposed.length > 1 ? 'logInherits' : 'logLeads', who };
   }
   if (role?.role === 'candidate') {

@@ -1,7 +1,7 @@
 /**
- * Why each moment of a run happened: a sentence, the rule, the paper, and the line of source. What
- * the reader does to the network, the disks and the rules is explained here, the protocol in
- * `why-single-decree.ts` and `why-log.ts`.
+ * Explanations for the events of a run: a sentence, the Paxos rule, a paper citation and a source
+ * line. This file covers the user's actions on the network, disks and rules. Protocol steps are
+ * covered by `why-single-decree.ts` and `why-log.ts`.
  */
 import type { Why } from './run.ts';
 import { SOURCE_LINES } from './source-lines.ts';

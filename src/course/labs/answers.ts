@@ -1,9 +1,12 @@
-/** Validates what the reader's methods return at run time, since lab code is not type-checked. */
+/** Validates what the user's methods return at run time, since lab code is not type-checked. */
 import { CodeError } from './reader-code.ts';
 import type { Vote } from './roles.ts';
 import { valueText } from './value-text.ts';
 
-/** Parses a reply to a prepare; `undefined` means refused. No reply also refuses (PMS 2.2). */
+/**
+ * Parses an acceptor's reply to a prepare. Returns `undefined` if the acceptor refused or did not
+ * reply, which Paxos treats alike (PMS 2.2).
+ */
 export function promiseIn(returned: unknown): { readonly accepted: Vote | undefined } | undefined {
   if (isRefusal(returned)) return undefined;
   if (fieldOf(returned, 'type') === 'promise') {

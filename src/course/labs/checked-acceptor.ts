@@ -1,6 +1,6 @@
 /**
- * Runs the reader's acceptor, and compares each answer with its earlier ones (PMS 2.2, P1a). Where
- * Paxos leaves a choice, as for a repeated prepare, both answers pass.
+ * Runs the user's acceptor, and checks that each reply is consistent with its earlier replies (PMS
+ * 2.2, P1a). Where Paxos allows either reply, as for a duplicate prepare, both pass.
  */
 import { isAcceptance, promiseIn } from './answers.ts';
 import {
@@ -58,7 +58,10 @@ export class CheckedAcceptor implements Acceptor {
     return true;
   }
 
-  /** The disk copies its record, so that a later change in memory is not saved by accident. */
+  /**
+   * Starts the user's acceptor with a simulated disk. Records are cloned on read and write, so that
+   * mutating one in memory does not change the saved copy.
+   */
   #start(): Instance {
     return this.#context.create({
       read: () => structuredClone(this.#saved),
@@ -72,7 +75,10 @@ export class CheckedAcceptor implements Acceptor {
     return Math.max(this.#promised, highest(this.#votes)?.ballot ?? 0);
   }
 
-  /** Checks the reported vote. The paper allows the highest overall or highest below `ballot`. */
+  /**
+   * Checks the vote reported in a promise. Paxos allows either the acceptor's highest vote overall,
+   * or its highest vote below `ballot`.
+   */
   #checkReport(ballot: number, reported: Vote | undefined): void {
     const { name, report } = this.#context;
     const last = highest(this.#votes);

@@ -1,4 +1,7 @@
-/** Runs the reader's proposer, and checks that its promises justify each proposal (PMS 2.2, P2c). */
+/**
+ * Runs the user's proposer, and checks each proposal against the promises that the proposer has
+ * received (PMS 2.2, P2c).
+ */
 import type { Bilingual } from '../labs.ts';
 import { returnedValue } from './answers.ts';
 import {
@@ -17,7 +20,7 @@ export class CheckedProposer implements Proposer {
   readonly #call: Instance;
   /** Every proposal that the proposer has seen or made. Its own value counts as ballot 0. */
   readonly #known: Vote[];
-  /** What each acceptor reported when it promised the current ballot. */
+  /** The vote, if any, that each acceptor reported in its promise for the current ballot. */
   readonly #promises = new Map<string, Vote | undefined>();
   #ballot = 0;
   #proposed: string | undefined;
@@ -76,7 +79,10 @@ export class CheckedProposer implements Proposer {
     };
   }
 
-  /** The value of a known proposal is safe if the majority reported no vote above it. */
+  /**
+   * Checks that `value` is safe to propose. It must come from a known proposal whose ballot is at
+   * least as high as every vote reported in the promises.
+   */
   #checkValue(value: string): Bilingual | undefined {
     const { name } = this.#context;
     const binding = highest([...this.#promises.values()].flatMap((vote) => vote ?? []));

@@ -1,4 +1,4 @@
-/** Run counts and timeouts for testing the reader's code. */
+/** Run counts and timeouts for testing the user's code. */
 import type { Bilingual } from '../labs.ts';
 
 /** Acceptor counts to test. Four catches code that mistakes exactly half for a majority. */

@@ -1,4 +1,4 @@
-/** Runs the reader's code, once `npm run lab` or the web UI has compiled it. */
+/** Runs the user's code, once `npm run lab` or the web UI has compiled it. */
 import type { Bilingual } from '../labs.ts';
 import type { Instance } from './roles.ts';
 import { valueText } from './value-text.ts';
@@ -8,7 +8,7 @@ export const COMPILED = 'compiled-lab';
 const IN_STACK = new RegExp(`${COMPILED}:(\\d+):(\\d+)`);
 const MAX_PRINTED_CHARS = 1_000;
 
-/** What is wrong with the reader's code. */
+/** A mistake found in the user's lab code. */
 export interface Mistake {
   /** A description of the mistake. Any lines after the first quote an error. */
   readonly text: Bilingual;
@@ -22,7 +22,7 @@ export interface Place {
   readonly line: number;
 }
 
-/** The reader's code cannot run, or cannot continue. */
+/** Thrown when the user's lab code fails to load or cannot keep running. */
 export class CodeError extends Error {
   override readonly name = 'CodeError';
   readonly mistake: Mistake;
@@ -34,15 +34,15 @@ export class CodeError extends Error {
 }
 
 export interface Compiled {
-  /** Runs the module, which fills `exports`. */
+  /** Evaluates the compiled module, which populates `exports`. */
   readonly load: (exports: object, console: object) => void;
   /** Maps a position in the compiled code back to the source. */
   readonly placeOf: (line: number, column: number) => Place | undefined;
 }
 
 /**
- * Instantiates a class exported by the reader's code. `print` receives its console output. Both
- * this function and the returned one can throw `CodeError`.
+ * Instantiates a class exported by the user's code. `print` receives its console output. Both this
+ * function and the returned one can throw `CodeError`.
  */
 export function instantiate(
   code: Compiled,
@@ -54,7 +54,7 @@ export function instantiate(
     print(texts.join(' ').slice(0, MAX_PRINTED_CHARS));
   };
   const exports: Record<string, unknown> = {};
-  // Each object gets a new module, so that not even a variable of the module survives a crash.
+  // Reload the module for each instance, so that module variables cannot survive a simulated crash.
   guarded(code, () =>
     code.load(exports, { ...console, log, info: log, debug: log, warn: log, error: log }),
   );

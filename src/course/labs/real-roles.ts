@@ -1,11 +1,11 @@
-/** The roles that the reader does not write are played by `src/paxos`. */
+/** Adapts `src/paxos` to provide the Paxos roles that the user does not implement in a lab. */
 import type { Ballot } from '../../paxos/ballot.ts';
 import { newAcceptor, stepAcceptor } from '../../paxos/single-decree/acceptor.ts';
 import type { ToAcceptor } from '../../paxos/single-decree/messages.ts';
 import { newProposer, stepProposer } from '../../paxos/single-decree/proposer.ts';
 import type { Acceptor, Context, Proposer } from './roles.ts';
 
-/** No two proposers of a run use the same round, so one id serves them all. */
+/** The id shared by all proposers. Ballots stay unique, since no two proposers share a round. */
 const ID = 1;
 
 function ballotOf(round: number): Ballot {
@@ -41,7 +41,8 @@ export function realProposer({ acceptors }: Context, value: string): Proposer {
       stepProposer(proposer, { type: 'propose', value });
     },
     onPromise({ accepted, ballot, from }) {
-      // The reader's acceptor may answer an outdated prepare. Synod's proposer does not expect that.
+      // Ignore a promise for an outdated prepare. The user's acceptor may send one, but Synod's
+      // proposer does not expect it.
       if (accepted !== undefined && accepted.ballot >= ballot) return undefined;
       const report = accepted && { accepted: { ...accepted, ballot: ballotOf(accepted.ballot) } };
       const effects = stepProposer(proposer, {

@@ -1,4 +1,4 @@
-/** The three roles as a lab sees them. Ballots are plain numbers here. */
+/** Proposer, acceptor and learner interfaces for the labs, where ballots are plain numbers. */
 import type { Bilingual } from '../labs.ts';
 
 export interface Vote {
@@ -30,16 +30,16 @@ export interface Learner {
   onAccepted(from: string, vote: Vote): string | undefined;
 }
 
-/** Calls a method by name on an instance of the reader's class. */
+/** Calls a method by name on an instance of the user's class. */
 export type Instance = (method: string, ...args: readonly unknown[]) => unknown;
 
 /** The environment passed to each process in a lab run. */
 export interface Context {
   readonly name: string;
   readonly acceptors: number;
-  /** Calls the constructor of the reader's class. */
+  /** Calls the constructor of the user's class. */
   readonly create: (...args: readonly unknown[]) => Instance;
-  /** Reports a broken rule. The run can continue, to show the harm. */
+  /** Reports a violation of a Paxos rule. The run may continue, to show the consequences. */
   readonly report: (mistake: Bilingual) => void;
 }
 

@@ -1,12 +1,13 @@
 /**
- * One run of Paxos, in which the reader's class plays every process of its role. Moves drive it:
+ * One Paxos run in a lab. The user's class implements every process of one role, and the run is
+ * driven by a list of commands called moves:
  *
  *   start 4 P1       P1 begins ballot 4
  *   restart A2       A2 crashes and starts again
  *   prepare 4 A2     this message to or from A2 arrives; likewise promise, accept and accepted
  *
  * A message can arrive any number of times. A move for a message that was never sent does nothing,
- * so any part of a list of moves is a possible run too.
+ * so any subsequence of a list of moves is also a valid run.
  */
 import type { Role } from '../../paxos/single-decree/messages.ts';
 import type { Bilingual } from '../labs.ts';
@@ -26,7 +27,7 @@ import {
 } from './roles.ts';
 import { Tally } from './tally.ts';
 
-/** The value of each proposer. */
+/** The value that each proposer wants to get chosen. */
 export const VALUES: ReadonlyMap<string, string> = new Map([
   ['P1', 'cat'],
   ['P2', 'dog'],
@@ -44,11 +45,11 @@ export interface Step {
   /** The index of the step in which the message was sent. */
   readonly sentAt?: number;
   isRefused?: boolean;
-  /** What the receiver did. */
+  /** A description of how the receiver handled the message. */
   result?: Bilingual;
   /** All values chosen so far. Set only if this step chose a new one. */
   chosen?: readonly string[];
-  /** What the reader's code wrote to the console. */
+  /** What the user's code wrote to the console. */
   readonly printed: string[];
 }
 
@@ -62,7 +63,7 @@ export class Run {
   readonly acceptorNames: readonly string[];
   readonly steps: Step[] = [];
   readonly moves: string[] = [];
-  /** The moves that deliver the messages which have not arrived yet, oldest first. */
+  /** Messages not yet delivered, oldest first. Each is stored as the move that delivers it. */
   readonly underWay = new Set<string>();
   /** The run's first mistake, with its 1-based step number. */
   mistake: (Mistake & { readonly step: number }) | undefined;
@@ -79,12 +80,12 @@ export class Run {
     this.acceptorNames = Array.from({ length: setup.acceptors }, (_, index) => `A${index + 1}`);
   }
 
-  /** The moves that deliver the messages sent so far. */
+  /** All messages sent so far, each given as the move that delivers it, such as `prepare 4 A2`. */
   get sent(): readonly string[] {
     return [...this.#deliveries.keys()];
   }
 
-  /** Executes one move. Throws `CodeError` if the reader's code fails. */
+  /** Executes one move. Throws `CodeError` if the user's code fails. */
   make(move: string): void {
     this.moves.push(move);
     this.underWay.delete(move);
@@ -169,7 +170,7 @@ export class Run {
     if (!this.#deliveries.has(move)) this.underWay.add(move);
     const sentAt = this.steps.length - 1;
     this.#deliveries.set(move, () => {
-      // The step is recorded first, because the reader's code may never return.
+      // Record the step before calling the user's code, which may never return.
       const step: Step = { from, to, text, phase, sentAt, printed: [] };
       this.steps.push(step);
       const result = receive(step);

@@ -1,4 +1,4 @@
-/** The orders in which messages arrive in the runs of a lab. `run.ts` explains the moves. */
+/** Message delivery schedules for testing lab code. `run.ts` documents their syntax. */
 import { assert } from '../../paxos/assert.ts';
 import { draw } from '../../paxos/random.ts';
 import type { Lab } from '../labs.ts';
@@ -9,7 +9,7 @@ const MAX_BALLOT_GAP = 3;
 const RESTART_CHANCE = 0.1;
 const REPEAT_CHANCE = 0.2;
 
-/** For each lab, a run with three acceptors that shows what harm its mistake does. */
+/** For each lab, a fixed schedule with three acceptors that exposes the bug in the starter code. */
 export const STORIES: Readonly<Record<Lab['number'], readonly string[]>> = {
   1: [...phase1(1, 'P1', 'A1 A2'), ...each('accept 1', 'A1 A3')],
   2: [...bothPhases(1, 'P1', 'A1 A2'), 'restart A2', ...bothPhases(2, 'P2', 'A2 A3')],
@@ -51,11 +51,14 @@ function bothPhases(ballot: number, proposer: string, acceptors: string): readon
   return [...phase1(ballot, proposer, acceptors), ...each(`accept ${ballot}`, acceptors)];
 }
 
-/** Yields random moves based on the messages sent so far. Stops early at the first mistake. */
+/**
+ * Generates a random schedule from the messages sent so far, until the user's code fails a check or
+ * the length limit is reached.
+ */
 export function* randomMoves(run: Run, seed: number, hasCrashes: boolean): Generator<string> {
   const random = randomOf(seed);
   const { acceptorNames, underWay } = run;
-  // Proposers see conflicting votes only if many accepts are lost.
+  // Use high loss rates for accept messages, which is what makes proposers see conflicting votes.
   const acceptLoss = random.pick([0, 0.5, 0.8]);
   const otherLoss = random.pick([0, 0.2]);
   const startChance = random.pick([0, 0.1]);

@@ -1,6 +1,6 @@
 /**
- * Looks for a run in which the reader's code makes a mistake, and makes that run short. `npm run lab`
- * and the web UI both test with this.
+ * Searches for a run in which the user's lab code fails, and shrinks it to a short counterexample.
+ * Used by both `npm run lab` and the web UI.
  */
 import type { Lab } from '../labs.ts';
 import { ENDLESS, SEEDS, SIZES } from './limits.ts';
@@ -28,7 +28,7 @@ export interface FailedRun {
 /** Executes one run, and may time it out by throwing `CodeError(ENDLESS)`. */
 export type Supervisor = (run: () => void) => void;
 
-/** Returns a failure, or `undefined` if the code passes. Fixed seeds make this repeatable. */
+/** Tests lab code with fixed seeds. Returns a failure, or `undefined` if the code passes. */
 export function findFailure(lab: Lab, code: Compiled, supervise: Supervisor): Failure | undefined {
   const { number, role } = lab;
   const story = runMoves({ code, role, acceptors: 3 }, () => STORIES[number], supervise);
@@ -61,7 +61,10 @@ function runMoves(
   return run;
 }
 
-/** Shrinks a failing run by removing moves. Stops at an endless loop, which is slow to rerun. */
+/**
+ * Shrinks a failing run by removing one move at a time. Gives up if the failure is an infinite
+ * loop, which is slow to rerun.
+ */
 function shrink(setup: Setup, failed: Run, supervise: Supervisor): Run {
   let shortest = failed;
   for (let index = failed.moves.length - 1; index >= 0; index -= 1) {

@@ -1,6 +1,6 @@
 import { isMajority, type Vote, voteText } from './roles.ts';
 
-/** Counts votes, to tell which values they choose. */
+/** Counts acceptors' votes to determine which values are chosen. */
 export class Tally {
   readonly chosen = new Set<string>();
   readonly #voters = new Map<string, Set<string>>();
@@ -10,7 +10,7 @@ export class Tally {
     this.#acceptors = acceptors;
   }
 
-  /** Returns whether the proposal has a majority now. */
+  /** Records a vote, and returns whether its proposal now has a majority. */
   add(from: string, vote: Vote): boolean {
     const voters = this.#voters.get(voteText(vote)) ?? new Set();
     this.#voters.set(voteText(vote), voters.add(from));

@@ -1,4 +1,4 @@
-/** Formats values from the reader's code much like Node's `inspect`, which browsers lack. */
+/** Formats values from the user's code much like Node's `inspect`, which browsers lack. */
 
 /** Maximum nesting depth. Also stops recursion on circular references. */
 const MAX_DEPTH = 4;

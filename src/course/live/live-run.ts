@@ -1,6 +1,7 @@
 /**
- * Five replicas on a running clock, with a client that writes now and then. The run keeps a frame
- * for each recent tick, so looking back costs nothing. Acting in the past replaces what came after.
+ * A real-time simulation of five replicas and a client that writes periodically. A frame is cached
+ * for each recent tick, so rewinding needs no replay. An action taken after rewinding discards the
+ * later history.
  */
 import { assert } from '../../paxos/assert.ts';
 import type { Action, Moment, Scene, Setting } from '../engine/run.ts';
@@ -11,7 +12,7 @@ import { type News, newsOf } from './news.ts';
 export const TICK_MS = 50;
 /** Length of the rewind history: one minute. */
 export const KEPT_TICKS = 1200;
-/** Maximum run length. Acting in the past replays the run from its start, which must stay fast. */
+/** Maximum run length in ticks. An action after a rewind replays the run, which must stay fast. */
 export const LAST_TICK = 15 * KEPT_TICKS;
 export const SHOWN_SLOTS = 6;
 
@@ -22,7 +23,7 @@ const OPENING_TICK = 120;
 const MESSAGES =
   'prepare promise accept accepted rejected heartbeat heard checkCampaign campaignChecked fetch fetched';
 
-/** The live cluster's setup. Timeouts are stretched so that the eye can follow each message. */
+/** Configuration of the live simulation. Timeouts are long, so users can follow each message. */
 const SETTING: Setting = {
   actors: ['R1', 'R2', 'R3', 'R4', 'R5'],
   travelTicks: Object.fromEntries(MESSAGES.split(' ').map((type) => [type, TRAVEL_TICKS])),
@@ -33,7 +34,7 @@ const SETTING: Setting = {
   areCrashesSilent: true,
 };
 
-/** A user action. `write` proposes a fresh letter at every replica that believes it leads. */
+/** A user action. `write` proposes a new one-letter command at every replica in the leader role. */
 export type Deed = Action | { readonly type: 'write' };
 
 export interface Frame extends Pick<

@@ -16,13 +16,13 @@ export interface News {
     | 'chosen'
     | 'leads';
   readonly who?: string | undefined;
-  /** What the caption is about: a command, or the far end of a link. */
+  /** The command, or the link's destination replica, that the caption mentions. */
   readonly what?: string | undefined;
 }
 
 type Seen = Pick<Scene, 'cuts' | 'log' | 'moments' | 'tables'>;
 
-/** Maps the explanation name of each user action to a kind of caption. */
+/** The kind of caption for each user action, keyed by the action's name in `why.ts`. */
 const DEEDS = {
   crashes: 'crashed',
   restarts: 'restarted',
@@ -49,7 +49,7 @@ export function newsOf(scene: Seen, tick: number, before: News | undefined): New
   const leaders = holding('leader');
   const leader = leaders.find((who) => reachesMajority(scene, who));
   if (leader !== undefined) return deedIn(fresh) ?? workOf(leader, scene, fresh);
-  // Among candidates in the same round, the last has the highest ballot.
+  // Pick the last candidate: within one round, the highest replica id has the highest ballot.
   const candidate = holding('candidate').at(-1);
   if (candidate !== undefined) return { kind: 'campaigns', who: candidate };
   if (leaders.length > 0) return { kind: 'cutOff', who: leaders[0] };
@@ -65,7 +65,7 @@ function reachesMajority({ cuts, tables }: Seen, leader: string): boolean {
   return reached.length >= majorities(tables.length).phase2;
 }
 
-/** The last thing that the reader did, unless a leader was elected after it. */
+/** Returns a caption for the user's latest action, unless a leader has been elected since. */
 function deedIn(fresh: readonly Moment[]): News | undefined {
   for (const moment of fresh.toReversed()) {
     if (isElection(moment)) return undefined;

@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 /** A browser that has not failed within this time counts as started, since it may never exit. */
 const START_MS = 2_000;
 
-/** Resolves with the reason if no browser was opened. */
+/** Opens `url` in a browser. Resolves to `undefined` on success, or to the reason for failure. */
 export async function openInBrowser(url: URL): Promise<string | undefined> {
   const { BROWSER, DISPLAY, WAYLAND_DISPLAY } = process.env;
   if (BROWSER === 'none') return 'BROWSER is "none"';

@@ -1,4 +1,4 @@
-/** The course as one HTML file, which the build makes. */
+/** Locates the single-file HTML course produced by the build, and saves copies of it. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
 const COURSE = new URL('../../../ui/learn.html', import.meta.url);
@@ -24,7 +24,7 @@ export function courseUrl(fragment = ''): URL {
 
 export function saveCourse({ file, fragment, replaces }: SaveOptions): void {
   const course = readFileSync(courseUrl(), 'utf8');
-  // The page replaces the script with this id when the reader saves another story from it.
+  // Keep the id `story`: the saved page uses it to replace this script when it exports another run.
   const start = `<script id="story">if (location.hash === '') history.replaceState(null, '', '${fragment}');</script>`;
   const html = fragment === '' ? course : course.replace('<title>', `${start}<title>`);
   if (file === '-') return void process.stdout.write(html);

@@ -25,7 +25,7 @@ export class LaneRows {
     else this.#blank.delete(name);
   }
 
-  /** Marks something that one replica or client does by itself. */
+  /** Draws a marker for a local event on the lane of one replica or client. */
   action(name: string, mark = '*'): string {
     const row = this.#lines();
     row[this.#at(name)] = mark;

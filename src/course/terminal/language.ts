@@ -1,7 +1,7 @@
-/** The language in which `synod learn` and the labs explain things. */
+/** Selects the output language of `synod learn` and the labs. */
 import type { Language } from '../engine/words.ts';
 
-/** The language of `--lang`, or else that of the terminal's locale. */
+/** Returns the language given by `--lang`, falling back to the terminal's locale. */
 export function languageOf(option: string | undefined): Language {
   const { LANG, LC_ALL, LC_MESSAGES } = process.env;
   const wanted = option ?? (LC_ALL || LC_MESSAGES || LANG || 'en');

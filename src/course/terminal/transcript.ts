@@ -1,4 +1,4 @@
-/** A run as text: one lane for each process, one line for each event, an arrow for each message. */
+/** Renders a run as a text sequence diagram, with one lane per process and one line per event. */
 import { LaneRows } from './lane-rows.ts';
 import type { Moment } from '../engine/run.ts';
 import type { Opened } from '../engine/script.ts';
@@ -11,7 +11,7 @@ const WIDTH = 100;
 const SEPARATORS: Readonly<Record<Language, string>> = { en: '; ', 'zh-CN': '；' };
 
 export class Transcript {
-  /** While true, events are counted but not drawn, and neither are the names above the lanes. */
+  /** While true, events and lane headings are left out of the output. Events are still counted. */
   isQuiet = false;
   readonly #rows: LaneRows;
   readonly #language: Language;

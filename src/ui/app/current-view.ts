@@ -1,6 +1,6 @@
 /**
- * The view of the current route. A view is loaded when it is opened; if the reader has moved on by
- * then, it is dropped.
+ * Lazily loads the view for the current route. The result is discarded if the user navigates away
+ * before it has loaded.
  */
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
 import type { ComponentType } from 'preact';

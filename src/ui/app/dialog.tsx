@@ -1,11 +1,11 @@
 /**
- * A dialog in front of the web UI. Draw it while it is open:
+ * A modal dialog. Render it only while it is open:
  *
  *     {isOpen.value && (
  *       <Dialog title="Delete users/ada" onClose={() => { isOpen.value = false; }}>…</Dialog>
  *     )}
  *
- * Escape and the cross close it. The browser keeps the focus inside, and gives it back afterwards.
+ * Escape and the close button dismiss it. The browser traps the focus, and restores it afterwards.
  * The focus starts at the first element with `data-first`, if there is one.
  */
 import type { ComponentChildren, JSX } from 'preact';

@@ -29,7 +29,7 @@ export const route = signal<Route>(currentRoute());
 
 let moves = 0;
 
-/** Whether the reader has followed a link since the page was loaded. */
+/** Whether the user has navigated within the web UI since the page was loaded. */
 export function hasMoved(): boolean {
   return moves > 0;
 }
@@ -48,7 +48,7 @@ export function linkTo(
   return `#/${path.map(encodeURIComponent).join('/')}${search === '' ? '' : `?${search}`}`;
 }
 
-/** Changes the address without a new entry in the browser's history. */
+/** Changes the URL without adding an entry to the browser's history. */
 export function replaceRoute(
   path: readonly string[],
   query: Readonly<Record<string, string>>,

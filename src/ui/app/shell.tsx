@@ -1,4 +1,4 @@
-/** The frame around every view. */
+/** The page layout shared by all views. */
 import { useComputed, useSignalEffect } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';

@@ -1,4 +1,4 @@
-/** The views that need no cluster, and so also work in a saved file. */
+/** The views that need no cluster, and therefore also work in the offline HTML file. */
 import type { View } from './view.ts';
 
 export const STUDY_VIEWS: readonly View[] = [

@@ -1,4 +1,4 @@
-/** Downloads a backup, and says how to restore one. */
+/** The backup screen: downloads a backup, and shows instructions for restoring it. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -138,7 +138,7 @@ async function readBackup(
   const response = await client.maintenance.snapshot({ signal });
   const [, name = 'synod.backup'] =
     /filename="(.+)"/.exec(response.headers.get('content-disposition') ?? '') ?? [];
-  // A browser can keep blobs on its disk, unlike arrays.
+  // Collect the download in blobs, which the browser can spill to disk, unlike arrays.
   const parts: Blob[] = [];
   let bytes = 0;
   try {

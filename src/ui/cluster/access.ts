@@ -1,6 +1,6 @@
 /**
- * The token of this web UI, and what it may do. It is kept for this tab only. While access control is
- * off, there is none. `token-dialog.tsx` asks the reader for it when the replica wants one.
+ * The web UI's access token and its permissions. The token is stored per tab, and is not needed
+ * while access control is off. `token-dialog.tsx` prompts for it when the replica requires one.
  */
 import { signal } from '@preact/signals';
 import { connect, SynodError } from '../../client/client.ts';
@@ -19,7 +19,7 @@ export interface Rights {
 const ASK_MS = 3_000;
 const NO_RIGHTS: Rights = { isOn: true, name: undefined, rules: [] };
 
-/** Why the reader is asked for a token; `undefined` while the dialog is closed. */
+/** Why the user is asked for a token; `undefined` while the dialog is closed. */
 export const question = signal<'missing' | 'refused' | 'change' | undefined>(undefined);
 
 /** The user's permissions, or `undefined` until loaded. The first subscriber triggers the load. */
@@ -31,7 +31,7 @@ export const rights = signal<Rights | undefined>(undefined, {
 export const tokenChanges = signal(0);
 
 let token = recall('token', 'sessionStorage') ?? '';
-/** The reader closed the dialog, so the web UI does not open it again by itself. */
+/** True if the user dismissed the token prompt, which then does not reopen automatically. */
 let isDeclined = false;
 let waiting: (() => void)[] = [];
 
@@ -68,7 +68,7 @@ export function askForFirstToken(): void {
   askForToken(token);
 }
 
-/** Keeps the token if the replica knows it. Throws if the replica does not answer. */
+/** Validates a token with the replica, and stores it if valid. Throws if the request fails. */
 export async function offerToken(text: string): Promise<boolean> {
   // Tokens are printable ASCII. Other characters may not even be valid in a header.
   const granted = /^[!-~]+$/.test(text) ? await askForRights(text) : undefined;

@@ -1,4 +1,4 @@
-/** A command for a shell, with a button that copies it. */
+/** Shows a shell command with a copy button. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
@@ -20,7 +20,7 @@ export function Command({ text }: { readonly text: string }): JSX.Element {
       await navigator.clipboard.writeText(text);
       state.value = 'copied';
     } catch {
-      // A page over plain HTTP has no `clipboard`, but it may copy what is selected.
+      // The Clipboard API is unavailable over plain HTTP, but copying the selection still works.
       state.value = document.execCommand('copy') ? 'copied' : 'failed';
     }
     setTimeout(() => (state.value = 'copy'), COPIED_MS);

@@ -1,12 +1,12 @@
 /**
- * The connection of this web UI to the replica that served it. Every request of the web UI goes through
- * `client`: reads, writes, watches. Requests wait while the reader is asked for a token.
+ * The web UI's connection to the replica that served it. All reads, writes and watches go through
+ * `client`. Requests wait while the user is prompted for a token.
  *
  *     connection.ts   the client
- *     access.ts       the token, and what it may do
+ *     access.ts       the token and its permissions
  *     live.ts         the state of the cluster, as signals
- *     explain.ts      errors, in words that say what to do
- *     failure.tsx     the same as a component
+ *     explain.ts      user-facing error explanations
+ *     failure.tsx     the component that shows those explanations
  */
 import { effect, signal } from '@preact/signals';
 import { type Client, connect } from '../../client/client.ts';
@@ -52,7 +52,7 @@ async function fetchWithToken(url: string, { headers, ...init }: RequestInit): P
     })
     .finally(() => clearTimeout(late));
   lostAtMs.value = undefined;
-  // The rules of the token may have changed.
+  // Reload the permissions after a 403, because the token's rules may have changed.
   if (response.status === 403) void loadRights();
   if (response.status !== 401 || !askForToken(token)) return response;
   // The request had no effect. Report a retryable error, so that the client waits for the new token
@@ -74,7 +74,7 @@ export function ifPresent<Result>(read: Promise<Result>): Promise<Result | undef
   });
 }
 
-/** Sends a change. The client retries it only where it cannot take effect twice. */
+/** Sends a mutating request. The client retries only if the request cannot take effect twice. */
 export function send<Result>(call: Call<Result>): Promise<Result> {
   return client.send({ ...call, attemptMs: CHANGE_MS });
 }

@@ -4,7 +4,7 @@ import { queryText, type Request } from '../../client/requests.ts';
 import { KEYS } from '../../client/routes/kv.ts';
 import { plainTextOf } from './plain-text.ts';
 
-/** The web UI shows and sends a request from the same object, so that both always agree. */
+/** A request to show as a curl command. The same object is sent, so the two always match. */
 export interface ShownCall extends Request {
   /** The name of the file that the body comes from. */
   readonly file?: string | undefined;
@@ -41,7 +41,7 @@ export function curlOf(request: ShownCall, options: CurlOptions): string {
 /** Returns the path and query, leaving slashes in keys unescaped where that is safe. */
 export function readableTarget({ path, query }: Request): string {
   const readable = path.replaceAll('%2F', '/');
-  // Browsers, curl and proxies would take `//`, `/./` and `/../` out of a path.
+  // Browsers, curl and proxies would normalize away `//`, `/./` and `/../` in a path.
   const isSafe = path.startsWith(KEYS) && !/\/\.{0,2}(\/|$)/.test(readable);
   return `${isSafe ? readable : path}${queryText(query).replaceAll('%2F', '/')}`;
 }
@@ -58,7 +58,7 @@ function bodyOf({ body, file }: ShownCall): { readonly pipe?: string; readonly d
     return { data: `--data-binary ${shellWord(`@${file ?? 'FILE_WITH_THE_VALUE'}`)}` };
   }
   const text = plainTextOf(bytes);
-  // A terminal changes a carriage return or a tab that is pasted into it.
+  // Use base64 for text with carriage returns or tabs, because terminals alter them on paste.
   if (text !== undefined && !/[\r\t]/.test(text)) return { data: `--data-raw ${shellWord(text)}` };
   return { pipe: `echo ${toBase64(bytes)} | base64 -d |`, data: '--data-binary @-' };
 }

@@ -9,7 +9,7 @@ const TEXT = texts(
 );
 
 interface CursorPagesProps {
-  /** The cursors of the second page through the current page. */
+  /** Stack of the pagination cursors that led to the current page. Empty on the first page. */
   readonly cursors: Signal<readonly string[]>;
   readonly next: string | null | undefined;
 }
@@ -17,7 +17,8 @@ interface CursorPagesProps {
 export function CursorPages({ cursors, next }: CursorPagesProps): JSX.Element | null {
   const isFirst = cursors.value.length === 0;
   const hasNext = typeof next === 'string' && next !== cursors.value.at(-1);
-  // Compare by identity: after going back, the last page briefly stays on screen.
+  // Hide the buttons only if the user has never changed page. An empty cursor list is not enough:
+  // after going back, the last page (with no next cursor) briefly stays on screen.
   if (cursors.value === FIRST_PAGE && !hasNext) return null;
   const showNext = (): void => {
     if (hasNext) cursors.value = [...cursors.value, next];

@@ -121,7 +121,7 @@ const TEXT = texts<EventTexts>(
 
 const GOOD = new Set(['started', 'reachable', 'letIn', 'ok', 'installed']);
 const PLAIN = new Set(['leader', 'steppedDown', 'epoch', 'joined', 'left', 'snapshot']);
-/** Events shown with the replicas that saw them, which matters in a network partition. */
+/** Event types shown with the replicas that reported them, to help diagnose network partitions. */
 const WITH_WITNESS = new Set(['unreachable', 'reachable', 'leaderLost']);
 
 export function EventList({

@@ -1,4 +1,4 @@
-/** Errors of the API, in words that say what is wrong and what to do. */
+/** Converts API errors into user-facing explanations with advice. */
 import { SynodError } from '../../client/errors.ts';
 import { language } from '../app/language.ts';
 import { type Advice, ADVICE, IN_CHINESE } from './problem-texts.ts';

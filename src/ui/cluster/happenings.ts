@@ -61,7 +61,7 @@ function isSame(first: Happening, later: Happening): boolean {
   );
 }
 
-/** When a member became unreachable, or `undefined` if the events do not show it as such. */
+/** Returns when a member became unreachable according to the event history, or `undefined`. */
 export function silentSinceMs(events: readonly PastEvent[], id: number): number | undefined {
   const last = events.findLast(({ event, member }) => member === id && event.endsWith('reachable'));
   return last?.event === 'unreachable' ? Date.parse(last.at) : undefined;

@@ -4,9 +4,9 @@ import type { ClusterStatus, Quorums } from '../../client/routes/cluster.ts';
 export interface Health {
   readonly members: number;
   readonly answering: number;
-  /** Members that do not answer. */
+  /** Ids of the members that are unreachable. */
   readonly silent: readonly number[];
-  /** Members that answer, but may have forgotten votes and so do not vote. */
+  /** Ids of the members that are reachable but do not vote, since they may have lost votes. */
   readonly mute: readonly number[];
   readonly leader: number | null;
   /** How many more voters may fail before writes or elections stop. Negative for a shortfall. */

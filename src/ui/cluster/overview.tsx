@@ -55,7 +55,7 @@ function State({ status }: { readonly status: ClusterStatus }): JSX.Element {
   const { leader, members, replica } = status;
   const isOld = lostAtMs.value !== undefined;
   const reading = useReading('reports', readReports, EVERY_MS);
-  // While the replica is unreachable, keep showing its last reports, like its last status.
+  // Keep showing the last fetched reports while the replica is unreachable.
   const last = useRef<Reports>(undefined);
   const reports = reading.value ?? (isOld ? last.current : undefined);
   last.current = reports;

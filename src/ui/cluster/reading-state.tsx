@@ -1,4 +1,4 @@
-/** Says that a read is under way, or why it failed. Shows nothing once there is a response. */
+/** Shows a loading indicator or the error of a failed fetch. Renders nothing once data arrives. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { Failure } from './failure.tsx';

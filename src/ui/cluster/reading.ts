@@ -5,7 +5,7 @@ import { pause } from '../../client/cutoff.ts';
 import { tokenChanges } from './access.ts';
 
 interface Read<Value> {
-  /** The latest response. It stays while the next one is read, so that nothing flickers. */
+  /** The latest response. It is kept during a refetch, to avoid flicker. */
   readonly value: Value | undefined;
   readonly failure: unknown;
 }

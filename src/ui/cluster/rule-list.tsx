@@ -1,4 +1,4 @@
-/** What a token may do, in words. */
+/** Lists a token's permissions in plain language. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Part, Right, Rule } from './rules.ts';

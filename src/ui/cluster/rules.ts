@@ -1,4 +1,4 @@
-/** The rules of a token, and what they allow. */
+/** A token's access rules, and the permission checks based on them. */
 import { bytesOf, fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
 import type { OwnRule as RuleJson } from '../../client/routes/auth.ts';
@@ -43,7 +43,7 @@ export function jsonOfRule({ allow, isBinary, part, prefix }: Rule): RuleJson {
   return { allow, [isBinary ? `${part}64` : part]: prefix };
 }
 
-/** The right to write includes the right to read. */
+/** Write permission implies read permission. */
 export function isAllowed(rules: readonly Rule[], { allow, name, part }: Right): boolean {
   return rules.some((rule) => {
     if (rule.part !== part || (allow === 'write' && rule.allow === 'read')) return false;

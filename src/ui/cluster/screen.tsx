@@ -39,7 +39,7 @@ interface ScreenProps {
   readonly title: ComponentChildren;
   /** Permissions that give access to the screen. Any one of them is enough. */
   readonly needs: readonly Right[];
-  /** Shows the health of the cluster even while all is well. */
+  /** Shows the cluster's health summary even when the cluster is healthy. */
   readonly isOverview?: boolean;
   readonly children?: ComponentChildren;
 }

@@ -1,4 +1,4 @@
-/** A request as a curl command that the reader can copy. */
+/** Shows a request as a curl command that the user can copy. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { rights } from './access.ts';

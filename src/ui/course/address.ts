@@ -1,5 +1,5 @@
 /**
- * Encodes a scenario position in the URL: `#/learn/many?step=7`, plus `&play=…` once the reader has
+ * Encodes a scenario position in the URL: `#/learn/many?step=7`, plus `&play=…` once the user has
  * acted. The run comes last, so that its checksum detects a truncated link.
  */
 import { decodeRun, encodeRun, encodeSetting, type Decoded } from '../../course/engine/link.ts';

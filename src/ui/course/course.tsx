@@ -1,4 +1,4 @@
-/** The course: its text at `#/learn`, a chapter at `#/learn?at=NAME`, a scenario at `#/learn/NAME`. */
+/** Course routes: lesson (`#/learn`), chapter (`#/learn?at=NAME`), scenario (`#/learn/NAME`). */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { BY_HAND } from '../../course/catalogue.ts';

@@ -1,4 +1,4 @@
-/** The text of the course. In each chapter, `before` and `after` surround its drawing. */
+/** The English lesson text. Each chapter has paragraphs `before` and `after` its figure. */
 import { PAPERS } from './papers.ts';
 
 export const ENGLISH = {

@@ -1,4 +1,4 @@
-/** Multi-Paxos as a grid of slots and replicas. */
+/** Shows the Multi-Paxos log as a grid of slots and replicas. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Cell, Scene } from '../../course/engine/run.ts';

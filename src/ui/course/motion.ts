@@ -9,7 +9,10 @@ query.addEventListener('change', () => {
   isStill.value = query.matches;
 });
 
-/** Calls back whenever the element enters or leaves the window, less a margin above and below. */
+/**
+ * Calls `onChange` when the element enters or leaves the viewport. The top and bottom
+ * `marginPercent` of the viewport do not count.
+ */
 export function useInView<Shown extends Element>(
   marginPercent: number,
   onChange: (isInView: boolean) => void,

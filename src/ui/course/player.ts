@@ -19,7 +19,7 @@ import {
 } from './timeline.ts';
 
 const STEP_MS = 2200;
-/** A figure plays while it touches the middle fifth of the window. */
+/** Viewport margin for autoplay: a figure plays while it overlaps the middle 20% of the screen. */
 const VIEW_MARGIN_PERCENT = 40;
 
 export class Player {
@@ -27,7 +27,7 @@ export class Player {
   readonly timeline = signal<Timeline>({ branches: [], branch: 0, step: 0 });
   readonly isPlaying = signal(false);
   readonly speed = signal(1);
-  /** The last action was refused, because the branch would have become too long. */
+  /** True if the last action was rejected because it would exceed the timeline's length limit. */
   readonly isFull = signal(false);
   readonly #selectedRow = signal<number>();
 
@@ -37,7 +37,7 @@ export class Player {
   readonly scene = computed(() =>
     sceneAfter(this.scenario.setting, this.past.value, language.value),
   );
-  /** The scene at the end of the branch. */
+  /** The simulation's state after the last action of the current timeline branch. */
   readonly ending = computed(() =>
     sceneAfter(this.scenario.setting, this.actions.value, language.value),
   );
@@ -45,7 +45,7 @@ export class Player {
   readonly row = computed(
     () => this.#selectedRow.value ?? mainRow(this.scene.value.moments, this.step.value - 1),
   );
-  /** At the end of the reader's own branch, a step forwards delivers the oldest message. */
+  /** The default next step at the end of a user-created branch: deliver the oldest message. */
   readonly #delivery = computed(() =>
     this.timeline.value.branch === 0
       ? undefined
@@ -54,7 +54,7 @@ export class Player {
   readonly hasNext = computed(
     () => this.step.value < this.actions.value.length || this.#delivery.value !== undefined,
   );
-  /** The narration for the current step, or `undefined` once the reader has left the script. */
+  /** The narration for the current step, or `undefined` once the user has left the script. */
   readonly note = computed(() => {
     const { actions, notes } = this.scenario;
     const step = this.step.value;
@@ -148,7 +148,7 @@ export function usePlayer(scenario: Scenario, start: Timeline): Player {
   useSignalEffect(() => {
     if (!player.isPlaying.value) return undefined;
     const timer = setInterval(() => {
-      // Check again, because this effect is cleaned up one frame after playback stops.
+      // Recheck that playback is on: this effect is only cleaned up one frame after it stops.
       if (player.isPlaying.value) player.playNext();
     }, STEP_MS / player.speed.value);
     return () => clearInterval(timer);
@@ -156,7 +156,7 @@ export function usePlayer(scenario: Scenario, start: Timeline): Player {
   return player;
 }
 
-/** A player for figures, which autoplays while `box` is in view until the reader takes over. */
+/** A player for figures, which autoplays while `box` is in view until the user takes over. */
 export function useFigurePlayer(scenario: Scenario): {
   readonly player: Player;
   readonly box: RefObject<HTMLDivElement | null>;

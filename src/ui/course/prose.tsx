@@ -1,4 +1,4 @@
-/** Text with a little Markdown: `**bold**`, code in backticks, and `[links](url)`. */
+/** Renders a small subset of Markdown: `**bold**`, code in backticks, and `[links](url)`. */
 import type { JSX } from 'preact';
 
 const MARKED = /(\*\*.+?\*\*|`.+?`|\[.+?\]\(.+?\))/;

@@ -48,7 +48,7 @@ const TEXT = texts(
   },
 );
 
-/** Browsers limit how often a page may change its address, and scrubbing would reach that limit. */
+/** Debounce delay for URL updates, so that scrubbing does not hit the browser's rate limit. */
 const ADDRESS_DELAY_MS = 150;
 
 export function ScenarioPage(props: {

@@ -70,7 +70,7 @@ function eventOf(moment: Moment, scene: Cast): DrawnEvent {
   const { becomes, from = '', kind, learned = '', refusal, sentAt = 0, text, to } = moment;
   const on = to ?? from;
   const mark = markOf(moment, scene);
-  // Omit facts that repeat the event's marker, which already says who learned what.
+  // Omit effects already stated by the event's marker, such as who learned which value.
   const marked = [WORDS[language.value].learns(on, learned), mark?.text];
   const facts = moment.facts.filter((fact) => !marked.includes(fact));
   const event = { on, facts, ...(mark && { mark }), ...(becomes && { becomes }) };

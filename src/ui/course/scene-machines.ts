@@ -1,4 +1,4 @@
-/** Turns a scene into the machines and messages that the picture draws. */
+/** Converts a run's current state into the machines and messages to draw. */
 import { isLink } from '../../course/engine/faults.ts';
 import type { Scene, Table } from '../../course/engine/run.ts';
 import { WORDS } from '../../course/engine/words.ts';
@@ -46,7 +46,7 @@ const LOOKS = {
   follower: 'plain',
 } as const;
 
-/** Builds the picture of a scene. `isPlain` hides ballots, for readers who have not met them. */
+/** Builds the machine diagram for a scene. `isPlain` hides ballots, for beginners. */
 export function pictureOf(scene: Shown, isPlain = false): Picture {
   const { actors, cuts, tables } = scene;
   const rows = ROWS.map((row) => actors.filter(({ role }) => role === row).map(({ name }) => name));

@@ -34,7 +34,7 @@ const TEXT = texts(
   },
 );
 
-/** Some browsers read a download only after they have asked where to save it. */
+/** Lifetime of the blob URL. Some browsers read it only after the user has picked a folder. */
 const KEEP_DOWNLOAD_MS = 60_000;
 
 export function Share({ player }: { readonly player: Player }): JSX.Element {

@@ -1,4 +1,4 @@
-/** What each process knows: a table for each role. */
+/** Shows the state of each process, in one table per Paxos role. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Scene, Table } from '../../course/engine/run.ts';

@@ -9,7 +9,7 @@ import { eachFrame, isStill } from './motion.ts';
 import { lookOf, pictureOf } from './scene-machines.ts';
 
 const MOVE_MS = 1100;
-/** Where an undelivered message waits, and the gap to the next, as fractions of the link. */
+/** Position of an undelivered message, and the spacing of queued ones, as fractions of the link. */
 const WAITING_SHARE = 0.42;
 const QUEUE_SHARE = 0.12;
 const ARRIVED_SHARE = 0.92;
@@ -17,7 +17,7 @@ const LOST_SHARE = 0.62;
 
 interface StepProps {
   readonly scene: Scene;
-  /** How many actions have happened. */
+  /** Number of the scenario's actions applied so far. */
   readonly step: number;
   readonly label: string;
   /** Index of the event whose message appears in the caption. */

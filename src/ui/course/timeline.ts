@@ -1,4 +1,4 @@
-/** Where a reader is in a scenario: its branches, the current step, and what can be undone. */
+/** The user's position in a scenario: its alternative branches, current step and undo history. */
 import { encodeActions } from '../../course/engine/link.ts';
 import type { Action } from '../../course/engine/run.ts';
 
@@ -6,9 +6,9 @@ export interface Timeline {
   /** Each branch's actions. Branch 0 is the original scenario, and never changes. */
   readonly branches: readonly (readonly Action[])[];
   readonly branch: number;
-  /** How many actions of the branch have happened. */
+  /** Number of actions applied so far on the current branch. */
   readonly step: number;
-  /** The timeline before the reader's last action. */
+  /** The timeline before the user's last action. */
   readonly before?: Timeline;
 }
 
@@ -24,12 +24,15 @@ export function movedTo(timeline: Timeline, step: number): Timeline {
   return { ...timeline, step: Math.max(0, Math.min(actionsOf(timeline).length, step)) };
 }
 
-/** Goes to the end of another branch. */
+/** Switches the timeline to another branch, positioned at its last step. */
 export function switchedTo(timeline: Timeline, branch: number): Timeline {
   return movedTo({ ...timeline, branch }, Infinity);
 }
 
-/** Applies the reader's actions. Mid-branch they fork it, unless they match its next steps. */
+/**
+ * Adds the user's actions to the timeline. In the middle of a branch, this forks a new branch,
+ * unless the actions match the steps that already come next.
+ */
 export function afterActions(timeline: Timeline, added: readonly Action[]): Timeline {
   const { branch, branches, step } = timeline;
   const old = actionsOf(timeline);
@@ -41,7 +44,7 @@ export function afterActions(timeline: Timeline, added: readonly Action[]): Time
   return { ...next, branches: [...branches, actions], branch: branches.length };
 }
 
-/** Adds an automatic action, which is undone together with the reader's last action. */
+/** Adds an automatic action, which is undone together with the user's last action. */
 export function continuedBy(timeline: Timeline, action: Action): Timeline {
   return { ...afterActions(timeline, [action]), before: timeline.before ?? timeline };
 }

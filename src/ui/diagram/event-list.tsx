@@ -1,6 +1,6 @@
 /**
- * The events as text, each beside its row of the drawing. With `onSelect` each is a button that
- * covers the row; only the current one is reached with Tab, and the arrow keys continue from there.
+ * Lists a diagram's events as text, each beside its row. If `onSelect` is set, each row is a button
+ * with a roving tabindex: Tab reaches the current row, and the arrow keys move between rows.
  */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';

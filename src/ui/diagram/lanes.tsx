@@ -120,7 +120,7 @@ function useScrollTo(
     if (row === undefined || element === null) return;
     const room = element.clientHeight - ROOM_AROUND;
     const bottom = row.top + row.height + ROOM_AROUND;
-    // The row goes near the lower edge, so that what led to it is in view.
+    // Scroll the row to near the bottom edge, so that the events leading up to it stay visible.
     const isInView =
       row.top - ROOM_AROUND >= element.scrollTop && bottom <= element.scrollTop + room;
     if (!isInView) element.scrollTop = Math.min(row.top, bottom - room);

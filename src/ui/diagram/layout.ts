@@ -1,8 +1,8 @@
 /**
- * Where everything in a drawing goes. Pure: the same drawing and width give the same layout.
+ * Computes the layout of a sequence diagram, as a pure function of the diagram and its width.
  *
- * Every event has a row of its own, and its texts stay within that row, so that no text can cover
- * another one. A message leaves its sender's lane, waits beside it for as long as it is under way,
+ * Every event has its own row, and its labels stay within that row, so labels never overlap.
+ * A message's arrow leaves the sender's lane, runs alongside it while the message is in flight,
  * and crosses to the receiver in the row in which it arrives:
  *
  *      P1        A1        A2

@@ -1,4 +1,4 @@
-/** A drawing as an SVG file for slides and papers. It is the same in every window and theme. */
+/** Exports a diagram as SVG for slides and papers, independent of the window size and theme. */
 import { type JSX, render } from 'preact';
 import type { Drawing } from './drawing.ts';
 import { HEADS_HEIGHT, LaneNames } from './lane-heads.tsx';
@@ -13,7 +13,7 @@ const SHAPE_STYLES = ['fill', 'stroke', 'stroke-width', 'stroke-dasharray', 'opa
 const TEXT_STYLES = ['fill', 'font-family', 'font-size', 'font-weight'];
 
 export function svgFile(drawing: Drawing, title: string): string {
-  // Only elements in the document have computed styles.
+  // Attach the diagram to the document, because detached elements have no computed styles.
   const holder = document.body.appendChild(document.createElement('div'));
   holder.className = 'lanes lanes-file';
   try {

@@ -4,7 +4,7 @@
  */
 const NARROW_EM = 0.6;
 const WIDE_EM = 1;
-/** Chinese characters and their punctuation. */
+/** Matches Chinese characters and punctuation, which are wider than Latin letters. */
 const WIDE = /[\u2E80-\u9FFF\uF900-\uFAFF\uFE30-\uFE4F\uFF00-\uFF60]/;
 
 export function widthOf(text: string, fontSize: number): number {

@@ -1,10 +1,10 @@
 /**
- * An editor for code. CodeMirror and the language are loaded when it is first shown:
+ * A code editor. CodeMirror and the language support are loaded lazily, on first render:
  *
  *     const loadJson = async () => (await import('@codemirror/lang-json')).json();
  *     <Editor label="Value" value={text.value} onChange={…} language={loadJson} />
  *
- * Until they are there, or if they cannot be loaded, it is a plain text area. Tab moves the focus,
+ * Until they load, or if loading fails, the editor is a plain text area. Tab moves the focus,
  * as in every field. `--editor-min-height` and `--editor-max-height` set its size.
  */
 import type { Extension } from '@codemirror/state';

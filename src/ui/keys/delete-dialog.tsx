@@ -1,4 +1,4 @@
-/** Deletes a key, unless it has changed since the reader saw it. */
+/** Deletes a key, unless it has changed since the user saw it. */
 import type { JSX } from 'preact';
 import type { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';

@@ -29,7 +29,7 @@ export interface Diff {
 const CONTEXT_LINES = 3;
 /** Maximum number of consecutive added or removed lines to show. */
 const RUN_LINES = 100;
-/** Maximum edit distance. Beyond it, everything from the first to the last change is one block. */
+/** Maximum edit distance for the diff. Above it, the whole changed region is shown as one block. */
 const EDIT_LINES = 500;
 const CONTEXT_CHARACTERS = 200;
 const CHANGED_CHARACTERS = 2_000;
@@ -47,7 +47,10 @@ export function diffOf(before: Version, after: Version): Diff {
   return { form, rows };
 }
 
-/** Splits values into lines. JSON, often one line, is formatted unless that hides the change. */
+/**
+ * Splits two values into lines for diffing. JSON is often a single line, so it is pretty-printed
+ * first, unless that would hide the difference.
+ */
 function comparable(before: Version, after: Version): readonly [Diff['form'], Lines, Lines] {
   const [old, next] = [plainTextOf(before.bytes), plainTextOf(after.bytes)];
   if (old === undefined || next === undefined) return ['hex', dump(before), dump(after)];

@@ -40,7 +40,7 @@ export interface Edit {
   readonly isNameOpen: boolean;
   /** The stored item when editing began, or `undefined` for a new key. */
   readonly item: Item | undefined;
-  /** The earlier revision that the value comes from. */
+  /** The revision of the old version that is being restored, if any. */
   readonly restores: number | undefined;
   readonly first: Fields;
   readonly fields: Fields;

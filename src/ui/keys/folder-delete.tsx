@@ -1,4 +1,4 @@
-/** Deletes all keys of a folder in one revision, and never more than the reader has confirmed. */
+/** Deletes all keys of a folder in one revision, and never more than the user has confirmed. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { ConditionFailed, SynodError } from '../../client/errors.ts';
@@ -45,7 +45,10 @@ const TEXT = texts(
   },
 );
 
-/** Errors that call for the CLI: too many keys for one transaction, or no range guards yet. */
+/**
+ * Error codes for which the dialog suggests using the CLI, such as too many keys for one
+ * transaction, or a cluster level that does not support conditions on key ranges.
+ */
 const FOR_THE_CLI = new Set(['too_many_keys', 'too_many_scanned', 'disk_full', 'level_too_low']);
 
 export interface FolderDeleted {
@@ -66,7 +69,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   const counted = useReading(`${isCutOff.value}`, (signal) =>
     client.kv.count({ prefix }, readOptions(signal)),
   );
-  /** The revision of a key count that turned out to be stale when the delete ran. */
+  /** Set if the delete failed because keys were added: the revision of the outdated key count. */
   const outdated = useSignal<number | undefined>(undefined);
   const { count, revision = 0 } = counted.value ?? {};
 

@@ -67,7 +67,7 @@ export function formatJson(text: string): string | undefined {
   return text.endsWith('\n') ? `${formatted}\n` : formatted;
 }
 
-/** Visits the tokens up to the first problem. */
+/** Visits each JSON token in order, stopping at the first syntax error. */
 function scan(text: string, visit: (token: string) => void): JsonProblem | undefined {
   const open: Expected[] = [];
   let expected: Expected = 'value';

@@ -1,4 +1,4 @@
-/** A page of keys and folders, how far the search went, and the links to the other pages. */
+/** Shows one page of keys and folders, with the search's progress and pagination links. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';

@@ -30,7 +30,7 @@ const TEXT = texts(
 interface KeyFactsProps {
   readonly item: Item;
   readonly readAtMs: number;
-  /** Called every second after the TTL runs out: the key is gone, or its lease was renewed. */
+  /** Called every second once the TTL has elapsed, to check if the key expired or was renewed. */
   readonly onExpiry: () => void;
 }
 

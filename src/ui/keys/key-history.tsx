@@ -1,4 +1,4 @@
-/** The revisions of a key that the store still keeps, the newest first, and what each changed. */
+/** Lists a key's retained revisions, newest first, with the change made in each. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';

@@ -1,4 +1,4 @@
-/** Searches keys by their prefix and by a part of their name, and acts on the folder that is open. */
+/** The key browser: search by prefix or substring, and actions on the current folder. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
@@ -176,7 +176,10 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
   );
 }
 
-/** Folder actions need an unfiltered folder, or they would seem to affect only the matches. */
+/**
+ * Whether the list shows a whole, unfiltered folder. Folder actions require this, because with a
+ * filter they would appear to affect only the matching keys.
+ */
 function isWholeFolder({ part, prefix }: Search): boolean {
   return part === '' && (prefix.length === 0 || byteString(prefix).endsWith('/'));
 }

@@ -49,7 +49,7 @@ const TEXT = texts(
   },
 );
 
-/** A dialog keeps the item that the reader saw, even if a watch brings a newer one. */
+/** Dialog state. A dialog keeps the item it opened with, even if a watch reports a newer one. */
 type State =
   | { readonly type: 'editing'; readonly edit: Edit }
   | { readonly type: 'deleting'; readonly item: Item }

@@ -20,7 +20,7 @@ export interface Search {
 
 export interface Found {
   readonly entries: readonly { readonly key: Key; readonly isFolder: boolean }[];
-  /** Where the next page starts. */
+  /** The key at which the next page starts. */
   readonly next: Key | undefined;
   /** Number of key names scanned by a substring search. */
   readonly searched?: number;

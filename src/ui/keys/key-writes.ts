@@ -1,4 +1,4 @@
-/** The requests that change a key. Each has a condition, and asks for its trace. */
+/** Builds the requests that change a key. All are conditional writes with tracing enabled. */
 import type { Key } from '../../client/names.ts';
 import type { Call, Traced } from '../../client/routes/call.ts';
 import { KV } from '../../client/routes/kv.ts';
@@ -7,7 +7,7 @@ import type { ShownCall } from '../cluster/curl.ts';
 export interface Put {
   readonly key: Key;
   readonly contentType: string;
-  /** The revision that the key must have; without one, it must not exist. */
+  /** The key's expected revision. If absent, the write succeeds only if the key does not exist. */
   readonly revision?: number | undefined;
   readonly ttl?: string | undefined;
   readonly lease?: string | undefined;

@@ -41,7 +41,8 @@ async function keepAsking(ending: AbortSignal): Promise<void> {
   const probe = { ...MAINTENANCE.health({ signal: ending }), query: {} };
   while (!ending.aborted) {
     if (!document.hidden) {
-      // `connection.ts` notices a replica that does not answer at all.
+      // Ignore failed requests here, because `connection.ts` already detects an unreachable
+      // replica.
       const call = client.send({ ...probe, parse: ({ status }) => status !== 200 });
       isCutOff.value = await call.catch(() => isCutOff.peek());
     }
@@ -49,7 +50,10 @@ async function keepAsking(ending: AbortSignal): Promise<void> {
   }
 }
 
-/** Options for all key reads: local while `isCutOff`. Views must refetch when that changes. */
+/**
+ * Returns the options for key reads, which use local consistency while the replica cannot serve
+ * quorum reads (`isCutOff`). Views must refetch when `isCutOff` changes.
+ */
 export function readOptions(ending?: AbortSignal): ReadOptions {
   return { signal: ending, consistency: isCutOff.peek() ? 'local' : undefined };
 }

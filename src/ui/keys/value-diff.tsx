@@ -1,4 +1,4 @@
-/** Shows what differs between two versions of a value. */
+/** Shows a diff between two versions of a value. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { texts } from '../app/language.ts';

@@ -4,12 +4,15 @@ import { plainTextOf } from '../cluster/plain-text.ts';
 
 /** A key's value in the form in which it is being edited. */
 export type Draft = Entered & {
-  /** A value that the chosen format cannot show. Switching back restores it, until an edit. */
+  /**
+   * The previous bytes, kept when the user switches to a format that cannot display them. Switching
+   * back restores them, unless the user has edited the value since.
+   */
   readonly setAside?: Uint8Array | undefined;
 };
 
 type Entered =
-  /** The editor uses LF and no byte order mark, so the draft records what the original had. */
+  /** A text draft. Records the original line ending and BOM, since the editor normalizes both. */
   | {
       readonly type: 'text';
       readonly text: string;
@@ -17,7 +20,7 @@ type Entered =
       readonly hasBom: boolean;
     }
   | { readonly type: 'hex'; readonly text: string }
-  /** A value from a file. Until one is chosen, `name` is unset and `bytes` is the old value. */
+  /** An uploaded value. Until a file is chosen, `name` is unset and `bytes` is the old value. */
   | { readonly type: 'file'; readonly bytes: Uint8Array; readonly name: string | undefined };
 
 /** Maximum sizes for editing as text and as hex. Typing lags in larger values. */

@@ -1,4 +1,4 @@
-/** Shows the run in which the reader's code failed: a sequence diagram, and the console output. */
+/** Shows the run in which the user's code failed: a sequence diagram, and the console output. */
 import type { JSX } from 'preact';
 import type { Step } from '../../course/labs/run.ts';
 import type { FailedRun } from '../../course/labs/search.ts';

@@ -1,4 +1,4 @@
-/** The reader's code for each lab, and whether it has passed. The browser keeps both. */
+/** Saves the user's code and pass status for each lab in browser storage. */
 import { signal } from '@preact/signals';
 import type { Lab } from '../../course/labs.ts';
 import { language } from '../app/language.ts';
@@ -16,7 +16,7 @@ const saved = signal<Readonly<Record<string, string>>>({});
 /** False if the latest write to browser storage failed. */
 export const isKept = signal(true);
 
-/** Returns a lab's starter code, with comments in the reader's language only. */
+/** Returns a lab's starter code, with comments in the user's language only. */
 export function startingCode({ file }: Lab): string {
   return (LAB_EXERCISES[file] ?? '')
     .replace(FIRST_COMMENT, '')
@@ -29,7 +29,7 @@ function isInOtherLanguage(line: string): boolean {
   return /^ *\* /.test(line) && CHINESE.test(line) === (language.value === 'en');
 }
 
-/** Returns the reader's saved code, or `undefined` if it is unchanged from the starter code. */
+/** Returns the user's saved code, or `undefined` if it is unchanged from the starter code. */
 export function draftOf(lab: Lab): string | undefined {
   // Stored drafts start with `=`, to distinguish an empty draft from no draft.
   const text = read(`lab-${lab.number}`);

@@ -1,4 +1,4 @@
-/** One lab: its task, the reader's code, and what the test says about that code. */
+/** The page for one lab: its task, the code editor, and the test result. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';

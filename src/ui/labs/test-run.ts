@@ -1,4 +1,4 @@
-/** Tests the reader's code in a new sandbox (`sandbox/frame.ts`), and ends it if it hangs. */
+/** Tests the user's code in a fresh sandbox (`sandbox/frame.ts`), which is killed if it hangs. */
 import { ENDLESS, RUN_SECONDS, TEST_SECONDS, TOO_SLOW } from '../../course/labs/limits.ts';
 import type { Job, Report } from './sandbox/messages.ts';
 

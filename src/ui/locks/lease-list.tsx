@@ -1,4 +1,4 @@
-/** The leases with their locks and keys, a page at a time, or a single one with all its keys. */
+/** Shows a paginated list of leases with their locks and keys, or one lease with all its keys. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { durationMs } from '../../client/item.ts';
@@ -135,7 +135,7 @@ async function readLeases(id: string, cursor: string | undefined, signal: AbortS
 
 interface RowProps extends Pick<LeaseListProps, 'onChange'> {
   readonly lease: LeaseJson;
-  /** Shows all keys that the replica lists. */
+  /** If true, shows every key returned for the lease, instead of only the first few. */
   readonly isWhole: boolean;
 }
 

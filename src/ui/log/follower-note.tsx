@@ -1,4 +1,7 @@
-/** Without this note, a follower's log looks as if one vote had chosen each slot. */
+/**
+ * A notice that followers do not see other replicas' votes. Without it, a follower's log would
+ * suggest that each slot was chosen by a single vote.
+ */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { live } from '../cluster/live.ts';

@@ -1,4 +1,4 @@
-/** Writes a key with `trace`, and opens the slot that it got. */
+/** A dialog that sends a traced test write, and then opens the page for its log slot. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { ConditionFailed } from '../../client/errors.ts';

@@ -104,7 +104,7 @@ export function WriteLanes({ found, trace }: WriteLanesProps): JSX.Element {
   );
 }
 
-/** Returns the voters that are in the log but not in the trace, which ends at the response. */
+/** Returns the replicas whose votes are in the log but arrived too late for the write's trace. */
 function votesAfter({ accepted }: Trace, found: LogSlot | undefined): readonly number[] {
   const counted = new Set(accepted.map(({ id }) => id));
   return found?.acceptedBy.filter((id) => !counted.has(id)) ?? [];

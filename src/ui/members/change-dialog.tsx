@@ -1,4 +1,4 @@
-/** Makes one change of the cluster in two steps: a dry run shows its effect, then it is confirmed. */
+/** The dialog for a cluster change: a dry run previews the effect, and the user then confirms. */
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
@@ -81,7 +81,8 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   }
 
   useLayoutEffect(() => {
-    // Run automatically only if there are no fields: a dry run makes the leader contact the URL.
+    // Start the dry run automatically only if the form has no fields, because a dry run makes the
+    // leader contact the URL in the form.
     if (FIELDS[type].length === 0) action.run(() => check(dryRun));
   }, []);
 

@@ -1,4 +1,4 @@
-/** The members of the cluster, and the buttons that change them. */
+/** Lists the cluster's members, with buttons for membership changes. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
@@ -67,7 +67,7 @@ function Membership({ status }: { readonly status: ClusterStatus }): JSX.Element
   const openedAt = location.hash;
   const finish = (): void => {
     done.value = change;
-    // The reader may have gone elsewhere while the change was under way.
+    // Close the dialog only if the user has not navigated away while the request was in flight.
     if (location.hash === openedAt) closeDialog();
     refresh();
   };

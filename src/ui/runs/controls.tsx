@@ -1,4 +1,4 @@
-/** Moves through a run: by step, by fault, to a violation, or with the slider. */
+/** Navigation controls for a recorded run: step, jump to a fault or violation, or drag a slider. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { texts } from '../app/language.ts';
@@ -38,7 +38,7 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
   const words = TEXT.value;
   const index = cursor.index.value;
   const shown = cursor.shown.value;
-  // A button without a target is not `disabled`, because it would lose the focus.
+  // Use `aria-disabled` when there is nowhere to jump: a `disabled` button would lose the focus.
   const jump = (label: string, target: number | undefined): JSX.Element => (
     <button type="button" aria-disabled={target === undefined} onClick={() => cursor.goTo(target)}>
       {label}

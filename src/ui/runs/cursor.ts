@@ -1,4 +1,4 @@
-/** Where the reader is in a recording, and what they have filtered out. */
+/** The user's current position in a recorded run, and the active filter. */
 import { batch, computed, type ReadonlySignal, signal } from '@preact/signals';
 import { assert } from '../../paxos/assert.ts';
 import { FIRST_FILTER, shownSteps } from './filter.ts';

@@ -4,7 +4,7 @@ import { countUpTo } from './filter.ts';
 import { type Recording, type Step, timeText } from './recording.ts';
 import type { StepWords } from './step-words.ts';
 
-/** The window of drawn steps moves by this many rows at a time, and is three times as long. */
+/** Rows per page of the diagram. Only the previous, current and next pages are drawn. */
 const PAGE_ROWS = 30;
 const LINES = { up: 'up', down: 'down', silent: 'paused' } as const;
 
@@ -14,7 +14,10 @@ export interface Excerpt {
   readonly indexes: readonly number[];
 }
 
-/** Includes the current step even if the filter hides it, as it may after a jump. */
+/**
+ * Returns the indexes of the steps to draw. The current step is always included, even if a jump
+ * landed on one that the filter hides.
+ */
 export function stepsAround(shown: readonly number[], current: number): readonly number[] {
   const page = Math.floor(countUpTo(shown, current) / PAGE_ROWS);
   const around = shown.slice(Math.max(0, page - 1) * PAGE_ROWS, (page + 2) * PAGE_ROWS);
@@ -32,7 +35,7 @@ export function excerptOf(
   for (const index of wanted) {
     const step = steps[index];
     if (step === undefined) continue;
-    // A replica may have stopped or started in a step that is not drawn. An extra row says so.
+    // Add an extra row for each replica that stopped or started during a step that is not drawn.
     for (const [on, { life = 'up' }] of Object.entries(steps[index - 1]?.state.replicas ?? {})) {
       if (life === (drawnLives.get(on) ?? 'up')) continue;
       drawnLives.set(on, life);
@@ -61,7 +64,7 @@ function drawn(step: Step, words: StepWords): DrawnEvent {
     ...(from !== undefined && { from }),
     ...(end !== undefined && { end }),
     ...(phase !== undefined && { phase }),
-    // The arrow of a lost message ends half-way, so it does not show the receiver.
+    // Name a lost message's receiver in the label, because its arrow stops halfway.
     ...(note !== undefined && { reason: words.notes[note] + (end === 'lost' ? ` (→ ${on})` : '') }),
     ...(kind === 'chosen' && {
       text: words.quorum,

@@ -1,7 +1,7 @@
-/** Reads the members of one line of a trace, and checks their types. */
+/** Type-checked accessors for the JSON fields of one trace line. */
 import type { Language } from '../../course/engine/words.ts';
 
-/** Why a file cannot be opened. */
+/** An error that explains why a trace file cannot be opened. */
 export class TraceError extends Error {
   override readonly name = 'TraceError';
   readonly text: Readonly<Record<Language, string>>;

@@ -1,9 +1,9 @@
-/** Which steps are shown, and how to move within a sorted list of their indexes. */
+/** Filters the steps of a recorded run, and searches the sorted list of matching indexes. */
 import { EVERYONE, type Kind, type Step } from './recording.ts';
 
 export interface Filter {
   readonly hidden: readonly Kind[];
-  /** The lane of one replica, or `EVERYONE`. */
+  /** The name of the replica to filter by, or `EVERYONE` for no replica filter. */
   readonly lane: string;
   readonly search: string;
 }
@@ -28,7 +28,7 @@ export function shownSteps(
   return shown;
 }
 
-/** Numbers match as a whole, so that `slot 5` does not find slot 50. */
+/** Match whole numbers only, so that a search for `slot 5` does not find slot 50. */
 function patternOf(search: string): RegExp | undefined {
   if (search === '') return undefined;
   const literal = search.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
@@ -37,7 +37,7 @@ function patternOf(search: string): RegExp | undefined {
   return new RegExp(start + literal + end, 'i');
 }
 
-/** How many of the sorted indexes are `index` or lower. */
+/** Counts the entries of a sorted array that are at most `index`, by binary search. */
 export function countUpTo(indexes: readonly number[], index: number): number {
   let low = 0;
   let high = indexes.length;

@@ -1,4 +1,4 @@
-/** How a recorded message between replicas is shown. */
+/** Formats recorded messages between replicas for display. */
 import { type Fields, isFields, listIn, numberIn, optionalTextIn, textIn } from './fields.ts';
 import type { Step } from './recording.ts';
 

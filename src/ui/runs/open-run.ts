@@ -1,4 +1,4 @@
-/** The run that is open. It stays open while the reader looks at another view. */
+/** Holds the currently open recording, which is kept when the user switches to another view. */
 import { signal } from '@preact/signals';
 import { Cursor } from './cursor.ts';
 import { TraceError } from './fields.ts';
@@ -18,7 +18,7 @@ export interface OpenRun {
 declare const SAMPLE_RUN: string;
 
 export const openRun = signal<OpenRun>();
-/** A file that is not open yet, or that could not be opened. */
+/** The progress of the trace file being loaded, or the error if loading failed. */
 export const attempt = signal<Attempt>();
 
 let reading = new AbortController();

@@ -21,7 +21,7 @@ export const EVERYONE = '';
 
 /** The most recently recorded value of each part of a replica's state. */
 export interface ReplicaState {
-  /** Whether the replica is running. `silent`: a real process gave no status for a second. */
+  /** Whether the replica is running. `silent` means its process reported no status for a second. */
   readonly life?: 'up' | 'down' | 'silent';
   readonly role?: string | undefined;
   readonly promised?: string | undefined;
@@ -34,7 +34,7 @@ export interface ReplicaState {
 export interface ClusterState {
   /** Each replica's state, keyed by lane name. */
   readonly replicas: Readonly<Record<string, ReplicaState>>;
-  /** The faults that are active, by id. Only torture records when a fault ends. */
+  /** The active faults, by id. Only torture-test traces record when a fault ends. */
   readonly faults: ReadonlyMap<number, string>;
 }
 
@@ -50,7 +50,7 @@ export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 
   readonly atMs: number;
   /** The cluster's state after this step. */
   readonly state: ClusterState;
-  /** For a message: when it was sent, and the index of the last step before that. */
+  /** The time at which this step's message was sent, and the index of the last step before then. */
   readonly sent?: { readonly atMs: number; readonly after: number };
   /** Why a message was lost, or `repeated` if it is a duplicate. */
   readonly note?: 'chance' | 'cut' | 'down' | 'repeated';

@@ -1,4 +1,4 @@
-/** The state of each replica after the current step. What this step changed stands out. */
+/** A table of each replica's state after the current step, with that step's changes highlighted. */
 import type { JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
 import type { CursorProps } from './cursor.ts';

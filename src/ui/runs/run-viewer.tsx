@@ -1,4 +1,4 @@
-/** An open run: its result, the controls, the lanes, and the state at the current step. */
+/** The viewer for a recorded run: its result, controls, sequence diagram and current state. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';

@@ -1,4 +1,4 @@
-/** The view of recorded runs: opens a trace from the file picker, or one that is dropped on it. */
+/** The recorded runs view, which opens a trace file from the file picker or by drag and drop. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';

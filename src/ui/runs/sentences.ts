@@ -1,4 +1,4 @@
-/** One plain sentence for each step. What it quotes from the trace stays in English. */
+/** Describes each recorded step in one sentence. Text quoted from the trace is not translated. */
 import type { Language } from '../../course/engine/words.ts';
 import type { Step } from './recording.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Turns the events of a trace into steps, and follows the state of the replicas.
- * docs/internals/histories.md describes the events of the simulator, and
- * docs/learn/recorded-runs.md those of torture.
+ * Converts a trace's events into steps, while tracking each replica's state. Simulator events are
+ * documented in docs/internals/histories.md, and torture-test events in
+ * docs/learn/recorded-runs.md.
  */
 import {
   type Fields,
@@ -39,7 +39,7 @@ export class StepBuilder {
   readonly #faults: number[] = [];
   readonly #violations: number[] = [];
   readonly #lanes = new Map<number, string>();
-  /** Sent messages by number. Each delivery or loss is a step, so a message can have several. */
+  /** Sent messages by number. A message can produce several steps, one per delivery or loss. */
   readonly #messages = new Map<number, NewStep>();
   readonly #underWay = new Set<NewStep>();
   #state: ClusterState = { replicas: {}, faults: new Map() };
@@ -104,7 +104,10 @@ export class StepBuilder {
     }
   }
 
-  /** Messages that never arrived come last, because sending one may have been the violation. */
+  /**
+   * Completes the recording. Messages still in flight are appended as final steps, because sending
+   * one of them may be what violated an invariant.
+   */
   finish(): Omit<Recording, 'source' | 'seed'> {
     for (const message of this.#underWay) this.#add({ ...message, end: 'under way' });
     return {
@@ -290,13 +293,16 @@ export class StepBuilder {
   }
 }
 
-/** A follower reports its role when it finds a leader, and when it loses one or stops leading. */
+/**
+ * Picks the sentence for a follower's role event, which is recorded when a replica finds a leader,
+ * loses its leader or steps down.
+ */
 function followerTopic(why: string): string {
   if (why.startsWith('epoch')) return 'follower';
   return why === 'heard a leader' ? 'follows' : 'leaderless';
 }
 
-/** Picks a topic from a report's text, since the simulator records reports only as strings. */
+/** Picks the sentence for a simulator report by matching its text, as reports are plain strings. */
 function reportTopic(text: string): string {
   if (text === 'has stored the genesis') return 'founded';
   return text.startsWith('has caught up') ? 'caughtUp' : 'report';

@@ -1,4 +1,4 @@
-/** The current step as the trace records it, and the faults around it. */
+/** Shows the current step's details from the trace, and the active or most recent faults. */
 import type { JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
 import type { CursorProps } from './cursor.ts';
@@ -48,7 +48,7 @@ export function StepDetails({ cursor }: CursorProps): JSX.Element {
             type="button"
             class="small"
             onClick={({ currentTarget }) => {
-              // Focus the parent first, because the earlier step may not have this button.
+              // Move the focus to the parent before jumping, because this button may disappear.
               currentTarget.parentElement?.focus();
               cursor.goTo(sent.after);
             }}

@@ -1,4 +1,4 @@
-/** The rights of a token as rows of a form. */
+/** Form fields for editing a token's access rules, one row per rule. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';

@@ -1,4 +1,4 @@
-/** Creates, edits, renews or revokes a token, after saying what that does. */
+/** A dialog that explains and confirms creating, editing, renewing or revoking a token. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';

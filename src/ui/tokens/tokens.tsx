@@ -1,4 +1,4 @@
-/** `#/tokens`: the tokens of the cluster, and the buttons that change them. */
+/** The `#/tokens` screen, which lists and manages the cluster's access tokens. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Token } from '../../client/routes/auth.ts';

@@ -1,4 +1,4 @@
-/** The panel of actions that the reader can take in a scenario, with branch switching and undo. */
+/** The panel of actions that the user can take in a scenario, with branch switching and undo. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -61,7 +61,7 @@ export function ActionPanel({ player }: { readonly player: Player }): JSX.Elemen
   const open = useSignal(firstPanel(player));
   const Panel = PANELS[open.value];
   const box = useRef<HTMLDivElement>(null);
-  // An action can remove the button that caused it. The focus then stays in the panel.
+  // Keep the focus in the panel if an action removes the button that was focused.
   const hadFocus = box.current?.contains(document.activeElement) === true;
   useLayoutEffect(() => {
     if (hadFocus && document.activeElement === document.body) box.current?.focus();

@@ -1,4 +1,4 @@
-/** The messages in flight, and what the network can do to each. */
+/** Lists the in-flight messages, with buttons for the network actions available on each. */
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
 import type { PanelProps } from './panel-props.ts';

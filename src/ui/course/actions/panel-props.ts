@@ -1,7 +1,7 @@
 import type { Scene } from '../../../course/engine/run.ts';
 import type { Player } from '../player.ts';
 
-/** A panel offers what is possible in the scene, and tells the player what the reader chose. */
+/** Props of an action panel, which lists available actions and passes the choice to `player`. */
 export interface PanelProps {
   readonly player: Player;
   readonly scene: Scene;

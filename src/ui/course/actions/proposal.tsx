@@ -1,4 +1,4 @@
-/** A form that lets the reader propose a value through a proposer or the Multi-Paxos leader. */
+/** A form that lets the user propose a value through a proposer or the Multi-Paxos leader. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';

@@ -1,4 +1,7 @@
-/** Consensus as a black box: three values in, one out. Each run is real, with different timing. */
+/**
+ * A figure that shows consensus as a black box: three values are proposed, and one is chosen. Each
+ * replay runs the real Paxos code with different timing.
+ */
 import { useComputed, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { scenarioNamed } from '../../../course/catalogue.ts';

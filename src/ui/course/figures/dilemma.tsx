@@ -1,4 +1,7 @@
-/** The reader picks proposer P2's value, and sees the outcome in both possible histories. */
+/**
+ * A figure in which the user picks the value for proposer P2, and sees the outcome in two histories
+ * that P2 cannot distinguish.
+ */
 import { untracked, useSignal, useSignalEffect } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
@@ -78,7 +81,7 @@ export function Dilemma(): JSX.Element {
   );
 }
 
-/** Shows one of two histories. They have equally many steps, so one player drives both. */
+/** Shows one of the figure's two histories. They have the same length, so they share a player. */
 function Case(props: {
   readonly past: Past;
   readonly decision: Decision;
@@ -118,7 +121,7 @@ function Case(props: {
   );
 }
 
-/** Hides the unused learner L1, and P2's outgoing messages until the reader has decided. */
+/** Hides the unused learner L1, and P2's outgoing messages until the user has decided. */
 function shownOf(scene: Scene, isAsked: boolean): Scene {
   return {
     ...scene,

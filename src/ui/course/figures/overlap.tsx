@@ -1,4 +1,4 @@
-/** The reader picks two groups of acceptors, and finds that two majorities always meet. */
+/** A figure in which the user picks two groups of acceptors, to see that majorities overlap. */
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';

@@ -1,4 +1,4 @@
-/** Plays a real run in everyday words, for readers who have not met ballots and phases yet. */
+/** Plays a run with jargon-free captions, for use before ballots and phases are introduced. */
 import type { ComponentChildren, JSX } from 'preact';
 import type { Moment } from '../../../course/engine/run.ts';
 import type { Scenario } from '../../../course/engine/scenario.ts';

@@ -1,4 +1,7 @@
-/** Two runs that P2 cannot tell apart. They differ in one message, the accept from P1 to A1. */
+/**
+ * Two runs that look identical to proposer P2. They differ only in whether P1's accept message
+ * reaches acceptor A1.
+ */
 import { readStory, type Scenario } from '../../../course/engine/scenario.ts';
 import { scenarioNamed } from '../../../course/catalogue.ts';
 
@@ -7,7 +10,10 @@ export type Past = (typeof PASTS)[number];
 /** Whether proposer P2 keeps its own value. If undecided (`open`), the run ends after phase 1. */
 export type Decision = 'open' | 'keep' | 'giveUp';
 
-/** Builds one history. It uses the manual sandbox's setting, so the reader can continue there. */
+/**
+ * Builds the scenario for one of the two histories. It has the same configuration as the manual
+ * sandbox, so that the user can continue the run there.
+ */
 export function storyIn(past: Past, decision: Decision): Scenario {
   const phase2 = `
     deliver accept P2 > A2 A3

@@ -17,7 +17,7 @@ export class LivePlayer {
   /** The playback position in fractional ticks. */
   readonly time = signal(0);
   readonly speed = signal(1);
-  /** Playback state. `waiting` resumes on the reader's next action, `paused` only on Play. */
+  /** Playback state. `waiting` resumes on the user's next action, `paused` only on Play. */
   readonly state = signal<'running' | 'waiting' | 'paused'>(isStill.peek() ? 'waiting' : 'running');
   readonly isInView = signal(true);
   /** Incremented to notify subscribers when `run` changes, since `run` is not a signal. */
@@ -77,7 +77,7 @@ export function useLivePlayer(): LivePlayer {
   useSignalEffect(() => {
     if (!player.isRunning.value || !player.isInView.value) return undefined;
     return eachFrame((elapsedMs) => {
-      // Check again, because this effect is cleaned up one frame after playback stops.
+      // Recheck that playback is on: this effect is only cleaned up one frame after it stops.
       if (player.isRunning.peek()) player.advance(elapsedMs);
     });
   });

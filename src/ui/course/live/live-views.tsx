@@ -60,7 +60,10 @@ export function Ring({ player }: ViewProps): JSX.Element {
   );
 }
 
-/** In-flight messages, the only part redrawn every frame. Reduced motion parks them halfway. */
+/**
+ * Draws the in-flight messages, the only part that is redrawn on every frame. If the user prefers
+ * reduced motion, they are drawn stationary, halfway along their links.
+ */
 function Flying({ places, player }: ViewProps & { readonly places: Places }): JSX.Element {
   const { cuts, inFlight } = player.frame.value;
   const packets = inFlight.map(({ from, id, text, ticks: [sent, due], to }) => {

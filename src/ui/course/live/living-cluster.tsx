@@ -1,4 +1,4 @@
-/** Five machines that run the real core on a running clock, with the controls beside them. */
+/** A real-time simulation of five replicas running the real Paxos core, with its controls. */
 import { useComputed, useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import type { Deed, Frame } from '../../../course/live/live-run.ts';

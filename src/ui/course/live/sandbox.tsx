@@ -1,4 +1,4 @@
-/** A full page for the live cluster simulation, where the reader can also break Paxos rules. */
+/** A full page for the live cluster simulation, where the user can also break Paxos rules. */
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import { BY_HAND } from '../../../course/catalogue.ts';

@@ -1,6 +1,6 @@
 /**
  * The script of the sandbox, a hidden iframe that only starts the worker. The worker inherits the
- * frame's opaque origin and its CSP, which forbids all requests, so the reader's code can reach
+ * frame's opaque origin and its CSP, which forbids all requests, so the user's code can reach
  * neither the cluster nor the token. Removing the frame terminates the worker.
  */
 

@@ -1,4 +1,4 @@
-/** Messages between the web UI and the worker that tests the reader's code. */
+/** Messages between the web UI and the worker that tests the user's code. */
 import type { Lab } from '../../../course/labs.ts';
 import type { Failure } from '../../../course/labs/search.ts';
 

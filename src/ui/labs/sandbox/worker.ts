@@ -1,4 +1,4 @@
-/** Strips the types from the reader's code, and tests it as `npm run lab` does. */
+/** Strips the types from the user's code, and tests it as `npm run lab` does. */
 import { transform } from 'sucrase';
 import {
   CodeError,
@@ -10,12 +10,13 @@ import { findFailure } from '../../../course/labs/search.ts';
 import type { Job, Report } from './messages.ts';
 
 const REPORT_EVERY_MS = 100;
-/** sucrase ends its messages with the line and the column. */
+/** Matches the `(line:column)` suffix of an error message from the sucrase compiler. */
 const POSITION = / \((\d+):\d+\)$/;
 
 addEventListener('message', ({ data, ports: [port] }: MessageEvent<Job>) => {
   const report = (message: Report): void => port?.postMessage(message);
-  // sucrase misses some syntax errors. The browser reports their line only if they are uncaught.
+  // Report syntax errors that sucrase misses from the global error handler, because the browser
+  // provides their line number only when they are uncaught.
   addEventListener('error', (event) => {
     event.preventDefault();
     const { error, lineno } = event;
@@ -34,7 +35,7 @@ addEventListener('message', ({ data, ports: [port] }: MessageEvent<Job>) => {
   report(failure === undefined ? { type: 'passed' } : { type: 'failed', failure });
 });
 
-/** Compiles the reader's TypeScript. Line numbers are preserved, so no source map is needed. */
+/** Compiles the user's TypeScript. Line numbers are preserved, so no source map is needed. */
 function compile(source: string): Compiled {
   const { code } = transform(source, {
     transforms: ['typescript', 'imports'],
