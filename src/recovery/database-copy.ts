@@ -1,7 +1,7 @@
 /**
- * Copies databases before they are read, because opening a LevelDB changes it: it replays logs and
- * merges tables. Copies the files of LevelDB and of the engine, and shares their blocks if the file
- * system can.
+ * Copies a survivor's databases before recovery reads them, because opening a LevelDB modifies it:
+ * it replays logs and merges tables. Both LevelDB's and the engine's files are copied, using
+ * copy-on-write if the file system supports it.
  */
 import { constants, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { copyFile, open, writeFile } from 'node:fs/promises';

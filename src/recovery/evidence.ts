@@ -1,4 +1,4 @@
-/** What the surviving directories show about the log, in the form that the verdicts need. */
+/** The facts gathered from the surviving directories, used to decide which slots were chosen. */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Epoch, Incarnation, Membership } from '../paxos/membership.ts';
@@ -21,7 +21,7 @@ export interface Survivor {
 }
 
 export interface Evidence {
-  /** The slot that the best state has reached. */
+  /** The last slot applied by the most advanced surviving state. */
   readonly appliedUpTo: Slot;
   /** The epoch of the slot after `appliedUpTo`. */
   readonly epoch: Epoch;

@@ -1,4 +1,4 @@
-/** The configuration of the replica that a restore or a recovery makes. */
+/** Loads the configuration of the new replica that a restore or a recovery creates. */
 import type { ConfigSources } from '../config/setting-sources.ts';
 import { loadOwnMember, type OwnMember } from '../config/sole-member.ts';
 import { UsageError } from '../process/exit-status.ts';
@@ -7,7 +7,7 @@ import type { NewCluster } from '../storage/directory/new-cluster.ts';
 /** The instruction printed for the operator once the new cluster exists. */
 export const NEXT_STEP = 'start this replica, then add others with "synod members add"';
 
-/** Loads the new replica's config from `--config`. Throws `UsageError`, with a hint if unset. */
+/** Loads the new replica's configuration. Throws a `UsageError` if it is missing or invalid. */
 export function loadNewMember(file: string | undefined, settings: ConfigSources): OwnMember {
   const argv = file === undefined ? settings.argv : [`--config=${file}`, ...settings.argv];
   const own = loadOwnMember({ ...settings, argv });

@@ -13,7 +13,7 @@ export interface Plan {
   /** The slots to process, in order. */
   readonly steps: readonly SlotVerdict[];
   readonly firstLost: Slot | undefined;
-  /** Everything up to here is either in the best state or certain. */
+  /** Every slot up to this one is already applied or has the verdict `certain`. */
   readonly certainUpTo: Slot;
   /** The highest slot that any survivor has a trace of. */
   readonly highestSlot: Slot;
@@ -52,7 +52,7 @@ export function planRecovery(read: SurvivorsRead, options: { readonly pastLost: 
   };
 }
 
-/** The highest epoch in anything that was read, even in a stop that was only proposed. */
+/** The highest epoch in the survivors' data, including stop commands that were only proposed. */
 function highestEpochOf({ evidence, survivors }: SurvivorsRead): Epoch {
   let highest = Math.max(evidence.epoch, ...evidence.memberships.keys());
   for (const { epoch, votes } of survivors) {

@@ -1,8 +1,8 @@
 /**
- * Makes the new cluster in three steps. It fills the new directory with the best state, applies the
- * recovered slots there, and fences every surviving directory. Only then can a replica start on the
- * new one. After a crash in between, run the same command again with an empty directory: fenced
- * directories can still be read.
+ * Builds the recovered cluster in three steps: copy the best surviving state into the new
+ * directory, apply the recovered slots to it, and fence every surviving directory. Only then can a
+ * replica start in the new directory. After a crash midway, rerun the command with an empty
+ * directory: fenced directories can still be read.
  */
 import { accessSync, constants } from 'node:fs';
 import { messageOf } from '../config/unknown-values.ts';
@@ -68,14 +68,14 @@ async function takeOver(
   { steps }: Plan,
   engine: Engine,
 ): Promise<void> {
-  // Without the damaged records a command may have a different effect, as after a lost slot.
+  // Treat a salvaged state like a lost slot: its missing records may change a command's effect.
   if (leftOut !== undefined) pass(engine, evidence.appliedUpTo, true);
   const genesis = survivors.find(({ directory }) => directory.genesis?.epoch === 1);
   const replay = new Replay(engine, levelOf(genesis?.directory.genesis ?? {}));
   let reached = evidence.epoch;
   for (const { epoch, taken, upTo, verdict } of steps) {
     if (verdict !== 'certain') replay.doubt();
-    // Ballots start again in each epoch, also if the stop that began it is lost.
+    // Reset the ballot in each new epoch, even if the stop command that began the epoch is lost.
     if (epoch > reached) continueWith(engine, { ...engine.meta, ballot: ZERO_BALLOT });
     if (taken === undefined) pass(engine, upTo, verdict === 'lost');
     if (epoch > reached || taken === undefined) replay.resume();
@@ -85,8 +85,8 @@ async function takeOver(
 }
 
 /**
- * Skips slots from which nothing is recovered. If something in them is lost, revisions and lease ids
- * continue after a gap, so that no new item or lease gets a number that another one had.
+ * Skips slots that have no recovered command. If commands were lost, also advances revisions and
+ * lease ids by a gap, so that none that the old cluster issued is reused.
  */
 function pass(engine: Engine, upTo: Slot, isLost: boolean): void {
   continueWith(engine, { ...engine.meta, appliedUpTo: upTo });

@@ -30,7 +30,7 @@ import { refuseNonEmpty } from '../storage/directory/new-cluster.ts';
 
 export interface RecoveryOptions {
   readonly dir?: readonly string[];
-  /** Where to make copies. By default, in the system's temporary directory. */
+  /** Directory for the temporary database copies. Defaults to the system's temporary directory. */
   readonly scratch?: string;
   readonly slots?: boolean;
   readonly write?: boolean;
@@ -70,7 +70,7 @@ function checkOptions(options: RecoveryOptions, { argv, otherFlags = [] }: Confi
   }
 }
 
-/** Runs the recovery on scratch copies. Without `own`, the new replica, it only prints a report. */
+/** Runs the recovery on scratch copies. If no new replica (`own`) is given, only reports. */
 async function withCopies(options: RecoveryOptions, own: OwnMember | undefined): Promise<void> {
   const roots = (options.dir ?? []).map(rootOf);
   const twice = roots.find((root, at) => roots.indexOf(root) !== at);

@@ -1,7 +1,8 @@
 /**
- * A write whose leader has gone is submitted again, with the same id, and a `NOOP` makes its first
- * attempt void (replica/writes/stamp.ts). If the slot of that `NOOP` is lost, or is recovered with
- * another command, both attempts look valid. So after a slot in doubt, each id is applied only once.
+ * Deduplicates writes during recovery. After a leader change, a write is resubmitted with the same
+ * id, and a `NOOP` invalidates its first attempt (replica/writes/stamp.ts). If that `NOOP` is lost,
+ * or its slot is recovered with another command, both attempts look valid. So after an uncertain
+ * slot, each write id is applied only once.
  */
 import { ballotOfBatch, encodeBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';

@@ -20,7 +20,7 @@ export class Replay {
   readonly #firstLevel: Level;
   #applier: Applier;
   #repeated: RepeatedWrites | undefined;
-  /** Resolves the call for the slot that is being applied. */
+  /** Resolves the promise of the pending `apply` call. */
   #applied: () => void = () => undefined;
   #failed: (error: Error) => void = () => undefined;
 

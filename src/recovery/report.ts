@@ -1,4 +1,4 @@
-/** The report of a recovery for the operator, in lines of text. */
+/** Formats the recovery report that is printed for the operator. */
 import { formatBallot } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import { printable } from '../process/terminal-text.ts';

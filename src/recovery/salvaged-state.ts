@@ -1,7 +1,7 @@
 /**
- * Salvages a damaged state: keeps the items in its copy that are still intact. This is only done if
- * the slots it covers are in no log and in no intact state, so it is better than nothing. There is
- * no way to tell which records are missing or outdated.
+ * Salvages the intact items from a copy of a damaged state. This is a last resort, used only if the
+ * slots it covers are in no log and no intact state. There is no way to tell which records are
+ * missing or outdated.
  */
 import type { Database } from '../storage/database/database.ts';
 import { salvageEngine } from '../storage/engine/salvage.ts';

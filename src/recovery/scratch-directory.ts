@@ -1,6 +1,4 @@
-/**
- * A directory for copies. It is deleted when the process ends, unless it is killed with SIGKILL.
- */
+/** A temporary directory for database copies. Deleted on exit, except after SIGKILL. */
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
@@ -12,7 +10,7 @@ export interface Scratch {
   remove(): void;
 }
 
-/** Creates the scratch directory. Refuses a path inside the `roots`, which must not change. */
+/** Creates the scratch directory, which must be outside the surviving directories (`roots`). */
 export function openScratch(base: string | undefined, roots: readonly string[]): Scratch {
   const parent = realParent(base ?? tmpdir());
   refuseWithin(parent, roots);

@@ -1,4 +1,4 @@
-/** The votes of all survivors, by slot. Votes of an epoch above the stop that ended it are void. */
+/** Indexes the survivors' votes by slot. An epoch's votes after its stop command are void. */
 import { isHigher } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Epoch } from '../paxos/membership.ts';
@@ -32,9 +32,8 @@ export class SlotVotes {
   }
 
   /**
-   * The votes for a slot in one epoch: `from`, or a later epoch if there is a vote of one. A
-   * replica that votes in an epoch has the stop that ended the previous one, so votes of earlier
-   * epochs are void.
+   * Returns a slot's votes from the latest epoch that has any, ignoring epochs before `from`. A
+   * replica votes in an epoch only after the previous one has stopped, so older votes are void.
    */
   at(slot: Slot, from: Epoch): readonly Held[] {
     const held = this.#bySlot.get(slot) ?? [];
@@ -53,10 +52,7 @@ export class SlotVotes {
     return Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * Splits the votes for a slot into those that may count, and stops that were certainly not
-   * chosen.
-   */
+  /** Partitions a slot's votes into candidates and stop commands known not to be chosen. */
   withoutDisprovedStops(held: readonly Held[]): readonly [readonly Held[], readonly Held[]] {
     const disproved = held.filter((one) => this.#isDisproved(one));
     return [held.filter((one) => !disproved.includes(one)), disproved];

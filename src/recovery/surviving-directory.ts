@@ -134,7 +134,7 @@ function identify(
   );
 }
 
-/** A state that was set aside in an earlier incarnation says nothing about the current log. */
+/** Summarizes a state, unless it is from an earlier incarnation and so unrelated to the log. */
 function summaryOfThisIncarnation(
   database: LevelDatabase,
   { identity }: SurvivingFiles,

@@ -29,7 +29,7 @@ export interface SurvivingFiles {
    * or missing.
    */
   readonly states: readonly string[];
-  /** Damaged states that were set aside, with no intact one since. */
+  /** Damaged states that were moved aside and not yet replaced by an intact one. */
   readonly setAside: readonly string[];
   /** Whether any state was installed from a peer. */
   readonly wasInstalled: boolean;

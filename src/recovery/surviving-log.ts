@@ -1,6 +1,6 @@
 /**
- * The log of a surviving directory. It is intact if its chain is complete from the end to the trim
- * floor. Even then the end may be lost, which the witness and the logs of the peers can show.
+ * Reads the log of a surviving directory. The log is intact if its checksum chain is unbroken back
+ * to the trim floor. Its tail may still be lost, which the witness file or peers' logs can reveal.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,7 +49,7 @@ export function openSurvivingLog(
   });
 }
 
-/** How far the log was durable according to the witness. Reads a copy of its file. */
+/** Reads the number of the log's last durable batch from a copy of the witness file. */
 export async function readWitness(
   root: string,
   scratch: string,
@@ -64,7 +64,7 @@ export async function readWitness(
   return { found, note: () => undefined };
 }
 
-/** Reads a survivor's votes. Skips slots below an intact log's floor, which were being deleted. */
+/** Reads a survivor's votes. If the log is intact, skips leftover slots up to its trim floor. */
 export async function readSurvivingVotes(
   { database, identity, whole }: SurvivingLog,
   query: { readonly above: Slot; readonly maxVotes: number },

@@ -1,4 +1,4 @@
-/** Reads a surviving directory's state. A damaged one only tells which slot it had reached. */
+/** Reads a surviving directory's state. If it is damaged, reports only how far it had applied. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
@@ -36,14 +36,14 @@ const PART_BYTES = 1024 * 1024;
 export interface StateSummary {
   readonly identity: StateIdentity;
   readonly appliedUpTo: Slot;
-  /** The log need not have the slots up to this one. */
+  /** Slot of the last snapshot installed from a peer. The log may lack slots up to this one. */
   readonly base: Slot;
   readonly membership: Membership | undefined;
 }
 
 /**
- * Opens a copy, and repairs it if necessary. Anything missing afterwards is noticed, because each
- * record has a checksum, and a sum or a chain covers all of them.
+ * Opens a database copy, repairing it if necessary. Data lost in the repair is detected later: each
+ * record has a checksum, and a content sum or checksum chain covers the whole set.
  */
 export async function openCopy(
   path: string,
@@ -95,8 +95,8 @@ export function completeManifest(database: Database): Manifest | undefined {
 }
 
 /**
- * Reads the whole state. An intact one can be trusted wherever its database comes from. An empty
- * database is an intact state at slot 0.
+ * Verifies a whole state. If it passes, it can be trusted regardless of the database's origin. An
+ * empty database counts as an intact state at slot 0.
  */
 export async function checkSurvivingState(
   database: Database,

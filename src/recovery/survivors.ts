@@ -12,7 +12,7 @@ import { readSurvivingVotes } from './surviving-log.ts';
 import type { WholeState } from './surviving-state.ts';
 import { judge } from './verdicts.ts';
 
-/** Maximum number of slots above the best state. By default a log keeps a tenth of this. */
+/** Maximum unapplied votes to read from a log: ten times what a log keeps by default. */
 const MAX_VOTES = 1_000_000;
 
 /** A survivor with its directory and the findings from its log. */
@@ -21,7 +21,7 @@ export interface ReadSurvivor extends Survivor {
   /** The latest epoch and promise in the survivor's log, for the report. */
   readonly epoch: Epoch;
   readonly promised: Ballot;
-  /** Problems with the survivor's directory and log, including those that others reveal. */
+  /** Problems with this survivor's directory and log, including those other survivors reveal. */
   readonly problems: readonly string[];
 }
 
@@ -80,10 +80,7 @@ async function readAbove(
   return { best, leftOut, survivors, evidence: { appliedUpTo, epoch, memberships, survivors } };
 }
 
-/**
- * Salvages the damaged state that got furthest, if slots that it had applied would otherwise be
- * lost.
- */
+/** Salvages the most advanced damaged state, if slots it applied would otherwise be lost. */
 async function restOf(
   directories: readonly SurvivingDirectory[],
   { evidence }: SurvivorsRead,
@@ -99,7 +96,7 @@ async function restOf(
   return undefined;
 }
 
-/** If two states got equally far, takes the one whose directory has fewer problems. */
+/** Picks the most advanced intact state. Ties go to the directory with fewer problems. */
 function bestOf(directories: readonly SurvivingDirectory[]): WholeState | undefined {
   return directories
     .toSorted((a, b) => a.problems.length - b.problems.length)
@@ -107,7 +104,7 @@ function bestOf(directories: readonly SurvivingDirectory[]): WholeState | undefi
     .toSorted((a, b) => b.meta.appliedUpTo - a.meta.appliedUpTo)[0];
 }
 
-/** Every membership found here was in force: a state never names one that was only proposed. */
+/** Collects the memberships that took effect. A state never stores a merely proposed one. */
 function membershipsOf(directories: readonly SurvivingDirectory[]): ReadonlyMap<Epoch, Membership> {
   const found = directories.flatMap(({ genesis, summary }) => [genesis, summary?.membership]);
   return new Map(found.flatMap((one) => (one === undefined ? [] : [[one.epoch, one] as const])));

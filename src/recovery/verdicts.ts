@@ -14,11 +14,12 @@
  * - If the survivors that accepted a command in one ballot are a phase 2 quorum, it was chosen. A record
  *   that is not a vote, but was fetched as chosen, does no harm: it only exists because the command was
  *   chosen.
- * - Otherwise only the command with the highest ballot seen may have been chosen. A different one in a
- *   lower ballot was not, or the higher ballot would have the same command. What happened in a ballot
- *   that no survivor has seen, nobody knows. The command may have been chosen if a phase 2 quorum is
- *   possible from the replicas that accepted it above any other command and the replicas that are
- *   missing or may have forgotten votes. If no such quorum is possible, nothing was chosen.
+ * - Otherwise only the command with the highest ballot seen may have been chosen. A different one
+ *   in a lower ballot was not, or the higher ballot would have the same command. The outcome of a
+ *   ballot that no survivor has seen is unknown. The command may have been chosen if a phase 2
+ *   quorum is possible from the replicas that accepted it above any other command and the replicas
+ *   that are missing or may have forgotten votes. If no such quorum is possible, nothing was
+ *   chosen.
  * - A stop is the last command of its epoch. A leader that proposed a command after it, in a higher
  *   ballot of that epoch, knew that the stop was not chosen.
  */
@@ -117,9 +118,7 @@ export function mayHaveChosenMore(
 
 interface SlotContext {
   readonly epoch: Epoch;
-  /**
-   * There are votes of a later epoch, so this epoch's stop was chosen, and everything before it.
-   */
+  /** Whether a later epoch has votes, which proves that all slots of this epoch were chosen. */
   readonly isPast: boolean;
   /** The epoch's membership, or `undefined` if the stop command that set it is lost. */
   readonly membership: Membership | undefined;
@@ -182,8 +181,8 @@ function isChosenBy({ membership }: SlotContext, held: readonly Held[], ballot: 
 }
 
 /**
- * The survivors that accepted this command in a ballot above all other commands. Only they may have
- * chosen it.
+ * The survivors that accepted this command in a higher ballot than any competing command. No other
+ * survivor can have been in a quorum that chose it.
  */
 function holdersAbove(held: readonly Held[], { vote: { digest } }: Held): readonly Survivor[] {
   let above = ZERO_BALLOT;
@@ -211,7 +210,7 @@ function canChoose(
   return isPhase2Quorum(membership, couldVote);
 }
 
-/** A replica in another incarnation than the membership names counts as another replica. */
+/** The ids of the survivors that are members. Both id and incarnation must match. */
 function idsOf(membership: Membership, survivors: readonly Survivor[]): ReadonlySet<ReplicaId> {
   const ids = new Set<ReplicaId>();
   for (const { id, incarnation } of membership.members) {

@@ -1,6 +1,6 @@
 /**
- * The WebAssembly of the package xxhash-wasm. The package's own wrapper can only be loaded with
- * `await`. A bundle has the bytes in place of this file (scripts/bundle.mjs).
+ * Loads the WebAssembly binary of xxhash-wasm directly, because the package's own loader is
+ * asynchronous. The bundler replaces this file with the inlined bytes (scripts/bundle.mjs).
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

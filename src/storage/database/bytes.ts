@@ -18,7 +18,7 @@ export function readUint64(bytes: Buffer, at: number): number {
 /** Up to this length, a loop is faster than a call of Node's `copy` or `write`. */
 const SHORT_BYTES = 64;
 
-/** Copies the bytes from `start` up to `end`. Returns the position after them in `target`. */
+/** Copies `source` from `start` to `end` into `target`. Returns the next write position. */
 export function copyBytes(
   source: Buffer,
   start: number,
@@ -32,7 +32,7 @@ export function copyBytes(
   return at + length;
 }
 
-/** Writes one byte for each character. Returns the position after them. */
+/** Writes a string as Latin-1, one byte per character. Returns the next write position. */
 export function writeByteString(bytes: Buffer, text: string, at: number): number {
   if (text.length > SHORT_BYTES) return at + bytes.write(text, at, 'latin1');
   for (let i = 0; i < text.length; i += 1) bytes[at + i] = text.charCodeAt(i);

@@ -21,7 +21,7 @@ export interface WriteOptions {
   readonly sync: boolean;
 }
 
-/** No scan returns more entries than this, whatever its limit. */
+/** Hard cap on the entries that one scan returns, regardless of its `limit`. */
 export const MAX_SCAN_ENTRIES = 1_000;
 
 /** `gte` is inclusive and `lt` exclusive, in byte order. */
@@ -34,7 +34,7 @@ export interface KeyRange {
 export interface ScanRange extends KeyRange {
   /** Maximum number of entries. */
   readonly limit: number;
-  /** Stops after the entry that brings keys and values to this total size. */
+  /** Ends the scan once the keys and values read total at least this many bytes. */
   readonly maxBytes?: number;
   readonly reverse?: boolean;
   /** Returns empty values, which can make the scan much cheaper. */
@@ -59,10 +59,7 @@ export type GetManyDone = (
 export type ScanDone = (error: Error | undefined, entries: readonly Entry[], more: boolean) => void;
 
 export interface Database {
-  /**
-   * Whether every record on the disk is known to be as it was written: the tables were checked when
-   * the database was opened, and no checksum was wrong.
-   */
+  /** Whether all table checksums were verified on open, so that no record is corrupt. */
   readonly isIntact?: boolean;
   /** Plain files that are moved, copied and deleted with the database. */
   readonly files: Files;

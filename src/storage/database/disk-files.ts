@@ -36,7 +36,7 @@ export class DiskFiles implements Files {
   #isFolderDurable = false;
   #failedSync: { readonly cause: unknown } | undefined;
 
-  /** Every operation is passed to `own`, so the caller can await them all before `close`. */
+  /** The `own` callback receives each operation's promise, to be awaited before `close`. */
   constructor(folder: string, own: (operation: Promise<void>) => void) {
     this.#folder = folder;
     this.#own = own;
@@ -105,7 +105,7 @@ export class DiskFiles implements Files {
     if (!this.#hasFolder) await mkdir(this.#folder, { recursive: true, mode: OWNER_ONLY });
     this.#hasFolder = true;
     await this.#open.use(name, true, async (file) => {
-      // A disk that is nearly full takes a part of a write, and reports the error at the next one.
+      // Loop on short writes: a nearly full disk writes part of the data and fails the next call.
       for (let at = position, left = partsAfter(parts, 0); left.length > 0;) {
         const { bytesWritten } = await writeAt(file.descriptor, left, at);
         if (bytesWritten === 0) throw new Error('the system wrote nothing');

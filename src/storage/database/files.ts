@@ -26,8 +26,8 @@ export type ReadDone = (error: Error | undefined, parts: readonly Buffer[]) => v
 export interface Files {
   list(done: ListDone): void;
   /**
-   * Creates the file if need be. Not durable until `sync`. The parts must not change before `done`.
-   * A write that fails may have written some of its bytes.
+   * Writes to a file, creating it if needed. The data is not durable until `sync`, and the buffers
+   * must not change until `done` is called. A failed write may be partly applied.
    */
   write(name: string, position: number, parts: readonly Uint8Array[], done: FileDone): void;
   /** Fsyncs the file: its directory entry and all writes that completed before this call. */

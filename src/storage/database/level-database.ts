@@ -53,7 +53,7 @@ export interface LevelOptions {
   readonly maxCheckedBytes?: number;
   /** Treats any checksum error in the tables as damage, even if LevelDB could read on. */
   readonly isStrict?: boolean;
-  /** Makes the error that is reported when LevelDB finds damage. By default it is LevelDB's own. */
+  /** Creates the error to report when LevelDB finds corruption. Defaults to LevelDB's error. */
   readonly damageOf?: DamageOf;
   /** URL of the compiled batch-thread.ts. If absent, all batches are built on the main thread. */
   readonly batchThread?: URL | undefined;
@@ -128,7 +128,7 @@ async function openLevel(path: string, options: LevelOptions): Promise<ByteLevel
   return level;
 }
 
-/** Returns whether the tables are known to be intact. Throws an error like those of LevelDB. */
+/** Returns whether all tables were verified. Throws a LevelDB-style error on corruption. */
 async function refuseDamagedTables(
   path: string,
   { isStrict, maxCheckedBytes }: LevelOptions,
@@ -301,7 +301,7 @@ function nextTurn(): Promise<void> {
   });
 }
 
-/** Builds a batch over several event loop turns and writes it. Adds the first part at once. */
+/** Builds a batch over several event loop turns, starting synchronously, and writes it. */
 async function writeBatch(
   level: ByteLevel,
   writes: Iterable<DatabaseWrite>,
@@ -385,7 +385,7 @@ async function readKeys(
   }
 }
 
-/** Creates the iterator before it returns, because that is when LevelDB takes the snapshot. */
+/** Scans a range. Creates the iterator synchronously, so the snapshot is as of the call. */
 async function readRange(level: ByteLevel, range: ScanRange): Promise<Found> {
   const beganAtMs = performance.now();
   const maxBytes = Math.min(range.maxBytes ?? MAX_SCAN_BYTES, MAX_SCAN_BYTES);

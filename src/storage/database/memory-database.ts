@@ -228,8 +228,8 @@ export class MemoryDatabase implements Database {
   }
 
   /**
-   * Removes writes from the journal once no crash can lose them. A write without a sync holds back
-   * later writes to its keys. The oldest of those become durable by themselves after a while.
+   * Removes writes from the journal once no crash can lose them. An unsynced write keeps later
+   * writes to the same keys in the journal. Beyond `MAX_UNSYNCED`, the oldest become durable.
    */
   #settleJournal(): void {
     const first = this.#journal.findIndex(({ state, sync }) => !sync || state !== 'done');

@@ -5,7 +5,7 @@
 import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts';
 import { DamagedStateError } from './storage-error.ts';
 
-/** Fault injection class: `write` changes or syncs, `get` is a blocking read, `scan` is async. */
+/** Operation kinds for fault injection: a write or sync, a blocking read, or an async read. */
 export type Operation = 'write' | 'get' | 'scan';
 
 export interface FileOperation {
@@ -26,11 +26,11 @@ export interface FilesCrash {
    * absent, none survives.
    */
   readonly choose?: ((below: number) => number) | undefined;
-  /** Only the process died. What it wrote is still there, but is no more durable than it was. */
+  /** Simulates a process crash without power loss: unsynced data survives but stays unsynced. */
   readonly keepsPower?: boolean;
 }
 
-/** The content of files by their names. */
+/** File contents, keyed by file name. */
 export type FileContents = ReadonlyMap<string, Buffer>;
 
 interface Write {

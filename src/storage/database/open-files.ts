@@ -29,7 +29,7 @@ export class OpenFiles {
   /** Counts `forget` calls, so that a file removed while being opened is not cached. */
   #forgotten = 0;
 
-  /** Background operations are passed to `own`, so that the caller can await them. */
+  /** The `own` callback receives each background operation, so the caller can await it. */
   constructor(folder: string, own: (operation: Promise<void>) => void) {
     this.#folder = folder;
     this.#own = own;
@@ -108,8 +108,8 @@ export class OpenFiles {
   }
 
   /**
-   * Closing a removed file frees its blocks, which takes too long for the event loop. An error
-   * cannot concern anything that was synced, and the descriptor is closed in spite of it.
+   * Closes a descriptor asynchronously, because freeing a deleted file's blocks is slow. Errors are
+   * ignored: they cannot affect synced data, and the descriptor is released anyway.
    */
   #close(descriptor: number): void {
     this.#own(closeFile(descriptor).catch(() => undefined));

@@ -34,7 +34,7 @@ const resultSchema = z.object({
   lengths: z.instanceof(Float64Array),
 });
 
-/** A batch of reads is closed once it asks for this many bytes. */
+/** A batch for the read thread accepts no more reads once it totals this many bytes. */
 const MESSAGE_BYTES = 1024 * 1024;
 /** Idle timeout of the worker thread, which holds several megabytes of memory. */
 const IDLE_MS = 10_000;

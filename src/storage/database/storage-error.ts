@@ -1,6 +1,6 @@
 /**
- * Errors about what is on the disk. None of them is ever retried. Either the process exits with the
- * message, or the replica starts over without the damaged part (host/lifecycle.ts).
+ * Storage errors. None is ever retried: either the process exits with the message, or the replica
+ * restarts without the damaged data (host/lifecycle.ts).
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Incarnation } from '../../paxos/membership.ts';
@@ -10,8 +10,8 @@ export class StorageError extends Error {
 }
 
 /**
- * A write was refused because the disk is full, so nobody was told that it is durable. This is the
- * only failed write after which the log may be opened again as if nothing had happened.
+ * A write failed because the disk is full, and was never acknowledged as durable. This is the only
+ * write failure after which the log can safely be reopened.
  */
 export class DiskFullError extends StorageError {
   override readonly name = 'DiskFullError';
@@ -42,7 +42,7 @@ export function isMediaError(error: unknown): error is Error {
   return ('code' in error && MEDIA_CODE.test(String(error.code))) || MEDIA_TEXT.test(error.message);
 }
 
-/** Turns the error of a failed write into a `DiskFullError` if that is what it was. */
+/** Wraps a write error in a `DiskFullError` if the disk is full; otherwise returns it as is. */
 export function asWriteError(cause: Error): Error {
   return isDiskFullError(cause)
     ? new DiskFullError(`the disk is full: ${cause.message}`, { cause })
@@ -69,10 +69,7 @@ export class DamagedRecordError extends StorageError {
  */
 export class DamagedStateError extends DamagedRecordError {}
 
-/**
- * The directory holds the state of another replica. It is not damaged, and neither is the log
- * beside it.
- */
+/** Thrown when the state belongs to another replica. Neither it nor the log is damaged. */
 export class ForeignStateError extends StorageError {
   override readonly name = 'ForeignStateError';
 

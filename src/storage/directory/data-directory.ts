@@ -16,7 +16,7 @@
  *   log/            LevelDB: the acceptor's log
  *   state/          LevelDB: the key-value state, or `state-1` and so on (state-directories.ts)
  *   state.json      which of these it is, once a state was installed from a peer
- *   damaged-state/  a damaged state, kept until there is a whole one again (damaged-state.ts)
+ *   damaged-state/  a damaged state, kept until an intact one exists (damaged-state.ts)
  *   diverged.json, diverged/   a history that differs from the cluster's (diverged-data.ts)
  */
 import { readdirSync, rmSync, statSync } from 'node:fs';
@@ -82,10 +82,7 @@ export interface DirectoryOptions {
   readonly replicaId: ReplicaId;
   /** A restore or recovery will fill the directory. No replica can open it until `markFinished`. */
   readonly isUnfinished?: boolean;
-  /**
-   * With less free space than this, a partly fetched state of a peer is deleted. By default it
-   * never is.
-   */
+  /** If set, a partly downloaded snapshot is deleted when fewer bytes than this are free. */
   readonly minFreeBytes?: number;
   /** Passed to the state's database as `LevelOptions.batchThread`. */
   readonly batchThread?: URL;
@@ -174,7 +171,7 @@ async function openLocked(
   return new DataDirectory(root, files, { log, states });
 }
 
-/** Disk size of the lowest-numbered state; others are downloads. Files may vanish meanwhile. */
+/** Disk size of the current state, excluding downloads. Tolerates concurrent file deletion. */
 function sizeOfState(root: string): number {
   const numbers = readdirSync(root).flatMap((name) => stateNumberOf(name) ?? []);
   const folder = join(root, stateNameOf(Math.min(...numbers)));
@@ -200,7 +197,7 @@ async function startNewIncarnation(
   await log.close();
   rmSync(join(root, 'log'), { recursive: true, force: true });
   await states.replaceByEmpty();
-  // Created first, so that its name becomes durable together with the other files.
+  // Create the log first, so that its directory entry is fsynced along with the other files.
   const next = await openLog(root, writeBufferBytes);
   try {
     beginIncarnation(root, { replicaId, incarnation }, membership);
@@ -218,7 +215,7 @@ export class DataDirectory {
   /** Size of the state on the disk when the directory was opened. */
   readonly stateBytes: number;
   readonly log: Database;
-  /** Holds the state, and the one being fetched from a peer. */
+  /** The directories of the current state and of any snapshot being downloaded from a peer. */
   readonly states: StateDirectories;
   readonly diverged: DivergedData;
   #genesis: Membership | undefined;
@@ -277,7 +274,7 @@ export class DataDirectory {
     return result;
   }
 
-  /** The latest membership that was noted, or else the genesis. */
+  /** The most recently saved membership, falling back to the genesis. */
   get latest(): Membership | undefined {
     return this.#latest ?? this.#genesis;
   }
@@ -291,8 +288,8 @@ export class DataDirectory {
   }
 
   /**
-   * Raises the format version of `identity.json`, so that a version which does not know this level
-   * refuses the directory. Durable once it returns. Throws if the disk fails.
+   * Durably raises the format version of `identity.json`, so that releases that do not support this
+   * cluster level refuse to open the directory. Throws if the disk fails.
    */
   noteLevel(level: Level): void {
     if (level <= this.#level) return;
@@ -331,8 +328,8 @@ export class DataDirectory {
   }
 
   /**
-   * The incarnation in which this replica asks to rejoin. Durable once it returns. Throws if the
-   * disk fails.
+   * Returns the incarnation id under which this replica asks to rejoin, generating and durably
+   * storing it on first use. Throws if the disk fails.
    */
   nextIncarnation(): Incarnation {
     if (this.#next !== undefined) return this.#next;
@@ -352,8 +349,8 @@ export class DataDirectory {
   }
 
   /**
-   * There is one witness per process. Only the first `onFailed` is used; it is called if a write
-   * fails.
+   * Opens the witness file, or returns the one already open. If a write to it fails, the first
+   * caller's `onFailed` is called.
    */
   openWitness(onFailed: (error: Error) => void): WitnessFile {
     if (this.#witness !== undefined) return this.#witness;
@@ -372,8 +369,8 @@ export class DataDirectory {
   }
 
   /**
-   * Closes the log first, so that the witness hears of its last write. The state's lock is held
-   * until the end.
+   * Closes the data directory. The log closes first, so that the witness file records its last
+   * write. The state closes last, so that its lock is held throughout.
    */
   async close(): Promise<void> {
     await this.log.close();

@@ -21,8 +21,8 @@ import { membershipSchema, orderedMembership } from './membership-record.ts';
 import { OtherFormatError, StorageError } from '../database/storage-error.ts';
 
 /**
- * Each level of the cluster has a format of its own, which keeps older versions from reading a log
- * and state that they do not understand. Version 0.1.0 writes and reads only the first one.
+ * The first directory format version, and the only one that 0.1.0 supports. Each cluster level has
+ * its own, which stops older releases from opening a log and state that they cannot read.
  */
 const FIRST_FORMAT = 5;
 const NEWEST_FORMAT = formatOf(NEWEST_LEVEL);
@@ -36,7 +36,7 @@ export interface DirectoryIdentity {
   readonly incarnation: Incarnation;
 }
 
-/** The cluster that a recovery without a quorum made, and when. */
+/** The content of `fenced.json`: which cluster was recovered from this directory, and when. */
 export interface Fence {
   readonly clusterId: string;
   /** Time of the recovery in ISO 8601, by the local clock. */
@@ -44,8 +44,8 @@ export interface Fence {
 }
 
 /**
- * The incarnation in which a suspect asks to rejoin, and the membership that readmits it (`null`
- * until there is one).
+ * The incarnation id under which a suspect replica asks to rejoin, and the membership that readmits
+ * it (`null` until there is one).
  */
 export interface NextIncarnation {
   readonly incarnation: Incarnation;
@@ -86,7 +86,7 @@ export function parseIdentity(path: string, text: string): DirectoryIdentity {
   return unwrap(path, text, identitySchema);
 }
 
-/** Equal memberships give equal text, whatever the order of their fields. */
+/** Serializes `genesis.json` canonically, so that equal memberships produce equal strings. */
 export function genesisText(membership: Membership): string {
   return wrap(orderedMembership(membership), formatOf(levelOf(membership)));
 }
@@ -99,7 +99,7 @@ export function suspicionText(reason: string): string {
   return wrap({ reason });
 }
 
-/** The file marks the replica as suspect even if it cannot be read. */
+/** Parses the reason from `suspect.json`. A damaged file still marks the replica as suspect. */
 export function parseSuspicion(path: string, text: string): string {
   try {
     return unwrap(path, text, suspicionSchema).reason;

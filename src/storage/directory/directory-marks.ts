@@ -37,7 +37,7 @@ export function markBegun(root: string): void {
 
 /**
  * Marks a data directory while a restore or a recovery fills it. If that is interrupted, part of
- * the state is missing. A replica that started on it would found an empty cluster.
+ * the state is missing. A replica that started on it would create an empty cluster.
  */
 export const UNFINISHED = 'unfinished';
 
@@ -62,9 +62,9 @@ export function refuseUnfinished(root: string): void {
 }
 
 /**
- * Marks a state until the process that uses it has read all of it or closes it. If the mark exists
- * at a start, the previous process may have died from reading a damaged table. All tables are then
- * checked first, however many there are. The mark need not survive a power failure.
+ * Marker file that exists until the process has read the whole state or closed it. If it is present
+ * at startup, the previous process may have crashed on a damaged table, so all tables are checked
+ * first, regardless of size. The marker need not survive a power failure.
  */
 const READING = 'reading';
 

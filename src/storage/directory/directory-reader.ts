@@ -1,7 +1,4 @@
-/**
- * Reads the small files of a data directory for its replica, and refuses what the replica cannot
- * use.
- */
+/** Reads and validates a data directory's metadata files. Throws if the replica cannot use them. */
 import { accessSync, chmodSync, constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../config/unknown-values.ts';
@@ -50,7 +47,7 @@ export function isSharedWithGroup({
   uid,
 }: Pick<Stats, 'gid' | 'mode' | 'uid'>): boolean {
   if (uid !== 0 || (mode & GROUP_ALL) !== GROUP_ALL) return false;
-  // A directory owned by root:root was created by root, so a replica running as root restricts it.
+  // When running as root, a root:root directory is our own, not a Kubernetes `fsGroup` volume.
   if (gid === 0 && process.getuid?.() === 0) return false;
   return (mode & SET_GID) !== 0 || (mode & OTHERS_WRITE) === 0;
 }

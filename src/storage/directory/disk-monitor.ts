@@ -46,7 +46,7 @@ export async function openDiskMonitor(
 }
 
 export class DiskMonitor {
-  /** Space that does not count as free, because it is needed even if no client writes any more. */
+  /** Bytes to subtract from the free space, because they are needed even without client writes. */
   neededBytes = (): number => 0;
   /** Free bytes as `df` reports them. `undefined` until the first successful measurement. */
   measuredBytes: number | undefined;
@@ -60,7 +60,7 @@ export class DiskMonitor {
   #polling: Promise<void> = Promise.resolve();
   #isClosed = false;
 
-  /** Use `openDiskMonitor`. */
+  /** Do not construct a monitor directly; use `openDiskMonitor`. */
   constructor(path: string, options: DiskMonitorOptions) {
     this.#deleteReserve = new ReserveFile(path, DELETE_RESERVE);
     this.#startReserve = new ReserveFile(path, START_RESERVE);
@@ -72,7 +72,7 @@ export class DiskMonitor {
     return this.#level;
   }
 
-  /** How much can be written before the disk is about to count as full. */
+  /** Bytes that can be written before free space nears the hard watermark. */
   get spareBytes(): number {
     const { hardBytes } = this.#options.marks;
     return Math.max(0, this.#roomBytes - hardBytes - Math.floor(hardBytes / 8));

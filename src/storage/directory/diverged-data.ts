@@ -80,7 +80,7 @@ export class DivergedData {
       await copyRecords(this.#log, path);
     } catch (error) {
       if (!isDiskFullError(error) && !(error instanceof Error && isLogDamage(error))) throw error;
-      // The state has all but the latest writes, and `synod recover` reports the missing log.
+      // Skip the log: the state has all but the latest writes, and `synod recover` reports the gap.
       rmSync(path, { recursive: true, force: true });
     }
   }

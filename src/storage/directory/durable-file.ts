@@ -17,7 +17,7 @@ import { isMediaError } from '../database/storage-error.ts';
 const OWNER_ONLY = 0o600;
 const OWNER_ONLY_DIRECTORY = 0o700;
 
-/** The file survives a power failure once this returns. Replaces an existing file. */
+/** Atomically creates or replaces a file and fsyncs it, so that it survives a power failure. */
 export function writeDurableFile(path: string, text: string): void {
   const temporary = `${path}.tmp`;
   const file = openSync(temporary, 'w', OWNER_ONLY);

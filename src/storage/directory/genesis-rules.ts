@@ -6,7 +6,7 @@ import { type Membership, memberOf } from '../../paxos/membership.ts';
 import { type DirectoryIdentity, genesisText } from './directory-files.ts';
 
 export type GenesisStored =
-  /** The genesis is durable. Also returned if the same one was stored before. */
+  /** The offered genesis is durably stored, either just now or by an earlier identical offer. */
   | { readonly type: 'stored'; readonly genesis: Membership }
   | { readonly type: 'refused'; readonly genesis: Membership; readonly reason: string };
 
@@ -22,7 +22,7 @@ export function judgeGenesis(
   return { type: 'stored', genesis: offered };
 }
 
-/** Why this genesis does not fit this directory, or `undefined` if it does. */
+/** Explains why this genesis is invalid for this directory. Returns `undefined` if it is valid. */
 export function genesisProblem(
   genesis: Membership,
   identity: DirectoryIdentity,

@@ -18,7 +18,7 @@ import { StorageError } from '../database/storage-error.ts';
 import { levelOf } from '../../paxos/cluster-level.ts';
 
 const INCARNATION_BYTES = 16;
-/** Sorts after every key of both databases. */
+/** An upper bound on all keys in the log and state databases. */
 const END_OF_KEYS = Buffer.of(0xff);
 
 /**
@@ -57,17 +57,14 @@ function isEmpty(database: Database): Promise<boolean> {
 }
 
 /**
- * A suspect replica rejoins the cluster in a new incarnation. First it draws that incarnation and
- * stores it, so that it asks for the same one after a crash. When it is shown a membership that
- * names it in this incarnation, it stores that as well, in the same file,
+ * The file through which a suspect replica rejoins the cluster in a new incarnation. The replica
+ * first generates the incarnation id and stores it here, so that it requests the same one after a
+ * crash. Once it receives a membership that includes that incarnation, it stores the membership
+ * (`null` until then) in the same file and exits.
  *
- *   next-incarnation.json   the incarnation, and that membership or `null`
- *
- * and exits. The next start finds both and empties the directory: nothing of the old log and state
- * remains. Each step can be repeated after a crash. The file is deleted last, so all steps are
- * complete before the new incarnation promises anything.
- *
- * The state's lock is held throughout, so no other process can use the directory meanwhile.
+ * The next startup finds both and deletes the old log and state. Each step can be repeated after a
+ * crash. The file is deleted last, so all steps are complete before the new incarnation promises
+ * anything. The state's lock is held throughout, which keeps other processes out.
  */
 export const NEXT_INCARNATION_FILE = 'next-incarnation.json';
 

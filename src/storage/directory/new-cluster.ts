@@ -1,9 +1,8 @@
 /**
- * Makes a new cluster of one replica from a state, in an empty data directory. The cluster gets its
- * own id and a higher epoch, so that no member of the old one is ever mistaken for one of it. Its
- * revisions and lease ids start above any that were given out before (unused-numbers.ts). The history
- * is left out, so clients that watched the old cluster must start over. Other replicas are added
- * afterwards, as to any cluster.
+ * Creates a single-replica cluster from a state, in an empty data directory. The cluster gets a new
+ * id and a higher epoch, so that members of the old cluster are never mistaken for its own. Its
+ * revisions and lease ids start above any issued before (unused-numbers.ts). The history is
+ * dropped, so clients must restart their watches. More replicas can then be added as usual.
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +36,7 @@ export interface NewCluster extends FirstRevision {
   readonly appliedUpTo: Slot;
 }
 
-/** ext4 creates this in the top directory of each volume. */
+/** A directory that ext4 creates at the root of every volume. */
 const MADE_BY_FILE_SYSTEM = 'lost+found';
 
 /** Throws a `StorageError` if the directory is not empty. */
@@ -57,8 +56,8 @@ export function emptyAgain(dataDir: string): void {
 }
 
 /**
- * `fill` makes the state (new-state.ts). If this is interrupted, no replica starts on the directory
- * (directory-marks.ts).
+ * Creates a single-replica cluster whose state is built by `fill` (new-state.ts). If interrupted,
+ * the directory stays marked as unfinished and no replica can use it (directory-marks.ts).
  */
 export async function makeNewCluster(
   { address, clusterId, dataDir, epoch, nowMs, replicaId }: NewClusterOptions,

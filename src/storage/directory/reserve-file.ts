@@ -11,7 +11,7 @@ import { freeSpaceOf } from './free-space.ts';
 
 /** Reserve file that is released when the disk counts as full, so that deletes have space. */
 export const DELETE_RESERVE = 'reserve';
-/** Reserve file for startup. Kept on a full disk, so whatever filled it cannot take this too. */
+/** Reserves space for startup. Not released when the disk fills, or others could use it up. */
 export const START_RESERVE = 'start-reserve';
 
 /** Space needed at startup, when LevelDB turns up to two 16 MiB journals into tables. */
@@ -23,7 +23,7 @@ const SAMPLE_BYTES = 64;
 
 const fillAtRandom = promisify<Uint8Array, Uint8Array>(randomFill);
 
-/** Deletes the reserves if the databases may not open otherwise. Returns whether it deleted any. */
+/** Deletes the reserve files if there is too little space to start. Returns whether it did. */
 export async function releaseReservesForStart(root: string): Promise<boolean> {
   const paths = [DELETE_RESERVE, START_RESERVE].map((name) => join(root, name)).filter(existsSync);
   if (paths.length === 0) return false;

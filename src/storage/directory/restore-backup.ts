@@ -26,9 +26,9 @@ export interface CheckedBackup {
 const NEEDS_EMPTY = 'a backup can only be restored into an empty directory';
 
 /**
- * A file is checked before anything is written. A pipe can be read only once, so it is checked on
- * the way, and what was written is removed if it fails. Rejects with an error that says what is
- * wrong.
+ * Restores a backup as a new cluster. A file is verified before anything is written. A pipe can be
+ * read only once, so it is verified during the restore, and the output is removed on failure.
+ * Rejects with a descriptive error.
  */
 export async function restoreBackup({
   file,

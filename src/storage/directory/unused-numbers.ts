@@ -16,7 +16,7 @@ import type { Engine } from '../engine/engine.ts';
 import { metaAt, type StateMeta } from '../state/state-meta.ts';
 import { continueWith } from './new-state.ts';
 
-/** More revisions than the old cluster can have made unseen: 200,000 s at 5,000 writes a second. */
+/** Revisions to skip after data loss, to avoid reuse. Covers 200,000 s at 5,000 writes a second. */
 export const REVISION_GAP = 1_000_000_000;
 
 /** Zero point of clock-based revisions. They fit 15 digits until 2051, and 2^53 until 2305. */
@@ -25,14 +25,17 @@ const REVISIONS_PER_MS = 1_000;
 
 export interface FirstRevision {
   readonly revision: number;
-  /** The clock is wrong, or was at an earlier restore, so reuse is unlikely but not ruled out. */
+  /**
+   * Whether the clock is behind the known revisions: it is wrong now, or was at an earlier restore.
+   * Reusing a revision is then unlikely, but possible.
+   */
   readonly isClockBehind: boolean;
 }
 
 /**
- * The revision at which a new cluster begins: the time in microseconds. No cluster makes revisions
- * that fast, so this is above those of every earlier one. A fixed gap would not do, because the
- * same backup can be restored twice, or an older one after a newer one.
+ * Picks a new cluster's first revision: the current time in microseconds. No cluster creates a
+ * revision per microsecond, so this exceeds all revisions of earlier clusters. A fixed gap is not
+ * enough, because a backup can be restored twice, or an older one after a newer one.
  */
 export function firstRevision(known: number, nowMs: number): FirstRevision {
   const byClock = (nowMs - ORIGIN_MS) * REVISIONS_PER_MS;
@@ -59,7 +62,7 @@ export function skipNumbers(engine: Engine, revision: number): void {
 export function compactAll(engine: Engine): void {
   const { meta } = engine;
   const { waiting } = meta;
-  // A compaction keeps the change of its own revision, and a new cluster has no such change.
+  // Compact one revision lower: compacting at N keeps the change at N, which a new cluster lacks.
   const revision = meta.revision - 1;
   const writes = new Map(waiting?.writes);
   // Drop any deferred compaction, which would overwrite this one at the next revision.

@@ -59,7 +59,7 @@ export function* readChanges(
   return isRead ? yield* page.finish() : 'compacted';
 }
 
-/** Collects the result of one read. `scan` and `fetch` return false if its history is gone. */
+/** Builds one page of changes. `scan` and `fetch` return false if the history was discarded. */
 class ChangePage {
   readonly #contents: Contents;
   readonly #query: ChangesQuery;
@@ -69,7 +69,7 @@ class ChangePage {
   /** The revision of the last record visited, and the offset just past it. */
   #last: number;
   #offset: number;
-  /** Start of the last revision in `#changes` and `#replaced`, and the bytes it superseded. */
+  /** The indexes in `#changes` and `#replaced` at which the page's last revision starts. */
   #lastStart = { changes: 0, replaced: 0 };
   #lastReplacedBytes = 0;
   #cursor: number | undefined;
@@ -153,7 +153,7 @@ class ChangePage {
     return true;
   }
 
-  /** Whether a record of this revision belongs in the page. A full page takes no new revision. */
+  /** Whether this revision belongs in the page. A full page only finishes its last revision. */
   #includes(revision: number): boolean {
     const { after, limit, maxBytes } = this.#query;
     const isFull =

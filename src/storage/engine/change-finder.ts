@@ -35,7 +35,7 @@ const RESULT_BYTES = 256;
 
 export class ChangeFinder {
   readonly #contents: Contents;
-  /** The last result for each range, oldest first. */
+  /** Caches the last search result for each key range, oldest entry first. */
   readonly #cache = new Map<string, FoundChanges>();
   #cachedBytes = 0;
 
@@ -106,7 +106,7 @@ class Search {
     return this.#budget >= 0 && this.#after >= this.#contents.history.oldestRevision;
   }
 
-  /** Adds the last change of each key. */
+  /** Collects the newest change of each key in the range from the index. */
   *addNewest(start: Key, end: Key): Task<void> {
     for (let next: Key | undefined = start; next !== undefined && this.#canContinue;) {
       next = this.#addSome(next, end);
@@ -126,7 +126,7 @@ class Search {
     return next;
   }
 
-  /** Collects older changes. Follows skip links too, so a key's many versions need few batches. */
+  /** Collects older changes by following record links. Skip links reduce the number of batches. */
   *followLinks(): Task<void> {
     let turnCost = 0;
     for (let at = 0; at < this.#pointers.length && this.#canContinue;) {
@@ -155,7 +155,8 @@ class Search {
     if (this.#budget >= 0) {
       return { after, upTo: revision, pointers: sorted.filter((one) => one.revision <= revision) };
     }
-    // Scan only up to the median change, then search again: the range may be quieter by then.
+    // Over budget: have the caller scan up to the median change, then retry the index search, since
+    // the range may have fewer changes after that.
     const median = sorted[sorted.length >> 1]?.revision ?? revision;
     return { after, upTo: Math.min(median, revision), pointers: undefined };
   }

@@ -1,6 +1,6 @@
 /**
  * A copy of the index in a file, so that startup need not read every segment. It is written page by
- * page while the index changes, so each page is from another moment. That does no harm: startup
+ * page while the index changes, so it is not a consistent snapshot. That is safe: startup
  * replays all records from the offset at which the checkpoint was begun, and each of them replaces
  * the whole entry of its key.
  *
@@ -53,7 +53,7 @@ export class CheckpointWriter implements Checkpoint {
     this.from = from;
   }
 
-  /** Writes and syncs about `maxBytes` more. Returns whether the checkpoint is complete. */
+  /** Writes and fsyncs about `maxBytes` of the checkpoint. Returns whether it is complete. */
   *write(maxBytes: number): Task<boolean> {
     const name = checkpointName(this);
     const before = this.bytes;

@@ -1,12 +1,12 @@
 /**
- * Log-structured garbage collection. Once the changes of a segment have left the
- * history, and most of it is dead, the items that still live in it are appended again.
+ * Log-structured garbage collection. Once a segment is mostly garbage and its changes have expired
+ * from the history, its live items are copied to the active segment.
  *
  * Invariants:
  *
  * - C1. Only a sealed, durable segment whose changes have all left the history is cleaned.
  * - C2. A moved item is no newer than the oldest revision, so no read needs the links that it loses.
- * - C3. Nothing lives in a segment that was cleaned to its end.
+ * - C3. A fully cleaned segment has no live items.
  * - C4. Copies fit the disk budget. At most one segment at a time borrows space beyond what is
  *   spare, and only one whose removal needs no checkpoint, which would take yet more space.
  */
@@ -27,7 +27,7 @@ const WAITING_SEGMENTS = 2;
 /** Segment bytes that the cleaner reads per event loop turn. */
 const TURN_BYTES = 256 * 1024;
 
-/** What the cleaner must know of the checkpoints. */
+/** The checkpoint status that the segment cleaner depends on. */
 export interface CheckpointStatus {
   /** Startup replays the records from this offset on, so their segments cannot be removed. */
   readonly from: number;
@@ -41,7 +41,7 @@ export class Cleaner {
   readonly #contents: Contents;
   readonly #budget: DiskBudget;
   readonly #checkpoint: () => CheckpointStatus;
-  /** The last segment whose cleaning overdrew the spare space. Removing it repays the debt. */
+  /** The last segment whose cleaning exceeded the spare disk space, which its deletion restores. */
   #borrower: Segment | undefined;
   /** The segment being cleaned, and the offset of its next record. */
   #cleaning: { readonly segment: Segment; offset: number } | undefined;
@@ -52,7 +52,7 @@ export class Cleaner {
     this.#checkpoint = checkpoint;
   }
 
-  /** Disk space that the segment in progress still needs. */
+  /** Disk space needed to finish cleaning the current segment. */
   get remainingBytes(): number {
     return this.#cleaning?.segment.liveBytes ?? 0;
   }
@@ -94,7 +94,9 @@ export class Cleaner {
     return { segment, offset: segment.offset };
   }
 
-  /** Picks the segment with the lowest live ratio, if the candidates exceed `waitingBytes`. */
+  /**
+   * Picks the segment with the lowest live ratio, once `waitingBytes` of segments need cleaning.
+   */
   #deadest(waitingBytes = 0): Segment | undefined {
     const { segments } = this.#contents;
     const fits = this.#fitsBudget();

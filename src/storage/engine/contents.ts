@@ -77,7 +77,7 @@ export class Contents {
     return hexOf(this.#sum);
   }
 
-  /** Closes the current revision span and returns the totals, as a boundary for a flush. */
+  /** Marks a flush boundary: closes the current revision span and returns a copy of the totals. */
   cut(): Totals {
     this.history.closeSpan();
     const segments = this.segments.all.map((segment) => ({ ...segment }));
@@ -137,9 +137,9 @@ export class Contents {
     this.index.set(key, entry);
     this.#count(key, entry, 1);
     if (before !== undefined) this.#count(key, before, -1);
-    // The state machine is likely to need its own records again, and cannot always wait for them.
-    // A key that clients read stays in the cache when it is written.
-    // Stored responses would evict both, and only a retry reads one.
+    // Cache system records, which the state machine is likely to need again and cannot always wait
+    // for, and keys that clients have read. Do not cache stored responses: only retries read them,
+    // and they would evict the rest.
     const isWanted = isSystemKey(key)
       ? !key.startsWith(GENERATION_RECORDS.start)
       : before !== undefined && this.reader.wasRead(before);

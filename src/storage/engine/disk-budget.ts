@@ -1,4 +1,4 @@
-/** How much maintenance may write. Cleaning and checkpoints both take space before they free any. */
+/** The disk budget for segment cleaning and checkpoints, which use space before they free any. */
 import { type DiskCapacity, UNLIMITED_DISK } from '../state/space-reclaimer.ts';
 
 /** Space kept free for the acceptor's log and deletes, capped at half of the free space. */
@@ -13,12 +13,12 @@ export class DiskBudget {
     this.#unwrittenBytes = unwrittenBytes;
   }
 
-  /** This much can be written without making the disk count as full. */
+  /** Bytes that maintenance can write without the disk being reported as full. */
   get spareBytes(): number {
     return Math.min(this.maxBytes, this.disk.spareBytes - this.#unwrittenBytes());
   }
 
-  /** Maximum bytes for maintenance that frees the space again as soon as it finishes. */
+  /** Maximum disk space that maintenance may use temporarily. */
   get maxBytes(): number {
     const freeBytes = this.disk.freeBytes - this.#unwrittenBytes();
     return Math.max(freeBytes / 2, freeBytes - UNTOUCHED_BYTES);

@@ -129,7 +129,7 @@ class Part {
   }
 }
 
-/** A read view as of one manifest. Pins the history from its oldest revision until closed. */
+/** A consistent view of the engine as of one flush. Pins the history it needs until closed. */
 export class EngineView implements StateView {
   readonly slot: Slot;
   readonly epoch: Epoch;
@@ -186,7 +186,7 @@ export class EngineView implements StateView {
   *#part(after: Buffer | undefined, part: Part): Task<StatePart> {
     // Yield first, so that a caller that reads again from its callback cannot hog the event loop.
     yield NEXT_TURN;
-    // A peer may ask for more after the last record.
+    // A peer may request another chunk after the final record; return an empty one.
     if (after !== undefined && META_KEY.equals(after)) return NOTHING;
     if (after === undefined) part.add([Buffer.of(FIRST_TAG), Buffer.of()]);
     const isInChanges = after?.[0] === CHANGE_TAG && after.length === 1 + UINT64_BYTES;
@@ -230,7 +230,7 @@ export class EngineView implements StateView {
     }
   }
 
-  /** Adjacent revision spans to read at once, since every read waits on a busy event loop. */
+  /** Groups adjacent revision spans into one read, since each read waits for the event loop. */
   #spansFrom(offset: number, maxBytes: number): readonly RevisionSpan[] {
     const { history, segments } = this.#contents;
     const first = history.spanAfter(this.#oldestRevision, offset);

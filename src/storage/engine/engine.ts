@@ -57,7 +57,7 @@ interface EngineLimits extends FlushLimits {
 }
 
 export class Engine implements State, Importer {
-  /** Flush less often under load: each costs two fsyncs, and a large one does not block. */
+  /** Raises the flush threshold: each flush costs two fsyncs, and large ones do not block. */
   readonly flushFactor = 10;
   onDamage: (error: DamagedStateError) => void = () => undefined;
   /** Import progress, stored by each flush. While it is set, the engine is not a usable state. */
@@ -184,8 +184,8 @@ export class Engine implements State, Importer {
   }
 
   /**
-   * Whether the next flush only writes the unfinished slot's records, which would otherwise pile up
-   * in memory. No manifest covers them yet, so startup truncates them like a torn write.
+   * Whether the next flush only spills the records of a partly applied slot, to limit memory use.
+   * No manifest covers those records yet, so startup truncates them like a torn write.
    */
   get #writesAhead(): boolean {
     const { end } = this.#contents.segments;
@@ -389,7 +389,7 @@ export class Engine implements State, Importer {
   }
 }
 
-/** Whether the slot does not fit into one turn of the event loop. */
+/** Whether a slot is too large to apply in one event loop turn. */
 function isLongSlot({ revisions }: StateChange, maxWrites: number): boolean {
   let count = 0;
   let bytes = 0;

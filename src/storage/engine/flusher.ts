@@ -36,13 +36,13 @@ export interface FlushLimits {
   readonly workBytes: number;
 }
 
-/** What a flush makes durable. */
+/** The engine state that one flush persists. */
 export interface Flush {
   readonly totals: Totals;
   readonly meta: StateMeta;
   readonly compactedRevision: number;
   readonly progress: string | undefined;
-  /** Whether the contents come from an import, which may have ended. */
+  /** Whether the engine was filled by an import, either ongoing or finished. */
   readonly isImported: boolean;
 }
 
@@ -53,11 +53,14 @@ const NO_PROGRESS = '{}';
 const WORK_FACTOR = 4;
 /** Cost of visiting one tombstone, in bytes of the maintenance budget. */
 const TOMBSTONE_BYTES = 1024;
-/** Replay backlog, relative to checkpoint size, that triggers a new one. Loading is far faster. */
+/**
+ * A new checkpoint is due when the bytes to replay at startup reach this fraction of the last
+ * checkpoint's size. Loading a checkpoint is much faster than replaying records.
+ */
 const REPLAYED_SHARE = 1 / 2;
 /** Multiplies the minimum maintenance per flush while space is being reclaimed. */
 const URGENT_FACTOR = 2;
-/** When reclaiming space, write a checkpoint if that frees this fraction of its size. */
+/** When reclaiming space, a checkpoint is worthwhile if it frees this fraction of its own size. */
 const URGENT_GAIN_SHARE = 1 / 8;
 
 export class Flusher {
@@ -82,7 +85,7 @@ export class Flusher {
   #seen = { bytes: 0, deletions: 0 };
   /** Number of index entries when the last checkpoint finished or the engine opened. */
   #checkpointEntries: number;
-  /** Whether to remove every target segment, even if that frees less than a checkpoint costs. */
+  /** During defragmentation, every target segment is removed, even at the cost of a checkpoint. */
   #isDefragmenting = false;
   #hasWork: boolean;
 
@@ -130,7 +133,7 @@ export class Flusher {
     const { segments } = this.#contents;
     const before = this.#manifest;
     const { manifest, writes } = this.#nextManifest(flush);
-    // Write an empty manifest first, so that files without a manifest always mean it was lost.
+    // Write an empty manifest first, so that segments without one always indicate a lost manifest.
     if (!this.#isManifestStored) {
       const progress = flush.isImported ? NO_PROGRESS : undefined;
       yield* this.#write([
@@ -180,7 +183,7 @@ export class Flusher {
     return { manifest, writes: [...added, ...deleted] };
   }
 
-  /** Whether the manifest must keep a segment. `segment` may be a copy from before a long slot. */
+  /** Whether a segment must stay in the manifest. `segment` may be an earlier copy of its entry. */
   #isNeeded(segment: Segment, checkpoint: Checkpoint): boolean {
     const isReplayed = segment.offset + segment.length > checkpoint.from;
     return isReplayed || !this.#isDead(segment);

@@ -24,11 +24,11 @@ export interface RevisionSpan {
   superseded: number;
 }
 
-/** The state at the time of a flush. */
+/** The inputs that decide, at each flush, how much history to discard. */
 interface Now extends Pick<StateMeta, 'revision' | 'timeMs'> {
   /** Clients have discarded the history below this revision. */
   readonly compactedRevision: number;
-  /** The revision of the last flush. What came after it is not history yet. */
+  /** The revision of the last flush. Later changes cannot be discarded yet. */
   readonly flushedRevision: number;
 }
 
@@ -82,14 +82,14 @@ export class History {
     return Math.min(this.#discarded, this.pinnedRevision) > this.oldestRevision;
   }
 
-  /** Asks `age` to discard history up to `revision`. False if already discarded or requested. */
+  /** Schedules history up to `revision` to be discarded. Returns false if that changes nothing. */
   discardUpTo(revision: number): boolean {
     if (revision <= Math.max(this.#discarded, this.oldestRevision)) return false;
     this.#discarded = revision;
     return true;
   }
 
-  /** The revision up to which changes are discarded or halfway to a retention limit. */
+  /** The newest revision that is discarded or has used up half of a history retention limit. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.oldestRevision, this.#discarded, this.#ages.agingUpTo(nowMs), byNumber);

@@ -1,11 +1,11 @@
 /**
- * Removes tombstones from the index, and frees the pages that they took.
+ * Removes tombstones from the index, and frees their pages.
  *
- * - A key's tombstone stays while its deletion is in the history, because reads of the past find the
- *   older records through it.
- * - Nobody reads the past of a stored response, so its tombstone goes once the deletion is durable
- *   and no open snapshot is older. A later snapshot then has the deletion without the item, which
- *   its receiver ignores.
+ * - A key's tombstone stays while its deletion is in the history, because reads at older revisions
+ *   reach the key's earlier records through it.
+ * - Stored responses are never read at older revisions, so their tombstones are removed once the
+ *   deletion is durable and no open snapshot is older. A later snapshot then contains the deletion
+ *   without the item, which the receiver ignores.
  */
 import { RESPONSE_RECORDS } from '../../kv/idempotency.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
@@ -17,7 +17,7 @@ import { NEXT_TURN, type Task } from './task.ts';
 /** Tombstones visited, and pages compacted, in one turn of the event loop. */
 const TURN_TOMBSTONES = 1024;
 const TURN_PAGES = 128;
-/** Budget cost of a removed tombstone; a kept one costs 1. Low, so memory is freed quickly. */
+/** Cost of removing a tombstone, relative to skipping one. Kept low to free memory quickly. */
 const REMOVAL_COST = 1 / 8;
 
 export class IndexCleaner {

@@ -31,14 +31,17 @@ interface Found {
   next: Key | undefined;
 }
 
-/** Whether the key existed at the revision. `undefined` if only its older records can tell. */
+/** Whether the key existed at the revision, or `undefined` if that requires reading its records. */
 function existedAt(entry: IndexEntry, revision: number): boolean | undefined {
   if (entry.revision <= revision) return !entry.isDeleted;
   if (entry.createRevision <= revision) return true;
   return entry.isReborn ? undefined : false;
 }
 
-/** Up to `limit` keys that may have existed at the revision. Includes system keys if no `end`. */
+/**
+ * Lists up to `limit` keys that may have existed at the revision. A range without `end` includes
+ * the system keys.
+ */
 function candidates(
   { index }: Contents,
   { end, start }: KeyRange,
@@ -63,8 +66,8 @@ function candidates(
 }
 
 /**
- * The records of the next items of the range, perhaps none. Without an `end`, the range includes the
- * system keys. The revision must be within the history.
+ * Reads the next batch of items in the range as of `revision`, which must be within the history.
+ * The batch may be empty. A range without `end` includes the system keys.
  */
 export function* itemsAt(
   contents: Contents,

@@ -1,4 +1,4 @@
-/** Asserts F1 to F4 of flusher.ts, so that a bug ends the process before it reaches the disk. */
+/** Asserts invariants F1 to F4 of flusher.ts, so that an invalid manifest is never written. */
 import { assert } from '../../paxos/assert.ts';
 import type { Manifest } from './manifest.ts';
 import { neededBelow, type Segments } from './segments.ts';

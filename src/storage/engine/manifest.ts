@@ -24,7 +24,7 @@ import type { Segment } from './segments.ts';
 
 export interface Manifest {
   readonly identity: StateIdentity;
-  /** Names the snapshot from which this state was filled, if there was one. */
+  /** Identifies the snapshot that this state was imported from, if any. */
   readonly source?: string | undefined;
   readonly meta: StateMeta;
   /** The offset of the next record. */

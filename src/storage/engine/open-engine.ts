@@ -48,7 +48,7 @@ const DEFAULTS = {
   workBytes: 4 * MIB,
 } as const;
 
-/** Whether the database has no engine, a partial import or a whole one. Throws `StorageError`. */
+/** Reports whether the engine is absent, partly imported or complete. Throws `StorageError`. */
 export function engineStatus(database: Pick<Database, 'get'>): 'none' | 'importing' | 'complete' {
   const manifest = readManifest(database);
   if (manifest === undefined) return 'none';

@@ -1,7 +1,7 @@
 /**
- * Decides what the engine gives up for space. Normally it keeps its whole history and tolerates
- * segments that are half garbage. When the disk or the memory is short, and during a
- * defragmentation, the history is cut and the cleaner gets a stricter goal.
+ * The engine's policy for reclaiming space. Normally it keeps its whole history and tolerates
+ * segments that are half garbage. When disk or memory is low, and during a defragmentation, it
+ * shortens the history and cleans segments more aggressively.
  */
 import type { KeyRange } from '../../kv/key-range.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
@@ -22,11 +22,14 @@ import { garbageOf, neededBelow, type Segment } from './segments.ts';
 /** Minimum garbage ratio for rewriting a segment on a low disk. Bounds write amplification. */
 const SHORTAGE_GARBAGE_SHARE = 1 / 8;
 const SEVERE_GARBAGE_SHARE = 1 / 64;
-/** A defragmentation may leave this share of the garbage in dense segments, and as much in history. */
+/**
+ * Fraction of the garbage that a defragmentation may leave in mostly live segments. The same
+ * fraction may remain because the history still needs it.
+ */
 const LEFT_SHARE = 1 / 8;
 /** Time for open watches to report a change before a defragmentation discards it. */
 const DEFRAGMENT_HISTORY_MS = 1_000;
-/** A defragmentation fails after this long without space. Freed space is measured with a delay. */
+/** How long a defragmentation waits for disk space, since freed space shows up with a delay. */
 const STARVED_MS = 1_000;
 
 /** The size of a tombstone's record without its key. */
@@ -37,7 +40,7 @@ interface Defragmentation {
   /** Segments from this offset on were created after the defragmentation was requested. */
   readonly end: number;
   readonly minGarbageShare: number;
-  /** History that no client has compacted stays, unless it pins more garbage than this. */
+  /** Uncompacted history is discarded only if it pins more than this many bytes of garbage. */
   readonly maxPinnedBytes: number;
   cutsHistory: boolean;
 }
@@ -46,7 +49,7 @@ export class Reclaimer implements SpaceReclaimer {
   readonly #state: Pick<State, 'revision' | 'compactedRevision'>;
   readonly #contents: Contents;
   readonly #flusher: Flusher;
-  /** Revision samples, oldest first: one per tick for the last `COMPACTED_MS`, plus one older. */
+  /** The state's revision at each recent tick, oldest first, going back at least `COMPACTED_MS`. */
   readonly #samples: { readonly atMs: number; readonly revision: number }[] = [];
   readonly #waiters = new Set<DefragmentDone>();
   #memoryHistoryMs: number | undefined;
@@ -64,7 +67,7 @@ export class Reclaimer implements SpaceReclaimer {
     this.#flusher = flusher;
   }
 
-  /** Minimum garbage worth cutting history or sealing a segment for: 1 MiB by default. */
+  /** Minimum garbage that justifies discarding history or sealing a segment: 1 MiB by default. */
   get #minGarbageBytes(): number {
     return this.#contents.segments.leastBytes / 4;
   }
@@ -184,7 +187,7 @@ export class Reclaimer implements SpaceReclaimer {
     return isNew ? { cause, oldestRevision } : undefined;
   }
 
-  /** A revision that the state had reached this long before the last tick, or 0. */
+  /** The state's revision at least `ms` before the last tick, or 0 if no sample is that old. */
   #revisionBefore(ms: number): number {
     const nowMs = this.#samples.at(-1)?.atMs ?? 0;
     return this.#samples.findLast(({ atMs }) => nowMs - atMs >= ms)?.revision ?? 0;

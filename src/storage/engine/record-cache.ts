@@ -13,7 +13,7 @@ const SLOT_BYTES = 192;
 const LONGEST_SHARE = 4;
 /** Fields per cache slot: the record's offset plus one (0 if unused), `ADDED` and `ROOM`. */
 const SLOT_NUMBERS = 3;
-/** Slot field: where the record's space in the ring starts, as a value of `#added`. */
+/** Index of the cache slot field that holds the record's ring buffer position (see `#added`). */
 const ADDED = 1;
 const ROOM = 2;
 /** Padding per cached record, so that the key's next record fits even with one more link. */
@@ -68,7 +68,9 @@ export class RecordCache {
     this.#ring.set(record, added % size);
   }
 
-  /** Picks an unused slot in the offset's set, or else the oldest one to evict. */
+  /**
+   * Picks a cache slot for a record: a free one in its hash bucket, or else the bucket's oldest.
+   */
   #freeSlot(offset: number): number {
     const slots = this.#slots;
     const first = this.#firstSlot(offset);

@@ -4,7 +4,7 @@ import type { RecordCache } from './record-cache.ts';
 import type { Segments } from './segments.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
-/** Where a record is, and the revision that it must have. */
+/** A record's location in the segments, and its expected revision. */
 export interface Pointer extends Span {
   readonly revision: number;
 }

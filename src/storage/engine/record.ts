@@ -33,7 +33,7 @@ export const EXPIRED = 2;
 /** The key was deleted and created again, so it may have existed before its `createRevision`. */
 export const REBORN = 4;
 
-/** What is known about a key at one revision. Without an item, that revision deleted it. */
+/** One version of a key. If `item` is undefined, the key was deleted at this revision. */
 export interface Content {
   readonly key: Key;
   readonly revision: number;
@@ -84,10 +84,10 @@ export const NO_LINKS: readonly Jump[] = [];
 const digest = new Int32Array(2);
 
 /**
- * The links of the record that follows `before`. They form a skip list through the versions of a
- * key: one record in 16 has level 1 or more, one in 256 level 2 or more, and so on, as its digest
- * decides. A record links to its predecessor, and to each earlier record that is higher than all
- * after it. So a version among a million is found in about 80 reads.
+ * Computes the back links for the record that supersedes `before`. They form a skip list over a
+ * key's versions. A record's level is derived from its digest: one in 16 has level 1 or more, one
+ * in 256 level 2 or more, and so on. A record links to its predecessor, and to each earlier record
+ * whose level exceeds all later ones. Finding one version in a million takes about 80 reads.
  */
 export function linksAfter(before: IndexEntry, oldestRevision: number): readonly Jump[] {
   const { digestLow, length, offset, revision } = before;
@@ -100,7 +100,7 @@ export function linksAfter(before: IndexEntry, oldestRevision: number): readonly
   return links;
 }
 
-/** What the index keeps of a record's links: those that the next record may inherit. */
+/** Selects the skip links to keep in the index, for the key's next record to inherit. */
 function jumpsOf(links: readonly Jump[]): readonly Jump[] {
   if (links[0]?.level !== 0) return links;
   return links.length === 1 ? NO_LINKS : links.slice(1);
@@ -285,7 +285,7 @@ export function readContent(bytes: Buffer, from: number, end: number): Content {
   return { key, revision, createRevision, item };
 }
 
-/** The digest and the content of a record: what another replica needs of it. */
+/** Extracts the replica-independent parts of a record: its digest and its content. */
 export function portableParts({ at, bytes, length }: StoredRecord): readonly Buffer[] {
   const content = bytes.subarray(contentStart(bytes, at), at + length);
   return [bytes.subarray(at + DIGEST_AT, at + DIGEST_AT + DIGEST_BYTES), content];

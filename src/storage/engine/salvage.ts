@@ -55,7 +55,7 @@ function rebuiltIndex(database: Database, manifest: Manifest, onDamaged: OnDamag
   const loaded = caught(() => loadCheckpoint(database, manifest));
   const isLoaded = !(loaded instanceof StorageError);
   if (!isLoaded) {
-    // Deleted keys may return: segments with their tombstones are removed after a checkpoint.
+    // Without the checkpoint, deleted keys may reappear: their tombstones may be gone from disk.
     const name = checkpointName(manifest.checkpoint);
     onDamaged(`the file ${name}, so keys that were deleted earlier may be back`);
   }
@@ -114,7 +114,10 @@ function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Re
   }
 }
 
-/** Finds the next valid header. Its check covers the offset, so a value cannot pass for one. */
+/**
+ * Finds the next valid record header. A header's checksum covers its offset, so a copy of a header
+ * inside a value does not match.
+ */
 function nextHeader(
   { length, offset }: Segment,
   bytes: Buffer,

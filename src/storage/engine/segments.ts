@@ -37,7 +37,7 @@ interface Chunk {
 const CHUNK_BYTES = 1024 * 1024;
 /** Write buffers pooled for the next flush, because the garbage collector frees them slowly. */
 const SPARE_CHUNKS = 8;
-/** Segments are 1/16 of the total size, so a small state ties up little space in the open one. */
+/** A segment's target size is 1/16 of all data, so that a small state wastes little space. */
 const SEGMENT_SHARE = 16;
 /** Records that are this close to each other are read together. */
 const GAP_BYTES = 8 * 1024;
@@ -54,7 +54,7 @@ export function garbageOf(segments: readonly Segment[]): number {
   return segments.reduce((bytes, { length, liveBytes }) => bytes + length - liveBytes, 0);
 }
 
-/** The revision that the history's oldest must reach before the segment can be dropped. */
+/** A segment can be dropped only once the history is discarded up to the returned revision. */
 export function neededBelow({ lastRevision, lastSuperseded }: Segment): number {
   return Math.max(lastRevision, lastSuperseded);
 }

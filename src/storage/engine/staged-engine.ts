@@ -25,7 +25,7 @@ export class StagedEngine implements StagedState {
   readonly #source: string;
   #engine: Engine | undefined;
 
-  /** `source` names the snapshot. */
+  /** `source` identifies the snapshot being received. */
   constructor(database: Database, options: StagingOptions, source: string) {
     this.#source = source;
     this.#database = database;
@@ -42,7 +42,7 @@ export class StagedEngine implements StagedState {
       if (engine === undefined) return end(error);
       const damage = caught(() => entries.forEach((entry) => importEntry(engine, entry)));
       if (damage instanceof Error) return end(damage);
-      // An entry must not be imported twice, so the last chunk stays in memory until `finish`.
+      // Leave the last chunk unflushed until `finish`, or a crash could make us import it twice.
       if (progress === undefined) return end(undefined);
       engine.progress = progress;
       engine.flush(end);

@@ -9,7 +9,7 @@ import type { FileRange } from '../database/files.ts';
 import type { WatchScan } from '../database/scans.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 
-/** What a task yields: file ranges, whose bytes the `yield` returns, or an operation to start. */
+/** The I/O that a task waits for: file ranges to read, or a callback-style operation to run. */
 type Wait = readonly FileRange[] | ((done: WriteDone) => void);
 
 export type Task<Result> = Generator<Wait, Result, readonly Buffer[]>;

@@ -67,7 +67,7 @@ export function* changeListWrites(
   { changes, timeMs }: ChangeList,
   listBytes: number,
 ): Generator<DatabaseWrite> {
-  /** The revision in which the last list ended, if it continues in the next one. */
+  /** Tracks a revision that is split across change lists, and how many lists it has so far. */
   let broken = { revision: 0, lists: 0 };
   let from = 0;
   let bytes = 0;

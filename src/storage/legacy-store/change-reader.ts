@@ -45,8 +45,8 @@ class ChangeReader {
   readonly #at: StateSource;
   #found: readonly Change[] = [];
   /**
-   * For each change, the revision that superseded its item. Without an entry the item is current,
-   * or was superseded later.
+   * Maps each change to the revision that superseded its item. A change is absent if its item is
+   * still current, or was superseded after the changes that were read.
    */
   readonly #supersededAt = new Map<Change, number>();
   readonly #changes: ChangedItem[] = [];
@@ -69,7 +69,7 @@ class ChangeReader {
     this.#read(historyListKey(after + 1), []);
   }
 
-  /** Reads lists until the last revision is complete. */
+  /** Reads change lists from the database, continuing until one ends on a revision boundary. */
   #read(gte: Uint8Array, listed: Change[]): void {
     const range = { gte, lt: END_OF_HISTORY, limit: LISTS, maxBytes: LIST_BYTES };
     this.#at.database.scan(range, (error, entries, more) => {
@@ -82,7 +82,7 @@ class ChangeReader {
     });
   }
 
-  /** Adds the changes in memory if all lists have been read. */
+  /** Selects the changes to return, including unflushed ones if no more change lists remain. */
   #listed(listed: readonly Change[], more: boolean): readonly Change[] {
     if (!more) return this.#select(listed);
     this.#upTo = Math.min(this.#upTo, listed.at(-1)?.revision ?? 0);

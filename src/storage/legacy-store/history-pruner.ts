@@ -13,7 +13,7 @@ import { HistoryAges } from '../state/history-ages.ts';
 import { END_OF_HISTORY, continuesInNextList, historyListKey } from './state-records.ts';
 import { StorageError } from '../database/storage-error.ts';
 
-/** The store at the time of a flush. */
+/** The inputs that decide, at each flush, how much history to prune. */
 export interface HistoryNow {
   readonly timeMs: number;
   readonly revision: number;
@@ -32,16 +32,16 @@ export interface Deletions {
   readonly bytes: number;
 }
 
-/** The changes of a list to delete, from one position up to another. */
+/** A range of entries in a change list that are due for pruning. */
 interface ListPart {
   readonly list: OpenList;
   readonly from: number;
   readonly to: number;
-  /** Whether the list ends with these changes. */
+  /** Whether this range reaches the end of its change list. */
   readonly isWhole: boolean;
 }
 
-/** Limits for the lists kept in memory. */
+/** Limits on the change lists held in memory. */
 const MAX_OPEN_LISTS = 64;
 const MAX_OPEN_BYTES = 512 * 1024;
 
@@ -50,7 +50,7 @@ export class HistoryPruner {
   readonly #limits: HistoryLimits;
   readonly #ages: HistoryAges;
   #open: OpenList[] = [];
-  /** Lists up to this key have been read. */
+  /** Database key of the last change list that was loaded. */
   #after: Uint8Array = historyListKey(0);
   #mayHaveMore = true;
   readonly #kept = new Set<{ readonly revision: number }>();
@@ -70,7 +70,7 @@ export class HistoryPruner {
     this.#ages.add(this.#open[0]?.timeMs ?? timeMs, revision, historyBytes);
   }
 
-  /** The revision up to which changes are deleted or halfway to a retention limit. */
+  /** The newest revision that is pruned or has used up half of a history retention limit. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.#deletedUpTo, this.#ages.agingUpTo(nowMs), byNumber);
@@ -93,9 +93,7 @@ export class HistoryPruner {
     };
   }
 
-  /**
-   * Takes what this flush may delete: at most `max` changes, plus the rest of the last revision.
-   */
+  /** Picks the history to prune in this flush: up to `max` changes, rounded up to a revision. */
   takeDue(now: HistoryNow, max: number): Deletions {
     const keepAbove = Math.min(...Array.from(this.#kept, ({ revision }) => revision));
     const parts: ListPart[] = [];
@@ -140,8 +138,8 @@ export class HistoryPruner {
   }
 
   /**
-   * Reads the next lists if at most one is in memory, until the last revision is complete. Only call it
-   * while no flush is in progress.
+   * Loads more change lists, up to a revision boundary, if at most one is left in memory. Must not
+   * be called during a flush.
    */
   load(done: (error: Error | undefined) => void): void {
     if (this.#open.length > 1 || !this.#mayHaveMore || this.#loading) return done(undefined);

@@ -58,7 +58,7 @@ export function readItems(
   new ItemReader(source, range, expected, take, done).step(start, gte);
 }
 
-/** The first record of a key that was superseded above the revision. */
+/** A key's likely version at the read revision: its oldest record not yet superseded by then. */
 interface Candidate {
   readonly value: Uint8Array;
   readonly isCurrent: boolean;
@@ -135,10 +135,7 @@ class ItemReader {
     this.step(next.start, next.gte);
   }
 
-  /**
-   * Finds the first record of each key that was superseded above the revision. Earlier ones are
-   * older items.
-   */
+  /** Finds each key's oldest record that was not yet superseded at the read revision. */
   #candidates(entries: readonly Entry[]): Map<Key, Candidate> {
     const found = new Map<Key, Candidate>();
     for (const [recordKey, value] of entries) {
@@ -150,8 +147,8 @@ class ItemReader {
   }
 
   /**
-   * Where the next step starts. Skips records that cannot be needed: the older history of the last
-   * key, or its newer history if its record was found.
+   * Picks the start of the next scan. Skips the last key's versions that are too old, or all its
+   * remaining versions if the right one was found.
    */
   #next(entries: readonly Entry[], found: ReadonlyMap<Key, Candidate>): Next | undefined {
     const last = entries.at(-1);
@@ -165,8 +162,8 @@ class ItemReader {
   }
 
   /**
-   * Delivers what was found before `end`, merged with the keys of the layers. Returns false once
-   * `take` wants no more.
+   * Merges the scanned keys before `end` with those of the in-memory layers, and passes their items
+   * to `take`. Returns false if `take` stops the read.
    */
   #deliver(
     layered: readonly Key[],
@@ -207,8 +204,8 @@ class ItemReader {
 }
 
 /**
- * The first keys of the layers in the range, unordered. There may be more from `end` on; if it is
- * `undefined` these are all.
+ * Collects the lowest keys of the range from the in-memory layers, unsorted. The returned `end` is
+ * where to resume, or `undefined` if there are no more keys.
  */
 function firstKeys(
   layers: readonly StateLayer[],

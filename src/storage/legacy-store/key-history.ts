@@ -44,7 +44,7 @@ export function readKeyHistory(
   const { database, layers } = source();
   const newest = caught(() => layeredVersions(database, layers, key));
   if (newest instanceof StorageError) return done(newest, NOTHING);
-  // An item that was superseded above the bound is newer than it, or was returned before.
+  // Skip versions superseded after `below`: they are too new, or were on an earlier page.
   const lt = Number.isFinite(below) ? scanKey(key, below + 1) : bytesAfter(currentKey(key));
   const range = { gte: scanKey(key, 0), lt, limit: limit + 2, maxBytes, reverse: true };
   database.scan(range, (error, entries, more) => {
@@ -52,8 +52,8 @@ export function readKeyHistory(
     const { oldestRevision } = source();
     const stored = caught(() => versionsIn(entries, key, { database, oldestRevision }));
     if (stored instanceof StorageError) return done(stored, NOTHING);
-    // The database's current item is the first one that the layers superseded. They may also have
-    // been flushed since, so anything that they still hold is left out here.
+    // Drop stored versions that the in-memory layers also hold. The two overlap in the database's
+    // current item, and in anything flushed since the scan began.
     const first = newest.at(-1)?.item.revision ?? Number.POSITIVE_INFINITY;
     const older = stored.filter(({ item }) => item.revision < first);
     const page = pageOf([...newest, ...older], oldestRevision, query);
@@ -94,8 +94,8 @@ function versionsIn(
   for (const [recordKey, value] of entries) {
     const { supersededAt } = itemPlaceOf(recordKey);
     if (supersededAt <= oldestRevision) break;
-    // Perhaps the item was superseded after this record was read, and its history deleted. If the
-    // record is still there, its value is missing because of damage.
+    // A long item's value may be missing because it was superseded and pruned during this read. If
+    // its head record is still stored, the missing value is corruption instead.
     const mayBeGone = hasHead([recordKey, value]) && revisionInHead(value) <= oldestRevision;
     if (mayBeGone && !isStillStored(database, [recordKey, value])) break;
     checkItem(currentKey(key), key, value);

@@ -67,7 +67,7 @@ export interface StateWork {
   readonly mover: LongItemMover;
 }
 
-/** Options for a layer written only by short slots, which update the cache as they apply. */
+/** Options for an in-memory layer whose writes also go straight into the item cache. */
 const CACHED = { isCached: true } as const;
 
 /** Collects the writes of a slot, and the content sum that includes them. */
@@ -92,7 +92,7 @@ export class LegacyStore extends StateReader implements State {
   /** Layers waiting for the next flush, oldest first. There is always at least one. */
   #pending: readonly StateLayer[];
   #inFlight: readonly StateLayer[] = [];
-  /** Whether a long slot is being applied, which has read items that no layer has yet. */
+  /** Whether a large slot is being applied incrementally, into a layer that is not yet visible. */
   #isDrafting = false;
   /** How many bytes of history the current flush deletes. */
   #freedInFlight = 0;
@@ -164,7 +164,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta;
   }
 
-  /** System writes that wait for the next revision. `item` does not include them. */
+  /** System key writes deferred until the next revision. `item` does not include them. */
   get waiting(): DeferredWrites {
     return this.#meta.waiting ?? NO_DEFERRED_WRITES;
   }
@@ -195,7 +195,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta.historyBytes;
   }
 
-  /** The revision up to which changes are discarded or halfway to a retention limit. */
+  /** The newest revision that is discarded or has used up half of a history retention limit. */
   agingRevision(nowMs: number): number {
     return Math.max(this.#history.agingUpTo(nowMs, this.revision), this.#compactedRevision - 1);
   }
@@ -287,8 +287,8 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * Returns what each written key holds before the slot, in write order, or `undefined` if the slot
-   * needs more than one event loop turn. Even a few keys may have values that are slow to hash.
+   * Looks up the current record of each key that a slot writes, in write order. Returns `undefined`
+   * if the slot has too many writes, or too many bytes to hash, for one event loop turn.
    */
   #heldIfShort(revisions: readonly RevisionWrites[]): readonly Held[] | undefined {
     const count = revisions.reduce((sum, { writes }) => sum + writes.length, 0);
@@ -382,8 +382,8 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * Builds a layer that splits long items into two records, unless a pending layer replaces them.
-   * Skipped during a long slot, which may have read one of them and would keep a copy as history.
+   * Builds a layer that splits long items into two records, skipping keys with pending writes. Does
+   * nothing while a large slot is being applied, which could copy an unsplit item into the history.
    */
   #moved(): { readonly layer: StateLayer; readonly position: DatabaseWrite } | undefined {
     const found = this.#isDrafting ? undefined : this.#mover.take();
@@ -421,7 +421,7 @@ export class LegacyStore extends StateReader implements State {
     return allWrites(layers, lists, due.writes, last);
   }
 
-  /** Keeps the flushed layers readable until the cache has nothing older. */
+  /** Finishes a flush. The flushed layers stay readable until stale cache entries are updated. */
   #endFlush(
     layers: readonly StateLayer[],
     meta: StateMeta,
@@ -445,8 +445,8 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * A short slot updates the cache when it is applied, which is cheap because it has just read the
-   * same entries. A long slot cannot, because nobody may see a part of it.
+   * Updates the cache with the writes of large slots, after their flush. Small slots update it
+   * cheaply as they are applied, but doing so for a large one would expose a partly applied slot.
    */
   *#cacheSteps(layers: readonly StateLayer[]): Pausable<void> {
     for (const layer of layers.filter(({ isCached }) => !isCached)) {
@@ -459,7 +459,7 @@ export class LegacyStore extends StateReader implements State {
   }
 }
 
-/** Returns the held item, decoding it on first use. */
+/** Returns the item of an in-memory record, decoding it on first use. */
 function itemOf(held: Held): Item | undefined {
   if (held.item === undefined && held.whole !== undefined) held.item = decodeValue(held.whole);
   return held.item;

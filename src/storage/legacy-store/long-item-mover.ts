@@ -52,7 +52,7 @@ export class LongItemMover {
     return this.#longBytes() !== Number.POSITIVE_INFINITY && !END_OF_SYSTEM.equals(this.#after);
   }
 
-  /** Reads the next records. Call it while no flush is in progress. */
+  /** Scans the next batch of records for long items. Must not be called during a flush. */
   load(done: (error: Error | undefined) => void): void {
     // Drop the previous scan's result, which the flush may have made stale.
     this.#found = undefined;

@@ -44,7 +44,7 @@ const MIN_STEP_BYTES = 16 * 1024;
 export interface RevisionViewParts {
   readonly database: ReadableDatabase;
   readonly identity: StateIdentity;
-  /** Describes the state that is read. */
+  /** The metadata of the state that this view reads. */
   readonly meta: StateMeta;
   /** Called when the history need no longer be kept. */
   readonly onClosed: () => void;
@@ -79,7 +79,7 @@ export class RevisionView implements StateView {
   }
 
   read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void {
-    // A peer may ask for more after the last record.
+    // A peer may request another chunk after the final record; return an empty one.
     if (after !== undefined && META_KEY.equals(after)) return done(undefined, NOTHING);
     const gte = after === undefined ? FIRST_OF_STATE : bytesAfter(after);
     this.#reads += 1;
@@ -117,7 +117,9 @@ export class RevisionView implements StateView {
     });
   }
 
-  /** Adds a record if the view includes it. False if the part is full. Throws on damage. */
+  /**
+   * Adds a record to the result if it is in the view. Returns false when full; throws on damage.
+   */
   #take([recordKey, value]: Entry, part: Part): boolean {
     const { oldestRevision } = this.#parts.meta;
     const listed = revisionOfList(recordKey);
@@ -130,7 +132,7 @@ export class RevisionView implements StateView {
     if (supersededAt <= oldestRevision || part.found === key) return true;
     checkStateRecord([recordKey, value]);
     if (supersededAt <= this.revision) return add(part, recordKey, value);
-    // The item that the key had at this revision. If it is newer than that, the key did not exist.
+    // This is the key's item at the view's revision, unless it was written after that revision.
     const isThere = decodeValue(value).revision <= this.revision;
     if (isThere && !add(part, currentKey(key), value)) return false;
     part.found = key;
@@ -163,7 +165,7 @@ function add(part: Part, recordKey: Uint8Array, value: Uint8Array): boolean {
   return true;
 }
 
-/** Where the next step starts. Skips records that are newer than this view. */
+/** The key at which the next scan starts. Skips versions that are newer than this view. */
 function nextAfter(last: Uint8Array, { found }: Part): Uint8Array {
   if (found === undefined || revisionOfList(last) !== undefined) return bytesAfter(last);
   const { key, supersededAt } = itemPlaceOf(last);

@@ -26,7 +26,7 @@ import type { ReadableDatabase } from '../database/scans.ts';
 export interface ItemRecord {
   /** The record stored under the key: the item, or the head of a long one (long-items.ts). */
   readonly stored: Uint8Array;
-  /** The same as `stored`, or the whole long item. `undefined` if only its head was read. */
+  /** The item's full record, including its value. `undefined` if only its head was read. */
   readonly whole: Uint8Array | undefined;
 }
 
@@ -67,7 +67,7 @@ export class StateLayer {
   readonly #changes = new Map<Key, KeyChange>();
   /** All changes in this layer, in revision order. */
   readonly changes: Change[] = [];
-  /** The lowest and the highest key of each `BLOCK_CHANGES` changes. */
+  /** The minimum and maximum key of each block of `BLOCK_CHANGES` changes, for range filtering. */
   readonly #blocks: { first: Key; last: Key }[] = [];
   /** Approximate memory use. Every superseded item and every write counts. */
   bytes = 0;
@@ -77,7 +77,7 @@ export class StateLayer {
   readonly growth: LegacySize = emptySize();
   /** Whether each item was put into the cache when it was written. */
   readonly isCached: boolean;
-  /** The second records of the long items that were written in this layer. */
+  /** Database writes for the separately stored values of this layer's long items. */
   readonly #longItems: DatabaseWrite[] = [];
   readonly #longBytes: number;
 
@@ -160,8 +160,8 @@ export class StateLayer {
   }
 
   /**
-   * The changes in the range, ascending by revision. Without an end, those of all client keys. A
-   * command on very many keys changes them in their order, so most blocks can be skipped.
+   * Returns the changes in a key range, in revision order. `end` defaults to the end of the client
+   * keys. Bulk commands change keys in sorted order, so most blocks of changes can be skipped.
    */
   changesIn(start: Key, end: Key = END_OF_KEYS): readonly Change[] {
     const found: Change[] = [];
@@ -225,8 +225,8 @@ function revisionIfLong(stored: Uint8Array): number | undefined {
 }
 
 /**
- * What the layers, oldest first, know of a key at a revision: the first item superseded above it,
- * or else the newest. `undefined` if no layer knows the key.
+ * Looks up a key as of a revision in the layers, given oldest first. Returns the first item
+ * superseded after that revision, or else the newest, or `undefined` if no layer has the key.
  */
 export function heldAfter(
   layers: readonly StateLayer[],

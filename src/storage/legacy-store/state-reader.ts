@@ -37,7 +37,7 @@ export abstract class StateReader {
     return Math.max(this.source().oldestRevision, this.compactedRevision);
   }
 
-  /** The state at this moment. */
+  /** Returns the database and in-memory layers that a read should use right now. */
   protected abstract source(): StateSource;
 
   readonly #source = (): StateSource => this.source();
@@ -69,7 +69,7 @@ export abstract class StateReader {
     });
   }
 
-  /** Reads as of `query.revision`, whatever is applied, flushed or deleted meanwhile. */
+  /** Reads a page of items as of `query.revision`, isolated from concurrent writes and flushes. */
   page(query: PageQuery, done: PageDone): void {
     const { limit, maxBytes, revision } = query;
     const entries: PageEntry[] = [];
@@ -93,7 +93,7 @@ export abstract class StateReader {
     else readItems(this.#source, query, limit + 1, take, ended);
   }
 
-  /** Changes after this revision are in memory. */
+  /** The last flushed revision. Later changes are still in memory. */
   get flushedRevision(): number {
     return this.source().flushed;
   }

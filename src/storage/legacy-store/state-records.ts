@@ -37,7 +37,7 @@ import { caught, DamagedStateError } from '../database/storage-error.ts';
 import { openRecord } from '../state/state-meta.ts';
 import { isHead } from './long-items.ts';
 
-/** Sorts the current item after all superseded ones of its key. */
+/** The `supersededAt` value of a current item. Sorts after all of the key's older versions. */
 export const CURRENT = Number.POSITIVE_INFINITY;
 
 export interface ItemPlace {
@@ -57,7 +57,7 @@ const META_TAG = 0x6d;
 const PROGRESS_TAG = 0x73;
 const MOVED_TAG = 0x74;
 
-/** Higher than the first byte of any revision. */
+/** Key suffix of a current item's record. Sorts after any encoded revision. */
 const CURRENT_MARK = 0xff;
 const END_OF_KEY = Buffer.of(0x00, 0x01);
 const END_OF_KEY_BYTES = 2;
@@ -65,7 +65,7 @@ const CHECK_BYTES = UINT32_BYTES;
 
 export const PROGRESS_KEY: Buffer = Buffer.of(PROGRESS_TAG);
 export const MOVED_KEY: Buffer = Buffer.of(MOVED_TAG);
-/** The range of a snapshot. The meta record is the last one in it. */
+/** Start of the database key range that a snapshot covers. The range ends with the meta record. */
 export const FIRST_OF_STATE: Buffer = Buffer.of(HISTORY_TAG);
 export const END_OF_STATE: Buffer = Buffer.of(META_TAG, 0);
 export const FIRST_ITEM_KEY: Buffer = Buffer.of(ITEM_TAG);

@@ -1,10 +1,9 @@
 /**
- * Reads the state's database as if each item were in one record. A long item has two (long-items.ts);
- * here the record of its key has the value that a short item would have.
+ * A view of the state's database that reassembles long items. They are stored as a head and a full
+ * record (long-items.ts); this view returns the full record in place of the head.
  *
- * An item may be deleted from the history between the reads of its two records. Then its head is
- * returned, which `checkItem` refuses. Readers check whether the history is still there before they
- * look at an item.
+ * If an item is pruned between the two reads, the bare head is returned, and `checkItem` rejects
+ * it. Readers therefore check that the history still exists before they use an item.
  */
 import type { Key } from '../../kv/key.ts';
 import type { Database, Entry, ScanDone, ScanRange } from '../database/database.ts';
@@ -58,7 +57,7 @@ function readLong(
   });
 }
 
-/** The leading entries, up to the one that brings keys and whole items to `maxBytes`. */
+/** Truncates scan results once their keys and reassembled items total at least `maxBytes`. */
 function firstOf(
   entries: readonly Entry[],
   maxBytes: number,
@@ -78,8 +77,8 @@ function keyOfWhole([recordKey, head]: Entry): Uint8Array {
 }
 
 /**
- * The whole record of an item that a layer in memory holds, perhaps as a head. Blocks until it is
- * read. Throws a `DamagedStateError`.
+ * Returns an item's full record, with a blocking read if only its head is in memory. Throws a
+ * `DamagedStateError`.
  */
 export function readWhole(
   database: Pick<Database, 'get'>,

@@ -59,7 +59,7 @@ export interface LogRange {
 
 export type ProposalsDone = (error: Error | undefined, proposals: readonly EpochProposal[]) => void;
 
-/** What the acceptor knew when it stopped. */
+/** The acceptor state recovered from the log at startup. */
 export interface RecoveredLog {
   /** The latest epoch that the log has any record of. */
   readonly epoch: Epoch;
@@ -70,13 +70,13 @@ export interface RecoveredLog {
   /** All slots up to this one are chosen, according to the last batch. 0 in a new log. */
   readonly chosenUpTo: Slot;
   /**
-   * Every slot above both `from` and the trim floor, of every epoch, ascending. Includes proposals
-   * that are void because a later epoch took over their slots.
+   * The accepted proposals above both `from` and the trim floor, from all epochs, in ascending
+   * order. Includes proposals that are void because a later epoch took over their slots.
    */
   readonly proposals: readonly EpochProposal[];
   /** Slots up to this one are deleted, in every epoch. 0 if none are. */
   readonly floor: Slot;
-  /** The slot of the last state from a peer on which the replica has run. 0 if there was none. */
+  /** The slot of the last snapshot that this replica installed from a peer and ran on, or 0. */
   readonly base: Slot;
   /**
    * The highest slot whose record is damaged but which the state has already applied. 0 if there is
@@ -130,8 +130,8 @@ export class AcceptorLog {
   }
 
   /**
-   * Records may have the format of this level from now on. Call it only once the data directory
-   * keeps out versions that do not know the level: they would take such records for damaged.
+   * Enables the record format of this cluster level. Call it only after the data directory locks
+   * out releases that do not support the level, which would report such records as corrupt.
    */
   useLevel(level: Level): void {
     this.#seal.useLevel(level);
@@ -147,7 +147,7 @@ export class AcceptorLog {
     return this.#durableSequence;
   }
 
-  /** What peers reported about their logs. Stored with the next batch, at no extra write. */
+  /** How far each peer has reported its log to be durable. Persisted as part of the next batch. */
   get known(): readonly KnownSequence[] {
     return [...this.#known.values()];
   }
@@ -167,14 +167,14 @@ export class AcceptorLog {
     if (sequence > this.knownOf(id, incarnation)) this.#known.set(id, known);
   }
 
-  /** Forgets replicas that left the cluster: they no longer vote, so nobody needs to know. */
+  /** Drops the recorded log positions of replicas that left the cluster and no longer vote. */
   keepKnown(members: readonly ReplicaId[]): void {
     for (const id of this.#known.keys()) if (!members.includes(id)) this.#known.delete(id);
   }
 
   /**
-   * The batch is durable when `done` is called without an error. After an error nothing may be
-   * appended.
+   * Appends a batch to the log. It is durable once `done` is called without an error. After an
+   * error, no further appends are allowed.
    */
   append(batch: LogBatch, done: (error: Error | undefined) => void): void {
     assert(this.#state === 'ready', `an append while the log is ${this.#state}`);
@@ -201,10 +201,7 @@ export class AcceptorLog {
     return this.#totalBytes - this.#floor.totalBytes;
   }
 
-  /**
-   * Finds where the log may be trimmed, or `undefined` if it is not worth it yet. Costs a few small
-   * reads.
-   */
+  /** Finds a new trim floor with a few small reads, or `undefined` if it would free too little. */
   findFloor(request: TrimRequest, done: FloorFound): void {
     const progress = { totalBytes: this.#totalBytes, timeMs: this.#timeMs };
     const pieces = this.#starts.pieces(this.#epoch, this.#highestSlot);
@@ -212,7 +209,7 @@ export class AcceptorLog {
     this.#floor.find({ ...request, ...extent }, done);
   }
 
-  /** The floor becomes durable with the next batch. The slots below it are deleted after that. */
+  /** Raises the trim floor. Slots up to it are deleted once the next batch has persisted it. */
   trim(floor: TrimFloor): void {
     const isEarlier = floor.epoch < this.#epoch;
     assert(isEarlier || floor.slot < this.#highestSlot, 'the log keeps its highest slot');
@@ -230,7 +227,7 @@ export class AcceptorLog {
     this.#database.write([{ key, value }], { sync: true }, done);
   }
 
-  /** Called before any message that depends on the batch is sent. Never waits for the witness. */
+  /** Marks a batch durable, before any message that depends on it is sent. Does not block. */
   #noteDurable(): void {
     this.#durableSequence = this.#sequence;
     this.#witness.note(this.#sequence);

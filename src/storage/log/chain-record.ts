@@ -3,8 +3,8 @@
  * the checksum of the previous chain record. LevelDB may silently drop a batch in the middle, or a
  * part of one; the chain makes that visible when the log is opened.
  *
- * The record also stores what peers reported about their logs. With that, a peer that lost the end
- * of its log, and votes with it, can be told (docs/internals/protocol.md).
+ * The record also stores how far each peer reported its log to be durable, so that a peer that
+ * loses its log tail, and thus votes, can be notified (docs/internals/protocol.md).
  */
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -24,7 +24,7 @@ import { DamagedRecordError } from '../database/storage-error.ts';
 /** Slots count from 1. Slot 0 stands for the promise of the epoch. */
 export const PROMISE_SLOT = 0;
 
-/** What the batch wrote to one key. */
+/** A vote or promise that a log batch wrote, as listed in its chain record. */
 export interface ChainEntry {
   readonly epoch: Epoch;
   readonly slot: Slot;

@@ -6,7 +6,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { TrimRange } from './trim-floor-keeper.ts';
 
-/** The lowest slot that the log has of an epoch. */
+/** An epoch's lowest slot in the log. */
 export interface EpochStart {
   readonly epoch: Epoch;
   readonly from: Slot;

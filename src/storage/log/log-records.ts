@@ -118,8 +118,8 @@ export function readBallot(bytes: Buffer, at: number): Ballot {
 }
 
 /**
- * Makes and verifies the checksums of one log. A value is built behind enough room for the identity
- * and the key, so that one hash over one buffer is enough and nothing is copied.
+ * Computes and verifies the checksums of log records. Each value is allocated with headroom for the
+ * log's identity and the key, so all three are hashed in one call without copying the value.
  */
 export class LogSeal {
   readonly #identity: Buffer;
@@ -136,15 +136,12 @@ export class LogSeal {
     ]);
   }
 
-  /** Records that are sealed from now on may have the format of this level. */
+  /** Switches new log records to the checksum format of this cluster level. */
   useLevel(level: Level): void {
     if (level >= XXH64_CHECKSUMS) this.#checksum = xxh64Checksum;
   }
 
-  /**
-   * Makes a value of `bytes` bytes, checksum included. `write` fills in everything after the
-   * checksum.
-   */
+  /** Builds a checksummed record of `bytes` bytes in total. `write` fills in the payload. */
   seal(key: Buffer, bytes: number, write: (value: Buffer) => void): Buffer {
     const bound = this.#identity.length + key.length;
     const room = Math.max(0, bound - CHECKSUM_BYTES);
@@ -158,7 +155,7 @@ export class LogSeal {
     return value;
   }
 
-  /** Throws a `DamagedRecordError` if the value was not sealed under this key. */
+  /** Verifies a record's checksum, which also covers its key. Throws a `DamagedRecordError`. */
   check(key: Uint8Array, stored: Uint8Array, record: string): Buffer {
     const value = asBuffer(stored);
     if (value.length < CHECKSUM_BYTES) throw new DamagedRecordError(record, 'it is truncated');

@@ -69,8 +69,8 @@ export interface LogOptions {
   /** `Database.isIntact`. If true, applied slots are not read; by default they are verified. */
   readonly isIntact?: boolean | undefined;
   /**
-   * Called if deleting slots below the trim floor fails. By default the error is thrown, which ends
-   * the process.
+   * Called if deleting slots below the trim floor fails. By default the error is thrown, which
+   * crashes the process.
    */
   readonly onFailed?: (error: Error) => void;
 }
@@ -102,7 +102,7 @@ export function openAcceptorLog(
 
 type Done = (error: Error | undefined) => void;
 
-/** What the chain record before this one must match. */
+/** The fields of a chain record that are used to validate its predecessor. */
 interface Follower extends Pick<ChainRecord, 'sequence' | 'totalBytes'> {
   /** Checksum of the preceding chain record, or `undefined` if this one is damaged. */
   readonly previous: Buffer | undefined;
@@ -123,7 +123,7 @@ class LogOpening {
   readonly #proposals: EpochProposal[] = [];
   readonly #expected = new ExpectedVotes();
   #last: { readonly record: ChainRecord; readonly checksum: Buffer } | undefined;
-  /** The chain record after the one that is read next. */
+  /** The chain record that the backward scan read last. Used to validate its predecessor. */
   #follower: Follower | undefined;
   #highestSlot: Slot = 0;
   #damagedUpTo: Slot = 0;
@@ -171,7 +171,7 @@ class LogOpening {
     });
   }
 
-  /** Whether the scan can skip this value. Chain records, few and small, are then read singly. */
+  /** Whether the scan needs only this record's key. Chain records are then fetched one by one. */
   #needsOnlyKey(key: Uint8Array): boolean {
     return this.#isIntact && slotOfKey(key) <= this.#from;
   }

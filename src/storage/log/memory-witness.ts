@@ -1,7 +1,4 @@
-/**
- * A witness in memory, for simulations and tests. A crash may lose what it was told, like any write
- * that was not synced.
- */
+/** An in-memory log witness for simulations and tests. A crash may lose its latest updates. */
 import type { Witness } from './witness.ts';
 
 /** Maximum number of recent sequence numbers that a crash may lose. */
@@ -26,8 +23,8 @@ export class MemoryWitness implements Witness {
   }
 
   /**
-   * Simulates a power failure and a restart. `survives` is called for each number that may be lost,
-   * the latest first, until it keeps one. By default none survives.
+   * Simulates a power failure and a restart. The witness keeps the newest unsynced sequence number
+   * for which `survives` returns true. By default all unsynced numbers are lost.
    */
   crash(survives: (sequence: number) => boolean = () => false): void {
     this.#durable = this.#unsynced.toReversed().find(survives) ?? this.#durable;

@@ -24,10 +24,7 @@ export interface TrimRequest {
    * written.
    */
   readonly upTo: Slot;
-  /**
-   * Slot at which the state was installed from a peer. Nobody needs the slots below. 0 if it was
-   * not.
-   */
+  /** Slot of the last snapshot installed from a peer, or 0. Earlier slots are not needed. */
   readonly base: Slot;
 }
 
@@ -118,10 +115,7 @@ export class TrimFloorKeeper {
     this.#next = floor;
   }
 
-  /**
-   * Adds the record of a new floor, if there is one, to a batch. Returns the floor that holds with
-   * that batch.
-   */
+  /** Adds any pending trim floor to a batch. Returns the floor in effect after that batch. */
   addFloorTo(writes: DatabaseWrite[]): TrimFloor {
     this.#underWay = this.#next;
     if (this.#next === undefined) return this.#floor;
@@ -144,13 +138,13 @@ export class TrimFloorKeeper {
  * the margins. Once it is outside any of them it may be deleted, if the durable state includes it.
  */
 export interface LogMargins {
-  /** Number of slots below the last one that the state has applied durably. */
+  /** Number of slots to keep below the last durably applied one. */
   readonly slots: number;
   /** Maximum bytes to keep, counted from the end of the log. */
   readonly bytes: number;
   /** Maximum age compared to the newest command, in cluster time. */
   readonly ageMs: number;
-  /** The chain is kept for this many bytes of log, whatever the other margins say. */
+  /** Minimum bytes of log to keep for checking the checksum chain. Overrides the other margins. */
   readonly chainBytes: number;
   /**
    * Slots needed by a peer that is fetching the state are kept for this many bytes of log, whatever
@@ -205,7 +199,7 @@ function wider(margin: number, slack: number): number {
 /** Slots per deletion. */
 const PIECE_SLOTS = 256;
 
-/** Stands for all keys up to and including this slot. */
+/** A position in the log, used as an inclusive upper bound for deletion. */
 interface LogPosition {
   readonly epoch: Epoch;
   readonly slot: Slot;
@@ -236,8 +230,8 @@ export class LogSweeper {
   }
 
   /**
-   * Starts deleting and returns at once. Nobody reads or writes below the floor any more. Slot 0
-   * means that there is no floor.
+   * Starts deleting the slots up to the trim floor in the background. They must no longer be read
+   * or written. Does nothing if the floor is at slot 0.
    */
   sweep(floor: LogPosition): void {
     if (floor.slot === 0) return;

@@ -39,8 +39,8 @@ export interface WitnessFileOptions {
 }
 
 /**
- * Creates the file durably if there is none. One with a bad sector is replaced, because writes to
- * that sector would fail too. Throws if the disk fails otherwise.
+ * Opens the witness file, creating it durably if needed. A file with a bad sector is replaced,
+ * because writes to that sector would fail too. Throws on any other disk failure.
  */
 export function openWitnessFile(path: string, options: WitnessFileOptions): WitnessFile {
   const { file, isNew } = openOrCreate(path);
@@ -60,13 +60,13 @@ export class WitnessFile implements Witness {
   /** Which half of the witness file is written next. */
   #next: 0 | 1;
   #highest: number;
-  /** The number in the half that was written last, or is being written. */
+  /** The last sequence number written, or being written, to the witness file. */
   #written: number;
   #state: 'idle' | 'writing' | 'pausing' | 'failed' | 'closed' = 'idle';
   #pause: NodeJS.Timeout | undefined;
   #onIdle: (() => void) | undefined;
 
-  /** Use `openWitnessFile`. */
+  /** Do not construct a witness file directly; use `openWitnessFile`. */
   constructor(file: number, options: WitnessFileOptions, halves: readonly (number | undefined)[]) {
     this.#file = file;
     this.#options = options;
@@ -88,7 +88,7 @@ export class WitnessFile implements Witness {
     if (this.#state === 'idle') this.#write();
   }
 
-  /** Writes the latest number, unless a write has failed. Nothing is written after this. */
+  /** Writes the latest sequence number, unless an earlier write failed, and closes the file. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {

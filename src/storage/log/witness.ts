@@ -1,11 +1,11 @@
 /**
- * Remembers, outside of the log's database, how far the acceptor's log was durable. If the end of
- * the log is lost, LevelDB reads it as a log that simply ended there. For an acceptor that means
- * forgotten votes, and only a witness can tell.
+ * The witness stores the number of the log's last durable batch outside the log's database. If the
+ * log's tail is lost, LevelDB sees only a shorter log, and the acceptor would silently forget
+ * votes. Comparing the log with the witness detects this.
  *
- * The witness hears of a batch only after the batch is durable, and it never syncs. After a crash
- * it may report any number that it was ever told, or none. So it may lag behind the log, but on a
- * disk that keeps its promises it is never ahead.
+ * The witness is updated only after a batch is durable, and is never fsynced. After a crash it may
+ * hold any number written to it, or none. So it can lag behind the log, but is never ahead unless
+ * the disk has lost fsynced data.
  */
 export interface Witness {
   /** The sequence number that the witness held when opened, or `undefined` if it had none. */

@@ -29,8 +29,8 @@ export interface BackupHead {
 
 const FORMAT = 'synod-backup';
 /**
- * Each level of the cluster has a version of its own, because an older server would take a newer
- * state for damaged. Version 0.1.0 writes and reads only the first one.
+ * The first backup format version, and the only one that 0.1.0 supports. Each cluster level has its
+ * own, because an older server would report a newer state as corrupt.
  */
 const FIRST_VERSION = 2;
 const NEWEST_VERSION = versionOf(NEWEST_LEVEL);

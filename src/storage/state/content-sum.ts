@@ -20,7 +20,7 @@ export class ContentSum {
   /** The 128-bit sum, least significant word first. */
   readonly #words = new Uint32Array(DIGEST_WORDS);
 
-  /** Continues from `hex`, or starts with no content. */
+  /** Restores a content sum from its hexadecimal form. Defaults to the sum of an empty state. */
   constructor(hex = '') {
     if (hex === '') return;
     const bytes = Buffer.from(hex, 'hex');

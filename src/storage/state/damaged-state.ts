@@ -1,7 +1,7 @@
 /**
- * What happens on disk to a state that is found damaged. It may be the last copy in the cluster, so it
- * is renamed to `damaged-state` and kept until this replica has a whole state again. An empty state
- * takes its place; the replica then fetches a new copy from a peer.
+ * Quarantines a damaged state. It may be the last copy in the cluster, so it is renamed to
+ * `damaged-state` and kept until this replica has an intact state again. An empty state replaces
+ * it, and the replica then fetches a snapshot from a peer.
  */
 import { readdirSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -21,15 +21,14 @@ export function isDamagedState(name: string): boolean {
   return NAME.test(name);
 }
 
-/** Whether a damaged state is kept, which means that there has been no whole one since. */
+/** Whether a damaged state was moved aside and has not yet been replaced by an intact one. */
 export function hasDamagedState(root: string): boolean {
   return readdirSync(root).some(isDamagedState);
 }
 
 /**
- * Moves the state in `root/name` aside and returns the empty one that takes its place; all of this is
- * durable then. If an earlier damaged state is kept already, this one holds less than that, and is
- * deleted instead.
+ * Durably moves the state in `root/name` aside and returns an empty replacement. If an earlier
+ * damaged state is already set aside, that one has more data, so this one is deleted instead.
  */
 export async function setStateAside(
   root: string,

@@ -1,9 +1,9 @@
 /**
- * Tracks which changes are halfway to the history's age or size limit. A client that would resume a
- * watch from these changes needs a newer revision soon.
+ * Tracks which revisions have used up half of the history's age or size limit. A watch that would
+ * resume from one of them needs a newer revision before it is discarded.
  */
 
-/** The changes of several flushes. All of them count as being as old as the first. */
+/** A group of consecutive flushes whose changes all share the first flush's timestamp. */
 interface Span {
   readonly timeMs: number;
   /** Total size of the items superseded before this span. */
@@ -22,7 +22,7 @@ const AGING_SHARE = 1 / 2;
 
 export class HistoryAges {
   readonly #limits: AgeLimits;
-  /** The spans that are not yet halfway to a limit, oldest first. */
+  /** The spans that have used at most half of the history's age and size limits, oldest first. */
   readonly #spans: Span[] = [];
   #revision = 0;
   #bytes = 0;

@@ -10,7 +10,7 @@ import type { ItemDecoder } from './state-view.ts';
 import type { PageEntry } from './state.ts';
 
 export class ItemStream {
-  /** Client and system items. Throws a `StorageError`; missing items show only at the end. */
+  /** Yields all items. Throws a `StorageError` on damage, or at the end if items were missing. */
   readonly items: AsyncGenerator<readonly PageEntry[], void, undefined>;
   /** Number of client keys read so far. */
   keys = 0;

@@ -1,9 +1,8 @@
 /**
- * Receives a state from a peer into a database of its own, which is not this replica's state yet.
- * The first entry says which kind of state it is. Each chunk is verified and stored together with
- * the progress so far, so a transfer continues after a crash where it stopped. When everything has
- * arrived it is read once more. The new state names this replica, and the snapshot's slot as its
- * base.
+ * Receives a peer's snapshot into a separate staging database. The first entry identifies the kind
+ * of state. Each chunk is verified and stored together with the progress, so a transfer can resume
+ * after a crash. The complete snapshot is then verified again. The resulting state records this
+ * replica as its owner, and the snapshot's slot as its base.
  */
 import { z } from 'zod';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -33,7 +32,7 @@ export interface SnapshotSource {
   readonly slot: Slot;
 }
 
-/** `refused`: this chunk, or something before it, is wrong. Start over. */
+/** Result of adding a chunk. `refused` means the data is invalid and the transfer must restart. */
 export type Added = 'more' | 'complete' | 'refused';
 
 type AddDone = (error: Error | undefined, added: Added) => void;
@@ -78,8 +77,8 @@ export class Staging {
   }
 
   /**
-   * The chunk is durable when `done` is called without an error. But if `hasNext` says that the next
-   * chunk is waiting, the two may share a flush.
+   * Verifies and stores a snapshot chunk. It is durable once `done` is called without an error,
+   * unless `hasNext` is set: then it may be buffered and flushed with the next chunk.
    */
   add(chunk: SnapshotChunk, done: AddDone, hasNext = false): void {
     const entries = this.#verified(chunk);
@@ -109,7 +108,7 @@ export class Staging {
     staged.add(records, text, added);
   }
 
-  /** Reads and verifies everything, and turns the database into a state. */
+  /** Verifies the whole received snapshot, and makes the staging database a usable state. */
   finish(done: FinishDone): void {
     const meta = this.#meta;
     if (meta === undefined || this.#staged === undefined) return done(undefined, false);
@@ -190,7 +189,7 @@ export interface SnapshotProgress {
   readonly chunks: number;
   readonly records: number;
   readonly bytes: number;
-  /** Size of the sender's meta record, once it has arrived. That record is not stored as it is. */
+  /** Size of the sender's meta record, once received. The receiver stores a modified copy. */
   readonly metaBytes: number;
   readonly digest: string;
   /** The last key that arrived. */

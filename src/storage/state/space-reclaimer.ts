@@ -1,17 +1,17 @@
-/** How a replica makes its state give back disk space and memory. Nothing here is replicated. */
+/** The interface for reclaiming a state's disk space and memory. Local to each replica. */
 import type { KeyRange } from '../../kv/key-range.ts';
 
 /** The disk of the data directory, as it was last measured. */
 export interface DiskCapacity {
   /** Free bytes, as `df` reports them. */
   readonly freeBytes: number;
-  /** How much can be written before the disk is about to count as full. */
+  /** Bytes that can be written before free space nears the hard watermark. */
   readonly spareBytes: number;
 }
 
 export const UNLIMITED_DISK: DiskCapacity = { freeBytes: Infinity, spareBytes: Infinity };
 
-/** What a state gives up while its disk is short of space. */
+/** How aggressively to reclaim space while the disk is low. */
 export interface DiskShortage {
   /** Shortened history retention, applied only if it frees space. */
   readonly historyMs: number;
@@ -21,7 +21,7 @@ export interface DiskShortage {
 
 export type HistoryCutCause = 'disk' | 'memory' | 'defragment';
 
-/** History that is discarded although it is within its limits. */
+/** Reports that history was discarded early, before reaching its retention limits. */
 export interface HistoryCut {
   readonly cause: HistoryCutCause;
   readonly oldestRevision: number;
@@ -42,9 +42,9 @@ export interface SpaceReclaimer {
    * do: it stands still while no slot is applied, as when writes are refused or there is no quorum.
    */
   tick(nowMs: number, shortage: DiskShortage | undefined): HistoryCut | undefined;
-  /** Frees the garbage that the files hold now. The returned function ends the wait, not the work. */
+  /** Starts a defragmentation. The returned function cancels the callback, but not the work. */
   defragment(done: DefragmentDone): () => void;
-  /** Estimates what deleting the range would append, from its first keys. */
+  /** Estimates the tombstone bytes that deleting the range would write, by sampling its keys. */
   tombstoneBytes(range: KeyRange): number;
   /** Ends a pending defragmentation as `stopped`. `tick` must not be called afterwards. */
   stop(): void;

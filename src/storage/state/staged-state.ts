@@ -14,7 +14,7 @@ export interface StagedState {
    * fetched again after a crash.
    */
   add(entries: readonly Entry[], progress: string | undefined, done: WriteDone): void;
-  /** Takes entries that the next `add` makes durable. Absent if each chunk is stored by itself. */
+  /** Buffers entries until the next `add` persists them. Absent if buffering is unsupported. */
   buffer?(entries: readonly Entry[], done: WriteDone): void;
   /**
    * Verifies everything stored, and turns it into a state with this meta record. `totals` covers
@@ -24,8 +24,8 @@ export interface StagedState {
 }
 
 /**
- * The engine writes in several steps, and assumes that nobody else uses its files. A transfer may be
- * given up between two steps, so the next one must wait before it opens or deletes the database.
+ * A lock on the staging database. The engine writes in several steps and needs exclusive access, so
+ * if a transfer is cancelled mid-write, the next must wait before opening or deleting the database.
  */
 export class StagingLock {
   /** Callbacks waiting for the lock, or `undefined` while it is free. */

@@ -1,8 +1,7 @@
 /**
- * Finds the directory that holds the state. At first that is `state`; once a peer's state was
- * installed, it is the one named in `state.json`. A state that is being fetched goes into the next
- * directory. When it is complete, one atomic rename makes `state.json` name it: before that the old
- * state counts, afterwards the new one.
+ * Manages the state's directories. The state starts out in `state`; after a peer's snapshot is
+ * installed, `state.json` names its directory. A snapshot is downloaded into the next numbered
+ * directory, and becomes the current state when `state.json` is replaced by an atomic rename.
  *
  * A damaged state is moved aside (damaged-state.ts).
  */
@@ -60,7 +59,7 @@ export async function openStateDirectories(
   return new StateDirectories({ root, options: stateOptions, number }, state);
 }
 
-/** If LevelDB finds the state damaged when opening it, an empty one takes its place. */
+/** Opens the state's database. If it is corrupt, moves it aside and opens an empty one. */
 async function openState(
   root: string,
   number: number,
@@ -102,7 +101,7 @@ export class StateDirectories {
     return this.#state;
   }
 
-  /** Whether a damaged state is kept because there has been no whole one since. */
+  /** Whether a damaged state was moved aside and has not yet been replaced by an intact one. */
   hasSetAside(): boolean {
     return hasDamagedState(this.#root);
   }
@@ -143,8 +142,7 @@ export class StateDirectories {
   }
 
   /**
-   * Opens the database for a state being fetched, with what an earlier transfer left. `fresh`:
-   * starts with an empty one.
+   * Opens the staging database for a snapshot. Keeps an earlier partial download unless `fresh`.
    */
   open(fresh: boolean, done: StagingDone): void {
     void this.#reportOpened(
@@ -239,8 +237,8 @@ export function stateNumberOf(name: string): number | undefined {
 }
 
 /**
- * Reads `state.json`. Without that file the state is in `state`. If that does not exist either, the
- * file was lost; the only state that is left must not be mistaken for an abandoned one.
+ * Reads the state's directory number from `state.json`, defaulting to the directory `state`. If
+ * both are missing, recreates the file so that the only remaining state is not deleted as unused.
  */
 function findStateNumber(root: string): number {
   const path = join(root, 'state.json');

@@ -1,5 +1,5 @@
 /**
- * The meta record of the state: how far it has got. Written in the same batch as the changes it
+ * The state's meta record: its slot and revision. Written in the same batch as the changes it
  * covers.
  */
 import { crc32 } from 'node:zlib';
@@ -49,7 +49,7 @@ export interface StateMeta {
    * up to it.
    */
   readonly base: Slot;
-  /** System writes that wait for the next revision. Absent if there are none. */
+  /** Writes to system keys that are deferred until the next revision. Absent if there are none. */
   readonly waiting?: WaitingWrites;
 }
 

@@ -8,7 +8,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Entry } from '../database/database.ts';
 
-/** What a view must include. With `items`, it may omit the history. */
+/** Whether a state view must include the history, or only the current items. */
 export type ViewContent = 'history' | 'items';
 
 export interface StatePart {
@@ -24,15 +24,15 @@ export interface StateView {
   readonly epoch: Epoch;
   readonly revision: number;
   /**
-   * Continues after key `after`, or starts with the first record. Returns at least one record if
-   * there is one. The error is a `DamagedStateError` if a record is damaged. Without this check the
-   * sender would send it again and again, and never learn why no peer accepts it.
+   * Reads the records after key `after`, or from the start: at least one, if any remain. Fails with
+   * a `DamagedStateError` on a damaged record. Without that check, a sender would keep resending a
+   * snapshot that every peer rejects.
    */
   read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void;
   close(): void;
 }
 
-/** Finds the current items in the entries of a view of `items` (item-stream.ts). */
+/** Decodes the current items from the raw entries of a state view (item-stream.ts). */
 export interface ItemDecoder {
   /** Content sum of the items decoded so far. */
   readonly contentSum: string;

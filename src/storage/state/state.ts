@@ -36,7 +36,7 @@ export interface State {
   /** The slot at which this state was installed from a peer, or 0. */
   readonly base: Slot;
   readonly revision: number;
-  /** Changes after this revision are in memory. */
+  /** The last flushed revision. Later changes are still in memory. */
   readonly flushedRevision: number;
   /** The lowest revision that can be read. */
   readonly oldestRevision: number;
@@ -47,7 +47,7 @@ export interface State {
   readonly ballot: Ballot;
   /** Membership and first slot of the epoch that the next slot belongs to. */
   readonly epoch: { readonly membership: Membership | undefined; readonly epochFrom: Slot };
-  /** System writes that wait for the next revision. `item` does not include them. */
+  /** System key writes deferred until the next revision. `item` does not include them. */
   readonly waiting: DeferredWrites;
   /**
    * A hash of the whole applied state. Equal on all replicas that have applied the same slots to
@@ -74,7 +74,7 @@ export interface State {
   /** Frees disk space and memory on demand. Absent in the legacy store. */
   readonly reclaimer?: SpaceReclaimer | undefined;
 
-  /** The revision up to which changes are discarded or halfway to a retention limit. */
+  /** The newest revision that is discarded or has used up half of a history retention limit. */
   agingRevision(nowMs: number): number;
   /** Gets the current item, blocking on the disk if needed. Throws a `DamagedRecordError`. */
   item(key: Key): Item | undefined;
@@ -82,7 +82,7 @@ export interface State {
   itemToReplace(key: Key): Item | undefined;
   /** Whether the key exists, so that writing it takes no more memory. False in a legacy store. */
   hasKeyInIndex(key: Key): boolean;
-  /** The size of the key's newest record, without reading it. 0 if no index has the key. */
+  /** Size of the key's newest record according to the index, or 0 if the key is not indexed. */
   recordBytes(key: Key): number;
   /** False if the key should be prefetched with `load` before calling `item`. */
   isInMemory(key: Key): boolean;
@@ -92,7 +92,7 @@ export interface State {
   keys(query: KeysQuery, done: KeysDone): void;
   /** Counts the clients' keys of the range as of the revision, which is at most the state's. */
   count(range: KeyRange, revision: number, done: CountDone): void;
-  /** Reads as of `query.revision`, whatever is applied, flushed or deleted meanwhile. */
+  /** Reads a page of items as of `query.revision`, isolated from concurrent writes and flushes. */
   page(query: PageQuery, done: PageDone): void;
   /**
    * Reads the changes after a revision. Completes synchronously if they are all newer than
@@ -243,7 +243,7 @@ export interface ChangesQuery {
    * than `MAX_SUPERSEDED_BYTES` of previous items. The result then has a `cursor`.
    */
   readonly wholeChanges?: number;
-  /** The previous result's cursor. Continues revision `after + 1`, within the limits. */
+  /** The cursor from the previous result, to resume partway through revision `after + 1`. */
   readonly cursor?: number | undefined;
   /** Once this many changes or bytes were read, no further revision is started. */
   readonly limit: number;
@@ -256,7 +256,9 @@ export type Changes =
       readonly type: 'changes';
       readonly changes: readonly ChangedItem[];
       readonly upTo: number;
-      /** Where to resume in revision `upTo + 1`. `changes` is then a piece of it, or empty. */
+      /**
+       * Where to resume if revision `upTo + 1` was split. `changes` is then part of it, or empty.
+       */
       readonly cursor?: number;
     }
   /** Some of the changes have been deleted, perhaps while they were being read. */

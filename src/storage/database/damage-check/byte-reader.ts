@@ -3,7 +3,7 @@ const VARINT_BITS = 7;
 const VARINT_LIMIT = 2 ** VARINT_BITS;
 const MAX_VARINT_BYTES = 10;
 
-/** The bytes are not in LevelDB's format. */
+/** Thrown when a file's bytes are not in LevelDB's format. */
 export class FormatError extends Error {}
 
 export class ByteReader {

@@ -26,8 +26,8 @@ const LEFT_WORDS = new BigInt64Array(SPAN + 1);
 const LEFT_BYTES = Buffer.from(LEFT_WORDS.buffer);
 
 /**
- * Returns shorter bytes whose CRC, started from 0, equals the CRC of `message` started from `sum`.
- * The result is valid until the next call.
+ * Folds `message` into a shorter buffer. The buffer's CRC with initial value 0 equals the message's
+ * CRC with initial value `sum`. The buffer is valid until the next call.
  */
 export function fold(sum: number, message: Buffer): Buffer {
   message.copy(BYTES, SPAN_BYTES);
@@ -37,7 +37,7 @@ export function fold(sum: number, message: Buffer): Buffer {
   for (let at = SPAN; at < end; at += 1) WORDS[at] = withEarlierWords(at);
   for (let at = end; at < end + SPAN; at += 1) {
     LEFT_WORDS[at - end] = withEarlierWords(at);
-    // This word is not dropped, so it must not be added to later ones.
+    // This word stays in the output, so zero it here to avoid XORing it into later words.
     WORDS[at] = 0n;
   }
   const odd = message.copy(LEFT_BYTES, SPAN_BYTES, end * WORD_BYTES);

@@ -19,7 +19,7 @@ import { readManifest } from './manifest.ts';
 
 const JOURNAL = /^(\d+)\.log$/;
 
-/** Describes the first gap, or returns `undefined` if there is none. Rejects if the disk fails. */
+/** Describes the first gap in LevelDB's journals, if there is one. Rejects if the disk fails. */
 export async function findJournalGap(path: string): Promise<string | undefined> {
   const manifest = await readManifest(path);
   if (manifest === undefined) return undefined;

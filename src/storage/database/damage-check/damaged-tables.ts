@@ -30,16 +30,16 @@ interface FoundTable {
   readonly bytes: Buffer;
 }
 
-/** Damage to one data block that the index lists. Without `block` the whole table is unusable. */
+/** Damage to a table: to one data block, or to the whole table if `block` is absent. */
 interface Damage {
   readonly text: string;
   readonly block?: BlockHandle;
-  /** The structure of the block is intact, so LevelDB can read on. */
+  /** Whether the damaged block's structure is intact, so that LevelDB can still parse it. */
   readonly isReadable?: boolean;
 }
 
 export interface TableCheck {
-  /** Describes the first damage; `undefined` if there is none. */
+  /** A description of the first damage found in the tables, or `undefined` if there is none. */
   readonly damage: string | undefined;
   /** Whether all tables were checked, and no checksum was wrong. */
   readonly isIntact: boolean;
@@ -63,7 +63,7 @@ const NAME_DIGITS = 6;
 const TABLE = /^\d+\.(?:ldb|sst)$/;
 
 export interface TableCheckOptions {
-  /** Skips the check if the tables are larger than this in total. */
+  /** Skips the table check if the tables total more than this many bytes. */
   readonly maxTotalBytes?: number | undefined;
   /**
    * Reports every wrong checksum, even in a block with intact structure, and gaps in the journals.
@@ -72,9 +72,9 @@ export interface TableCheckOptions {
 }
 
 /**
- * Reads all tables in the directory, and checks each while the next one is read. LevelDB itself
- * checks the other files, and for missing ones, when it opens. A file that the disk cannot read is
- * damage. Rejects on any other error.
+ * Checks all tables in the directory, prefetching the next while checking one. LevelDB detects
+ * missing tables and checks its other files on open. A media error is reported as damage; any other
+ * error rejects.
  */
 export async function checkTables(
   path: string,
@@ -170,7 +170,7 @@ class TableReader {
     this.#path = path;
   }
 
-  /** The returned bytes are valid until the next read. */
+  /** Reads a table, if its file exists. The returned bytes are valid until the next read. */
   async read({ number }: LiveTable): Promise<FoundTable | undefined> {
     const digits = String(number).padStart(NAME_DIGITS, '0');
     for (const name of [`${digits}.ldb`, `${digits}.sst`]) {
@@ -183,7 +183,7 @@ class TableReader {
     return undefined;
   }
 
-  /** The returned bytes are valid until the next read. */
+  /** Reads a file into the shared buffer. The returned bytes are valid until the next read. */
   async readFile(name: string): Promise<Buffer> {
     const file = await open(join(this.#path, name), 'r');
     try {

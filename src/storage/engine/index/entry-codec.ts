@@ -118,7 +118,7 @@ export class EntryCodec {
     let at = this.#at;
     let byte = view.getUint8(at++);
     let number = byte & ~MORE;
-    // Four 7-bit groups fit a small integer, which V8 stores without a heap allocation.
+    // Decode the first 28 bits as a small integer, which V8 stores without a heap allocation.
     for (let shift = 7; byte >= MORE && shift < 28; shift += 7) {
       byte = view.getUint8(at++);
       number |= (byte & ~MORE) << shift;

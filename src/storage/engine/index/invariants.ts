@@ -15,7 +15,10 @@
 import { assert } from '../../../paxos/assert.ts';
 import type { Page } from './page.ts';
 
-/** Checks a leaf and the inner pages it is leftmost in, so all leaves together cover the tree. */
+/**
+ * Asserts the invariants of a leaf, and of each ancestor whose leftmost leaf it is. Calling this
+ * for every leaf therefore checks the whole tree.
+ */
 export function assertLeaf(leaf: Page): void {
   assert(leaf.count > 0, 'no leaf of the index is empty');
   assertBounds(leaf);

@@ -23,12 +23,12 @@ export interface ExportedPage {
   readonly last: Key;
 }
 
-/** Maximum keys per page; leaves fill up sooner. Bounds the children that `count` sums per page. */
+/** Maximum keys per page, which bounds the cost of `count`. Leaves run out of bytes first. */
 const PAGE_ENTRIES = 256;
 
 /** Which entries a scan visits. */
 interface Filter {
-  /** `false` if no entry in or below the page is wanted. */
+  /** Whether the page's subtree may contain an entry that matches the filter. */
   mayHave(page: Page): boolean;
   wants(leaf: Page, index: number): boolean;
 }
@@ -51,7 +51,7 @@ const DELETED: Filter = {
 
 export class KeyIndex {
   readonly #tree: PageTree;
-  /** Caches the last lookup, since a put gets and then sets. `#found` is from `Page.search`. */
+  /** The last key looked up. Its position is cached, because a put calls `get` and then `set`. */
   readonly #probe = new Probe();
   #sought: Key | undefined;
   #leaf: Page | undefined;
@@ -137,7 +137,7 @@ export class KeyIndex {
     return this.#sumOverLeaves(boundsOf(start, end), undefined, () => 1);
   }
 
-  /** The part of `bytesIn` that tombstones take, if the entries of a leaf have similar sizes. */
+  /** Estimates the memory used by tombstones in the range, assuming equally sized entries. */
   tombstoneBytesIn(start: Key, end: Key | undefined): number {
     return this.#sumOverLeaves(boundsOf(start, end), DELETED, (leaf) => leaf.deleted / leaf.count);
   }
@@ -187,8 +187,8 @@ export class KeyIndex {
   }
 
   /**
-   * A copy of the next entries above `after`, at most a page of them. `undefined` if there are
-   * none. The index may change between two calls.
+   * Serializes up to one page of the entries that follow key `after`, or returns `undefined` if
+   * there are none. The index may change between calls.
    */
   exportPage(after: Key | undefined): ExportedPage | undefined {
     const { root } = this.#tree;
@@ -222,7 +222,7 @@ export class KeyIndex {
     const last = this.#leaf;
     if (this.#isNear && last !== undefined) {
       this.#found = last.search(probe);
-      // A key before or after all of the leaf's may belong to another one.
+      // Reuse the previous leaf only if the key lies between its first and last keys.
       if (this.#found !== ~0 && this.#found !== ~last.count) return;
     }
     this.#leaf = this.#tree.leafOf(probe);

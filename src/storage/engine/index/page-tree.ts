@@ -1,11 +1,11 @@
 /**
- * The shape of the B+tree: pages are split when they are full, and merged when they are nearly
- * empty. Whoever changes an entry first tells its leaf and the pages above it (`account`). The tree
- * keeps those counts right when cells move. invariants.ts lists what always holds.
+ * Maintains the B+tree's structure: splits full pages and merges nearly empty ones. Before changing
+ * an entry, the caller must update the counts of its leaf and ancestors with `account`. The tree
+ * maintains those counts when cells move. See invariants.ts for the invariants.
  *
- * Splits and merges alone leave pages anywhere between a quarter and completely full, so deleting
- * scattered keys would free nothing. As in a B*-tree, neighbouring leaves therefore share their
- * cells, both when one is full and after removals. That keeps memory proportional to the keys.
+ * Splits and merges alone leave pages between 25% and 100% full, so deleting scattered keys would
+ * free nothing. As in a B*-tree, cells are therefore redistributed among neighbouring leaves, both
+ * when one is full and after removals. That keeps memory proportional to the number of keys.
  */
 import { assert } from '../../../paxos/assert.ts';
 import {
@@ -29,9 +29,9 @@ const NEARLY_EMPTY = 0.25;
 const MERGED_FILL = 0.75;
 /** When a leaf is full: how many leaves to rebalance, and their maximum fill factor. */
 const SPILL = { leaves: 6, fill: 0.85 } as const;
-/** Rebalancing after removals packs tighter, so removed keys free at least their share. */
+/** After removals, leaves are repacked more tightly, so memory shrinks with the key count. */
 const COMPACTION = { leaves: 16, fill: 0.92 } as const;
-/** A leaf with less room than this is full: an overwrite may add a jump to an entry. */
+/** A leaf with fewer free bytes counts as full, since an overwrite may add a skip link. */
 const SPARE_BYTES = 16;
 /** A leaf is a hot spot if it got more than this share of the recent inserts around it. */
 const HOT_SHARE = 0.6;
@@ -123,7 +123,7 @@ export class PageTree {
     return true;
   }
 
-  /** Adds an exported leaf, whose keys are above all others. */
+  /** Appends a serialized leaf to the tree. Its keys must sort after all existing keys. */
   append(bytes: Uint8Array): void {
     const leaf = this.pool.take();
     leaf.load(bytes);
@@ -146,7 +146,7 @@ export class PageTree {
   /** Shares the cells of a full leaf with its neighbours, so that it need not be split. */
   #spill(leaf: Page): void {
     const leaves = leavesAround(leaf, SPILL.leaves);
-    // A leaf that gets most of the new keys would be full again at once.
+    // Do not rebalance a leaf that receives most inserts: it would fill up again immediately.
     const inserted = leaves.reduce((sum, one) => sum + one.inserted, 0);
     if (leaves.length === 1 || leaf.inserted > HOT_SHARE * inserted) return;
     const pages = Math.max(leaves.length, this.#pagesFor(leaves, SPILL.fill));
@@ -280,8 +280,8 @@ export class PageTree {
 }
 
 /**
- * Picks the split point for sequential inserts, the newest of which is just before `end`. Later
- * keys that shorten the common prefix get their own page, or every page would fill without it.
+ * Picks the split point for sequential inserts, the newest of which is just before `end`. If the
+ * keys after it shorten the common prefix, they are split off to preserve prefix compression.
  */
 function cutOfRun(cells: readonly Cell[], end: number): number {
   const isSpoilt = prefixOf(cells.slice(0, end)).length > prefixOf(cells).length;

@@ -50,7 +50,7 @@ export class Page {
   deleted = 0;
   /** Upper bound on the revisions in this page's subtree. */
   highestRevision = 0;
-  /** Where the next cell goes if keys arrive in ascending order. */
+  /** The cell index expected for the next insert if keys arrive in ascending order. */
   nextInRun = 0;
   /** Cells inserted since the last `setCells`. */
   inserted = 0;
@@ -93,7 +93,9 @@ export class Page {
     return ~low;
   }
 
-  /** The index of the first cell that is not below the probe, or of the child that covers it. */
+  /**
+   * In a leaf, the index of the first key >= the search key; otherwise, the child to descend to.
+   */
   position(probe: Probe): number {
     const found = this.search(probe);
     if (found < 0) return ~found;
@@ -160,7 +162,7 @@ export class Page {
     return this.#slab.codec.revision(this.#entryAt(index));
   }
 
-  /** Adds the probe as a cell. `false` if there is no room, or if its key lacks the prefix. */
+  /** Inserts a cell. Returns `false` if the page is full or the key lacks the page's prefix. */
   insert(index: number, probe: Probe): boolean {
     const isAtEdge = index === 0 || index === this.count;
     if (isAtEdge && this.#comparePrefix(probe) !== 0) return false;

@@ -30,7 +30,7 @@ export class Probe {
   end = 0;
   readonly #codec = new EntryCodec(this.view);
 
-  /** Sets the key. An overlong range bound is cut to the maximum plus one, and sorts the same. */
+  /** Sets the search key. Truncates an overlong range bound without changing how it sorts. */
   setKey(key: Key): this {
     const { bytes } = this;
     const tag = key.length === 0 ? 0 : Math.max(0, key.charCodeAt(0) - MAX_BYTE);

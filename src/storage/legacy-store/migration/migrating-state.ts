@@ -223,7 +223,7 @@ export class MigratingState implements State {
     };
   }
 
-  /** A scrub of the legacy store ends when the migration completes, which has verified it all. */
+  /** Starts a scrub. It stops early if the migration completes, since that verifies all data. */
   openScrub(watchScan?: WatchScan): ScrubPass | undefined {
     const pass = this.#current.openScrub(watchScan);
     if (pass === undefined || this.#migration === undefined) return pass;

@@ -36,15 +36,15 @@ export interface MigrationParts {
 export const STEP_BYTES = 2 * 1024 * 1024;
 /** Minimum ratio of bytes copied to bytes written, so that the copy catches up under any load. */
 const GAIN = 1.2;
-/** While a step runs, writes may add this share of what it has copied so far. */
+/** Bytes that may be written per byte copied in a migration step before backpressure starts. */
 const WRITTEN_SHARE = 0.75;
-/** Backpressure: weight of each pending byte beyond the `WRITTEN_SHARE` allowance. */
+/** Multiplier on pending bytes beyond the `WRITTEN_SHARE` allowance, to create backpressure. */
 const EXCESS_WEIGHT = 64;
 /** Number of migration steps between progress log lines. */
 const LOGGED_STEPS = 64;
 const MIGRATION = 'the move of the state to the new format';
 
-/** Step callback. Gets `engine` once it is complete on disk, at the legacy store's durable slot. */
+/** Callback of a migration step. Receives `engine` once the copy has caught up and is durable. */
 type StepDone = (error: Error | undefined, engine?: Engine) => void;
 
 export class Migration {

@@ -145,7 +145,7 @@ export class StateCopy {
     });
   }
 
-  /** The item of a key at a revision is in its first record that was superseded above it. */
+  /** Imports each key's item as of the starting revision: its oldest one not superseded by then. */
   #importItems(entries: readonly Entry[]): void {
     const { from } = this.#progress;
     let found: Key | undefined;
