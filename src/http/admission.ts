@@ -26,7 +26,10 @@ export type Routing =
 
 type Arrived = Pick<Admitted, 'context' | 'request' | 'response'> & { readonly routing: Routing };
 
-/** Calls `serve`, now or when this replica has caught up, unless it refuses the request. */
+/**
+ * Runs the admission checks on a request, and calls `serve` if they pass. If the caller's rights
+ * are in doubt, it first waits for this replica to catch up.
+ */
 export function admit(arrived: Arrived, serve: (exchange: HttpExchange) => void): void {
   const { context, request, routing } = arrived;
   const { socket } = request;

@@ -78,7 +78,8 @@ export class Connections {
   /** Passes the requests of `server` on to `serve`. */
   attach(server: Server, serve: RequestListener): void {
     server.on('connection', (socket: Socket) => this.#accept(socket));
-    // Without listeners for the last two events, Node responds to requests with `Expect` by itself.
+    // Without `checkContinue` and `checkExpectation` listeners, Node handles `Expect`
+    // automatically.
     for (const event of ['request', 'checkContinue', 'checkExpectation']) {
       server.on(event, (request: IncomingMessage, response: ServerResponse) => {
         this.#arrive(request, response, serve);
@@ -96,10 +97,9 @@ export class Connections {
   }
 
   /**
-   * Above the limit, the oldest connection that has not sent a complete request head is closed to
-   * make room for the new one. A client that opens many connections and sends nothing, or a byte at
-   * a time, therefore cannot keep others out. If all connections have sent a request, the new one
-   * may only send a probe.
+   * Registers a new connection. Above the connection limit, it evicts the oldest connection that
+   * has not sent complete request headers, so a slowloris client cannot lock others out. If there
+   * is no such connection, the new one may only send a health check.
    */
   #accept(socket: Socket): void {
     const connection = this.of(socket);
@@ -167,7 +167,10 @@ export class Connections {
     if (waiting.length === 1) this.#serveNextAfter(connection, serve);
   }
 
-  /** Queues the next request via `intake`, so that instant responses cannot hog the event loop. */
+  /**
+   * Serves the next pipelined request once the current response closes. It is scheduled through
+   * `intake`, so that a run of instant responses cannot hog the event loop.
+   */
   #serveNextAfter(connection: Connection, serve: RequestListener): void {
     const serveNext = (): void => {
       const next = connection.waiting.shift();

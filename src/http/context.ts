@@ -70,11 +70,11 @@ export interface ApiPages {
   /** Generates the pages. `texts` holds empty strings until this generator has finished. */
   readonly preparation: Steps<void>;
   readonly texts: { readonly openApi: string; readonly docs: string };
-  /** The `Content-Security-Policy` of `docs`. */
+  /** The `Content-Security-Policy` header for the `/docs` page. */
   readonly docsPolicy: string;
 }
 
-/** A request that stays open, until it ends or its caller loses access. */
+/** A long-lived request, tracked so that it can be disconnected if its caller loses access. */
 interface OpenExchange {
   readonly caller: Caller;
   readonly response: ServerResponse;
@@ -114,7 +114,7 @@ export class HttpContext implements ApiContext {
   readonly ttlOf: TtlOf;
   readonly watchEventTexts: WatchEventTexts;
   readonly resumePoints: ResumePoints;
-  /** Requests that are waiting. Each one stops waiting when the server closes. */
+  /** Long polls and other waiting requests. They are all woken when the server closes. */
   readonly waits = new Set<{ readonly exchange: OpenExchange; end(): void }>();
   /** All streaming responses that are still open. */
   readonly streams = new Set<OpenExchange>();

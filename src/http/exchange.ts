@@ -1,7 +1,6 @@
 /**
- * One request and its response. All responses of the client port are written here, so that each has the
- * common headers, and so that the memory and the slot that a request uses are released exactly
- * once.
+ * One HTTP request and its response. Every response of the client port is written here, so that all
+ * get the common headers, and each request's memory and concurrency slot are released exactly once.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Caller, Subject } from '../api/caller.ts';
@@ -72,7 +71,7 @@ export class HttpExchange {
     return this.#isReading;
   }
 
-  /** Marks the response as a replay of a stored one. `undefined` marks it as new. */
+  /** Marks the response as an idempotent replay. Pass `undefined` for a fresh response. */
   replay(replay: Replay | undefined): void {
     this.#replay = replay;
   }
@@ -117,7 +116,7 @@ export class HttpExchange {
     this.#isReading = false;
   }
 
-  /** Marks the body as complete. Call it on the last byte, as Node reports the end only later. */
+  /** Marks the request body as fully received, without waiting for Node's later `end` event. */
   endBody(): void {
     this.#isReading = false;
     this.#hasBody = true;
@@ -125,7 +124,7 @@ export class HttpExchange {
     this.#arrivedAtMs = this.context.clock.nowMs();
   }
 
-  /** Reserves memory for a part of the body until the response. Returns false if there is no room. */
+  /** Reserves memory for a body chunk until the response is sent. Returns false at the limit. */
   hold(bytes: number): boolean {
     if (!this.context.load.hold(bytes)) {
       this.context.onLimit('heldBodyBytes', 'client');
@@ -171,7 +170,7 @@ export class HttpExchange {
     context.unsent.watch(response, length);
   }
 
-  /** A response whose status allows no body, such as 304. */
+  /** Sends a response whose status allows no body, such as 304. */
   respondEmpty(status: number, revision: number, headers: readonly string[]): void {
     const lost = this.lostRight();
     if (lost !== undefined) return this.refuse(lost);
@@ -233,7 +232,7 @@ export class HttpExchange {
     this.respond(status, revision, ['Content-Type', 'application/json', ...headers], json);
   }
 
-  /** Runs a step that checks a part of the request, and refuses it if the step throws a problem. */
+  /** Runs `step`. If it throws a `Problem`, sends that as the error response. */
   attempt(step: (exchange: HttpExchange) => void): void {
     try {
       step(this);
@@ -287,7 +286,7 @@ export class HttpExchange {
     const { spec } = this.route;
     const toMs = clock.nowMs();
     if (spec.isTraffic === true) traffic.add(this.isRead ? 'reads' : 'writes', this.#startMs, toMs);
-    // Record no latency if the body never fully arrived: that time is the client's.
+    // Skip the latency metric if the body never fully arrived, since the client caused the delay.
     if (this.#awaitsBody) return;
     metrics.timeRequest({ port: 'client', kind: spec.id, fromMs: this.#arrivedAtMs, toMs });
   }

@@ -1,7 +1,7 @@
 /**
- * Every limit of the client port by its name, which ends in the unit. `GET /v1/limits` shows them
- * together with the limits of the replica. A limit with the same name as a setting
- * (`limits.listItems`) has the value of that setting.
+ * The limits of the client port. Each name ends in its unit. `GET /v1/limits` reports them along
+ * with the replica's limits. A limit named like a setting (`limits.listItems`) takes its value from
+ * that setting.
  */
 import { type ApiLimits, DEFAULT_API_LIMITS } from '../api/limits.ts';
 import { MAX_CHANGED_KEYS, MAX_DELETED_KEYS } from '../kv/apply-context.ts';
@@ -30,9 +30,15 @@ export interface HttpLimits extends ApiLimits {
   readonly queryParameters: number;
   /** Maximum number of keys that one command changes. */
   readonly changedKeys: number;
-  /** From level 5: maximum keys a command range-deletes without `prev`, or range guards read. */
+  /**
+   * Maximum number of keys that one command may range-delete without returning them (`prev`), or
+   * scan for range guards. Applies from cluster level 5.
+   */
   readonly deletedKeys: number;
-  /** Maximum keys a transaction scans to count, sort or filter; below level 5, for guards too. */
+  /**
+   * Maximum number of keys that a transaction may scan to count, sort or filter. Below cluster
+   * level 5, keys scanned for range guards count too.
+   */
   readonly scannedKeys: number;
   readonly listItems: number;
   readonly listItemsByDefault: number;
@@ -65,14 +71,12 @@ export interface HttpLimits extends ApiLimits {
    * arriving, the client gets a 408.
    */
   readonly idleSocketMs: number;
-  /**
-   * How long the server keeps reading a refused request, so that a reset does not lose the response.
-   */
+  /** How long to keep draining a refused request, so that a TCP reset cannot drop the response. */
   readonly lingerMs: number;
   readonly headerFields: number;
-  /** Maximum size of the chunk extensions in one body. Node fixes this limit. */
+  /** Maximum size of the HTTP chunk extensions in one request body. Hard-coded in Node. */
   readonly chunkExtensionBytes: number;
-  /** Like `pipelinedRequests`, on all connections together. */
+  /** Maximum number of queued pipelined requests, across all connections. */
   readonly allPipelinedRequests: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What the client port holds in memory. Above its limits, new requests are refused rather than
- * queued, and clients that do not read their responses are disconnected.
+ * Tracks the client port's memory use. At the limits, new requests are refused rather than queued,
+ * and clients that do not read their responses are disconnected.
  */
 import type { ServerResponse } from 'node:http';
 import type { MemoryBudget, Share } from '../api/memory-budget.ts';
@@ -33,7 +33,7 @@ export class Load {
     this.#requests += 1;
   }
 
-  /** Called when a request was answered or its client is gone. `bodyBytes` is what it held. */
+  /** Releases a finished or abandoned request, and the `bodyBytes` of memory that it reserved. */
   leave(bodyBytes: number): void {
     this.#requests -= 1;
     this.#bodyBytes -= bodyBytes;
@@ -48,9 +48,9 @@ export class Load {
 }
 
 /**
- * The part of the memory budget that each response holds. A client is disconnected if it takes longer
- * than `sendMs` to read, or earlier if the budget needs the memory. A connection on which nothing
- * moves at all is closed after `idleSocketMs`.
+ * Charges unsent responses to the memory budget. A client is disconnected if it takes longer than
+ * `sendMs` to read a response, or sooner under memory pressure. A completely idle connection is
+ * closed after `idleSocketMs`.
  */
 export class UnsentResponses {
   readonly #limits: HttpLimits;
@@ -98,8 +98,8 @@ export class UnsentResponses {
   }
 
   /**
-   * Counts one piece of a streamed response until `release`. A response has at most one such piece at
-   * a time.
+   * Charges a chunk of a streamed response to the memory budget until `release` is called. Each
+   * response has at most one chunk outstanding.
    */
   hold(response: ServerResponse, bytes: number): void {
     const share = this.shareOf(response);

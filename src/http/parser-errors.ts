@@ -71,7 +71,7 @@ function problemOf(code: string, { chunkExtensionBytes, headerBytes }: HttpLimit
           'bytes are allowed (`headerBytes`)',
       );
     case 'HPE_CHUNK_EXTENSIONS_OVERFLOW': {
-      // Node stops counting at the limit, so the reported size is a lower bound.
+      // Node's parser aborts at the size limit, so the size in our error is only a lower bound.
       const actual = chunkExtensionBytes + 1;
       return tooLarge('value_too_large', 'chunkExtensionBytes', chunkExtensionBytes, actual);
     }

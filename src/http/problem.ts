@@ -1,12 +1,12 @@
 /**
- * Problems: the errors that clients get (RFC 9457). They never contain a value from the store.
+ * HTTP error responses, as RFC 9457 problem details. They never contain a value from the store.
  *
- * Whatever checks a request throws its problem, and `HttpExchange.attempt` turns that into the
- * response. A callback that runs later calls `refuse` instead. A problem is not an `Error`: it
- * needs no stack, which would cost more than the rest of a 404.
+ * Validation code throws a `Problem`, and `HttpExchange.attempt` turns it into the response.
+ * Asynchronous callbacks call `refuse` instead. `Problem` does not extend `Error`, because
+ * capturing a stack trace would cost more than the rest of a 404.
  */
 
-/** The status and the title of each code. */
+/** The HTTP status and title for each error code. */
 const KINDS = {
   malformed_request: [400, 'The request is not valid HTTP'],
   http_version: [400, 'This version of HTTP is not supported'],
@@ -157,13 +157,10 @@ export function asProblem(thrown: unknown): Problem {
 
 export const PROBLEM_TYPE = 'application/problem+json';
 
-/**
- * Statuses with which a request is refused before the store can tell whether an earlier attempt was
- * applied.
- */
+/** HTTP error statuses that leave it unknown whether an earlier attempt of a write was applied. */
 const UNDECIDED: ReadonlySet<number> = new Set([408, 429, 503, 507]);
 
-/** Serializes a problem. With an `Idempotency-Key`, a retry cannot apply the write twice. */
+/** Serializes a `Problem` as JSON. An `Idempotency-Key` makes even a 504 safe to retry. */
 export function renderProblem(
   problem: Problem,
   requestId: string,

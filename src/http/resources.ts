@@ -1,4 +1,4 @@
-/** The API: one fastify plugin for each folder. */
+/** The routes of the HTTP API, as one fastify plugin per resource folder. */
 import { accessRoutes } from './access/routes.ts';
 import { clusterRoutes } from './cluster/routes.ts';
 import { keyRoutes } from './keys/routes.ts';

@@ -1,7 +1,7 @@
 /**
- * What a route takes and how it responds, as data. Each route has its spec next to its handler.
- * Requests are checked against it, and `/openapi.json` is generated from it, so that the
- * documentation cannot differ from what the server does.
+ * Declarative specs of each route's inputs and responses, each kept next to its handler. Requests
+ * are validated against the specs and `/openapi.json` is generated from them, so the documentation
+ * cannot drift from the server.
  */
 import type { z } from 'zod';
 import type { HttpLimits } from './limits.ts';
@@ -54,7 +54,7 @@ export interface PathParameter {
   readonly name: string;
   readonly description: string;
   readonly schema: Readonly<Record<string, unknown>>;
-  /** This `:name` may span several segments of the path, as a `*` does. */
+  /** Whether this path parameter may contain slashes, like a `*` wildcard. */
   readonly hasSlashes?: true;
   /** Whether `?key64=BASE64URL` may replace the path's trailing `/*`. */
   readonly hasKey64?: true;
@@ -63,20 +63,20 @@ export interface PathParameter {
 interface Described {
   /** The description for `/openapi.json`. */
   readonly description: string;
-  /** A request without the parameter is refused. */
+  /** Whether the query parameter is mandatory. */
   readonly required?: true;
 }
 
 export type Parameter = Described &
   (
     | { readonly type: 'flag' }
-    /** `max` may be the name of a limit. */
+    /** An integer parameter. `max` is a number, or the name of a limit in `HttpLimits`. */
     | { readonly type: 'whole'; readonly min: number; readonly max: number | keyof HttpLimits }
     | { readonly type: 'duration' }
-    /** A key or a part of one. */
+    /** A byte string parameter, such as a key or a key prefix. */
     | { readonly type: 'bytes' }
     | { readonly type: 'choice'; readonly values: readonly string[] }
-    /** One or more of the values, separated by commas. */
+    /** A parameter that takes a comma-separated list of the allowed `values`. */
     | { readonly type: 'choices'; readonly values: readonly string[] }
     | { readonly type: 'text' }
   );
@@ -87,7 +87,7 @@ export type RequestBody =
   | { readonly type: 'bytes'; readonly description: string; readonly limit: keyof HttpLimits }
   | { readonly type: 'json'; readonly schema: z.ZodType; readonly limit: keyof HttpLimits };
 
-/** Content by media type: one JSON value, one JSON value a line, text, or bytes. */
+/** The format of a request or response body: JSON, NDJSON, plain text or raw bytes. */
 export type Content =
   | { readonly type: 'json' | 'lines'; readonly schema: z.ZodType }
   | { readonly type: 'text'; readonly description: string }
@@ -101,7 +101,7 @@ export interface ResponseSpec {
   readonly content?: Readonly<Record<string, Content>>;
 }
 
-/** A request that succeeds, for the documentation and its tests. */
+/** A valid example request, shown in the API documentation and run by its tests. */
 export interface Example {
   /** The example's query string, including the question mark. */
   readonly query?: string;
@@ -109,7 +109,7 @@ export interface Example {
   readonly rest?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** The response is a stream that only the client ends. */
+  /** Whether the response streams until the client disconnects. */
   readonly endless?: true;
 }
 
@@ -131,14 +131,14 @@ export interface RouteSpec {
   readonly body?: RequestBody;
   /** Successful responses by status. */
   readonly responses: Readonly<Record<number, ResponseSpec>>;
-  /** The codes of the problems that can occur. */
+  /** The error codes that the route can return. */
   readonly problems: readonly ProblemCode[];
-  /** Headers that a problem with this status may have. */
+  /** Optional headers of the route's error responses, by HTTP status. */
   readonly problemHeaders?: Readonly<Record<number, readonly ResponseHeader[]>>;
   readonly example: Example;
 }
 
-/** A route as a plugin has registered it. */
+/** A registered HTTP route: its method, path and spec. */
 export interface Route {
   readonly method: Method;
   /** The path in OpenAPI syntax, such as `/v1/kv/{key}`. */
@@ -148,7 +148,7 @@ export interface Route {
 
 type Codes = readonly ProblemCode[];
 
-/** Groups of problems. `COMMON_PROBLEMS` can occur for any request. */
+/** The error codes that any request can get. */
 export const COMMON_PROBLEMS = [
   'malformed_request',
   'http_version',

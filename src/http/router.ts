@@ -31,7 +31,7 @@ declare module 'fastify' {
   }
 }
 
-/** `serve` responds through the exchange, now or later, or throws a problem. */
+/** Builds a fastify route. The handler `serve` responds via the exchange, or throws a `Problem`. */
 export function route(
   spec: RouteSpec,
   serve: (exchange: HttpExchange) => void,
@@ -122,7 +122,7 @@ export function targetOf({ originalUrl, params }: FastifyRequest, { spec }: Rout
   return byKey64 ?? { rest, isKey64: false, query: url.query, origin: url.origin };
 }
 
-/** Why the router has found no route for the request. */
+/** Builds the error for a request that matches no route: usually a 404 or a 405. */
 export function whyUnrouted(app: FastifyInstance, request: FastifyRequest): Problem {
   const { method, originalUrl, url } = request;
   if (originalUrl.includes('#'))

@@ -36,7 +36,7 @@ import { crash, RouteTable, targetOf, whyUnrouted } from './router.ts';
 import { metricsOf } from './status/metrics.ts';
 
 export interface HttpServer {
-  /** Resolves to the port that it listens on; port 0 picks a free one. */
+  /** Starts listening, and resolves to the bound port. Port 0 picks a free one. */
   listen(address: { readonly host: string; readonly port: number }): Promise<number>;
   /**
    * Stops accepting connections, closes idle ones, and lets requests in flight finish. After
@@ -91,9 +91,9 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
       refuseBrokenStream(context, connections.of(socket), socket, error.code);
     },
     rewriteUrl: ({ url = '' }) => table.pathForRouter(url),
-    // The routes have limits of their own for keys and names.
+    // Lift fastify's limit on path parameters: the routes check key and name lengths themselves.
     routerOptions: { maxParamLength: context.limits.headerBytes },
-    // No plugin waits for anything, so a slow start is not a reason to fail.
+    // Disable fastify's plugin timeout: no plugin awaits anything, so none can hang.
     pluginTimeout: 0,
     logger: false,
     schemaController: {
@@ -125,7 +125,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
   };
 }
 
-/** Replaces fastify's own compilers, which would take time to load at each start. */
+/** A stub for fastify's schema compilers, which we do not use and which would slow startup. */
 function noSchemas(): never {
   throw new Error('a route has a schema of fastify');
 }
@@ -204,7 +204,7 @@ function buildNodeServer(
   const sweep = setInterval(() => {
     context.unsent.sweep();
     connections.sweep(context.clock.nowMs());
-    // A replica that was removed will never see what these requests are waiting for.
+    // A replica removed from the cluster gets no more updates, so wake its waiting requests.
     if (context.replica.isRemoved()) endWaits(context);
   }, SWEEP_MS);
   sweep.unref();
@@ -248,7 +248,7 @@ function setLimits(server: Server, limits: HttpLimits): void {
   server.maxRequestsPerSocket = 0;
   // Node would silently drop headers above this count. `headerFields` refuses the request instead.
   server.maxHeadersCount = 0;
-  // Missing in Node's types: a client that closes its side after the request still gets the response.
+  // Still respond to clients that half-close after the request. Node's types lack this option.
   Object.assign(server, { httpAllowHalfOpen: true });
 }
 

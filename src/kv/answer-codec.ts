@@ -1,6 +1,5 @@
 /**
- * The bytes of an answer, as the store keeps them for requests that clients may repeat
- * (idempotency.ts):
+ * Binary encoding of a command's result, as stored for idempotent retries (idempotency.ts):
  *
  *   format (1 byte)  type (1 byte)  revision  the other fields of that type
  *
@@ -22,7 +21,7 @@ import { readIncrement, writeIncrement } from './numeric-value.ts';
 import { unreachable } from './unreachable.ts';
 
 const FORMAT = 1;
-/** The index is the type code on disk, so add new types at the end. */
+/** Command result types. Append only: the array index is the type code on disk. */
 const TYPES = [
   'put',
   'deleted',
@@ -56,7 +55,7 @@ const RESULTS = [
 /** Flag added to a result's type code when its optional `prev` or `count` field follows. */
 const WITH_OPTIONAL = 16;
 
-/** How an optional item is written: it was not requested, it did not exist, or it follows. */
+/** Tags for an optional item in an encoded result: not requested, key absent, or item follows. */
 const NOT_ASKED = 0;
 const NO_ITEM = 1;
 const ITEM = 2;
@@ -307,7 +306,7 @@ function readItem(reader: ByteReader): Item | null | undefined {
   return decodeItem(reader.readBytes(reader.readCount()));
 }
 
-/** The list grows while it is read, so that a forged length cannot allocate memory. */
+/** Reads a length-prefixed list. It does not preallocate, since the length is untrusted. */
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): readonly T[] {
   const list: T[] = [];
   for (let left = reader.readCount(); left > 0; left -= 1) list.push(read(reader));

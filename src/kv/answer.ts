@@ -10,7 +10,7 @@ import type { LeaseId } from './lifetime.ts';
 
 export type CommandAnswer = KeptAnswer | Replayed | IdempotencyMismatch | IdempotencyFull;
 
-/** The result of the operation itself, as it is kept for repeated requests. */
+/** An operation's result, in the form that is stored for idempotent retries. */
 export type KeptAnswer =
   | PutDone
   | Deleted
@@ -30,7 +30,7 @@ export type KeptAnswer =
   | AccessAnswer
   | UsersRefused;
 
-/** An answer without its revision, which is added once all writes are known. */
+/** An operation's result without its revision, which is added once all writes are known. */
 export type Unrevised<Whole = KeptAnswer> = Whole extends unknown ? Omit<Whole, 'revision'> : never;
 
 export interface PutDone {
@@ -55,7 +55,7 @@ export interface Deleted {
 export interface Incremented {
   readonly type: 'incremented';
   readonly key: Key;
-  /** The new value of the number. */
+  /** The key's numeric value after the increment. */
   readonly number: number;
   readonly revision: number;
   readonly version: number;
@@ -128,17 +128,14 @@ interface ConditionFailed {
   readonly current?: number;
 }
 
-/**
- * The indexes, from 0, of the guards that did not hold, if the transaction has no actions for that
- * case.
- */
+/** A transaction without an `otherwise` branch failed. `failed` has the unmet guards' indexes. */
 interface GuardsFailed {
   readonly type: 'guardsFailed';
   readonly revision: number;
   readonly failed: readonly number[];
 }
 
-/** The value is not a number, or the sum cannot be represented exactly. Nothing was changed. */
+/** An increment failed, changing nothing: the value or the sum is not a safe integer. */
 interface NotANumber {
   readonly type: 'notANumber';
   readonly revision: number;
@@ -146,7 +143,7 @@ interface NotANumber {
   readonly action?: number;
 }
 
-/** The transaction would return more data than fits into an answer. Nothing was changed. */
+/** The transaction's results would exceed the size limit. Nothing was changed. */
 interface ResultTooLarge {
   readonly type: 'resultTooLarge';
   readonly revision: number;
@@ -184,9 +181,9 @@ interface LeaseExists extends OfRevision {
   readonly type: 'leaseExists';
 }
 
-/** Answers to the operations of revisions.ts. */
+/** Results of compaction and the other operations in revisions.ts. */
 type RevisionAnswer =
-  /** `compacted`: the revision of the last compaction, which may be this one. */
+  /** The result of a compaction. `compacted` is the revision that history is now compacted to. */
   | ({ readonly type: 'compacted' | 'alreadyCompacted'; readonly compacted: number } & OfRevision)
   /** The store has not reached the revision of the compaction. Nothing was done. */
   | ({ readonly type: 'futureRevision' } & OfRevision)
@@ -205,21 +202,18 @@ export type LeaseAnswer =
   | ({ readonly type: 'lockHeld'; readonly fence: number; readonly lease: LeaseId } & OfTtl)
   /** Another client holds the lock. This client waits in the queue under its command's id. */
   | ({ readonly type: 'lockQueued'; readonly waiter: CommandId } & OfRevision)
-  /** Another client holds the lock, for this long unless it renews its lease. */
+  /** Another client holds the lock, and will for `freeInMs` unless it renews its lease. */
   | ({ readonly type: 'lockBusy'; readonly freeInMs: number } & OfRevision)
   | ({ readonly type: 'lockLeft' } & OfRevision)
   | ({ readonly type: 'tooManyWaiters' | 'tooManyLeases' } & OfRevision)
-  /**
-   * The fence is out of date. `current` is the fence of the present holder, if any. Nothing was
-   * done.
-   */
+  /** Refused for a stale fencing token. `current` is the present lock holder's token, if any. */
   | ({ readonly type: 'staleFence'; readonly current?: number } & OfRevision)
   | ({ readonly type: 'expired'; readonly deleted: number } & OfRevision);
 
 /**
- * - `accessChanged`: done, or already as requested
- * - `forbidden`: the sender no longer has the right to do this. Nothing was done. It can be the
- *   answer to any command.
+ * The result of an access control operation. `accessChanged` means success, even for a no-op.
+ * `forbidden` means that the sender has lost the required right and nothing was done; any command
+ * can get that result.
  */
 export interface AccessAnswer extends OfRevision {
   readonly type: 'accessChanged' | 'tokenExists' | 'tokenAbsent' | 'tooManyTokens' | 'forbidden';
@@ -238,14 +232,12 @@ interface OfTtl extends OfRevision {
   readonly ttlMs: number;
 }
 
-/**
- * The request is a repetition (idempotency.ts). Nothing was done, and this is the original answer.
- */
+/** The stored result, replayed for a retried request (idempotency.ts). Nothing was applied. */
 export interface Replayed {
   readonly type: 'replayed';
   readonly revision: number;
   readonly answer: KeptAnswer;
-  /** True if the original answer contained data that was too large to keep. */
+  /** True if the original result's data was too large to store, and is omitted. */
   readonly isCut: boolean;
 }
 

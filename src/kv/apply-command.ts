@@ -34,7 +34,7 @@ export interface CommandLimits extends EndLimits {
 
 interface CommandApplied {
   readonly writes: readonly Write[];
-  /** Writes that need no revision of their own (deferred-writes.ts). `writes` is then empty. */
+  /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
   readonly deferred?: readonly Write[];
   readonly answer: CommandAnswer;
 }
@@ -83,7 +83,7 @@ export function* commandSteps(
   return yield* keepAnswer(view, idempotency, applied, context, limits.idempotency);
 }
 
-/** The answer to a repeated request; `undefined` if the command must be applied. */
+/** Looks up the stored result of a retried command. Returns `undefined` if it must be applied. */
 function* knownAnswer(
   view: View,
   { idempotency, operation }: Command,

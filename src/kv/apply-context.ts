@@ -12,7 +12,7 @@ import type { PackedKeys } from './range-deletes/packed-keys.ts';
 export interface Moment {
   /** The store's revision before the command. A change creates the next one. */
   readonly revision: number;
-  /** Cluster time of the slot. */
+  /** The cluster time (the replicated clock) of the log slot being applied. */
   readonly timeMs: number;
 }
 
@@ -22,22 +22,25 @@ export interface ApplyContext extends Moment {
   /** The ballot of the current leader, known from the last `NOOP` in the log. */
   readonly ballot: LeadersBallot;
   /**
-   * Number of answers kept without a revision (deferred-writes.ts). Absent at cluster level 1,
-   * where every kept answer creates a revision.
+   * Number of idempotent responses waiting to be stored with the next revision
+   * (deferred-writes.ts). Absent at cluster level 1, where each one creates its own revision.
    */
   readonly deferredAnswers?: number;
   /** Whether responses use the layout of cluster level 5 and up (responses/generations.ts). */
   readonly hasGenerations?: boolean;
 }
 
-/** The store as the previous operations left it. */
+/** A read-only view of the store, including the effects of all earlier operations. */
 export interface View {
   item(key: Key): Item | undefined;
   /** The first `limit` keys of the range, in byte order. Call it through `scanned`. */
   scan(range: KeyRange, limit: number): readonly Key[];
   /** Whether the key's value is in memory (used-values.ts). Absent if all values always are. */
   isInMemory?(key: Key): boolean;
-  /** A cheap lower bound on the range's key count. Varies by replica: use it only to save work. */
+  /**
+   * A cheap lower bound on the number of keys in the range. It can differ between replicas, so it
+   * may only be used as an optimization.
+   */
   minKeysIn?(range: KeyRange): number;
   /**
    * A cheap alternative to `yield bytes`: counts the work and returns true, unless a pause is due.
@@ -60,7 +63,7 @@ export interface Write {
 interface BulkDelete {
   readonly range: KeyRange;
   readonly keys: PackedKeys;
-  /** The system records of the keys' lifetimes, without the system prefix. */
+  /** The lease and expiry index records of the deleted keys, named without the system prefix. */
   readonly records: PackedKeys;
 }
 
@@ -80,12 +83,12 @@ export interface LifetimeChange {
 /** An operation's writes and result. The writes have distinct keys, and must commit atomically. */
 export interface Applied {
   readonly writes: readonly Write[];
-  /** Writes that need no revision of their own (deferred-writes.ts). `writes` is then empty. */
+  /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
   readonly deferred?: readonly Write[];
   readonly answer: KeptAnswer;
   /** Lifetime changes of the written keys, if any. */
   readonly lifetimes?: readonly LifetimeChange[] | undefined;
-  /** How many keys each lease loses to bulk deletes. These keys are not in `lifetimes`. */
+  /** Number of range-deleted keys per lease. These keys are not listed in `lifetimes`. */
   readonly released?: ReadonlyMap<LeaseId, number> | undefined;
 }
 
@@ -99,7 +102,7 @@ export interface ApplyLimits {
   readonly deletedKeys?: number;
 }
 
-/** A limit on keys, and the count that has exceeded it. */
+/** Describes an exceeded key limit: the maximum allowed and the actual count. */
 export interface Excess {
   readonly max: number;
   readonly actual: number;
@@ -117,8 +120,8 @@ export interface ValueRead {
 }
 
 /**
- * Like `Pausable`, but it also yields each range right before it scans it, and values that are not
- * in memory before it uses them. The caller can then read from the disk without blocking.
+ * A generator that applies an operation. Like `Pausable`, but it also yields the ranges and
+ * uncached values that it is about to read, so the caller can prefetch them without blocking.
  */
 export type Applying<Result> = Generator<number | RangeRead | ValueRead, Result, void>;
 
@@ -131,7 +134,7 @@ export function* scanned(view: View, range: KeyRange, limit: number): Applying<r
 
 /** The key limit is not configurable: replicas with different limits would diverge. */
 export const MAX_CHANGED_KEYS = 100_000;
-/** `deletedKeys` as a multiple of `changedKeys`. */
+/** The ratio of the range-delete limit (`deletedKeys`) to the write limit (`changedKeys`). */
 export const DELETED_PER_CHANGED = 10;
 export const MAX_DELETED_KEYS = DELETED_PER_CHANGED * MAX_CHANGED_KEYS;
 

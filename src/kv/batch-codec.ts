@@ -1,5 +1,5 @@
 /**
- * The bytes of a batch, which carries the client commands of one slot in order:
+ * Binary encoding of a batch, which holds the client commands of one log slot, in order:
  *
  *   format (1 byte)  [round  leader]  number of commands  then for each command: length  bytes
  *
@@ -32,7 +32,7 @@ export function encodeBatch(commands: readonly Uint8Array[], ballot?: BatchBallo
   return writer.finish();
 }
 
-/** Throws if the bytes are malformed. The commands are views of the given bytes, not copies. */
+/** Splits a batch into its commands without copying them. Throws if the bytes are malformed. */
 export function decodeBatch(bytes: Uint8Array): readonly Uint8Array[] {
   const reader = new ByteReader(bytes, 'batch');
   readBallot(reader);
@@ -44,7 +44,7 @@ export function decodeBatch(bytes: Uint8Array): readonly Uint8Array[] {
   return commands;
 }
 
-/** The ballot in which the batch was first proposed; `undefined` if it does not say. */
+/** The ballot in which the batch was first proposed; `undefined` for format 1, which has none. */
 export function ballotOfBatch(bytes: Uint8Array): BatchBallot | undefined {
   return readBallot(new ByteReader(bytes, 'batch'));
 }

@@ -1,14 +1,14 @@
 /**
- * Reads and writes bytes for the codecs in src/kv. A writer gets its length in advance, so
- * that it allocates only once. A reader does not trust its input: it throws instead of reading past
- * the end, and never allocates memory just because a length field says so.
+ * Binary readers and writers for the codecs in src/kv. A writer is given its length in advance, so
+ * it allocates only once. A reader treats its input as untrusted: it throws instead of reading past
+ * the end, and never allocates based on a length field alone.
  *
- * A count is a varint: groups of 7 bits, lowest first, in as few bytes as possible. Longer forms
- * are rejected. So whatever a codec accepts, it would have written in exactly the same bytes.
+ * A count is a varint: 7-bit groups, least significant first. Overlong forms are rejected, so the
+ * encoding is canonical: decoding and re-encoding gives the same bytes.
  */
 
 const NONE: readonly string[] = [];
-/** Strings are built in pieces of at most this many characters. */
+/** Long strings are decoded in chunks of at most this many characters. */
 const PIECE_CHARS = 1024;
 /** Scratch buffer for decoding strings. Reused, since a new array would have to grow many times. */
 const codes: number[] = [];
@@ -23,8 +23,8 @@ let shared = new ArrayBuffer(SHARED_BYTES);
 let sharedUsed = 0;
 
 /**
- * Allocates short arrays from a shared pool. For 300 bytes, a separate buffer costs four times as
- * much, which is more than filling it does.
+ * Allocates short arrays from a shared pool. At 300 bytes, allocating a separate buffer is four
+ * times slower than using the pool, and takes longer than writing the data.
  */
 function arrayOf(length: number): Uint8Array {
   if (length > MAX_SHARED_BYTES) return new Uint8Array(length);
@@ -49,7 +49,7 @@ export function stringLength(text: string): number {
   return countLength(text.length) + text.length;
 }
 
-/** The target of a codec: real bytes, or a counter that measures how many are needed. */
+/** An encoder's output: either a buffer, or a counter that only measures the encoded size. */
 export interface ByteSink {
   writeByte(byte: number): void;
   /** Writes a whole number from 0 to 2^53 - 1. */
@@ -88,7 +88,7 @@ export class ByteWriter implements ByteSink {
     this.#bytes = arrayOf(length);
   }
 
-  /** Leaves bytes free for the caller. Their content is undefined. */
+  /** Skips `length` bytes of the output for the caller to fill in. Their content is undefined. */
   reserve(length: number): void {
     this.#at += length;
   }
@@ -124,7 +124,7 @@ export class ByteWriter implements ByteSink {
     this.#at += bytes.length;
   }
 
-  /** Returns the bytes. Throws if they are not all written. */
+  /** Returns the encoded bytes. Throws unless exactly the allocated length was written. */
   finish(): Uint8Array {
     if (this.#at !== this.#bytes.length) {
       throw new Error(`wrote ${this.#at} of ${this.#bytes.length} bytes`);
@@ -140,7 +140,7 @@ export class ByteWriter implements ByteSink {
 
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  /** What is being read, for error messages. */
+  /** The name of the structure being decoded, such as "command", for error messages. */
   readonly #subject: string;
   #at = 0;
 
@@ -177,8 +177,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads a byte string of at most `maxLength` that is preceded by its length. If it is one of the
-   * `usual` ones, no new string is made.
+   * Reads a length-prefixed byte string of at most `maxLength` bytes. If it equals a string in
+   * `usual`, returns that one to save an allocation.
    */
   readString(maxLength: number, usual: readonly string[] = NONE): string {
     const length = this.#readLength(maxLength);
@@ -239,7 +239,7 @@ export class ByteReader {
   }
 }
 
-/** Negative if `a` comes first in byte order. If one is a prefix of the other, it comes first. */
+/** Compares two byte arrays lexicographically. Returns a negative number if `a` sorts first. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at += 1) {

@@ -1,5 +1,5 @@
 /**
- * The bytes of a client's command in the log:
+ * Binary encoding of a client's command in the log:
  *
  *   format (1 byte)  id (16 bytes)  [idempotency: key  hash (32 bytes)]  [fence: name  number]  [sender]
  *   shape (1 byte)  key  [revisions of ifMatch]  [revisions of ifNoneMatch]
@@ -63,7 +63,7 @@ const PUT = 1;
 const DELETE = 2;
 const DELETE_RANGE = 3;
 const PREV = 4;
-/** A delete range has no `prev` and no condition, so those shapes are free for other commands. */
+/** Range deletes never set the `prev` or condition bits, so those codes denote other commands. */
 const TRANSACTION = DELETE_RANGE + PREV;
 const IF_MATCH_UNIT = 8;
 const LEASE_OR_LOCK = DELETE_RANGE + IF_MATCH_UNIT;
@@ -87,7 +87,10 @@ export function encodeCommand(command: ClientCommand): Uint8Array {
 
 const NO_PARTS: Transaction = { type: 'transaction', guards: [], whenMet: [] };
 
-/** Allocates by an upper bound: measuring up to 10,000 parts costs as much as writing them. */
+/**
+ * Encodes a transaction into a buffer sized by an upper bound. Computing the exact size of up to
+ * 10,000 guards and actions would cost as much as encoding them.
+ */
 function encodeTransaction(command: ClientCommand, transaction: Transaction): Uint8Array {
   const headBytes = lengthOf({ ...command, operation: NO_PARTS });
   const writer = new ByteWriter(headBytes + mostBytesOf(transaction));
@@ -161,7 +164,7 @@ function writeOperation(sink: ByteSink, operation: Operation): void {
   }
 }
 
-/** Throws if the bytes are malformed. A put's value is a view of the given bytes, not a copy. */
+/** Decodes a command, or throws if it is malformed. A put's value shares memory with `bytes`. */
 export function decodeCommand(bytes: Uint8Array): ClientCommand {
   const reader = new ByteReader(bytes, 'command');
   const format = reader.readByte();
@@ -300,7 +303,7 @@ function withCondition<T extends Put | Delete | Increment>(
   return condition === undefined ? operation : { ...operation, condition };
 }
 
-/** The list grows while it is read, so that a forged length cannot allocate memory. */
+/** Reads a condition's revisions. It does not preallocate, since the length is untrusted. */
 function readRevisions(reader: ByteReader, shape: number): Revisions | undefined {
   if (shape === NO_REVISIONS) return undefined;
   if (shape === ANY_REVISION) return '*';

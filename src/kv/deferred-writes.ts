@@ -1,20 +1,20 @@
 /**
- * Writes that are deferred until the next revision. The answer to a request with an idempotency key
- * must be in the state at once. But if the request changed no key, clients should not see a new
- * revision. So the write takes effect from its slot on and is stored together with the next
- * revision, whose number its item already has.
+ * Writes that are deferred until the next revision. The response to a request with an idempotency
+ * key must be recorded immediately, but if the request changed no key, clients should not see a new
+ * revision. The record is therefore visible to later commands at once, but is numbered and stored
+ * with the next revision.
  */
 import type { Write } from './apply-context.ts';
 import type { Item } from './item.ts';
 import type { Key } from './key.ts';
 
-/** After this many deferred answers, the next one creates a revision. */
+/** Maximum number of deferred idempotent responses. One more forces a new revision. */
 export const MAX_DEFERRED_ANSWERS = 256;
 /** A stored response longer than this is not deferred: it creates a revision at once. */
 export const MAX_DEFERRED_ANSWER_BYTES = 1_024;
 
 export interface DeferredWrites {
-  /** Number of answers kept since the last revision. */
+  /** Number of idempotent responses deferred since the last revision. */
   readonly answers: number;
   /** The deferred item for each key. `undefined` deletes the key. */
   readonly writes: ReadonlyMap<Key, Item | undefined>;

@@ -1,14 +1,13 @@
 /**
- * Idempotency keys: a client may repeat a request, and it takes effect once. The store keeps the
- * first answer with a hash of the request and returns it for every repetition. A different request
- * with the same key is refused. All this is decided when the command is applied, from the
- * replicated state. So a repetition may go to any replica, also after a change of leader.
+ * Idempotency keys make a retried request take effect only once. The store keeps the first response
+ * with a hash of the request, and replays it for every retry. A different request with the same key
+ * is refused. The check uses the replicated state when the command is applied, so a retry may go to
+ * any replica, even after a leader change.
  *
- * Keeping an answer creates no revision if the request changed nothing (at cluster level 1 it
- * does).
+ * Storing a response creates no revision if the request changed nothing, except at cluster level 1.
  *
- * An answer is kept for at least `keepMs` of cluster time. If there is no room for another answer,
- * the request is refused and nothing is done. Answers are never dropped early.
+ * A response is kept for at least `keepMs` of cluster time, and is never evicted early. If the
+ * storage for responses is full, new requests are refused without being applied.
  */
 import { encodeAnswer } from './answer-codec.ts';
 import type { CommandAnswer, KeptAnswer } from './answer.ts';
@@ -26,16 +25,16 @@ import { systemItem, systemKey } from './system-records.ts';
 export { HASH_BYTES, MAX_KEPT_BYTES } from './responses/stored-response.ts';
 
 export interface IdempotencyKey {
-  /** The key: 1 to `MAX_IDEMPOTENCY_KEY_BYTES` bytes. */
+  /** The idempotency key: 1 to `MAX_IDEMPOTENCY_KEY_BYTES` bytes. */
   readonly key: string;
-  /** A hash of everything that distinguishes the request from others. */
+  /** A hash of the request, used to detect a different request that reuses the key. */
   readonly hash: Uint8Array;
 }
 
 export interface IdempotencyLimits {
   readonly keepMs: number;
   readonly entries: number;
-  /** Maximum total size of keys and answers. */
+  /** Maximum total size of the stored idempotency keys and their responses. */
   readonly bytes: number;
 }
 
@@ -56,12 +55,12 @@ export const RESPONSE_RECORDS = { start: systemKey('o'), end: systemKey('r') } a
 /** Like `Applied`, for a request with an idempotency key. */
 interface IdempotentlyApplied {
   readonly writes: readonly Write[];
-  /** Writes that need no revision of their own (deferred-writes.ts). `writes` is then empty. */
+  /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
   readonly deferred?: readonly Write[];
   readonly answer: CommandAnswer;
 }
 
-/** The answer to a repeated request; `undefined` if the request is new. */
+/** Looks up the stored response for an idempotency key. Returns `undefined` for a new request. */
 export function* findKeptAnswer(
   view: View,
   { hash, key }: IdempotencyKey,
@@ -74,7 +73,7 @@ export function* findKeptAnswer(
   return { type: 'replayed', revision, answer: kept.answer, isCut: kept.isCut };
 }
 
-/** Answers that mean "try again later" are not kept, so that the client can reuse the same key. */
+/** Transient failures are not stored, so the client can retry with the same idempotency key. */
 export function isDecided({ type }: KeptAnswer): boolean {
   return type !== 'tooManyLeases' && type !== 'tooManyWaiters' && type !== 'lockLeft';
 }
@@ -97,7 +96,7 @@ export function* keepAnswer(
     ? yield* insertIntoGeneration(view, response, timeMs, limits.keepMs)
     : yield* insertIntoQueue(view, response, timeMs);
   const isFull = entries > limits.entries || bytes > limits.bytes;
-  // A request that has waited for a lock must be able to replace its answer with the final one.
+  // Even when storage is full, a lock waiter may replace its stored response with the final one.
   if (isFull && !(hasGenerations && (yield* findKeptAnswer(view, idempotency, context)))) {
     return { writes: [], answer: { type: 'onceFull', revision } };
   }
@@ -110,8 +109,8 @@ export function* keepAnswer(
 }
 
 /**
- * Deletes a batch of expired responses. It always creates a revision. Any leader may order it, even
- * a deposed one: it deletes only what `findKeptAnswer` already ignores.
+ * Deletes a batch of expired responses, and always creates a revision. It is safe even if proposed
+ * by a deposed leader, because it deletes only what `findKeptAnswer` already ignores.
  */
 export function* expireResponses(view: View, { revision, timeMs }: Moment): Applying<Applied> {
   const changes = [
@@ -129,7 +128,7 @@ function writesOf(view: View, changes: readonly RecordChange[], revision: number
   }));
 }
 
-/** Whether the answer can be kept without creating a revision. */
+/** Whether storing the response can be deferred, so that it creates no revision of its own. */
 function canDefer({ answer, writes }: Applied, deferredAnswers: number | undefined): boolean {
   if (writes.length > 0 || deferredAnswers === undefined) return false;
   if (deferredAnswers >= MAX_DEFERRED_ANSWERS) return false;

@@ -9,7 +9,7 @@ import { numberIn, valueOfNumber } from './numeric-value.ts';
 /** The content type of a number that was created by an increment. */
 const NUMBER_TYPE = 'text/plain';
 
-/** `revision` is the revision that the write creates. */
+/** Builds the item that results from writing `content` to a key at `revision`. */
 export function itemAfter(
   before: Item | undefined,
   content: Pick<Item, 'value' | 'contentType' | 'lifetime'>,
@@ -22,7 +22,10 @@ export function itemAfter(
   return lifetime === undefined ? item : withLifetime(item, lifetime);
 }
 
-/** Increments an item, keeping its lifetime. `undefined` unless value and sum are safe integers. */
+/**
+ * Adds `by` to an item's numeric value, keeping its TTL or lease. Returns `undefined` if the value
+ * or the sum is not a safe integer.
+ */
 export function incremented(
   before: Item | undefined,
   by: number,

@@ -1,5 +1,5 @@
 /**
- * What the store holds under a key, and its bytes on disk:
+ * An item is a key's value and metadata. Its encoding on disk:
  *
  *   format (1 byte)  createRevision  revision  version  contentType  [lifetime]  value (up to the end)
  *
@@ -13,9 +13,7 @@ export interface Item {
   readonly value: Uint8Array;
   /** The content type, as a byte string like a key, because HTTP headers are bytes too. */
   readonly contentType: string;
-  /**
-   * The revision that created the key. A key that is deleted and written again is created again.
-   */
+  /** The revision that created the key. It resets if the key is deleted and written again. */
   readonly createRevision: number;
   /** The revision that last wrote the key. */
   readonly revision: number;
@@ -87,7 +85,7 @@ export function withoutValue(item: Item, contentType = item.contentType): Item {
   return lifetime === undefined ? rest : { ...rest, lifetime };
 }
 
-/** The limit of Node's HTTP parser for all header fields together. */
+/** Maximum length of a content type. It equals Node's limit on the total size of HTTP headers. */
 export const MAX_CONTENT_TYPE_BYTES = 16_384;
 
 /** Most items have one of these content types. */
@@ -102,7 +100,7 @@ const NO_BYTES = new Uint8Array();
 const FORMAT = 1;
 const LIFETIME_FORMAT = 2;
 
-/** `free`: number of bytes to leave free before the item, for a checksum. */
+/** Encodes an item for storage, leaving `free` bytes at the front for a checksum. */
 export function encodeItem(item: Item, free = 0): Uint8Array {
   const { lifetime } = item;
   const length =
@@ -126,7 +124,7 @@ export function encodeItem(item: Item, free = 0): Uint8Array {
   return writer.finish();
 }
 
-/** Throws if the bytes are malformed. The item's value is a view of the given bytes, not a copy. */
+/** Decodes an item, or throws if it is malformed. Its value shares memory with `bytes`. */
 export function decodeItem(bytes: Uint8Array): Item {
   const reader = new ByteReader(bytes, 'item');
   const format = reader.readByte();

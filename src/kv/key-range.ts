@@ -1,7 +1,4 @@
-/**
- * Ranges of keys. `start` is inclusive and `end` exclusive. Without `end`, the range goes up to the
- * last key of any client.
- */
+/** Key ranges. `start` is inclusive, `end` exclusive. No `end` means up to the last client key. */
 import { type Key, MAX_KEY_BYTES } from './key.ts';
 import { END_OF_KEYS } from './system-records.ts';
 
@@ -32,7 +29,7 @@ export function prefixEnd(prefix: Key): Key | undefined {
   return prefix.slice(0, length - 1) + String.fromCharCode(last + 1);
 }
 
-/** The next key in byte order, with nothing in between. It may be too long to be stored. */
+/** The key's immediate successor in byte order. It may exceed the key length limit. */
 export function keyAfter(key: Key): Key {
   return `${key}\0`;
 }

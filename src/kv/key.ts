@@ -22,15 +22,15 @@ export function isPrefix(text: string): boolean {
   return text.length <= MAX_KEY_BYTES && isWithinCodes(text, MAX_BYTE);
 }
 
-/** Negative if `a` comes first in byte order, 0 if they are equal. */
+/** Compares two keys in byte order. Returns a negative number if `a` sorts first, 0 if equal. */
 export function compareKeys(a: Key, b: Key): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;
 }
 
 /**
- * The UTF-8 of a string of any length. Check the result with `isKey`. `undefined` if the string has
- * a lone surrogate, which UTF-8 cannot represent.
+ * Encodes a string as a UTF-8 key, without checking its length (use `isKey`). Returns `undefined`
+ * if the string has a lone surrogate, which UTF-8 cannot represent.
  */
 export function keyFromText(text: string): Key | undefined {
   if (isWithinCodes(text, MAX_ASCII)) return text;

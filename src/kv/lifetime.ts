@@ -9,10 +9,10 @@ export type LeaseId = number;
 
 export type Lifetime =
   | { readonly type: 'lease'; readonly lease: LeaseId }
-  /** The key may be deleted from this cluster time on. */
+  /** The key's expiry time, in cluster time. */
   | { readonly type: 'until'; readonly untilMs: number };
 
-/** What a put asks for: an existing lease, or a duration that starts when the put is applied. */
+/** A put's requested lifetime: an existing lease, or a TTL that starts when the put is applied. */
 export type RequestedLifetime =
   | { readonly type: 'lease'; readonly lease: LeaseId }
   | { readonly type: 'ttl'; readonly ttlMs: number };

@@ -1,6 +1,6 @@
 /**
- * Chooses what a list returns from the keys of its range: it counts them, filters them, sorts them,
- * and then applies the limit. Lists in transactions and lists that only read both use it.
+ * Counts, filters, sorts and limits the keys of a range, in that order. Shared by plain list
+ * requests and by lists inside transactions.
  */
 import { compareBytes } from './bytes.ts';
 import type { Item } from './item.ts';
@@ -50,7 +50,7 @@ export class ListSelection {
   #passed = 0;
   #heldBytes = 0;
 
-  /** `limit` may be 0 or infinite. */
+  /** `limit` is the maximum number of entries to select. It may be 0 or `Infinity`. */
   constructor(limit: number, options: ListOptions) {
     this.#limit = limit;
     this.#options = options;
@@ -85,7 +85,7 @@ export class ListSelection {
     return this.#passed > this.#limit;
   }
 
-  /** The size of the keys and values that are held. */
+  /** Total size of the keys and values that the selection currently holds in memory. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
@@ -108,7 +108,7 @@ export class ListSelection {
   }
 }
 
-/** Sorting costs, in bytes: the fixed cost of a comparison, and the budget between yields. */
+/** The base cost of one sort comparison, in bytes. Sorting yields after `STEP_BYTES` of work. */
 const COMPARISON_BYTES = 64;
 const STEP_BYTES = 32 * KEY_BYTES;
 
@@ -156,7 +156,7 @@ function isBetween(revision: number, min: number, max: number): boolean {
   return revision >= min && (max === 0 || revision <= max);
 }
 
-/** Negative if `a` comes first. It is 0 only for the same key. */
+/** Compares two list entries in the requested sort order, breaking ties by key. */
 export function compareInOrder({ by, descending }: ListOrder, a: Selected, b: Selected): number {
   return (descending ? -1 : 1) * compareBy(by, a, b) || compareKeys(a.key, b.key);
 }

@@ -1,4 +1,4 @@
-/** Scans a range as it is after some uncommitted changes. */
+/** Merges uncommitted writes and deletes into the result of a range scan. */
 import type { RangeRead, View } from './apply-context.ts';
 import { isInRange } from './key-range.ts';
 import { compareKeys, type Key } from './key.ts';
@@ -12,8 +12,8 @@ interface ChangedKeys {
 }
 
 /**
- * Returns the first `limit` keys of the range. `stored` must hold the first keys of the range in
- * the store, at least `limit` and one more for each deleted key.
+ * Returns the first `limit` keys of the range with the uncommitted changes applied. `stored` must
+ * come from a store scan whose limit is at least `limit` plus the number of deleted keys.
  */
 export function* mergeKeys(
   stored: readonly Key[],

@@ -20,9 +20,9 @@ export type Revisions = '*' | readonly number[];
  * hold.
  */
 export interface Condition {
-  /** The key exists and has one of these revisions. */
+  /** Requires that the key exists and has one of these revisions. */
   readonly ifMatch?: Revisions;
-  /** The key is absent or has none of these revisions. */
+  /** Requires that the key is absent or has none of these revisions. */
   readonly ifNoneMatch?: Revisions;
 }
 
@@ -34,7 +34,7 @@ export interface Put {
   /** The key's lease or TTL. Absent if the key lives until it is deleted. */
   readonly lifetime?: RequestedLifetime | undefined;
   readonly condition?: Condition;
-  /** Whether the answer should include the previous item. */
+  /** Whether the result should include the key's previous item. */
   readonly prev: boolean;
 }
 
@@ -75,7 +75,7 @@ export function grows(operation: Operation): boolean {
   return writesKey(operation, () => true);
 }
 
-/** Whether the operation may put or increment a key that passes the test. */
+/** Whether the operation may put or increment a key that matches the predicate `test`. */
 export function writesKey(operation: Operation, test: (key: Key) => boolean): boolean {
   switch (operation.type) {
     case 'put':
@@ -116,7 +116,7 @@ export interface ClientCommand {
   readonly operation: Operation;
   /** The idempotency key of a request that the client may repeat. */
   readonly idempotency?: IdempotencyKey | undefined;
-  /** If set, the command only takes effect while this lock still has this fence. */
+  /** A fencing token. If set, the command takes effect only while the token is current. */
   readonly fence?: Fence | undefined;
   /** The command's sender. Absent if access control is off, and in a leader's own commands. */
   readonly by?: Sender | undefined;

@@ -1,7 +1,7 @@
 /**
- * Work on many keys that can be paused, so that the caller can divide it over several turns of the
- * event loop. It yields after each key, with the size of the values that were read. If it yields
- * after several keys, each further one counts `KEY_BYTES` more.
+ * A generator for work on many keys, which the caller can spread over several event loop turns. It
+ * yields its cost: the size of the values read since the last yield, plus `KEY_BYTES` for each key
+ * after the first.
  */
 export type Pausable<Result> = Generator<number, Result, void>;
 

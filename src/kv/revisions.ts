@@ -6,8 +6,8 @@ import type { Key } from './key.ts';
 import { systemItem, systemKey } from './system-records.ts';
 
 /**
- * Compacts the MVCC history: no replica serves reads below this revision any more, or watches that
- * begin with a change below it. Each deletes that history in its own time. Creates no revision.
+ * Compacts the MVCC history: replicas stop serving reads below this revision, and watches that
+ * begin with a change below it. Each replica deletes that history later. Creates no revision.
  */
 export interface Compact {
   readonly type: 'compact';
@@ -15,8 +15,8 @@ export interface Compact {
 }
 
 /**
- * Takes a store from revision 0 to 1, and does nothing to any other. To etcd's clients, 0 means
- * "the latest revision", and an empty store has revision 1.
+ * Advances a store from revision 0 to 1, and is otherwise a no-op. etcd clients expect an empty
+ * store to have revision 1, because they use 0 to mean "the latest revision".
  */
 export interface FirstRevision {
   readonly type: 'firstRevision';

@@ -1,4 +1,4 @@
-/** Ends a `switch` over a union, so that a forgotten variant does not compile. */
+/** Exhaustiveness check for a `switch` over a union: a missing case is a compile error. */
 export function unreachable(value: never): never {
   throw new Error(`unreachable: ${JSON.stringify(value)}`);
 }

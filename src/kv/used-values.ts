@@ -11,7 +11,7 @@ import type { Action, Guard } from './transactions/transaction.ts';
 
 type Memory = Pick<View, 'isInMemory'>;
 
-/** A prefetch covers the values of this many steps, to keep the number of reads low. */
+/** Number of guards or actions whose values are prefetched together, to batch disk reads. */
 const STEPS_AHEAD = 128;
 const NONE: readonly Key[] = [];
 
@@ -25,7 +25,7 @@ export function* loaded(view: Memory, keys: readonly Key[]): Applying<void> {
   if (!areInMemory(view, keys)) yield { keys };
 }
 
-/** The prefetch to yield before step `at`; `undefined` if that step's values are in memory. */
+/** Returns the values to prefetch before `steps[at]`, or `undefined` if its own are in memory. */
 export function readBefore<Step>(
   view: Memory,
   steps: readonly Step[],

@@ -1,4 +1,4 @@
-/** The rights that a route can check only once it has read the request. */
+/** Permission checks that a route can make only after it has parsed the request. */
 import type { Right } from '../../api/caller.ts';
 import { mayReadRange, mayWriteCluster } from '../../kv/access/rules.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
@@ -6,7 +6,7 @@ import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
 import { lacksRight } from './refusals.ts';
 
-/** Calls `serve`, which may throw a problem, if the caller has this right. Refuses the request if not. */
+/** Calls `serve` if the caller has `right`, or else refuses. `serve` may throw a `Problem`. */
 export function withRight(exchange: HttpExchange, right: Right, serve: () => void): void {
   const { caller } = exchange;
   if (caller.has(right)) return serve();

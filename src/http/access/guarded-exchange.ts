@@ -11,7 +11,10 @@ import type { Route } from '../route-spec.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
 
-/** Access changes are audited even with access control off: they decide who gets in later. */
+/**
+ * Whether to audit the request. Changes to access control are audited even while it is off, because
+ * they determine who has access once it is turned on.
+ */
 export function isAudited(caller: Caller, { spec }: Route): boolean {
   return caller.isAudited || spec.access === 'writeAccess';
 }
@@ -23,7 +26,7 @@ export class GuardedExchange extends HttpExchange {
   constructor(admitted: Admitted) {
     super(admitted);
     this.requestId = this.caller.requestId;
-    // A backup changes nothing, but it hands out the whole store.
+    // Audit backups too: they change nothing, but they expose the whole store.
     if (this.isRead && this.route.spec.access === 'writeCluster') this.#subject = [];
   }
 

@@ -1,4 +1,4 @@
-/** Error responses for requests that access control denies. None depends on the store. */
+/** Error responses for requests that access control denies. They reveal no stored data. */
 import type { Caller, Denial } from '../../api/caller.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { Problem } from '../problem.ts';
@@ -23,7 +23,7 @@ export function denied(denial: Denial): Problem {
   }
 }
 
-/** The error for lacking a right beyond the route's `access`: 403 with a token, else 401. */
+/** The error for a failed permission check in a handler: 403 with a token, 401 without. */
 export function lacksRight({ token }: Caller): Problem {
   return token === undefined ? unauthorized() : forbidden();
 }

@@ -85,7 +85,10 @@ function keysIn(query = ''): string {
   return key === undefined ? auditedRange(rangeWithin({ prefix, start, end })) : auditedName(key);
 }
 
-/** Checks access to the name in the path. `undefined` if it is invalid: the route says why. */
+/**
+ * Whether the rules allow the key or lock name in the path. Returns `undefined` for an invalid
+ * name, so that the route can report the validation error.
+ */
 function mayUseName(
   target: Target,
   may: (rules: Rules, name: string) => boolean,

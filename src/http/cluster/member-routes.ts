@@ -200,7 +200,7 @@ function servePromote(exchange: HttpExchange): void {
   withoutBody(exchange, { type: 'promote', id: parseMemberId(exchange) });
 }
 
-/** Replaces the member in the path with the one in the body. */
+/** Replaces the cluster member named in the URL with the one described in the request body. */
 function serveReplace(exchange: HttpExchange): void {
   const id = parseMemberId(exchange);
   withBody(exchange, REPLACE, ({ id: by, ...address }) => ({ type: 'replace', id, by, address }));
@@ -210,7 +210,7 @@ function serveQuorums(exchange: HttpExchange): void {
   withBody(exchange, QUORUMS, (quorums) => ({ type: 'quorums', quorums }));
 }
 
-/** Finishes an upgrade, so that the cluster uses the features of this version. */
+/** Finishes an upgrade by raising the cluster level, which enables this version's features. */
 function serveLevel(exchange: HttpExchange): void {
   withoutBody(exchange, { type: 'level', level: NEWEST_LEVEL });
 }

@@ -1,4 +1,4 @@
-/** The cluster as a whole: its state, its leader, its history, its backups and its members. */
+/** Cluster-wide routes: status, leadership transfer, compaction, backups and membership. */
 import type { FastifyInstance } from 'fastify';
 import { successorRefusal } from '../../api/successor.ts';
 import type { ReplicaStatus } from '../../host/api.ts';

@@ -1,4 +1,4 @@
-/** `GET` and `HEAD /v1/kv/{key}`: the value or, with `?meta`, everything about the key as JSON. */
+/** `GET` and `HEAD /v1/kv/{key}`: returns the raw value, or with `?meta` the item as JSON. */
 import { Deadline } from '../../api/deadline.ts';
 import { loadLeases } from '../../api/item-leases.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
@@ -152,8 +152,8 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
     if (hasChanged && options.consistency !== 'local') {
       return serveCurrent(exchange, get, { ...grant, revision });
     }
-    // Get a new read grant. The one from before the wait proves neither how fresh the data is now,
-    // nor that the key is unchanged.
+    // Repeat the consistency check. The one made before the long poll proves neither how fresh the
+    // data is now, nor that the key is unchanged.
     readWith(exchange, options, (now) => {
       if (hasChanged) serveCurrent(exchange, get, now);
       else respondWithLease(exchange, get, now, itemOf(exchange, key));
@@ -161,7 +161,10 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
   });
 }
 
-/** Waits for memory, then rereads the value: holding it meanwhile would bypass the budget. */
+/**
+ * Waits until the memory budget has room for the response, then reads the value again. Keeping the
+ * value during the wait would bypass the budget.
+ */
 function serveWhenRoom(
   exchange: HttpExchange,
   get: GetRequest,
@@ -172,7 +175,10 @@ function serveWhenRoom(
   whenRoom(exchange, { bytes, deadlineMs }, () => serveLater(exchange, get, grant));
 }
 
-/** Retries the read later without asking the leader: any state since the grant is valid. */
+/**
+ * Retries the read later from local state. There is no need to contact the leader again, because
+ * any revision at or after the granted one is fresh enough.
+ */
 function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
   const maxStalenessMs = grant.consistency === 'local' ? get.options.maxStalenessMs : Infinity;
   const options = {
@@ -238,7 +244,10 @@ function parseGet(exchange: HttpExchange): GetRequest {
   return { key, meta, revision, condition, waitMs, options };
 }
 
-/** Loads the item's lease, then responds. The delay affects only the TTL, which is an estimate. */
+/**
+ * Loads the item's lease, then responds. If the lease changes meanwhile, only the reported TTL is
+ * affected, which is an estimate anyway.
+ */
 function respondWithLease(
   exchange: HttpExchange,
   get: GetRequest,

@@ -69,7 +69,7 @@ export const HISTORY = {
 interface HistoryRequest {
   readonly key: Key;
   readonly limit: number;
-  /** For later pages: the revision that all pages show, and the last entry of the previous page. */
+  /** The pagination cursor: the revision being read, and where the previous page ended. */
   readonly page: { readonly revision: number; readonly below: number } | undefined;
   readonly digest: string;
   readonly options: ConsistencyOptions;

@@ -1,4 +1,4 @@
-/** Items as JSON. */
+/** Serializes stored items (a key's value and metadata) as JSON. */
 import { isUtf8 } from 'node:buffer';
 import { StringDecoder } from 'node:string_decoder';
 import type { ListedItem } from '../../kv/answer.ts';

@@ -1,7 +1,4 @@
-/**
- * `/v1/leases`: leases of clients. Keys that were put with `?lease=ID` are deleted when the lease
- * ends.
- */
+/** The `/v1/leases` routes. A key put with `?lease=ID` is deleted with that lease. */
 import type { FastifyInstance } from 'fastify';
 import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
 import { lacksRight } from '../access/refusals.ts';
@@ -270,7 +267,7 @@ function serveLeases(exchange: HttpExchange): void {
 interface LeaseList {
   readonly limit: number;
   readonly from: LeaseId;
-  /** The revision of the first page; `undefined` for the first page itself. */
+  /** The store revision to list at, taken from the cursor. `undefined` on the first page. */
   readonly revision: number | undefined;
   readonly digest: string;
   readonly options: ConsistencyOptions;
@@ -290,7 +287,7 @@ function parseList(exchange: HttpExchange): LeaseList {
   return { limit, from, revision: cursor?.revision, digest, options };
 }
 
-/** One page of leases. Their keys are read one lease after the other. */
+/** Builds one page of the lease list, reading the keys of one lease at a time. */
 class LeasePage {
   readonly #exchange: HttpExchange;
   readonly #list: LeaseList;

@@ -76,7 +76,10 @@ export function serveDeleteRange(exchange: HttpExchange): void {
   });
 }
 
-/** An empty prefix or start needs `all`, in case a variable in a script is empty. */
+/**
+ * Validates the bounds of a range delete. An empty prefix or start requires `?all`, so that an
+ * unset shell variable cannot wipe the store.
+ */
 function checkBounds(bounds: Bounds, all: boolean): void {
   const { prefix, start } = bounds;
   if (prefix === undefined && !hasEnds(bounds)) {

@@ -1,10 +1,10 @@
-/** The order and the filter of a list, in a query and in a transaction. */
+/** Sort and filter options for key listings, shared by query strings and transactions. */
 import { type ListOrder, type ListOptions, ORDERS } from '../../kv/list-selection.ts';
 import { invalid, MAX_WHOLE, type Query } from '../request/query.ts';
 import type { Parameters } from '../route-spec.ts';
 import { quoteBytes } from '../request/quoting.ts';
 
-/** Revision bounds start at 1: no key has revision 0, which the state machine reads as no bound. */
+/** A revision filter must be at least 1, because the state machine treats 0 as "no filter". */
 const BOUND = { type: 'whole', min: 1, max: MAX_WHOLE } as const;
 
 export const LIST_OPTION_PARAMETERS = {
@@ -47,7 +47,7 @@ interface Asked extends Readonly<Filter> {
   readonly descending?: boolean | undefined;
 }
 
-/** Builds list options without the no-op ones, since any option makes the list scan more keys. */
+/** Builds the sort and filter options. Defaults are omitted, as any option forces a wider scan. */
 export function listOptionsOf(asked: Asked): ListOptions {
   const { descending = false, order: by = 'key' } = asked;
   const { maxCreateRevision = 0, maxRevision = 0, minCreateRevision = 0, minRevision = 0 } = asked;

@@ -35,13 +35,13 @@ export interface ListRequest {
   readonly limit: number;
   readonly shape: 'items' | 'keys' | 'count';
   readonly listOptions: ListOptions;
-  /** Whether to send everything as lines of JSON, up to `streamLimit`. */
+  /** Whether to stream the list as NDJSON, up to `streamLimit` lines, instead of paginating. */
   readonly isStream: boolean;
   readonly streamLimit: number | undefined;
-  /** The older revision to read. */
+  /** The past revision to list at, if the client requested one. */
   readonly revision: number | undefined;
   readonly cursor: Cursor | undefined;
-  /** Ties the cursors of this list to the request. */
+  /** A hash of the request's parameters, used to reject cursors from a different request. */
   readonly digest: string;
   readonly options: ConsistencyOptions;
 }
@@ -54,11 +54,11 @@ interface Reading {
   readonly deadline: Deadline;
 }
 
-/** What a page contains, as JSON. */
+/** One page of a key listing, with its entries already serialized as JSON. */
 interface PageContent {
   readonly items: readonly string[];
   readonly prefixes: readonly string[];
-  /** The key in the cursor; `undefined` on the last page. */
+  /** The key to put in the next page's cursor; `undefined` on the last page. */
   readonly next: Key | undefined;
 }
 
@@ -137,7 +137,7 @@ function collectPage(reading: Reading, done: (content: PageContent) => void): vo
   });
 }
 
-/** The cursor of a sorted list has the last key of the previous page. */
+/** Collects one page of a sorted list. Its cursor holds the last key of the previous page. */
 function collectSortedPage(
   reading: Reading,
   order: ListOrder,
@@ -177,7 +177,10 @@ function collectSortedPage(
   });
 }
 
-/** Looks up the cursor's entry (`undefined` on the first page). A bad cursor skips `done`. */
+/**
+ * Passes `done` the entry that the pagination cursor points to, or `undefined` on the first page.
+ * If the cursor is invalid, sends an error response instead.
+ */
 function findCursorEntry(reading: Reading, done: (entry: Selected | undefined) => void): void {
   const { exchange, list } = reading;
   const key = list.cursor?.next;
@@ -270,7 +273,7 @@ class ListPage {
     this.#bytes += json.length;
   }
 
-  /** Continues at `at`, in this page or, if it is full, in the next one. */
+  /** Returns `at` as the next key to scan, or saves it as the cursor if the page is full. */
   #resume(at: Key | undefined): Key | undefined {
     if (!this.#isFull) return at;
     this.#next = at;

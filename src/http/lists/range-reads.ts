@@ -7,7 +7,7 @@ import { compacted, notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
 
 export interface RangeRead extends Omit<Walk, 'keptIn' | 'keysOnly'> {
-  /** Leaves out the keys that these rules hide; `undefined` reads all of them. */
+  /** The caller's access rules. The scan skips keys that they do not allow reading. */
   readonly rules?: Rules | undefined;
   readonly deadline: Deadline;
   /** Total bytes that the request retains from the scanned pages. Absent if it retains none. */

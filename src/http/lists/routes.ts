@@ -215,7 +215,10 @@ function parseListOptions(query: ListQuery, isStream: boolean): ListOptions {
   return { ...listOptions, count: query.flag('withCount') };
 }
 
-/** Order and filter for the cursor digest. Empty for a plain list, to match older replicas. */
+/**
+ * The sort order and filter as input to the cursor's hash. Empty if the list has neither, so that
+ * its cursors stay compatible with replicas on older versions.
+ */
 function digestParts({ filter, order }: ListOptions): readonly string[] {
   return filter === undefined && order === undefined ? [] : [JSON.stringify([order, filter])];
 }

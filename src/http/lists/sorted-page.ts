@@ -1,6 +1,6 @@
 /**
- * One page of a list that is not in the order of its keys. The store has no other order, so each
- * page reads the whole range and keeps the first entries after the last one of the previous page.
+ * Builds one page of a list with a custom sort order. The store is indexed only by key, so each
+ * page scans the whole range and keeps the first entries that sort after the previous page.
  */
 import { ENTRY_BYTES } from '../../api/memory-budget.ts';
 import type { Steps } from '../../api/turns.ts';
@@ -18,7 +18,7 @@ interface SortedPageOptions {
   readonly order: ListOrder;
   readonly filter: RevisionFilter | undefined;
   readonly limit: number;
-  /** The page ends with the entry that reaches this size. Sorting buffers about twice as much. */
+  /** Page size limit, which the last entry may exceed. Sorting needs about twice this memory. */
   readonly maxBytes: number;
   readonly keysOnly: boolean;
   /** The last entry of the previous page. */

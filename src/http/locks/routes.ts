@@ -1,7 +1,7 @@
 /**
- * `/v1/locks/{name}`: locks. Each holder gets a fence, a number that grows from holder to holder,
- * and a write with `Fence: NAME=N` is done only while that fence is current. A lock is held through
- * a lease. When the lease ends, the next client gets the lock.
+ * The `/v1/locks/{name}` routes. Each new holder of a lock gets a higher fencing token, and a write
+ * with `Fence: NAME=N` is applied only while that token is current. A lock is backed by a lease.
+ * When the lease expires or is revoked, the next waiting client gets the lock.
  */
 import type { FastifyInstance } from 'fastify';
 import type { HeldLock } from '../../host/watches/lock-waits.ts';
@@ -64,7 +64,7 @@ export async function lockRoutes(app: FastifyInstance): Promise<void> {
   app.post('/v1/locks/:name/keepalive', route(LOCK_RENEW, serveLockRenew));
 }
 
-/** If a name ends in `/keepalive`, the client must percent-encode that slash. */
+/** The lock name in the URL. If it ends in `/keepalive`, that slash must be percent-encoded. */
 const LOCK_IN_PATH: PathParameter = {
   name: 'name',
   description: 'The name of a lock: UTF-8, 1 to `keyBytes` bytes, percent-encoded.',
@@ -171,10 +171,10 @@ const RELEASE = {
   example: { rest: 'jobs', headers: { Fence: 'jobs=1' } },
 } as const satisfies RouteSpec;
 
-/** A place in the queue of a lock. */
+/** A client's entry in a lock's wait queue. */
 interface QueuePlace {
   readonly name: Key;
-  /** The command that joined the queue. */
+  /** The id of the `lockAcquire` command that created this queue entry. */
   readonly waiter: CommandId;
   /** The request's idempotency key, if it has one. */
   readonly idempotency: IdempotencyKey | undefined;
@@ -183,8 +183,9 @@ interface QueuePlace {
 }
 
 /**
- * Maximum wait before a client gets its first ticket, without which a broken connection loses its
- * queue position. Also applies to a replayed request, whose queue entry may be about to expire.
+ * Maximum wait before a queued client is sent its first ticket. The ticket lets it keep its queue
+ * position if the connection breaks. The same cap applies to a replayed request, whose queue entry
+ * may be about to expire.
  */
 const FIRST_TICKET_MS = 1_000;
 
@@ -239,22 +240,22 @@ function waitInQueue(exchange: HttpExchange, waitMs: number, place: QueuePlace):
     begin: (found) => replica.awaitLock(name, waiter, found),
     done: (held) => {
       if (held === undefined && ticket !== undefined) exchange.refuse(lockBusy(0).with({ ticket }));
-      // With an idempotency key, the response is stored before it is sent, so that a repetition gets
-      // it too.
+      // With an idempotency key, store the response before sending it, so a retry gets the same
+      // one.
       else if (held === undefined || idempotency !== undefined) leaveQueue(exchange, place);
       else respondHeld(exchange, name, held);
     },
-    // With an idempotency key, the lock is released only if no repetition was told that it holds
-    // it.
+    // The client disconnected, so give up the lock, unless a retry with the same idempotency key
+    // has already been told that it holds the lock.
     abandoned: () => leave(exchange, place, true),
   });
 }
 
-/** Leaves the lock's queue. Responds with success if the client has got the lock by then. */
+/** Leaves the lock's wait queue. Responds with success if the lock was granted in the meantime. */
 function leaveQueue(exchange: HttpExchange, place: QueuePlace): void {
   leave(exchange, place, false, (outcome) => {
     const reply = replyOf(outcome);
-    // If several attempts with the same key are waiting, the response to the first one is stored.
+    // Concurrent attempts with the same idempotency key all get the first response stored.
     exchange.replay(reply.replay);
     if (reply.type === 'refused') exchange.refuse(unknownOutcome('deadline'));
     else if (reply.answer.type === 'lockHeld') respondHeld(exchange, place.name, reply.answer);
@@ -332,7 +333,7 @@ function readLock(exchange: HttpExchange, name: Key, options: ConsistencyOptions
   });
 }
 
-/** Renews or releases a lock, which needs its fence. */
+/** Renews or releases a lock. The request must carry the lock's fencing token in `Fence`. */
 function onHeld(
   exchange: HttpExchange,
   type: 'lockRenew' | 'lockRelease',

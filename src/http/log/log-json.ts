@@ -31,14 +31,14 @@ import { jsonValueFields, valueTexts } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import { mayDo } from '../../kv/access/access-check.ts';
 
-/** `,"ttl":...` or `,"lease":...` of a put, or an empty string. */
+/** Serializes a put's TTL or lease as a JSON field. Returns an empty string if it has neither. */
 function jsonLifetime(lifetime: RequestedLifetime | undefined): string {
   if (lifetime === undefined) return '';
   if (lifetime.type === 'lease') return `,"lease":"${lifetime.lease}"`;
   return `,"ttl":"${formatDuration(lifetime.ttlMs)}"`;
 }
 
-/** The fields of a command about leases or locks. */
+/** Serializes a lease or lock operation as JSON fields. */
 function jsonLeaseOperation(operation: LeaseOperation): string {
   const op = `"op":"${operation.type}"`;
   switch (operation.type) {
@@ -270,7 +270,10 @@ function maySee(rules: Rules, operation: Operation): boolean {
   return mayDo(asWrites(rules), { operation });
 }
 
-/** Checks the bounds of empty ranges, which need no rights but could reveal hidden key names. */
+/**
+ * Whether the caller may read the bounds of the transaction's empty ranges. An empty range needs no
+ * permission, but its bounds could reveal the names of hidden keys.
+ */
 function maySeeEmptyRanges(rules: Rules, transaction: Transaction): boolean {
   const { guards, otherwise = [], whenMet } = transaction;
   const mayName = (start: Key, end: Key | undefined): boolean =>

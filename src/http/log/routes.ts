@@ -1,4 +1,4 @@
-/** `GET /v1/log?from=&to=` and `GET /v1/log/{slot}`: the log as this replica has it. */
+/** `GET /v1/log?from=&to=` and `GET /v1/log/{slot}`: read this replica's copy of the Paxos log. */
 import type { FastifyInstance } from 'fastify';
 import type { LogEntry, LogRange, LogResult } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
@@ -81,7 +81,7 @@ const SLOT = {
   example: { rest: '1' },
 } as const satisfies RouteSpec;
 
-/** `from` and `to` are inclusive. `next` is the slot to continue at, if there is more. */
+/** Serves log slots `from` through `to`. If not all fit, `next` is the slot to resume at. */
 function serveLog(exchange: HttpExchange): void {
   const range = parseRange(exchange);
   expectNoBody(exchange);
@@ -131,7 +131,7 @@ function parseRange(exchange: HttpExchange): LogRange {
   const to = query.whole('to');
   const { chosenUpTo, floor } = exchange.context.replica.status();
   const last = to ?? chosenUpTo;
-  // With only `to`, below the oldest slot that is kept, the client is told that the slot is gone.
+  // If only `to` is given and that slot was trimmed, start there, so the error reports it as gone.
   const first = from ?? Math.min(floor + 1, to ?? floor + 1);
   if (to !== undefined && to < first) throw invalid('to', 'must not be below `from`');
   return { from: first, to: last, maxBytes: limits.listBytes };

@@ -1,6 +1,6 @@
 /**
- * Building blocks for the schemas of requests and responses. A rule about several fields is defined
- * once, both as a check and as JSON Schema.
+ * Building blocks for request and response schemas. A constraint that spans several fields is
+ * defined once, and yields both a runtime check and its JSON Schema.
  */
 import { z } from 'zod';
 import {
@@ -15,12 +15,12 @@ import { describeValue } from '../request/quoting.ts';
 type Json = Readonly<Record<string, unknown>>;
 
 export interface Rule {
-  /** Returns the validation error, worded to follow the object's name, or `undefined` if valid. */
+  /** Returns an error phrase, such as "has `a` without `b`", or `undefined` if `value` is valid. */
   breach(value: Json): string | undefined;
   readonly schema: Json;
 }
 
-/** The schemas that have a name in `/openapi.json`. Each body needs one. */
+/** The registry of named schemas in `/openapi.json`. Every body schema must be registered. */
 export const COMPONENTS = z.registry<{ id: string }>();
 
 export const revision = z.int().min(0).describe('a revision of the store');
@@ -31,7 +31,7 @@ export const ballot = z
   .object({ round: z.int().min(0), leader: replicaId })
   .describe('an attempt to lead; ballots are ordered by round, then by leader');
 
-/** An object in a request. Unknown fields are refused. */
+/** Builds the schema of a JSON object in a request. It rejects unknown fields. */
 export function closedObject<Shape extends z.ZodRawShape>(
   shape: Shape,
 ): z.ZodObject<Shape, z.core.$strict> {
@@ -80,7 +80,7 @@ export function atMostOne(...names: readonly string[]): Rule {
   };
 }
 
-/** `name` is only allowed together with `other`. */
+/** A validation rule: the field `name` requires the field `other`. */
 export function onlyWith(name: string, other: string): Rule {
   return {
     breach: (value) =>
@@ -91,7 +91,7 @@ export function onlyWith(name: string, other: string): Rule {
   };
 }
 
-/** `name` is not allowed together with any of the `others`. */
+/** A validation rule: the field `name` cannot be combined with any of the fields in `others`. */
 export function notWith(name: string, ...others: readonly string[]): Rule {
   return {
     breach(value) {
@@ -128,7 +128,7 @@ function inBackticks(name: string): string {
 
 export const LEASE_ID = '^[1-9]\\d{0,15}$';
 
-/** A duration in a response. */
+/** Schema for a duration string in a response, such as `250ms` or `30s`. */
 export const durationText = z.string().meta({ pattern: '^\\d+(ms|s)$', description: 'a duration' });
 
 interface TextRule {

@@ -6,10 +6,10 @@ import type { HeaderJson, Json, ParameterJson, RefJson } from './openapi-types.t
 import { COMPONENTS } from './building-blocks.ts';
 
 /**
- * Objects in responses may get more fields in later versions, so their schemas stay open. Those in
- * requests are closed.
+ * Converts the registered schemas to JSON Schema. Request objects forbid unknown fields. Response
+ * objects allow them, because later versions may add fields.
  *
- * This is `z.toJSONSchema(COMPONENTS)`, one schema at a time: all at once would hold the event loop.
+ * Equivalent to `z.toJSONSchema(COMPONENTS)`, but incremental, so as not to block the event loop.
  */
 function* jsonSchemas(): Steps<Readonly<Record<string, Json>>> {
   const context = z.core.initializeContext({ io: 'input', processors: {} });
@@ -41,7 +41,7 @@ export function refOf(schema: z.ZodType): RefJson {
   return { $ref: schemaUri(name) };
 }
 
-/** Each header has two components: one that is always present, and one that is optional. */
+/** Builds two OpenAPI components for each response header: a required and an optional variant. */
 function headers(): Readonly<Record<string, HeaderJson>> {
   return Object.fromEntries(
     Object.entries(RESPONSE_HEADERS).flatMap(([name, { description, schema }]) => [

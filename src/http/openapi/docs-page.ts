@@ -92,7 +92,7 @@ interface Listed {
   readonly path: string;
   readonly method: string;
   readonly operation: OperationJson;
-  /** For a GET: the other methods that return a part of the same response. */
+  /** The methods (HEAD, OPTIONS) that are documented as variants of this GET operation. */
   readonly alike: readonly string[];
 }
 

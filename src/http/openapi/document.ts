@@ -135,7 +135,7 @@ const RIGHTS: Readonly<Record<RouteRule, string>> = {
   writeAccess: 'Needs the right to write the tokens.',
 };
 
-/** How a request can be refused because of its token. */
+/** The error codes that token authentication, authorization and rate limits add to a route. */
 function accessProblems({ spec: { access, query } }: Route): readonly ProblemCode[] {
   if (access === 'anyone') return [];
   if (access === 'status') {
@@ -145,7 +145,7 @@ function accessProblems({ spec: { access, query } }: Route): readonly ProblemCod
   return ['unauthorized', 'forbidden', 'too_many_requests'];
 }
 
-/** What HEAD and OPTIONS append to the id and the summary of the GET. */
+/** Suffixes that derive the HEAD and OPTIONS operation ids and summaries from those of GET. */
 const VARIANTS: Readonly<Partial<Record<Method, readonly [id: string, summary: string]>>> = {
   HEAD: ['Head', ' (headers only)'],
   OPTIONS: ['Options', ' (status only)'],
@@ -153,7 +153,7 @@ const VARIANTS: Readonly<Partial<Record<Method, readonly [id: string, summary: s
 
 function operationOf(route: Route, limits: HttpLimits): OperationJson {
   const { method, spec, path } = route;
-  // At the root, OPTIONS is not a variant of GET.
+  // `OPTIONS /` is a separate operation rather than a variant of GET, so it gets no suffix.
   const [suffix = '', variant = ''] =
     path === '/' && method === 'OPTIONS' ? [] : (VARIANTS[method] ?? []);
   return {
@@ -245,7 +245,7 @@ function verbOf(method: Method, { body, endless }: Example): readonly string[] {
   return method === 'POST' && body !== undefined ? [] : [`-X ${method}`];
 }
 
-/** The path and the query of the example. */
+/** Builds the URL path and query string of a route's example request. */
 export function exampleTarget(path: string, { query = '', rest = '' }: Example): string {
   return path.replace(/\{\w+\}/, rest) + query;
 }
@@ -255,7 +255,7 @@ const REDIRECT: ResponseSpec = {
   headers: ['Location', 'Preference-Applied', 'Vary'],
 };
 
-/** What a problem with this status means, and the headers that it always has. */
+/** The description and the required response headers of each HTTP error status. */
 const STATUSES: Readonly<
   Record<number, readonly [description: string, ...headers: ResponseHeader[]]>
 > = {

@@ -1,7 +1,7 @@
 /** The parts of an OpenAPI document that `/docs` shows. */
 export type Json = Readonly<Record<string, unknown>>;
 
-/** A reference to a component. */
+/** An OpenAPI `$ref` object, which points to a shared definition under `components`. */
 export type RefJson = Readonly<Record<'$ref', string>>;
 
 export interface HeaderJson {

@@ -18,8 +18,8 @@ interface BodyLimit {
 }
 
 /**
- * Calls `done` once, with the whole body; not at all if the request was refused or its client is
- * gone.
+ * Reads the whole request body and passes it to `done`. Never calls `done` if the request is
+ * refused or the client disconnects.
  */
 export function readBody(
   exchange: HttpExchange,
@@ -57,7 +57,7 @@ function readPieces(
   let bytes = 0;
   const pieces: Buffer[] = [];
   const refuse = (problem: Problem): void => {
-    // Free the chunks now: the request lingers, but they stop counting against `heldBodyBytes`.
+    // Free the buffered chunks now: the request may outlive their `heldBodyBytes` reservation.
     pieces.length = 0;
     exchange.endReading();
     exchange.refuse(problem);
@@ -134,7 +134,7 @@ type JsonBounds = BodyLimit & { readonly fields: number };
 
 /**
  * Reads a JSON body, validates it, and passes the result to `done`, unless the request is refused.
- * `done` may validate further, and throw a problem.
+ * `done` may validate further, and throw a `Problem`.
  */
 export function readJson<Schema extends z.ZodType>(
   exchange: HttpExchange,
@@ -187,8 +187,8 @@ type Issue = z.core.$ZodIssue;
 const GENERIC = /^(?:Invalid|Too|Unrecognized)/;
 
 /**
- * Describes the first issue that a schema found: which field is wrong, what it must be, and what
- * it is. Messages of our own follow the name of the field.
+ * Formats a zod validation issue as an error message with the field, the expected value and the
+ * actual value. Custom messages are appended to the field's name.
  */
 export function describeIssue(issue: Issue): string {
   const place = fieldPathOf(issue.path);
@@ -225,7 +225,7 @@ const TYPES: Readonly<Record<string, string>> = {
   string: 'a string',
 };
 
-/** `['then', 2, 'key']` becomes `then[2].key`. */
+/** Formats a field path for an error message: `['then', 2, 'key']` becomes `then[2].key`. */
 function fieldPathOf(path: readonly PropertyKey[]): string {
   let place = '';
   for (const step of path) {

@@ -12,8 +12,8 @@ import { notSupported, SAFE_METHODS } from './headers.ts';
 const TAG = /[ \t]*(?:(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"[ \t]*)?(?:,|$)/y;
 
 /**
- * `weakMatches` selects the weak comparison, which `If-None-Match` uses. In the strong one, a weak
- * tag never matches.
+ * Parses a list of ETags into revisions. Weak tags (`W/"1"`) are skipped unless `weakMatches` is
+ * set, as it is for `If-None-Match`.
  */
 function parseTags(header: string, weakMatches: boolean, maxTags: number): Revisions {
   const text = header.trim();

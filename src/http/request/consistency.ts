@@ -1,4 +1,4 @@
-/** How consistent a read is: `?consistency=`, `Min-Revision` and `Max-Staleness`. */
+/** Parses and enforces read consistency: `?consistency=`, `Min-Revision` and `Max-Staleness`. */
 import type { Granted, NotDoneReason, ReadOptions } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
@@ -68,8 +68,8 @@ export function optionsAt(
 }
 
 /**
- * Calls `granted` while the store is at the revision of the grant; not at all if the read is
- * refused.
+ * Waits until a read can be served with the requested consistency, then calls `granted` while the
+ * store is at the granted revision. If the read is refused, sends an error response instead.
  */
 export function readWith(
   exchange: HttpExchange,
@@ -99,8 +99,8 @@ function refusedRead(
 }
 
 /**
- * The headers that say how consistent the read was. Without a lease, a `lease` read is
- * linearizable, and says so.
+ * Builds the response headers that report a read's actual consistency. A `lease` read falls back to
+ * `linearizable` if there is no leader lease, and is reported as such.
  */
 export function consistencyHeaders({
   consistency,

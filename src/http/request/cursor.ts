@@ -16,7 +16,7 @@ export interface Cursor {
 const DIGEST_CHARS = 16;
 const CURSOR = /^(\d{1,16})\.([0-9a-f]{16})\.([\s\S]*)$/;
 
-/** `parts` is everything about a request that must stay the same from page to page. */
+/** Hashes the request parameters that must stay the same across all pages of a list. */
 export function digestOf(parts: readonly (string | number | boolean | undefined)[]): string {
   const text = JSON.stringify(parts.map((part) => part ?? null));
   return createHash('sha256').update(text).digest('hex').slice(0, DIGEST_CHARS);
@@ -28,8 +28,8 @@ export function formatCursor(cursor: Cursor, digest: string): string {
 }
 
 /**
- * `clusterId` is part of the digest. While this replica does not know its cluster, it cannot check
- * the cursor; that is not the client's fault.
+ * Parses a pagination cursor and checks its digest, which covers `clusterId`. A replica that does
+ * not know its cluster id yet reports that it is not ready, rather than that the cursor is invalid.
  */
 export function parseCursor(
   text: string | undefined,

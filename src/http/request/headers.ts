@@ -106,8 +106,8 @@ export function scanHeaders(
 }
 
 /**
- * A web page can make a browser send simple requests to another site without asking it (CSRF), so a
- * write from a page of another site is refused. Clients other than browsers send neither header.
+ * CSRF protection: refuses cross-site writes, which a browser may send without a CORS preflight. It
+ * relies on `Sec-Fetch-Site` and `Origin`, which only browsers send.
  */
 function refuseCrossSite({ fetchSite, host, origin }: RequestHeaders): void {
   if (fetchSite !== undefined) {
@@ -158,7 +158,7 @@ function takeContentLength(headers: RequestHeaders, value: string): void {
   headers.contentLength = Number(value);
 }
 
-/** A proxy in front of the server may interpret anything but a single `chunked` differently. */
+/** Accepts only a single `Transfer-Encoding: chunked`. Proxies may disagree on any other form. */
 function takeTransferEncoding(headers: RequestHeaders, value: string): void {
   if (headers.chunked || value.toLowerCase() !== 'chunked') {
     throw new Problem(

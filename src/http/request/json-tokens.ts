@@ -1,4 +1,4 @@
-/** Reads JSON token by token and in short steps, and says exactly what is wrong with it. */
+/** An incremental JSON parser that yields periodically and reports precise syntax errors. */
 import type { Steps } from '../../api/turns.ts';
 import { quoteName } from './quoting.ts';
 
@@ -7,12 +7,15 @@ export interface JsonLimits {
   readonly jsonMembers: number;
 }
 
-/** Limit on distinct field names, as JSON.parse is slow on new ones. No request needs more. */
+/**
+ * Maximum distinct field names in a JSON body. Each new name slows JSON.parse down, and no valid
+ * request needs more.
+ */
 export const MAX_DIFFERENT_NAMES = 1000;
 
 /** Number of characters to parse between yields. */
 const STEP_CHARS = 16_384;
-/** A field or an element costs about as much as this many characters. */
+/** The cost of parsing one object field or array element, measured in characters of input. */
 const CHARS_OF_MEMBER = 32;
 /** Number of characters to scan between yields while looking for the end of a string. */
 export const SCANNED_CHARS = 16 * STEP_CHARS;
@@ -29,7 +32,7 @@ const NUMBER_CHARS = 24;
 
 export class MalformedJson extends Error {}
 
-/** Returns what JSON.parse does, or throws a `MalformedJson`. */
+/** Parses JSON incrementally, with the same result as JSON.parse. Throws `MalformedJson`. */
 export function readJsonTokens(text: string, limits: JsonLimits): Steps<unknown> {
   return new JsonReader(text, limits).read();
 }

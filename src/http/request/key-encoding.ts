@@ -51,7 +51,7 @@ export function jsonOfUtf8(bytes: string): string {
   return JSON.stringify(Buffer.from(bytes, 'latin1').toString('utf8'));
 }
 
-/** The key as a field: `"key":...` or, if it is not UTF-8, `"key64":...`. */
+/** Serializes a key as the JSON field `"key"`, or as `"key64"` (base64url) if it is not UTF-8. */
 export function jsonKeyField(key: string): string {
   if (PLAIN.test(key)) return `"key":"${key}"`;
   if (isUtf8Bytes(key)) return `"key":${jsonOfUtf8(key)}`;

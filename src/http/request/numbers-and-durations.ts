@@ -25,7 +25,7 @@ export function parseDuration(text: string): number | undefined {
 
 const WHOLE = /^(0|[1-9]\d{0,15})$/;
 
-/** A whole number from 0 to 2^53 - 1 in decimal digits; `undefined` for anything else. */
+/** Parses a decimal integer from 0 to 2^53 - 1. Returns `undefined` for anything else. */
 export function parseWhole(text: string): number | undefined {
   if (!WHOLE.test(text)) return undefined;
   const value = Number(text);
@@ -39,7 +39,7 @@ export function formatDuration(ms: number): string {
 
 const INTEGER = /^-?(?:0|[1-9]\d{0,15})$/;
 
-/** A whole number from -(2^53 - 1) to 2^53 - 1; `undefined` for anything else. */
+/** Parses a signed decimal safe integer. Returns `undefined` for anything else. */
 export function parseInteger(text: string): number | undefined {
   if (!INTEGER.test(text)) return undefined;
   const value = Number(text);

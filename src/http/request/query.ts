@@ -116,7 +116,7 @@ export class Query<Name extends string = string> {
     throw invalid(name, `must be true or false, or have no value, not ${quoteBytes(text)}`);
   }
 
-  /** The selected values of a parameter that takes several. */
+  /** Parses a comma-separated query parameter, and checks each value against the allowed ones. */
   choices(name: Name): readonly string[] | undefined {
     const chosen = this.#values.get(name)?.split(',');
     const parameter = this.#table[name];
@@ -149,7 +149,7 @@ export class Query<Name extends string = string> {
     return [min, typeof max === 'number' ? max : this.#limits[max]];
   }
 
-  /** The deadline of the request. `timeout` can only lower it. */
+  /** The request's timeout in ms: the `?timeout=` parameter, capped at the default `requestMs`. */
   deadlineMs(): number {
     const { requestMs } = this.#limits;
     const text = this.#values.get('timeout');

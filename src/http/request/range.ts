@@ -56,7 +56,7 @@ export function hasEnds({ end, start }: Bounds): boolean {
   return start !== undefined || end !== undefined;
 }
 
-/** The keys that are within all of the bounds. */
+/** The key range that is the intersection of the request's `prefix`, `start` and `end`. */
 export function rangeWithin({ end, prefix = '', start = '' }: Bounds): KeyRange {
   const last = prefixEnd(prefix);
   return {

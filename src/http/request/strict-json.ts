@@ -1,11 +1,10 @@
 /**
- * A strict JSON parser for request bodies. Unlike JSON.parse, it refuses repeated fields, half
- * surrogate pairs, whole numbers that are too large to be exact, and text that is too deep or has
- * too many fields.
+ * A strict JSON parser for request bodies. Unlike JSON.parse, it rejects duplicate fields, lone
+ * surrogates, integers too large to be exact, and input that is too deep or has too many fields.
  *
- * JSON.parse makes the value, several times as fast as code of our own could. What it does not
- * check is checked by counting. If the counts do not rule out that something is wrong, or JSON.parse
- * would take too long, `readJsonTokens` reads the text instead.
+ * The fast path uses JSON.parse, which is several times faster than our own parser, and makes the
+ * extra checks by counting fields. If the counts are inconclusive, or JSON.parse would block for
+ * too long, it falls back to `readJsonTokens`.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Steps } from '../../api/turns.ts';
@@ -27,7 +26,7 @@ const MAX_ESCAPES = 250_000;
 /** Matches an escaped surrogate, the only way that valid UTF-8 input can produce a lone one. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
 
-/** Returns what JSON.parse does, or throws a problem. `__proto__` is a field like any other. */
+/** Parses a JSON request body, or throws a `Problem`. Treats `__proto__` as an ordinary field. */
 export function parseJson(bytes: Uint8Array, limits: JsonLimits): unknown {
   return runToEnd(parseJsonInSteps(bytes, limits));
 }
@@ -74,7 +73,7 @@ const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 /** Maximum characters outside strings to give JSON.parse, which stalls on a million digits. */
 const MAX_COUNTED_CHARS = 100_000;
-/** Characters to count between yields. Each may open a string, whose end must then be found. */
+/** Characters to scan between yields when counting JSON fields. Each may start a long string. */
 const COUNTED_IN_STEP = 16_384;
 
 /**
@@ -116,7 +115,7 @@ function* countNames(
   return names;
 }
 
-/** The number of fields in all objects. `NaN` if a number is not exact. */
+/** Counts the object fields in parsed JSON, recursively. Returns `NaN` if a number is inexact. */
 function countFields(value: unknown): number {
   if (typeof value === 'number') return isExact(value) ? 0 : Number.NaN;
   if (typeof value !== 'object' || value === null) return 0;

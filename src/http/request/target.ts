@@ -1,4 +1,4 @@
-/** The URL of a request, in parts that are not decoded yet. */
+/** Splits a request's URL into path and query string, both still percent-encoded. */
 import { parseKey64, percentDecode } from './key-encoding.ts';
 
 export interface Url {
@@ -13,7 +13,7 @@ export interface Url {
 export interface Target extends Omit<Url, 'path'> {
   /** The variable part of the path: a key, a name, a slot or an id. Empty if there is none. */
   readonly rest: string;
-  /** Whether `rest` is a key in base64url, from `?key64=`. It is not in `query` then. */
+  /** Whether `rest` is a base64url key taken from `?key64=`, which is then removed from `query`. */
   readonly isKey64: boolean;
 }
 

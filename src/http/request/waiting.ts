@@ -8,8 +8,8 @@ import { notDone } from '../response/outcome.ts';
 export interface Wait<Found> {
   readonly waitMs: number;
   /**
-   * Starts waiting, and returns a function that stops it. Calls `found` at most once, perhaps
-   * immediately.
+   * Subscribes to the awaited event, and returns a function that cancels the subscription. Calls
+   * `found` at most once, possibly synchronously.
    */
   begin(found: (what: Found) => void): () => void;
   /** Called with the result, or with `undefined` on timeout, shutdown or too many waiters. */
@@ -24,7 +24,7 @@ export interface Wait<Found> {
  */
 const MARGIN_MS = 10_000;
 
-/** Calls `wait.done` once, unless the client is gone. */
+/** Holds a request until an event or a timeout, then calls `wait.done` unless the client left. */
 export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void {
   const { context, request, response } = exchange;
   if (context.isClosing) return wait.done(undefined);
@@ -34,7 +34,7 @@ export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void 
   }
   const { socket } = request;
   if (response.destroyed || socket.readableEnded || exchange.caller.hasLostAccess()) {
-    // The client left before the wait could start, or may not wait any more.
+    // The client disconnected or lost access before the wait could start.
     wait.abandoned?.();
     return exchange.refuse(notDone('closing'));
   }
@@ -65,7 +65,7 @@ export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void 
   exchange.leaveOutOfTraffic();
   context.waits.add(ending);
   response.once('close', abandon);
-  // A client that closes its side while it waits is gone.
+  // Treat a half-close from a waiting client as a disconnect.
   socket.once('end', abandon);
   socket.setTimeout(wait.waitMs + MARGIN_MS);
   stop = wait.begin(settle);
@@ -74,12 +74,15 @@ export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void 
 
 interface ChangeWait {
   readonly key: Key;
-  /** Only changes at higher revisions count. */
+  /** The long poll waits for a change after this revision. */
   readonly after: number;
   readonly waitMs: number;
 }
 
-/** Long-polls a key. Calls `done` once unless the client left; immediately if too many wait. */
+/**
+ * Long-polls a key, then calls `done`, unless the client has disconnected. Skips the wait if too
+ * many requests are already waiting.
+ */
 export function waitForChange(
   exchange: HttpExchange,
   { after, key, waitMs }: ChangeWait,
@@ -91,7 +94,7 @@ export function waitForChange(
     begin: (found) => {
       const watched = { type: 'key', key } as const;
       const watch = replica.watch({ watched, after, withBefore: false });
-      // If the history is no longer kept, the key may have changed.
+      // Report a change even if the watch's history was compacted, since one may have been missed.
       watch.pull(() => found(true));
       return () => watch.close();
     },

@@ -1,8 +1,9 @@
 /**
- * Sends the write of a client to the replica. With an `Idempotency-Key`, the write takes effect
- * once, however often and to whichever replica it is sent: a repetition gets the stored first
- * response, with `Idempotency-Replayed: true`. Two requests count as the same if everything but
- * `timeout` and `trace` is equal.
+ * Submits a client's write to the replica.
+ *
+ * With an `Idempotency-Key`, the write takes effect once, even if it is retried on other replicas.
+ * A retry gets the stored first response, with `Idempotency-Replayed: true`. Two requests count as
+ * the same if they differ only in `timeout` and `trace`.
  */
 import { createHash } from 'node:crypto';
 import { mayPropose } from '../../api/caller.ts';
@@ -19,7 +20,7 @@ import { type Done, replyOf } from '../response/outcome.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
 import { prefersLeader } from './prefer-header.ts';
 
-/** Options of any write. */
+/** Options common to all write requests. */
 export interface WriteOptions {
   readonly deadlineMs: number;
   /** Whether the response should include a trace of the write. */
@@ -33,8 +34,8 @@ export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): 
 }
 
 /**
- * Calls `done` with the result, and with the idempotency key under which it is stored; not at all
- * if the write was refused or its outcome is unknown.
+ * Submits a write, and calls `done` with its result and idempotency key. If the write is refused or
+ * its outcome is unknown, sends an error response instead.
  */
 export function write(
   exchange: HttpExchange,
@@ -95,11 +96,11 @@ export function write(
 }
 
 /**
- * Each token has idempotency keys of its own. Otherwise it could get the response to another token, or
- * learn from a 422 that another token has used the key.
+ * Scopes an idempotency key to the caller's token. Otherwise a caller could get another token's
+ * response, or learn from a 422 that another token has used the key.
  *
- * This does not depend on whether access control is on, which a client may see differently with each
- * attempt. The admin token has no keys of its own, because some replicas may not know it.
+ * Keys are scoped even with access control off, since that setting may differ between retries. The
+ * admin token's keys are not scoped, because some replicas may not recognize that token.
  */
 function keyOfOwner(key: string, token = ADMIN): string {
   if (token === ADMIN) return key;
@@ -128,9 +129,9 @@ function withoutIgnoredParameters(origin: string): string {
 }
 
 /**
- * The key and a hash that identifies the request. There can be two forms, since version 0.1.0
- * includes `timeout` and `trace` in the hash. Until the level is raised, an attempt may reach a
- * replica of that version, so the response may be stored in either form.
+ * Pairs the idempotency key with each possible hash of the request. There can be two, because
+ * version 0.1.0 includes `timeout` and `trace` in the hash. Until the cluster level is raised, an
+ * attempt may reach a 0.1.0 replica, so the response may be stored with either hash.
  */
 function idempotencyKeysOf(
   exchange: HttpExchange,

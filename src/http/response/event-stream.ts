@@ -81,7 +81,7 @@ export class EventStream {
     request.socket.setTimeout(STALLED_HEARTBEATS * watchHeartbeatMs);
     request.socket.once('timeout', () => context.onLimit('watchHeartbeatMs', 'client'));
     response.flushHeaders();
-    // The client will connect again, to another replica or to this one after its restart.
+    // On shutdown, close the stream. The client will reconnect, here or to another replica.
     if (context.isClosing) return this.end();
     const beginning = this.#source.begin?.(format) ?? '';
     if (beginning !== '') response.write(beginning);
@@ -113,7 +113,7 @@ export class EventStream {
     this.#exchange.response.end();
   }
 
-  /** Disconnects the client, because the stream cannot continue, perhaps due to a limit. */
+  /** Aborts the stream by disconnecting the client. `limit` names the exceeded limit, if any. */
   cut(limit?: 'untakenEvents'): void {
     if (limit !== undefined) this.#exchange.context.onLimit(limit, 'client');
     this.#exchange.response.destroy();

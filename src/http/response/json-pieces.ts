@@ -17,7 +17,10 @@ export function* withCommas<One>(
   }
 }
 
-/** Encodes `texts` into `pieces`, one chunk per step. Returns the tail, which is never empty. */
+/**
+ * Encodes the strings in `texts` as UTF-8 chunks, appends them to `pieces`, and yields after each.
+ * Returns the last chunk as a string, which is never empty.
+ */
 export function* encodePieces(texts: Texts, pieces: Uint8Array[]): Steps<string> {
   const open: Iterator<Texts, unknown>[] = [[texts].values()];
   let text = '';

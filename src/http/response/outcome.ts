@@ -1,4 +1,4 @@
-/** Turns the outcome of a read or a write into a response or a problem. */
+/** Maps the outcome of a read or a write to an HTTP response or a `Problem`. */
 import { Problem, type ProblemCode, tooLarge } from '../problem.ts';
 import type { NotDoneReason, UnknownReason, WriteOutcome } from '../../replica/outcomes.ts';
 import type {
@@ -115,7 +115,7 @@ export type Done =
   | AccessDone
   | RevisionDone;
 
-/** The response to a write, or the problem, and the revision that it refers to. */
+/** A write's result or error, with the store revision that it refers to. */
 type WriteReply = Reply & { readonly replay?: Replay };
 
 type Reply =
@@ -268,7 +268,7 @@ const TOKEN_PROBLEMS = {
 
 const MS_PER_S = 1000;
 
-/** `action` is the index of the action of a transaction that uses the lease. */
+/** The error for a missing lease. In a transaction, `action` is the failed action's index. */
 export function leaseGone(action?: number, headers: readonly string[] = []): Problem {
   const detail = 'there is no such lease: it has expired, was revoked, or never existed';
   const extra = action === undefined ? {} : { extra: { action } };
@@ -279,14 +279,14 @@ export function lockFree(headers: readonly string[]): Problem {
   return new Problem('lock_free', 'no client holds this lock', { headers });
 }
 
-/** `freeInMs` is how long the lock stays held unless it is renewed; 0 if that is not known. */
+/** The error for a held lock. `freeInMs` is the holder's remaining TTL, or 0 if unknown. */
 export function lockBusy(freeInMs: number): Problem {
   const seconds = Math.max(1, Math.ceil(freeInMs / MS_PER_S));
   const headers = ['Retry-After', `${seconds}`];
   return new Problem('lock_held', 'another client holds this lock', { headers });
 }
 
-/** `current` is the fence of the current holder, if there is one. */
+/** The error for a stale fencing token. `current` is the lock holder's token, if it is held. */
 function staleFence(current: number | undefined): Problem {
   if (current === undefined)
     return new Problem('stale_fence', 'this fence is not current: no client holds the lock');
@@ -332,7 +332,7 @@ export function keyNotFound(headers: readonly string[] = []): Problem {
   return new Problem('key_not_found', 'there is no such key', { headers });
 }
 
-/** `current` is the revision of the key, if it exists. */
+/** The error for a failed precondition. `current` is the key's revision, if the key exists. */
 export function conditionFailed(
   current: number | undefined,
   headers: readonly string[] = [],

@@ -21,7 +21,10 @@ export function whenRoom(
   });
 }
 
-/** Reserves memory for a page read outside a range scan. `read` calls `ended` once it is read. */
+/**
+ * Reserves memory for one page of results, then calls `read`, which must call `ended` when it has
+ * finished. Meant for reads that do not go through a range scan.
+ */
 export function readPageWhenRoom(
   exchange: HttpExchange,
   deadlineMs: number,

@@ -1,6 +1,6 @@
 /**
- * `GET /v1/events`: what happens in this replica from now on, as server-sent events or as lines of
- * JSON. Past events are not kept, and clients that read too slowly are disconnected.
+ * `GET /v1/events`: streams this replica's live events, as server-sent events or NDJSON. Past
+ * events are not kept, and clients that read too slowly are disconnected.
  */
 import type { EventReader } from '../../host/event-feed.ts';
 import type { TimedEvent } from '../../host/replica-events.ts';
@@ -66,7 +66,7 @@ class ReplicaEvents implements StreamSource {
   readonly #reader: EventReader;
   readonly #kinds: ReadonlySet<string> | undefined;
 
-  /** `kinds` selects events; `undefined` selects all. */
+  /** `kinds` lists the event types to stream; `undefined` streams all of them. */
   constructor(reader: EventReader, kinds: readonly string[] | undefined) {
     this.#reader = reader;
     this.#kinds = kinds === undefined ? undefined : new Set(kinds);

@@ -1,4 +1,4 @@
-/** The log level of this replica, which can change while it runs. */
+/** Routes that read and change this replica's log level at run time. */
 import type { FastifyInstance } from 'fastify';
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';

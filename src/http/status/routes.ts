@@ -186,7 +186,7 @@ const TRAFFIC = {
   example: {},
 } as const satisfies RouteSpec;
 
-/** The response itself shows that the process runs and that its event loop is not blocked. */
+/** The liveness probe. Any response proves that the process is up and its event loop is running. */
 function serveLivez(exchange: HttpExchange): void {
   withVerbose(exchange, (verbose) =>
     respondToProbe(exchange, verbose, '{"live":true,"reasons":[]}', 'live\n'),

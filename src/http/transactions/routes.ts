@@ -1,4 +1,4 @@
-/** `POST /v1/txn`: guards, and the actions to do if they hold or if they do not. */
+/** `POST /v1/txn`: evaluates a transaction's guards, then runs the matching branch of actions. */
 import type { FastifyInstance } from 'fastify';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
@@ -151,7 +151,7 @@ function jsonResult(action: Action | undefined, result: ActionResult, moment: Mo
   }
 }
 
-/** `prev` of a single key is an item or null, as in the response to `DELETE /v1/kv/{key}`. */
+/** Serializes a delete's `prev` field: an item or null for a single key, an array for a range. */
 function jsonDeletedItems(
   action: Action | undefined,
   prev: readonly ListedItem[] | undefined,

@@ -1,4 +1,4 @@
-/** Finds two writes to the same key among the actions that a transaction may do together. */
+/** Detects duplicate writes to a key on any one execution path of a transaction. */
 import { isInRange, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
@@ -15,7 +15,7 @@ export class BranchWrites {
     this.#outer = outer;
   }
 
-  /** Returns false if an earlier action writes one of the keys. */
+  /** Records the keys that an action writes. Returns false if an earlier action writes one too. */
   add(action: Exclude<Action, Transaction>): boolean {
     switch (action.type) {
       case 'put':

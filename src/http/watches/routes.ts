@@ -55,7 +55,7 @@ const WATCH = {
     'of a revision has one. If the replica is not ready, the watch waits for it, unless you ' +
     'set `timeout`, `Min-Revision` or `Max-Staleness`.',
   access: 'readKeys',
-  // A browser that gets a 503 for a watch does not try again. Watches have a limit of their own.
+  // Browsers never retry a watch after a 503, so skip load shedding. Watches have their own limit.
   isServedUnderOverload: true,
   query: {
     ...RANGE_PARAMETERS,
@@ -138,7 +138,7 @@ function beginWatch(exchange: HttpExchange, watch: WatchRequest, grant: Granted)
   streamWatch(exchange, { watched, after: since, withBefore: prev }, { format, headers });
 }
 
-/** A compaction keeps the changes at its revision, so a watch can begin with them. */
+/** The lowest valid `since` for a watch. Changes at the compaction revision are still available. */
 function lowestSince({ compactedRevision, oldestRevision }: StoreReader): number {
   return oldestRevision > compactedRevision ? oldestRevision : Math.max(0, compactedRevision - 1);
 }
@@ -148,7 +148,8 @@ function beginOnceReady(exchange: HttpExchange, watch: WatchRequest, after: numb
   const { format, options, prev, watched } = watch;
   const headers = consistencyHeaders(unreadConsistency(options));
   const linearizable = { consistency: 'linearizable', deadlineMs: options.deadlineMs } as const;
-  // If `after` comes from another cluster, a local read would wait for ever. The leader can tell.
+  // Fall back to a linearizable read: if the revision `after` is from another cluster, a local read
+  // would wait for it forever.
   const reads = [optionsAt(options, after), linearizable] as const;
   streamWatchOnceReady(exchange, { watched, after, withBefore: prev }, reads, { format, headers });
 }
@@ -165,9 +166,9 @@ function refusesAnotherWatch(exchange: HttpExchange): boolean {
 }
 
 /**
- * Waits until the replica knows the current revision, which the headers of the response contain. If
- * that takes too long, a browser gets a stream that ends at once, and connects again. Waiting
- * longer could make a proxy respond with a 504.
+ * Delays a watch until the replica knows the current revision, which the response headers need. On
+ * timeout, a browser gets a stream that closes immediately, so that it reconnects. Waiting longer
+ * could make a proxy respond with a 504.
  */
 function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
   const { context } = exchange;

@@ -13,10 +13,10 @@ export type Change = Extract<WatchResult, { type: 'changes' }>['changes'][number
 interface TextOptions {
   readonly format: StreamFormat;
   readonly withPrev: boolean;
-  /** The part of the changes to send: `from` is inclusive, `to` is exclusive. */
+  /** The index range of the changes to serialize: `from` is inclusive, `to` is exclusive. */
   readonly from: number;
   readonly to: number;
-  /** Whether the last revision continues after these changes. */
+  /** Whether more changes of this batch's last revision follow in a later batch. */
   readonly isPartial?: boolean;
 }
 
@@ -40,12 +40,12 @@ export class WatchEventTexts {
     this.#ttl = ttl;
   }
 
-  /** Whether some watch has begun to send these changes. */
+  /** Whether this batch of changes is in the cache, because a watch has started sending it. */
   has(changes: readonly Change[]): boolean {
     return this.#bytes.has(changes);
   }
 
-  /** Only the last event of a revision has an id. */
+  /** Serializes a batch of changes as watch events. Only a revision's last event gets an id. */
   bytes(changes: readonly Change[], options: TextOptions): Buffer {
     const texts = this.#bytes.get(changes) ?? new Map<string, Buffer>();
     this.#bytes.set(changes, texts);

@@ -73,7 +73,8 @@ class ChangesOnceReady implements StreamSource {
     this.#stopAsking = readWhenReady(replica, this.#reads, (grant) => {
       if (grant === undefined) stream.end();
       else if (this.#options.after > grant.revision) {
-        // The revision is from another cluster, or from before a restore.
+        // The start revision is ahead of the store: it is from another cluster or predates a
+        // restore.
         stream.finish(resetText(stream.format, grant.revision, replica.store.oldestRevision));
       } else {
         this.#changes = new WatchedChanges(this.#exchange, this.#options);
@@ -113,10 +114,7 @@ function resumePointText(format: StreamFormat, revision: number): string {
   return format === 'events' ? `id: ${revision}\n\n` : '';
 }
 
-/**
- * How many changes and bytes are turned into text without a pause, so that the event loop is not
- * blocked.
- */
+/** Maximum changes and bytes to serialize at a time, so as not to block the event loop. */
 const PIECE_CHANGES = 1_000;
 const PIECE_BYTES = 256 * 1024;
 
@@ -139,7 +137,7 @@ class WatchedChanges implements StreamSource, Resumable {
   #sentUpTo: number;
   /** The changes that are being sent, piece by piece: one revision can change 100,000 keys. */
   #sending: { readonly changes: readonly Change[]; sent: number } | undefined;
-  /** Whether the last changes were only a piece of their revision. */
+  /** Whether the most recent batch of changes stopped partway through a revision. */
   #isPartial = false;
 
   constructor(exchange: HttpExchange, options: WatchOptions) {
@@ -154,7 +152,10 @@ class WatchedChanges implements StreamSource, Resumable {
     return this.#sentUpTo;
   }
 
-  /** Sends a bookmark early: the resume point may be compacted before the next heartbeat. */
+  /**
+   * Sends a bookmark (progress event) now, because the revision that the client would resume from
+   * may be compacted before the next heartbeat.
+   */
   renewResumePoint(): void {
     if (this.#sending === undefined && this.#watch.upTo > this.#sentUpTo) this.#stream?.beat();
   }
@@ -199,14 +200,14 @@ class WatchedChanges implements StreamSource, Resumable {
       // Keep the original array if nothing was filtered out, so that its cached JSON is shared.
       if (readable.length < changes.length) this.#sending = { changes: readable, sent: 0 };
       if (readable.length > 0) return this.#sendNext(stream);
-      // A bookmark will tell the client how far the watch is.
+      // The caller may read none of these changes. The next bookmark event reports the progress.
       this.#sending = undefined;
       this.#release();
       if (!stream.isOver) this.pull(stream);
     });
   }
 
-  /** Drops the changes, waits for memory, and then reads them again. */
+  /** Discards a batch of changes, and reads it again once the memory budget has room for it. */
   #readAgain(bytes: number, after: number, stream: EventStream): void {
     const { context, response } = this.#exchange;
     this.#watch.close();
@@ -241,7 +242,10 @@ class WatchedChanges implements StreamSource, Resumable {
     return resumePointText(format, this.#sentUpTo);
   }
 
-  /** The heartbeat's bookmark. Server-sent events get one only if the revision has advanced. */
+  /**
+   * Returns the bookmark (progress event) to send as a heartbeat. For server-sent events, it is
+   * omitted unless the revision has advanced.
+   */
   beat(format: StreamFormat): string {
     // While a revision is only partly sent, a bookmark must not include it.
     const upTo = this.#sending === undefined ? this.#watch.upTo : this.#sentUpTo;

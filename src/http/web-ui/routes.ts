@@ -88,7 +88,7 @@ const FILE = {
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; frame-src 'self'; " +
   "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-/** The frame in which the labs run a reader's code. It has an origin of its own, and no network. */
+/** Matches the iframe page that runs user code in the course's labs: own origin, no network. */
 const SANDBOX = /^sandbox-[\w-]+\.html$/;
 const SANDBOX_POLICY =
   "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline' 'unsafe-eval'; " +

@@ -36,7 +36,10 @@ export function isForbidden(access: AccessState, command: Command): boolean {
   return !isCurrent || !mayDo(token.rules, command);
 }
 
-/** The sender's rules, if they allow only some leases (foreign-leases.ts). */
+/**
+ * The sender's access rules, if it may only use leases whose keys it can write (foreign-leases.ts).
+ * Otherwise `undefined`.
+ */
 export function rulesForLeases(access: AccessState, { by }: Command): Rules | undefined {
   if (by?.name.startsWith(USER_MARK) !== true) return undefined;
   const rules = holderOf(access, by.name)?.rules;

@@ -1,6 +1,6 @@
 /**
- * The bytes of operations on access control within a command (command-codec.ts), of a command's
- * sender, and of the rules in the record of a token (access-records.ts):
+ * Binary encoding of access control operations and senders in a command (command-codec.ts), and of
+ * the rules in a token's record (access-records.ts):
  *
  *   operation: type (1 byte)  the fields of that type, in the order in which they are declared
  *   sender: name  revision, or 0 for the admin
@@ -23,7 +23,7 @@ import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import { readUsersChange, writeUsersChange } from './users-codec.ts';
 import { MAX_USER_NAME_BYTES, USER_MARK } from './users.ts';
 
-/** The index is the type code in the log, so add new types at the end. */
+/** Access control operation types. Append only: the array index is the type code in the log. */
 const TYPES = [
   'accessBegin',
   'accessSwitch',
@@ -36,7 +36,7 @@ const TYPES = [
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
-/** Access results without extra fields. The index is the code on disk, so only append. */
+/** Access control result types with no payload. Append only: the order sets the on-disk codes. */
 export const ACCESS_ANSWERS = [
   'accessChanged',
   'tokenExists',

@@ -2,15 +2,14 @@
  * Operations on access control. They are ordered in the log like every other operation, so that all
  * replicas know the same tokens. They need cluster level 2.
  *
- * Access control has three states: never decided, on, and off.
+ * Access control has three states: unset, on, and off.
  *
- * - `accessBegin`: a leader whose configuration has an admin token turns it on, but only if nothing
- *   was ever decided.
- * - `accessSwitch`: an admin turns it on or off. That holds until an admin decides otherwise, also
- *   after a restart and under another leader. If a leader with an admin token turned it on again by
- *   itself, clients without tokens would fail at the next election.
+ * - `accessBegin`: a leader configured with an admin token turns it on, but only if it is unset.
+ * - `accessSwitch`: an admin turns it on or off. The choice survives restarts and leader changes.
+ *   If a new leader turned it back on automatically, clients without tokens would start failing
+ *   after an election.
  *
- * While it is off, tokens stay as they are.
+ * Tokens are retained while access control is off.
  */
 import type { Rules } from './rules.ts';
 import type { UsersChange } from './users.ts';

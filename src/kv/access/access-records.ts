@@ -37,7 +37,7 @@ interface AccessRecord {
   readonly names: readonly string[];
 }
 
-/** The new values of records; `undefined` deletes one. */
+/** Updates to access control records, as key-value pairs. An `undefined` value is a delete. */
 export type Values = readonly (readonly [Key, Uint8Array | undefined])[];
 
 type StoredToken = Omit<IssuedToken, 'name' | 'createdRevision'>;
@@ -65,14 +65,14 @@ export function readAccess(store: Pick<View, 'item'>): AccessState {
   const tokens = new Map<string, IssuedToken>();
   for (const name of names) {
     const item = store.item(tokenKey(name));
-    // The scrub will detect a record lost on disk. Until then, the token is invalid.
+    // Treat a token whose record was lost on disk as invalid. The disk scrub will detect the loss.
     if (item === undefined) continue;
     tokens.set(name, { ...decodeToken(item.value), name, createdRevision: item.createRevision });
   }
   return { isOn, tokens, ...readUsers(store) };
 }
 
-/** The state after the writes of an operation on access control. */
+/** Returns the in-memory access control state with an operation's writes applied. */
 export function* accessAfter(before: AccessState, writes: readonly Write[]): Pausable<AccessState> {
   let { isOn } = before;
   const tokens = new Map(before.tokens);

@@ -51,7 +51,7 @@ function* done(view: Items, values: Values, revision: number): Pausable<Applied>
   return { writes, answer: { type: 'accessChanged', revision: after } };
 }
 
-/** Returns why the operation is refused, or what it writes. */
+/** Returns the record updates for an access control operation, or the reason it is refused. */
 function change(
   view: Items,
   operation: Exclude<AccessOperation, { readonly type: 'usersChange' }>,
@@ -62,7 +62,8 @@ function change(
     return isOn === undefined ? [[ACCESS_KEY, encodeAccess({ isOn: true, names })]] : NOTHING;
   }
   if (operation.type === 'accessSwitch') {
-    // Treat undecided as off: anyone can send "off" then, and it must not block `accessBegin`.
+    // Turning access control off before it was ever set is a no-op. Anyone may send that request,
+    // so it must not prevent `accessBegin` from turning access control on.
     const isSame = (isOn ?? false) === operation.isOn;
     return isSame ? NOTHING : [[ACCESS_KEY, encodeAccess({ isOn: operation.isOn, names })]];
   }

@@ -33,7 +33,7 @@ import {
 type Outcome = Values | UsersRefusal;
 type OfUser = Extract<UsersChange, { readonly user: string }>;
 
-/** `next` is the revision that a write creates. */
+/** Computes the record updates for a user or role change. `next` is the new revision. */
 export function* changeUsers(view: View, change: UsersChange, next: number): Applying<Outcome> {
   const user = userKey('user' in change ? change.user : ROOT);
   yield* loaded(view, [

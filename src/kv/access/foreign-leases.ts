@@ -1,7 +1,7 @@
 /**
- * A user may renew a lease, end it or attach a key to it only if it may write all keys of that lease,
- * as in etcd. Otherwise any user could delete the keys of others. Only the store can tell, so this is
- * decided when the command is applied.
+ * As in etcd, a user may renew, revoke or attach a key to a lease only if they may write all of its
+ * keys. Otherwise any user could delete other users' keys. The check depends on the lease's current
+ * keys, so it runs when the command is applied.
  */
 import { type Applying, scanned, type View } from '../apply-context.ts';
 import { livingLease } from '../leases/lease-draft.ts';
@@ -37,7 +37,10 @@ function leasesIn(part: Operation | Action): readonly LeaseId[] {
     : [];
 }
 
-/** Whether the lease has an unwritable key. Skips writable ranges: one prefix takes two scans. */
+/**
+ * Whether the lease has a key that `rules` do not allow writing. It seeks past writable ranges, so
+ * any number of keys under one writable prefix takes at most two scans.
+ */
 function* hasForeignKey(view: View, rules: Rules, id: LeaseId): Applying<boolean> {
   let range = heldRange(id);
   for (;;) {

@@ -12,23 +12,23 @@ import { END_OF_KEYS } from '../system-records.ts';
 export type Right = 'read' | 'write';
 
 export type Rule =
-  /** Keys with this prefix. The empty prefix matches all keys. */
+  /** A rule for the keys with this prefix. The empty prefix matches all keys. */
   | { readonly allow: Right; readonly keys: Key }
   /** A rule on a key range. Only etcd users have range rules (users.ts). */
   | { readonly allow: Right; readonly range: KeyRange; readonly withoutRead?: true }
-  /** Locks whose name has this prefix. The empty prefix matches all locks. */
+  /** A rule for the locks whose names have this prefix. The empty prefix matches all locks. */
   | { readonly allow: Right; readonly locks: Key }
   /**
-   * All leases. Ending a lease deletes its keys, whatever the rules say about keys. Only users have
-   * `ownKeysOnly` (foreign-leases.ts).
+   * A rule for all leases. Revoking a lease deletes its keys, regardless of any key rules. Only
+   * etcd users have `ownKeysOnly` (foreign-leases.ts).
    */
   | { readonly allow: Right; readonly leases: true; readonly ownKeysOnly?: true }
   /**
-   * `read`: status, metrics, log, events, limits. `write`: members, leader, level, backups,
-   * compaction.
+   * A rule for cluster administration. `read` covers status, metrics, log, events and limits.
+   * `write` covers membership, leadership, the cluster level, backups and compaction.
    */
   | { readonly allow: Right; readonly cluster: true }
-  /** Tokens and their rules. `write` is enough to get every other right. */
+  /** A rule for managing tokens. A holder of `write` can grant itself every other right. */
   | { readonly allow: Right; readonly access: true };
 
 export type Rules = readonly Rule[];
@@ -76,12 +76,12 @@ export function endOfWritable(rules: Rules, key: Key): Key {
   return endOfSpanAt(spansOf(rules).write, key);
 }
 
-/** Whether the token may write every key with this prefix, also those that do not exist yet. */
+/** Whether the token may write every key with this prefix, including keys not yet created. */
 export function mayWritePrefix(rules: Rules, prefix: Key): boolean {
   return mayWriteRange(rules, rangeOfPrefix(prefix));
 }
 
-/** Whether the token may write every key of the range, also those that do not exist yet. */
+/** Whether the token may write every key in the range, including keys not yet created. */
 export function mayWriteRange(rules: Rules, range: KeyRange): boolean {
   return isCovered(spansOf(rules).write, range);
 }
@@ -91,7 +91,7 @@ export function mayReadRange(rules: Rules, range: KeyRange): 'all' | 'some' | 'n
   return readableParts(rules, range).length === 0 ? 'none' : 'some';
 }
 
-/** The parts of the range that the token may read, in order, with gaps between them. */
+/** The subranges of a key range that the token may read, sorted and disjoint. */
 export function readableParts(
   rules: Rules,
   { end = END_OF_KEYS, start }: KeyRange,
@@ -107,7 +107,7 @@ function isCovered(spans: Spans, { end = END_OF_KEYS, start }: KeyRange): boolea
   return start >= end || end <= endOfSpanAt(spans, start);
 }
 
-/** The end of the last span that starts at the key or before it; empty if there is none. */
+/** Finds the last allowed range starting at or before `key`. Returns its end, or '' if none. */
 function endOfSpanAt(spans: Spans, key: Key): Key {
   let [low, high] = [0, spans.length];
   while (low < high) {

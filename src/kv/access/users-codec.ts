@@ -1,6 +1,6 @@
 /**
- * The bytes of a change of users or roles within a command (access-codec.ts), and of the parts that
- * their records have too (user-records.ts):
+ * Binary encoding of user and role changes in a command (access-codec.ts). Stored records use the
+ * same encoding for passwords and permissions (user-records.ts):
  *
  *   change: type (1 byte)  the fields of that type, in the order in which they are declared
  *   password: 0, or 1  recipe  hash (32 bytes)
@@ -12,7 +12,7 @@ import { unreachable } from '../unreachable.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import { MAX_USER_NAME_BYTES, type Password, type Permission, type UsersChange } from './users.ts';
 
-/** The index is the type code in the log, so add new types at the end. */
+/** User and role change types. Append only: the array index is the type code in the log. */
 const TYPES = [
   'userAdd',
   'userPassword',
@@ -26,11 +26,11 @@ const TYPES = [
   'enable',
 ] as const satisfies readonly UsersChange['type'][];
 
-/** The index is the permission's code in the log, on disk and in etcd's messages. */
+/** Permission types. The array index is the code in the log, on disk and in etcd's messages. */
 export const PERMISSION_TYPES = ['read', 'write', 'readwrite'] as const;
 
 const MAX_RECIPE_BYTES = 128;
-/** A bound may be one byte longer than a key, as clients append a byte to end just after one. */
+/** Maximum length of a range bound. Clients append a byte to a key to make the range include it. */
 export const MAX_BOUND_BYTES = MAX_KEY_BYTES + 1;
 
 /** Throws if `readUsersChange` would reject the change. */

@@ -1,8 +1,7 @@
 /**
- * Users and roles, as etcd has them. A user acts as a token whose rules come from the permissions of
- * its roles, so both are judged by the same code (rules.ts). They need cluster level 4.
- *
- * Names are byte strings, like keys.
+ * etcd-compatible users and roles. A user acts as a token whose rules come from its roles'
+ * permissions, so the same code authorizes both (rules.ts). Needs cluster level 4. Names are byte
+ * strings, like keys.
  */
 import { keyAfter, type KeyRange, prefixEnd } from '../key-range.ts';
 import type { Key } from '../key.ts';
@@ -10,7 +9,7 @@ import { ADMIN_RULES, type Rule, type Rules } from './rules.ts';
 
 /** An etcd permission, kept as the client sent it, since it is listed and revoked in that form. */
 export interface Permission {
-  /** Unlike in a rule, `write` does not include reading. */
+  /** The access granted. Unlike in a token's rules, `write` does not imply `read`. */
   readonly allow: 'read' | 'write' | 'readwrite';
   readonly key: Key;
   /** Exclusive end of the range. Empty means only `key`; a zero byte means no upper bound. */
@@ -61,7 +60,7 @@ export type UsersChange =
   /** Turns access control on, provided that the root user exists and has the root role. */
   | { readonly type: 'enable' };
 
-/** The index is the reason's code on disk, so add new reasons at the end. */
+/** Reasons to refuse a user or role change. Append only: the array index is stored on disk. */
 export const USERS_REFUSALS = [
   'userExists',
   'userAbsent',
@@ -77,7 +76,7 @@ export const USERS_REFUSALS = [
 
 export type UsersRefusal = (typeof USERS_REFUSALS)[number];
 
-/** The role that may do everything, and the user who keeps it while access control is on. */
+/** The name of the superuser and of its role, which it cannot lose while access control is on. */
 export const ROOT = 'root';
 /** The prefix that tells user names from token names, which never contain a colon. */
 export const USER_MARK = 'user:';

@@ -1,6 +1,6 @@
 /**
- * The bytes of lease and lock operations within a command (command-codec.ts), and of their answers
- * within an answer (answer-codec.ts):
+ * Binary encoding of lease and lock operations (for command-codec.ts) and of their results (for
+ * answer-codec.ts):
  *
  *   type (1 byte)  the fields of that type, in the order in which they are declared
  *
@@ -22,7 +22,7 @@ import {
   MAX_EXPIRED,
 } from './lease-operations.ts';
 
-/** The index is the type code in the log, so add new types at the end. */
+/** Lease and lock operation types. Append only: the array index is the type code in the log. */
 const TYPES = [
   'leaseGrant',
   'leaseRenew',
@@ -36,7 +36,7 @@ const TYPES = [
 
 /** The type code of a `leaseGrant` with a client-chosen id. */
 const NAMED_GRANT = 64;
-/** The type code of an `expire` of stored responses. */
+/** The type code of an `expire` operation that deletes stored idempotent responses. */
 const EXPIRE_RESPONSES = 65;
 /** The type code of a `lockAcquire` with a ticket. */
 const ACQUIRE_WITH_TICKET = 66;
@@ -196,7 +196,7 @@ function readName(reader: ByteReader): Key {
 
 export type LeaseAnswerType = LeaseAnswer['type'];
 
-/** The index is the type code on disk, so add new types at the end. */
+/** Lease and lock result types. Append only: the order sets the on-disk type codes. */
 export const LEASE_ANSWERS = [
   'leaseGranted',
   'leaseRenewed',
@@ -218,7 +218,7 @@ export function isLeaseAnswer(answer: KeptAnswer): answer is LeaseAnswer {
   return ANSWER_TYPES.has(answer.type);
 }
 
-/** Writes the fields other than type and revision. */
+/** Encodes a lease or lock result, except for its type and revision. */
 export function writeLeaseAnswer(sink: ByteSink, answer: LeaseAnswer): void {
   switch (answer.type) {
     case 'leaseGranted':

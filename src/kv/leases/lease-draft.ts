@@ -174,7 +174,7 @@ export class LeaseDraft {
   }
 }
 
-/** The lease, unless it has ended or never existed. */
+/** Looks up a lease. Returns `undefined` if it has expired, was revoked or never existed. */
 export function livingLease(view: Items, id: LeaseId): Lease | undefined {
   const item = view.item(leaseKey(id));
   const lease = item === undefined ? undefined : decodeLease(item.value);

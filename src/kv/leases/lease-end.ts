@@ -1,7 +1,9 @@
 /**
- * How leases end. Their keys are deleted, and a lock that they hold goes to the first client in its
- * queue that is still waiting. If a lease has more keys than one command may change, it ends with
- * the first command, and the leader orders further commands to delete the remaining keys.
+ * Lease expiry and revocation. The lease's keys are deleted, and its lock, if any, passes to the
+ * first client still waiting for it.
+ *
+ * If a lease has more keys than one command may change, the first command invalidates the lease,
+ * and the leader proposes further commands to delete the remaining keys.
  */
 import {
   type ApplyContext,
@@ -56,7 +58,7 @@ export function* expire(draft: LeaseDraft, operation: Expire, limits: EndLimits)
   return draft.goneKeys;
 }
 
-/** An `expire` from a deposed leader does nothing, because its clock may have misled it. */
+/** Whether to ignore an `expire` because it is from a deposed leader, whose clock may be wrong. */
 function isVoid({ ballot }: Expire, context: ApplyContext): boolean {
   return ballot.round !== context.ballot.round || ballot.leader !== context.ballot.leader;
 }

@@ -1,13 +1,13 @@
 /**
- * Operations on leases and locks. A lease lives while its client renews it within its time to live,
- * and its keys live as long as it does. A lock is held by a lease of its own. Its holder gets a
- * fence, a number that is higher than those of all earlier holders. A command can name that fence,
- * and the store then rejects it if the lock has another holder (apply-command.ts).
+ * Operations on leases and locks. A lease and its keys live as long as the client renews it within
+ * its TTL. Each held lock has a dedicated lease. The holder gets a fence (fencing token), a number
+ * higher than any earlier holder's. A command that carries a fence is rejected if the lock has
+ * changed hands (apply-command.ts).
  *
- * All times are cluster time, which comes with the slots, so no replica's clock decides anything.
- * Nothing ends by itself. When the leader sees that a time is up, it orders an `Expire`. That names
- * the leader's ballot and what the leader saw, and has no effect if the lease was renewed in the
- * meantime or another replica leads (lease-end.ts).
+ * All times are cluster time, which is recorded in the log, so results never depend on a local
+ * clock. Expiry is explicit: when a TTL runs out, the leader proposes an `Expire` with its ballot
+ * and the state it observed. That has no effect if the lease was renewed or the leader changed in
+ * the meantime (lease-end.ts).
  */
 import type { CommandId } from '../command-id.ts';
 import type { Key } from '../key.ts';
@@ -16,7 +16,7 @@ import type { LeaseId } from '../lifetime.ts';
 export interface LeaseGrant {
   readonly type: 'leaseGrant';
   readonly ttlMs: number;
-  /** The id that the client asks for. If absent, the store chooses one. */
+  /** The lease id that the client requested. If absent, the store assigns one. */
   readonly lease?: LeaseId;
 }
 
@@ -43,8 +43,8 @@ export interface LockAcquire {
 }
 
 /**
- * A command with a ticket takes over the position, or the lock if that has been granted meanwhile.
- * It becomes their owner, so a late `lockLeave` of the earlier waiter has no effect.
+ * Lets a client resume an earlier wait for a lock. The new command takes over the queue position,
+ * or the lock if it was granted meanwhile, so a late `lockLeave` for the old one has no effect.
  */
 export interface LockTicket {
   /** The revision in which the client first joined the queue. */
@@ -52,7 +52,7 @@ export interface LockTicket {
   readonly waiter: CommandId;
 }
 
-/** Leaves the queue. If the client has got the lock meanwhile, it keeps it or gives it back. */
+/** Leaves a lock's wait queue. If the lock was granted meanwhile, `givesBack` releases it. */
 export interface LockLeave {
   readonly type: 'lockLeave';
   readonly name: Key;
@@ -82,7 +82,7 @@ export interface LeadersBallot {
 /** Ends expired leases and keys. Only the leader proposes this operation. */
 export interface Expire {
   readonly type: 'expire';
-  /** The operation has no effect if another ballot leads when it is applied. */
+  /** The proposing leader's ballot. The expiry is ignored if the ballot has changed since. */
   readonly ballot: LeadersBallot;
   readonly leases: readonly ExpiredLease[];
   readonly keys: readonly ExpiredKey[];

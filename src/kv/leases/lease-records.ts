@@ -23,7 +23,7 @@ export type Ending = 'expired' | 'revoked';
 
 export interface Lease {
   readonly ttlMs: number;
-  /** The cluster time from which the lease may be ended. */
+  /** The lease's expiry time, in cluster time. */
   readonly untilMs: number;
   readonly renewals: number;
   /** Number of keys that belong to the lease. */
@@ -52,7 +52,7 @@ export interface LeaseCounters {
   readonly last: LeaseId;
 }
 
-/** A lease or key that is due at `untilMs`. */
+/** An entry in the expiry index: a lease or key that expires at `untilMs`. */
 type Due =
   | { readonly type: 'lease'; readonly untilMs: number; readonly lease: LeaseId }
   | { readonly type: 'key'; readonly untilMs: number; readonly key: Key };

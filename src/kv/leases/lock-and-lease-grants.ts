@@ -50,9 +50,9 @@ function* loadRecords(view: View, operation: LeaseOperation): Applying<void> {
 }
 
 /**
- * Whether a repeated request that once queued for a lock must be applied again. That is so if its
- * place in the queue is gone and the client never got an answer. Before a client is told that it
- * has the lock, a `lockLeave` with the same idempotency key stores that answer.
+ * Whether a retried lock request must be applied again instead of replaying "queued". That is the
+ * case if its queue entry is gone and the client never got a final response. (A `lockLeave` with
+ * the same idempotency key stores that response before the client is told that it has the lock.)
  */
 export function* isOpen(
   view: View,
@@ -71,7 +71,7 @@ export function* isOpen(
   return place === undefined || place.untilMs <= timeMs;
 }
 
-/** The position in the queue of a request that was applied in this revision. */
+/** A lock request's queue position: taken from its ticket, or else the request's revision. */
 export function positionOf({ ticket }: LockAcquire, revision: number): number {
   return Math.min(ticket?.position ?? revision, revision);
 }

@@ -25,7 +25,7 @@ const PAGE_KEYS = 4096;
 /** The range deletes of one command. */
 export class BulkDeletes {
   readonly tombstones = new RangeTombstones();
-  /** How many keys each lease loses. */
+  /** Number of deleted keys that were attached to each lease. */
   readonly released = new Map<LeaseId, number>();
   readonly #view: View;
   readonly #maxKeys: number;
@@ -58,7 +58,8 @@ export class BulkDeletes {
         if (item?.lifetime !== undefined) bulk.records.push(this.#release(key, item.lifetime));
         this.#keys += 1;
         if (this.#keys > this.#maxKeys) return tooMany;
-        // The legacy store reads the value with the item.
+        // Count the value's size as work, because the legacy store loads it along with the
+        // metadata.
         if (view.goesOn?.(valueLength(item)) !== true) yield valueLength(item);
       }
       const last = page[PAGE_KEYS - 1];

@@ -1,6 +1,6 @@
 /**
- * Where responses are stored below cluster level 5. From then on these records are only read, and
- * deleted when they expire.
+ * The storage layout for idempotent responses below cluster level 5. At higher levels, existing
+ * records are still read and expired, but none are added.
  *
  *   'o' idempotency key                   the response
  *   'q' expiry time (8)  idempotency key  nothing
@@ -20,7 +20,7 @@ import {
   type RecordChange,
 } from './stored-response.ts';
 
-/** Each new response deletes at most this many expired ones. */
+/** Maximum number of expired responses to delete each time a new response is stored. */
 const MAX_DUE = 8;
 
 export const QUEUE_COUNTERS: Key = systemKey('c');
@@ -109,7 +109,7 @@ function* headOfQueue(
   yield* loaded(view, [QUEUE_COUNTERS]);
   const dueMs = queueDueMs(view);
   if (dueMs > timeMs) return { due: [], nextMs: undefined };
-  // A scan from the very start would go through the history of all records deleted before `dueMs`.
+  // Start the scan at `dueMs`, to skip the MVCC history of queue entries already deleted.
   const range = { start: queueKey(dueMs, ''), end: QUEUE + '\xff'.repeat(NUMBER_BYTES) };
   const queue = yield* scanned(view, range, limit + 1);
   const due = queue.slice(0, limit).filter((queued) => untilOf(queued) <= timeMs);

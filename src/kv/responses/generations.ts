@@ -1,14 +1,14 @@
 /**
- * Where responses are stored from cluster level 5 on. Every record takes an entry of the index, so a
- * response has one record with a short key. Responses that expire at about the same time form a
- * generation, which is deleted as a whole once the last of them has expired.
+ * The storage layout for idempotent responses from cluster level 5. Every record costs an index
+ * entry, so each response is one record with a short key. Responses that expire at about the same
+ * time form a generation, which is deleted as a whole once the last of them has expired.
  *
  *   'p' end of the generation (8)  fingerprint (4)                   idempotency key  response
  *   'p' end of the generation (8)  fingerprint (4)  idempotency key  the same, after a collision
  *   'g'                                                              each generation: end  entries  bytes
  *
- * The fingerprint only finds a record; the idempotency key in it decides. So a collision, even a
- * deliberate one, costs one read and never returns another request's response.
+ * A lookup finds a record by fingerprint, then compares the full idempotency key. A collision, even
+ * a deliberate one, costs one extra read and never returns another request's response.
  */
 import { type Applying, scanned, type View } from '../apply-context.ts';
 import { ByteReader, ByteWriter, countLength, stringLength } from '../bytes.ts';
@@ -22,7 +22,10 @@ import type { Insertion, NewResponse, RecordChange } from './stored-response.ts'
 export const GENERATION_LIST: Key = systemKey('g');
 export const GENERATION_RECORDS = { start: systemKey('p'), end: systemKey('q') } as const;
 
-/** Generations per retention period. More would free memory sooner, but a lookup checks each. */
+/**
+ * Number of generations (expiry buckets of stored responses) per retention period. More would free
+ * memory sooner, but slow down lookups, which check every generation.
+ */
 const GENERATIONS = 10;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
@@ -58,7 +61,7 @@ export function* findInGenerations(
   return undefined;
 }
 
-/** Record keys of which one exists if `key` has a stored response. Computed without a read. */
+/** The record keys under which an idempotency key's response may be stored. Reads nothing. */
 export function candidateRecords(key: string, timeMs: number, keepMs: number): readonly Key[] {
   const fingerprint = fingerprintOf(key);
   const records: Key[] = [];

@@ -26,7 +26,7 @@ export interface NewResponse {
   readonly encoded: Uint8Array;
 }
 
-/** A change of a system record. `undefined` deletes it. */
+/** An update to a system record. An `undefined` value deletes the record. */
 export type RecordChange = readonly [key: Key, value: Uint8Array | undefined];
 
 /** The changes that store a new response, and the resulting count and size of all responses. */
@@ -36,7 +36,7 @@ export interface Insertion {
   readonly bytes: number;
 }
 
-/** An answer that is too large is kept without the data that it returned. */
+/** Encodes a response for storage. If it is too large, the data that it returned is omitted. */
 export function encodeResponse(hash: Uint8Array, untilMs: number, answer: KeptAnswer): Uint8Array {
   const whole = encodeAnswer(answer);
   const isCut = whole.length > MAX_KEPT_BYTES;

@@ -39,7 +39,8 @@ export function* transactionSteps(
   limits: ApplyLimits,
 ): Applying<Applied> {
   const { revision } = context;
-  // From level 5 on, guards may scan as many keys as a range delete. Lists get their own budget.
+  // From cluster level 5, a transaction's guards may scan as many keys as a range delete, and its
+  // lists have a separate scan budget.
   const budget = new ScanBudget(limits, limits.deletedKeys);
   const ofLists = limits.deletedKeys === undefined ? budget : new ScanBudget(limits);
   const branch = yield* chooseBranch(view, transaction, budget);
@@ -101,7 +102,7 @@ class Actions {
     return this.#refusal;
   }
 
-  /** `outer`: for an inner transaction, the index of the outermost action that contains it. */
+  /** Runs a branch's actions. If nested, `outer` is the index of the enclosing top-level action. */
   *doAll({ steps }: Branch, outer?: number): Applying<readonly ActionResult[] | undefined> {
     const { pace } = this.overlay;
     const results: ActionResult[] = [];
@@ -207,7 +208,7 @@ class Actions {
     return deletedResult(keys.length, gone);
   }
 
-  /** Adds the item to `gone`, if that is given. Returns false if the transaction is refused. */
+  /** Deletes a key and appends its item to `gone`, if given. Returns false if a limit is hit. */
   #deleteKey(key: Key, before: Item, gone: ListedItem[] | undefined): boolean {
     if (!this.#write(key, before, undefined)) return false;
     if (gone === undefined) return true;
@@ -271,21 +272,21 @@ class Actions {
     return list.count === true ? { keys, more, count } : { keys, more };
   }
 
-  /** The item of a key that a scan has found. */
+  /** Returns the item of a key that a scan just found. Throws if it is missing. */
   #existing(key: Key): Item {
     const item = this.overlay.item(key);
     if (item === undefined) throw new Error('a scan has found a key without an item');
     return item;
   }
 
-  /** Returns false if the transaction changes too many keys or too much data. */
+  /** Writes a key. Returns false if the transaction now changes too many keys or too much data. */
   #write(key: Key, before: Item | undefined, item: Item | undefined): boolean {
     const excess = this.overlay.write(key, before, item);
     if (excess !== undefined) this.#refuse({ type: 'tooManyKeys', ...excess });
     return excess === undefined;
   }
 
-  /** Returns false if the results are too large. */
+  /** Adds an entry's size to the transaction's result size. Returns false if over the limit. */
   #addToResults(key: Key, item: Item | undefined): boolean {
     this.#resultBytes += key.length + bytesOf(item);
     const actual = this.#resultBytes;

@@ -19,7 +19,10 @@ export interface Branch {
 
 export type Step = Exclude<Action, Transaction> | Branch;
 
-/** Evaluates guards on the state before the transaction. The result is invalid if over budget. */
+/**
+ * Chooses a transaction's branch by evaluating its guards before any of its writes. The result is
+ * invalid if the scan budget was exceeded.
+ */
 export function* chooseBranch(
   view: View,
   transaction: Transaction,
@@ -85,7 +88,7 @@ function numberOf(item: Item | undefined, type: NumberGuard['type']): number {
   return item.lifetime?.type === 'lease' ? item.lifetime.lease : 0;
 }
 
-/** `order` is negative if the actual value comes before the operand. */
+/** Applies a guard's operator. `order` is negative if the actual value is less than the operand. */
 function compares(order: number, comparison: Comparison): boolean {
   switch (comparison) {
     case '=':

@@ -1,4 +1,4 @@
-/** The store with the changes that a transaction has made so far. */
+/** A view of the store with a transaction's uncommitted changes layered on top. */
 import {
   type Applied,
   type Applying,
@@ -71,7 +71,7 @@ export class Overlay {
     return deleted;
   }
 
-  /** The first keys of the range, including written and excluding deleted ones. */
+  /** Returns the first `limit` keys of the range, reflecting the transaction's changes so far. */
   *scan(range: KeyRange, limit: number): Applying<readonly Key[]> {
     const read = { range, limit: limit + this.#deleted };
     const scan = (part: KeyRange, count: number) => scanned(this.#view, part, count);
@@ -81,8 +81,8 @@ export class Overlay {
   }
 
   /**
-   * `before`: what the key holds now. Returns the limit and the number of changed keys if the
-   * transaction changes too many keys or too much data.
+   * Buffers a write to a key whose current item is `before`. Returns the limit and the number of
+   * changed keys if the transaction now changes too many keys or too much data.
    */
   write(key: Key, before: Item | undefined, item: Item | undefined): Excess | undefined {
     const change = this.#changes.get(key);
@@ -126,7 +126,7 @@ export class Overlay {
     this.#hasLifetimes = true;
   }
 
-  /** The changed keys that hold an item now. */
+  /** The keys that the transaction has written and not deleted since. */
   *#written(): Generator<Key> {
     for (const { item, key } of this.#changes.values()) if (item !== undefined) yield key;
   }

@@ -1,6 +1,6 @@
 /**
- * Limits how many keys one transaction looks at in whole ranges. All later commands wait while it
- * does, on every replica.
+ * Limits how many keys one transaction may scan, because a scan blocks all later commands on every
+ * replica.
  */
 import type { ApplyLimits, Applying, View } from '../apply-context.ts';
 import { keyAfter, type KeyRange } from '../key-range.ts';
@@ -11,7 +11,7 @@ import { SCANNED_PER_CHANGED } from './transaction.ts';
 
 export interface Walk {
   scan(range: KeyRange, limit: number): Applying<readonly Key[]>;
-  /** Whether the next visit will use the key's value. */
+  /** Whether the next call to `visit` will read the key's value, and not just its metadata. */
   usesValue(): boolean;
   /** Visits a key. Returns the size of the value read, or a generator with the remaining work. */
   visit(key: Key): number | Pausable<void>;
@@ -21,7 +21,7 @@ const MAX_PAGE_KEYS = 16_384;
 
 export class ScanBudget {
   readonly max: number;
-  /** Paces the single-key guards, which do not count against the scan budget. */
+  /** Decides when to yield between single-key guards, which are exempt from the scan budget. */
   readonly pace = new Pace();
   readonly #pageKeys: number;
   #used = 0;

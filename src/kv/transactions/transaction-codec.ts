@@ -1,5 +1,5 @@
 /**
- * The bytes of a transaction within a command (command-codec.ts):
+ * Binary encoding of a transaction within a command (command-codec.ts):
  *
  *   guards: number, then each   whenMet: number, then each   otherwise: 0, or 1, number, then each
  *
@@ -33,7 +33,7 @@ import {
   type Transaction,
 } from './transaction.ts';
 
-/** The index is the type code in the log, so add new types at the end. */
+/** Guard types. Append only: the array index is the type code in the log. */
 const GUARDS = ['revision', 'version', 'value', 'exists', 'createRevision', 'lease'] as const;
 const COMPARISONS: readonly Comparison[] = ['=', '!=', '<', '>'];
 const COMPARISON_UNIT = 4;
@@ -52,7 +52,7 @@ const ACTIONS = [
 const OPTION_UNIT = 16;
 const NONE = 0;
 const SOME = 1;
-/** Size bound for a guard or action without its strings and value. A filtered list is largest. */
+/** Maximum encoded size of a guard or action (a filtered list), excluding strings and values. */
 const PART_BYTES = 64;
 
 /** An upper bound for what `writeTransaction` writes. */
@@ -136,7 +136,7 @@ function writeParts<Part>(
   for (const part of parts) write(sink, part);
 }
 
-/** The list grows while it is read, so that a forged length cannot allocate memory. */
+/** Reads a list of guards or actions. It does not preallocate, since the length is untrusted. */
 function readParts<Part>(reader: ByteReader, read: (reader: ByteReader) => Part): Part[] {
   const parts: Part[] = [];
   const length = reader.readCount();
@@ -180,7 +180,7 @@ function readGuard(reader: ByteReader): Guard {
   return { type, ...keys, operand: reader.readFlag() };
 }
 
-/** The options of an action, as bits. */
+/** Packs a transaction action's options into bit flags. */
 function optionsOf(action: Action): number {
   switch (action.type) {
     case 'put':
@@ -286,7 +286,10 @@ function writePut(sink: ByteSink, { contentType, key, lifetime, value }: PutActi
   writeBytes(sink, value);
 }
 
-/** Spreading the optional fields would take several times as long, for up to 10,000 puts. */
+/**
+ * Decodes a put action. Optional fields are assigned one by one, because object spread is several
+ * times slower and a transaction can have 10,000 puts.
+ */
 function readPut(reader: ByteReader, options: number): PutAction {
   const key = readKey(reader, MIN_KEY_BYTES);
   const contentType = reader.readString(MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES);

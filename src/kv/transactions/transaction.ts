@@ -9,28 +9,29 @@ import type { ListOptions } from '../list-selection.ts';
 
 export type Comparison = '=' | '!=' | '<' | '>';
 
-/** A condition on a key. An absent key has revisions, version and lease 0, and equals no value. */
+/**
+ * A transaction's condition on a key. For an absent key, the revisions, version and lease count as
+ * 0, and the value never compares equal.
+ */
 export type Guard = NumberGuard | ValueGuard | ExistsGuard;
 
 interface GuardedKeys {
   readonly key: Key;
   /**
-   * If present, the guard must hold for every key from `key` up to this one, which is exclusive.
-   * `END_OF_KEYS` includes the last key. A range without keys is judged like an absent key.
+   * The exclusive end of a range guard, which must hold for every key from `key` up to `end`.
+   * `END_OF_KEYS` means no upper bound. An empty range is treated like an absent key.
    */
   readonly end?: Key;
 }
 
 export interface NumberGuard extends GuardedKeys {
-  /** `lease` is 0 for a key that belongs to no lease. */
+  /** A guard on a key's numeric metadata. `lease` is 0 for a key that has no lease. */
   readonly type: 'revision' | 'version' | 'createRevision' | 'lease';
   readonly comparison: Comparison;
   readonly operand: number;
 }
 
-/**
- * Values are compared byte by byte. If one is a prefix of the other, the shorter one comes first.
- */
+/** A guard on a key's value. Values are compared lexicographically, byte by byte. */
 interface ValueGuard extends GuardedKeys {
   readonly type: 'value';
   readonly comparison: Comparison;
@@ -75,7 +76,7 @@ export interface DeleteAction {
   readonly prev?: boolean;
 }
 
-/** The empty prefix matches all keys. */
+/** Deletes all keys with a prefix. The empty prefix matches all keys. */
 export interface DeletePrefix {
   readonly type: 'deletePrefix';
   readonly prefix: Key;
@@ -138,8 +139,8 @@ export const MAX_TRANSACTION_PARTS = 10_000;
 export const MAX_TRANSACTION_DEPTH = 128;
 
 /**
- * Maximum of `countRanges`. Each range is read from the disk while all later commands wait. It is
- * enough for 128 guards and 128 actions, which etcd allows.
+ * Maximum number of range scans in a transaction (`countRanges`), since each blocks later commands
+ * while it reads the disk. It covers etcd's limit of 128 guards and 128 actions.
  */
 export const MAX_TRANSACTION_RANGES = 256;
 
@@ -150,9 +151,8 @@ export const MAX_TRANSACTION_RANGES = 256;
 export const SCANNED_PER_CHANGED = 2;
 
 /**
- * Maximum size of the results, so that an answer fits into one message between replicas. Each item
- * counts `RESULT_ITEM_BYTES` more than its data, and each key without an item `RESULT_KEY_BYTES`
- * more.
+ * Maximum size of a transaction's results, so that they fit in one message between replicas. Each
+ * item adds an overhead of `RESULT_ITEM_BYTES`, and each bare key adds `RESULT_KEY_BYTES`.
  */
 export const MAX_RESULT_BYTES = 4 * 1024 * 1024;
 export const RESULT_ITEM_BYTES = 160;
@@ -164,7 +164,7 @@ export const MAX_LISTED_ITEMS = 10_000;
 /** A limit too high for any result to reach, so a list that uses it is complete or refused. */
 export const ALL_ITEMS = MAX_RESULT_BYTES / RESULT_KEY_BYTES;
 
-/** The highest number of guards and actions that scan a range, whichever branches are taken. */
+/** The worst-case number of range scans in a transaction, over all choices of branches. */
 export function countRanges({ guards, otherwise = [], whenMet }: Transaction): number {
   const guarded = guards.filter(({ end }) => end !== undefined).length;
   return guarded + Math.max(rangesAmong(whenMet), rangesAmong(otherwise));
@@ -193,7 +193,7 @@ export function countParts({ guards, otherwise = [], whenMet }: Transaction): nu
   return count;
 }
 
-/** Whether an action of any branch passes the test. Inner transactions are searched, not tested. */
+/** Whether any action in either branch matches `test`. Recurses into nested transactions. */
 export function hasAction(
   { otherwise = [], whenMet }: Transaction,
   test: (action: Exclude<Action, Transaction>) => boolean,
