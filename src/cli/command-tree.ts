@@ -50,7 +50,7 @@ export function declare(
   return command;
 }
 
-/** `load` imports the module of the command. */
+/** Sets the action of a client command. `load` imports its implementation when it is run. */
 export function runs<Options extends OptionValues>(
   command: StrictCommand,
   load: () => Promise<Run<Options>>,
@@ -88,10 +88,13 @@ export function runsAlone(
   });
 }
 
-/** Variables that `synod` sets for the programs it runs, but never reads itself. */
+/** Environment variables that `synod` sets for the programs it runs, but never reads itself. */
 const PASSED_ON = /^SYNOD_(EVENT|KEY|VALUE|FENCE)$/;
 
-/** Marks an offline command. `--endpoints` only warns, since a shell alias may always pass it. */
+/**
+ * Marks a command as needing no cluster. Connection options such as `--endpoints` cause a warning
+ * rather than an error, because a shell alias may always pass them.
+ */
 export function withoutCluster(command: StrictCommand): StrictCommand {
   return command.hook('preAction', () => {
     const root = command.scope;

@@ -1,4 +1,4 @@
-/** Contexts: the clusters that the CLI remembers, each with its endpoints and the names of its files. */
+/** Stores the CLI's contexts: named clusters, each with its endpoints and credential files. */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { isObject } from '../client/json.ts';
@@ -18,7 +18,7 @@ export interface Contexts {
   readonly contexts: readonly Context[];
 }
 
-/** Stands for no context: the cluster of `synod dev`. */
+/** The reserved context name for the local cluster that `synod dev` runs. */
 export const LOCAL = 'local';
 const FILES = ['tokenFile', 'cacert', 'cert', 'key'];
 
@@ -63,7 +63,7 @@ function isContext(json: unknown): boolean {
   );
 }
 
-/** Replaces the file in one step, because another command may be reading it. */
+/** Saves the contexts file atomically, because another command may be reading it. */
 export function writeContexts(environment: NodeJS.ProcessEnv, contexts: Contexts): void {
   const file = contextsFile(environment);
   const draft = `${file}.${process.pid}.new`;

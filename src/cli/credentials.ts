@@ -1,6 +1,6 @@
 /**
- * The token and the certificates of a command. Their files are read again when they have changed, so
- * that a command can run for longer than any of them is valid.
+ * Loads the CLI's access token and TLS certificates. The files are reloaded when they change, so a
+ * long-running command survives credential rotation.
  */
 import { statSync } from 'node:fs';
 import path from 'node:path';
@@ -51,7 +51,10 @@ export class Credentials {
     return (this.files.cacert ?? this.files.cert) !== undefined;
   }
 
-  /** Credential variables for a child program. Paths are absolute, in case it changes directory. */
+  /**
+   * Environment variables that pass credentials to a child program, using absolute paths in case it
+   * changes directory.
+   */
   get environment(): Readonly<Record<string, string>> {
     const names = ['tokenFile', 'cacert', 'cert', 'key'] as const;
     return Object.fromEntries(
@@ -62,7 +65,7 @@ export class Credentials {
     );
   }
 
-  /** Throws if the files cannot be used now. */
+  /** Loads the credentials. Throws if their files are unreadable or invalid. */
   open(): Opened {
     this.#opened ??= this.#open();
     return this.#opened;
@@ -113,7 +116,7 @@ export class Credentials {
   }
 }
 
-/** A fingerprint that changes with the files. Constant if any is a pipe, which cannot be reread. */
+/** Fingerprints files to detect changes. Pipes cannot be reread, so they yield a constant. */
 function versionOf(files: readonly string[]): string {
   try {
     const all = files.map((file) => statSync(file, { bigint: true }));
@@ -128,7 +131,7 @@ function versionOf(files: readonly string[]): string {
 function readToken(name: string, file: string): string {
   const token = readNamed(name, file).trim();
   if (token === '') throw new UsageError(`the token file ${file} is empty`);
-  // Whoever mixes up two files must not find a secret key in the error of `fetch`.
+  // Validate here, or a private key passed by mistake could leak in an error from `fetch`.
   if (!isToken(token)) {
     throw new UsageError(`${file} is not a token file: a token is one word of ASCII`);
   }

@@ -50,13 +50,13 @@ function variablesOf(context: Context | undefined): NodeJS.ProcessEnv {
   return { [tokenFile]: context?.tokenFile, [cacert]: context?.cacert, ...own };
 }
 
-/** An empty variable counts as one that is not set. */
+/** Returns the environment variables that name credential files, skipping empty ones. */
 function set(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const names = Object.values(FILE_VARIABLES).filter((name) => environment[name]);
   return Object.fromEntries(names.map((name) => [name, environment[name]]));
 }
 
-/** An endpoint without a scheme gets `https` if there is a CA or a certificate. */
+/** Parses an endpoint list. The scheme defaults to `https` if a CA or certificate is given. */
 export function endpointsOf(list: string | undefined, hasTls = false): readonly string[] {
   const endpoints = endpointsIn(list).map((one) => withScheme(one, hasTls));
   const wrong = endpoints.find((one) => URL.parse(one) === null || !/^https?:/i.test(one));

@@ -1,6 +1,6 @@
 /**
- * How many columns of a terminal a string takes. The patterns with Unicode properties are inside
- * functions, because they take milliseconds to make and most commands never need them.
+ * Measures a string's width in terminal columns. Regexes with Unicode properties are created inside
+ * functions, because they take milliseconds to compile and most commands never need them.
  */
 
 /** Fast path for printable ASCII, the most common case. */

@@ -1,4 +1,4 @@
-/** Durations and numbers, as people write and read them. */
+/** Parses and formats human-readable durations and numbers. */
 import { msIn } from '../client/environment.ts';
 import { UsageError } from '../process/exit-status.ts';
 
@@ -9,7 +9,7 @@ const LONG_UNITS = [
   ['s', 1],
 ] as const;
 
-/** `18856ms`, as the API writes it, becomes `18.9 s`. */
+/** Rounds an API duration for display: `18856ms` becomes `18.9 s`. */
 export function roundedDuration(text: string): string {
   const ms = msIn(text);
   if (Number.isNaN(ms)) return text;
@@ -36,7 +36,7 @@ export function parseDuration(option: string, text: string): number {
   );
 }
 
-/** Unlike other durations, a wait may be 0. */
+/** Parses a wait time into milliseconds. Unlike other durations, it may be 0. */
 export function parseWait(option: string, text: string): number {
   return /^0(ms|s|m|h)?$/.test(text) ? 0 : parseDuration(option, text);
 }

@@ -1,4 +1,4 @@
-/** Options that cannot be honoured together. */
+/** Checks for mutually exclusive command-line options. */
 import { UsageError } from '../process/exit-status.ts';
 
 /** Converts an option name to its flag: `dryRun` becomes `--dry-run`. */

@@ -1,7 +1,7 @@
 /**
- * Data goes to standard output, everything else to standard error. A terminal gets aligned columns
- * and colours, and never a control character of a name or a value. A pipe gets the exact text,
- * separated by tabs.
+ * CLI output: data goes to stdout, and everything else to stderr. On a terminal, columns are
+ * aligned and coloured, and control characters in names and values are escaped. Piped output is the
+ * exact text, separated by tabs.
  */
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { displayWidth, padEnd } from './display-width.ts';
@@ -70,7 +70,7 @@ export class Output {
     this.line(this.#joined(fields));
   }
 
-  /** The result of a check, in colour. */
+  /** Prints the result of a check as a green `ok` or a red `failed`. */
   verdict(isGood: boolean, ...fields: readonly string[]): void {
     const word = isGood ? this.#paint('green', 'ok') : this.#paint('red', 'failed');
     this.#data.write(`${word}${this.#joined(['', ...fields])}\n`);
@@ -92,7 +92,7 @@ export class Output {
     this.fields('ok', ...details, `revision ${revision}`, `${ms} ms`);
   }
 
-  /** Names and values, one pair a line. */
+  /** Prints name-value pairs, one per line. */
   pairs(pairs: readonly (readonly [string, string])[]): void {
     for (const line of this.#lines(pairs)) this.line(line);
   }
@@ -148,7 +148,7 @@ export function alignedRows(rows: readonly (readonly string[])[]): readonly stri
   );
 }
 
-/** A value of the API's JSON as text. */
+/** Formats a JSON value for display. Strings are not quoted. */
 export function wordOf(value: unknown): string {
   return typeof value === 'string' ? value : (JSON.stringify(value) ?? '');
 }

@@ -41,7 +41,7 @@ const GROUPS: readonly [string, (program: StrictCommand, calledAs: CalledAs) => 
 /** Commands that only print, and so can exit once a reader such as `head` closes the pipe. */
 const PRINTERS = new Set(['get', 'ls', 'history', 'watch', 'log', 'events']);
 
-/** Builds the command tree. With `firstWord`, stops after the group that has that command. */
+/** Builds the command tree, stopping early once the command `firstWord` has been declared. */
 export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string): StrictCommand {
   const program = new StrictCommand('synod')
     .usage('COMMAND [ARGUMENTS] [OPTIONS]')
@@ -131,7 +131,7 @@ function addEndpoints(urls: string, earlier: string | undefined): string {
 
 export function runCli(words: readonly string[], calledAs: CalledAs): Promise<void> {
   const program = buildProgram(calledAs, words[0]).hook('preAction', (_root, command) => {
-    // As with `node --disable-proto=delete`, which the npm scripts use: no JSON can change prototypes.
+    // Prevent prototype pollution, like `node --disable-proto=delete` in the npm scripts.
     const isProgram = command instanceof StrictCommand && command.scope.isStandalone;
     if (isProgram) Reflect.deleteProperty(Object.prototype, '__proto__');
   });

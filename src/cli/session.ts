@@ -32,7 +32,7 @@ export interface SessionOptions extends DestinationOptions {
   readonly idempotencyKey?: string;
 }
 
-/** Makes one typed call, and passes `call` on as its options. */
+/** A callback that sends one client request, using `call` as the request options. */
 export type Send<Result, More = object> = (
   client: Client,
   call: More & { readonly signal: AbortSignal },
@@ -43,7 +43,7 @@ export interface Write {
   readonly idempotencyKey?: string | undefined;
   /** The prefix of the failure message, such as `not written`. */
   readonly undone: string;
-  /** The command that shows whether a write happened. Without it, the advice is to repeat it. */
+  /** A command to suggest for checking if the write was applied. If unset, we suggest a retry. */
   readonly check?: readonly string[];
 }
 
@@ -85,14 +85,14 @@ export class Session {
   #client: Client | undefined;
   /** The client for short requests. It gives up early if every replica refuses connections. */
   #asker: Client | undefined;
-  /** Where the last request went. */
+  /** The endpoint that the last request was sent to. */
   #lastEndpoint = '';
   /** The `Idempotency-Key` of the last write. */
   #lastKey = '';
   /** The endpoints that have refused a connection since the last response. */
   readonly #unreachable = new Set<string>();
   #refusedUntilMs = 0;
-  /** `#refusedUntilMs` of the last outage that was reported. */
+  /** A timestamp that identifies the last reported outage, so that each is reported only once. */
   #notedMs = 0;
   /** Whether any attempt of the current request may have reached a replica. */
   #mayHaveArrived = false;
@@ -149,7 +149,7 @@ export class Session {
     await this.#client?.close();
   }
 
-  /** With `givesUp`, the client fails once every replica has refused connections for a while. */
+  /** Creates a client. With `givesUp`, it fails if all replicas keep refusing connections. */
   connectTo(endpoints: readonly string[], { givesUp = false } = {}): Client {
     const credentials = this.#credentials.open();
     return connect(endpoints, {
@@ -164,7 +164,7 @@ export class Session {
     });
   }
 
-  /** For programs that this command runs, so that `synod` in them finds the same cluster. */
+  /** Environment variables for child programs, so their `synod` calls reach the same cluster. */
   get environment(): Readonly<Record<string, string>> {
     return {
       SYNOD_ENDPOINTS: this.endpoints.join(','),
@@ -210,7 +210,10 @@ export class Session {
     return this.#asker;
   }
 
-  /** Runs `send`, explaining an unreachable cluster. `hasKey`: the user gave an idempotency key. */
+  /**
+   * Runs `send`, and throws a clearer error if no replica is reachable. `hasKey` is true if the
+   * user supplied an idempotency key.
+   */
   async reach<T>(send: () => Promise<T>, hasKey = false): Promise<T> {
     this.#wasReached = this.wasReached;
     this.#mayHaveArrived = false;
@@ -223,14 +226,15 @@ export class Session {
       return await send();
     } catch (error) {
       if (!(error instanceof SynodError) || !this.#isNobodyThere()) throw error;
-      // With a user's idempotency key, the outcome is unknown even if this command sent nothing.
+      // The client reports an unknown outcome for a user-supplied idempotency key, even if this
+      // command sent nothing, so check for that case separately.
       const isUndone = error.outcome === 'not_applied' || (hasKey && !this.#mayHaveArrived);
       if (isUndone) throw this.#nobody();
       throw error;
     }
   }
 
-  /** Asks before something that cannot be undone. Throws if the answer is no. */
+  /** Asks the user to confirm an irreversible action. Throws if they decline. */
   async confirm(
     question: string,
     { yes = false }: { readonly yes?: boolean | undefined },
@@ -302,7 +306,7 @@ export class Session {
     );
   }
 
-  /** Prints the request, and ends the command. */
+  /** Prints the request as a curl command, then exits. */
   #print(url: string, init: PlainRequest): Promise<never> {
     const { idempotencyKey, timeout } = this.options;
     const text = curlCommand(url, init, { ...this.#credentials.files, idempotencyKey, timeout });
@@ -323,7 +327,10 @@ export class Session {
     return Promise.any(this.endpoints.map(ask)).catch(() => endpoint);
   }
 
-  /** `takesKey`: the command has the option `--idempotency-key`. */
+  /**
+   * Builds the error for a write whose outcome is unknown. `takesKey` is true if the command
+   * accepts `--idempotency-key`.
+   */
   async #unknown(
     error: SynodError,
     { check, takesKey }: { check: readonly string[] | undefined; takesKey: boolean },
@@ -350,7 +357,7 @@ export class Session {
   }
 }
 
-/** Runs something, says what went wrong, and resolves with the exit status. */
+/** Runs a command, prints any error, and resolves to the exit status. */
 export async function runReported(out: Output, run: () => Promise<number | void>): Promise<number> {
   try {
     return (await run()) ?? EXIT.done;

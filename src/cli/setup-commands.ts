@@ -83,7 +83,7 @@ function addContextCommands(program: StrictCommand): void {
   runs(sync, async () => (await import('./cluster/context.ts')).sync);
 }
 
-/** Declares a command that only works on the file of contexts. */
+/** Declares a `synod context` subcommand that only uses the local contexts file. */
 function local(
   action: Exclude<keyof typeof ContextCommands, 'noteVariables' | 'sync'>,
   parent: StrictCommand,

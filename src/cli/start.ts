@@ -1,4 +1,4 @@
-/** What the CLI does first, once `launch.ts` has loaded it. */
+/** CLI startup, loaded by `launch.ts`: prepares the process and runs the command line. */
 import { CHECKOUT, INSTALLED } from '../dev/called-as.ts';
 import { guardOutput } from '../process/lost-output.ts';
 import { endWithNpm } from '../process/npm-parent.ts';

@@ -19,8 +19,8 @@ interface TlsTexts {
 }
 
 /**
- * Reads and validates the TLS files up front. A connection would fail later with an error that
- * names no file, or blames the replica's certificate. A string `named` is the options' prefix.
+ * Reads and validates the TLS files up front, because a later connection error would not name the
+ * bad file. `named` gives the option names for error messages, or their common prefix.
  */
 export function readTlsFiles({ cacert, cert, key }: TlsFiles, named: string | TlsNames): TlsTexts {
   const names =

@@ -34,12 +34,12 @@ export function undecodedVariables(): readonly string[] {
 }
 
 function isChanged(text: string | undefined, original: Buffer | undefined): boolean {
-  // Windows passes arguments and variables as Unicode, not as bytes.
+  // Windows passes arguments and environment variables as Unicode, not as bytes.
   if (text?.includes(REPLACEMENT) !== true || process.platform === 'win32') return false;
   return original === undefined || !isUtf8(original);
 }
 
-/** npx runs on Node too, and has replaced the bytes already. */
+/** Whether npx started this process, in which case invalid bytes were already replaced. */
 function isFromNpx(): boolean {
   return /^["']?synod\b/.test(process.env['npm_lifecycle_script'] ?? '');
 }

@@ -117,7 +117,7 @@ function described(value: unknown): string {
   return `a value of type ${classOf(value)}`;
 }
 
-/** Refuses what `JSON.stringify` would turn into `null` or `{}`. */
+/** Serializes to JSON. Throws on values that `JSON.stringify` would turn into `null` or `{}`. */
 export function jsonOf(value: unknown): string {
   const text = JSON.stringify(value, (_, part: unknown) => {
     const isLost =
@@ -129,7 +129,7 @@ export function jsonOf(value: unknown): string {
   throw new TypeError(`putJson: ${described(value)} cannot be written as JSON`);
 }
 
-/** Checks one argument of the call with this name. */
+/** Validates one argument. `call` is the method's name, for the error message. */
 export type Check = (call: string, value: unknown) => void;
 
 export function argument(what: string, wanted: Kind): Check {

@@ -6,7 +6,7 @@ import type { BufferedResponse } from './responses.ts';
 
 /** A failed attempt. `outcome` covers this attempt only, not earlier ones. */
 export interface Failed extends Failure {
-  /** No response arrived. */
+  /** Whether the attempt failed without any response. */
   readonly isSilent: boolean;
   /** How long the server asked the client to wait before retrying. */
   readonly retryAfterMs: number;
@@ -31,7 +31,7 @@ const NEVER_CONNECTED: ReadonlySet<unknown> = new Set([
 /** Certificate errors occur only in the handshake. Other TLS errors can follow the request. */
 const BAD_CERTIFICATE = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
 const OWN_CERTIFICATE = /alert (certificate|bad certificate|unsupported certificate|unknown ca)/;
-/** OpenSSL's message for a plaintext response. The error code varies with who connected. */
+/** Matches OpenSSL's message when a server replies in plaintext. The error code is unreliable. */
 const NO_TLS = /:wrong version number:/;
 const MS_PER_S = 1000;
 
@@ -69,7 +69,10 @@ export function failureOf(
   return { ...common, code: 'connection_lost', detail, outcome: 'unknown' };
 }
 
-/** An open connection can end with `EHOSTUNREACH` too, if the machine at its other end is gone. */
+/**
+ * Whether the error occurred after connecting. The error code is not enough, because an open
+ * connection can also fail with `EHOSTUNREACH`.
+ */
 function isLater(error: unknown): boolean {
   const call = isObject(error) ? error['syscall'] : undefined;
   return call === 'read' || call === 'write';
@@ -99,7 +102,7 @@ export function refusalOf(response: BufferedResponse, endpoint: string, isFirst:
 
 function outcomeOf(outcome: unknown, status: number): Outcome {
   if (outcome === 'not_applied' || outcome === 'applied' || outcome === 'unknown') return outcome;
-  // The response is not Synod's. A proxy may have failed after it passed the request on.
+  // This response is not from Synod. A proxy may have failed after forwarding the request.
   return status < 500 ? 'not_applied' : 'unknown';
 }
 

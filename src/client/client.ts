@@ -1,13 +1,13 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * The client of Synod. It has no dependencies, and runs in Node, browsers, Deno and Bun.
+ * The Synod client. It has no dependencies, and runs in Node, browsers, Deno and Bun.
  *
  *     Client            the connection to a cluster
- *       Store           what can be done with keys, locks and leases
- *       routes/         the request of each route, and the type of its response
- *       Requests        sends a request to one replica after another, until one answers
- *         Endpoints     which replica is next
- *         fetch         that of the platform
+ *       Store           operations on keys, locks and leases
+ *       routes/         each route's request builder and response type
+ *       Requests        sends requests, with retries and failover
+ *         Endpoints     picks the next replica
+ *         fetch         the platform's HTTP client
  */
 import { check, checkOptions, isRecord, kind, TEXT, WHOLE } from './arguments.ts';
 import { fromEnvironment, withScheme } from './environment.ts';
@@ -112,7 +112,7 @@ export type {
 
 const URLS = kind('a string such as "http://127.0.0.1:7600", or an array of them', Array.isArray);
 const TIMEOUT_MS = 10_000;
-/** The server remembers the responses to writes of these routes. */
+/** Routes on which the server deduplicates writes by idempotency key. */
 const REMEMBERED = /^\/v1\/(kv|txn|compact|leases|locks)\b/;
 
 /** Connects using `SYNOD_ENDPOINTS` and the CLI's other environment variables. */
@@ -195,7 +195,7 @@ export class Client extends Store implements AsyncDisposable {
     await this.send(KV.compact(revision, options));
   }
 
-  /** Sends a call of `routes/`. For code that also needs the request as data, like the web UI. */
+  /** Sends a request built by `routes/`, for callers such as the web UI that also display it. */
   send<Result>(call: Call<Result>): Promise<Result> {
     return send(this.#requests, call);
   }
@@ -229,8 +229,8 @@ export class Client extends Store implements AsyncDisposable {
   }
 
   /**
-   * Aborts the signals of locks and leases, waits up to 5 s for the work of `withLock`, and releases
-   * them. Ends watches and calls.
+   * Closes the client. Aborts the signals of all locks and leases, waits up to 5 s for `withLock`
+   * callbacks, then releases the locks and leases. Cancels watches and pending calls.
    */
   close(): Promise<void> {
     return this.#requests.close();

@@ -3,7 +3,7 @@ import { isObject, type JsonObject } from './json.ts';
 
 const SHOWN_ACTIONS = 3;
 
-/** What a command does, and to what: `put app/colour`, or `txn (get a, deleteRange b..d)`. */
+/** Summarizes a command in one line: `put app/colour`, or `txn (get a, deleteRange b..d)`. */
 export function commandText(command: JsonObject): string {
   const what = command['op'] === 'txn' ? actionsText(command) : subjectOf(command);
   return [command['op'], what].filter((part) => typeof part === 'string').join(' ');

@@ -59,7 +59,7 @@ export class Cutoff {
   readonly #abort = (): void => this.#controller.abort();
 }
 
-/** Resolves after this time, or when one of the signals aborts. */
+/** Sleeps for `ms`, or until one of the signals aborts. */
 export async function pause(
   ms: number,
   ...signals: readonly (AbortSignal | undefined)[]

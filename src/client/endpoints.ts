@@ -26,7 +26,7 @@ export class Endpoints {
   /** Fails over to the next endpoint. `isSilent` means this one did not respond at all. */
   leave(endpoint: string, isSilent: boolean): void {
     if (isSilent) this.#silentSinceMs.set(endpoint, performance.now());
-    // Another request may have moved on already.
+    // A concurrent request may already have switched to another endpoint.
     if (endpoint !== this.#current) return;
     const at = this.all.indexOf(endpoint);
     const others = [...this.all.slice(at + 1), ...this.all.slice(0, at)];

@@ -1,8 +1,11 @@
 /// <reference types="node" />
-/** The settings in `SYNOD_*` variables, which `connect()` and the CLI read alike. */
+/** Reads the `SYNOD_*` environment variables, for both `connect()` and the CLI. */
 import type { ConnectOptions } from './options.ts';
 
-/** Variables that name files. `SYNOD_KEY` is taken: `synod watch` passes it to its program. */
+/**
+ * Environment variables that name credential files. The TLS key uses `SYNOD_CERT_KEY`, because
+ * `synod watch` already uses `SYNOD_KEY` for the changed key.
+ */
 export const FILE_VARIABLES = {
   tokenFile: 'SYNOD_TOKEN_FILE',
   cacert: 'SYNOD_CACERT',
@@ -10,7 +13,7 @@ export const FILE_VARIABLES = {
   key: 'SYNOD_CERT_KEY',
 } as const;
 
-/** Where `synod dev` listens. */
+/** The endpoints that `synod dev` listens on by default. */
 const LOCAL_ENDPOINTS = ['http://127.0.0.1:7600', 'http://127.0.0.1:7610', 'http://127.0.0.1:7620'];
 const CLIENT_PORT = 7600;
 const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i;
@@ -31,7 +34,7 @@ export function msIn(text: string): number {
 /** Completes `HOST` and `HOST:PORT` to a URL. Anything else is returned as it is. */
 export function withScheme(endpoint: string, hasTls: boolean): string {
   const [whole, port] = HOST_AND_PORT.exec(endpoint) ?? [];
-  // A number alone is a port without its host, which a URL would read as an IP address.
+  // Leave a bare port number unchanged, or URL parsing would take it for an IP address.
   if (whole === undefined || /^\d+(:|$)/.test(whole)) return endpoint;
   return `${hasTls ? 'https' : 'http'}://${whole}${port === undefined ? `:${CLIENT_PORT}` : ''}`;
 }

@@ -1,6 +1,6 @@
 /**
- * What a call throws. `outcome` says whether a write may have happened, `retryable` whether the same
- * call may succeed later, and `code` is the server's, as in docs/guide/http-api.md.
+ * The client's error classes. `outcome` says whether a write may have been applied, `retryable`
+ * whether a retry may succeed, and `code` is the server's error code (docs/guide/http-api.md).
  */
 
 export type Outcome = 'not_applied' | 'applied' | 'unknown';
@@ -79,7 +79,7 @@ export class LockHeld extends SynodError {
   override readonly name = 'LockHeld';
 }
 
-/** The lock or the lease has ended: whoever held it must stop its work. */
+/** Thrown when a lock or lease is no longer held. The former holder must stop its work. */
 export class LeaseLost extends SynodError {
   override readonly name = 'LeaseLost';
 }
@@ -94,7 +94,7 @@ export class UnknownOutcome extends SynodError {
   override readonly name = 'UnknownOutcome';
 }
 
-/** The caller's signal ended the call. `cause` is the reason that the signal gave. */
+/** Thrown when the caller's signal aborts the call. `cause` is the abort reason. */
 export class Aborted extends SynodError {
   /** Matches the name of the platform's own abort errors. */
   override readonly name = 'AbortError';

@@ -9,10 +9,10 @@ export interface ServerEvent {
   readonly id: string | undefined;
 }
 
-/** Idle timeout: two server heartbeats, plus slack for the network. */
+/** Stream idle timeout: two server heartbeat intervals, plus slack for the network. */
 const SILENCE_MS = 35_000;
 
-/** Throws `Unavailable` if the stream breaks, is ended by a signal, or is silent for too long. */
+/** Yields server events. Throws `Unavailable` if the stream breaks, is aborted, or stalls. */
 export async function* serverEventsIn(
   response: StreamedResponse,
 ): AsyncGenerator<ServerEvent, void, undefined> {

@@ -21,13 +21,13 @@ const DETAILS = { released: 'it was released', client_closed: 'the client was cl
 
 export class Holding implements Holder {
   readonly lease: string;
-  /** Runs after the holder has been told, while the lock is still held. */
+  /** A hook that runs after the holder is notified, but before the lock is released. */
   beforeRelease: (() => Promise<unknown>) | undefined;
   readonly #ended = new AbortController();
   readonly #renewal: Renewal;
   readonly #sendRelease: () => Promise<unknown>;
   readonly #unregister: () => void;
-  /** Aborts when the work of `run` has ended. */
+  /** Aborts when the callback passed to `run` has finished. */
   #workEnded: AbortSignal | undefined;
   #released: Promise<void> | undefined;
 
@@ -77,7 +77,7 @@ export class Holding implements Holder {
     }
   }
 
-  /** A lock whose work does not stop is left to expire, as if this process had crashed. */
+  /** If the holder's callback does not stop, let the lock expire as if this process had crashed. */
   async close(): Promise<void> {
     if (this.#workEnded === undefined) return this.release();
     await pause(CLOSE_GRACE_MS, this.#workEnded);

@@ -1,4 +1,4 @@
-/** A key with its value, and what the store knows about it. */
+/** An item: a key with its value and metadata. */
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { isObject, type JsonObject, listIn, numberIn, objectOf, textIn } from './json.ts';
 import { type Key, Keyed, keyField } from './names.ts';
@@ -47,7 +47,7 @@ function decoded(json: JsonObject): Uint8Array | undefined {
   return json['encoding'] === 'base64' ? fromBase64(textIn(json, 'value')) : undefined;
 }
 
-/** `null` stands for no item. */
+/** Parses an item from JSON, mapping `null` to `undefined`. */
 export function itemOrUndefined(json: unknown): Item | undefined {
   return json === null ? undefined : new Item(objectOf(json));
 }
@@ -58,7 +58,7 @@ export function deletedItemsIn(json: JsonObject): readonly Item[] {
   return listIn(json, 'prev').map((item) => new Item(objectOf(item)));
 }
 
-/** What a key was at one revision. `item` is `undefined` if it was deleted then. */
+/** A key's state at one revision. `item` is `undefined` if that revision deleted the key. */
 export interface HistoryEntry {
   readonly revision: number;
   readonly item: Item | undefined;
@@ -97,11 +97,11 @@ const MS_PER_S = 1000;
 
 /** API durations have at most nine digits (11 days in ms). Longer ones round up to seconds. */
 export function apiDuration(ms: number): string {
-  // JavaScript may pass a bigint.
+  // Convert `ms` before dividing, because an untyped caller may pass a bigint.
   return ms < 1e9 ? `${ms}ms` : `${Math.ceil(Number(`${ms}`) / MS_PER_S)}s`;
 }
 
-/** The API writes durations in seconds or in ms. */
+/** Parses an API duration, which is in seconds or milliseconds. */
 export function durationMs(text: string): number {
   const [, amount, unit] = DURATION.exec(text) ?? [];
   return Number(amount) * (unit === 's' ? MS_PER_S : 1);

@@ -48,8 +48,8 @@ export class KeySpace {
   }
 
   /**
-   * Requires `all` to delete a whole namespace. The server has the same guard for the whole store,
-   * but sees a namespace as an ordinary prefix. Returns the `all` to send.
+   * Throws if a delete covers the whole namespace without `all: true`. The server cannot check
+   * this, because it sees a namespace as an ordinary prefix. Returns the `all` flag to send.
    */
   confirmAll(call: string, { end, prefix, start }: Range, all?: boolean): boolean | undefined {
     if (this.prefix === '') return all;
@@ -59,7 +59,7 @@ export class KeySpace {
     throw new TypeError(`${call}: this deletes every key of the namespace, so it needs all: true`);
   }
 
-  /** The JSON of a response, with the prefix taken off every key in it. */
+  /** Strips the namespace prefix from every key in a JSON response. */
   relative(json: unknown): JsonObject {
     return objectOf(this.prefix === '' ? json : this.#relative(json));
   }

@@ -12,19 +12,19 @@ import { LEASES, LOCKS } from './routes/leases.ts';
 import type { Fence, WriteOptions } from './write.ts';
 
 export interface LeaseOptions extends CallOptions {
-  /** How long the lease outlives this client if the client disappears; 10 s unless given. */
+  /** How long the lease lasts after this client stops renewing it. Defaults to 10 s. */
   readonly ttlMs?: number | undefined;
 }
 
 export interface GrantOptions extends LeaseOptions {
-  /** The id that the lease should have, such as `'17'`. The store chooses one unless given. */
+  /** The lease id to request, such as `'17'`. By default the server assigns one. */
   readonly id?: string | undefined;
 }
 
 export interface LockOptions extends LeaseOptions {
   /**
-   * How long to wait while others hold the lock; for ever unless given. `timeoutMs` only limits how
-   * long the cluster may fail to respond.
+   * How long to wait while another client holds the lock. Unlimited by default. `timeoutMs` only
+   * limits how long the cluster may be unresponsive.
    */
   readonly waitMs?: number | undefined;
 }
@@ -33,7 +33,7 @@ export const GRANT: Kinds<GrantOptions & WriteOptions> = { ttlMs: NUMBER, id: LE
 export const LOCK: Kinds<LockOptions> = { ttlMs: NUMBER, waitMs: TIME, ...CALL };
 
 const TTL_MS = 10_000;
-/** The longest wait of one request, which is below the idle timeout of most proxies. */
+/** Maximum time that one request waits for a lock, kept below the idle timeout of most proxies. */
 const WAIT_MS = 30_000;
 const AGAIN_MS = 100;
 
@@ -81,7 +81,7 @@ interface Acquired {
 export class Lock extends Held {
   /** The fencing token. Send it with every write, so a former holder's writes are rejected. */
   readonly fence: Fence;
-  /** The id of the lease that holds the lock. It can carry keys. */
+  /** The id of the lease that holds the lock. Keys can be attached to this lease. */
   readonly lease: string;
 
   constructor({ fence, holding }: Acquired) {
@@ -152,8 +152,8 @@ async function acquireOnce(
 }
 
 /**
- * Adds `sentAtMs`, a time from which the lease is known to last its full TTL. After a wait, or if
- * an earlier attempt won the grant, that takes an extra renewal.
+ * Determines `sentAtMs`, the time from which a new lease's TTL can safely be counted. If the grant
+ * was slow, or was replayed from an earlier attempt, this renews the lease to get a fresh time.
  */
 async function confirm(
   requests: Requests,

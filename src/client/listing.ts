@@ -60,8 +60,8 @@ export class Listing<T> implements AsyncIterable<T> {
   }
 
   /**
-   * The revision that everything in the list is from. A watch with this `since` reports every change
-   * after it. Known as soon as the loop over the list has begun.
+   * The revision at which the listing was read, available once iteration has started. Pass it to a
+   * watch as `since` to receive every later change.
    */
   get revision(): number {
     if (this.#revision === undefined) {

@@ -11,7 +11,7 @@ export interface KeyTarget {
   readonly query: { readonly key64?: string };
 }
 
-/** `route` is `/v1/kv` or `/v1/history`. */
+/** Builds the URL path and query for a key. `route` is `/v1/kv` or `/v1/history`. */
 export function keyTarget(route: string, key: Key): KeyTarget {
   // `fetch` drops the path segments `.` and `..`, even when they are percent-encoded.
   if (typeof key === 'string' && key !== '.' && key !== '..') {
@@ -32,7 +32,10 @@ export function encodeName(name: string): string {
   }
 }
 
-/** Rejects `.` and `..`, which URLs drop even if encoded. `owner` (`a lock`) starts the error. */
+/**
+ * Encodes a name as a URL path segment. Throws for `.` and `..`, which URLs drop even if encoded.
+ * `owner` is the subject of the error message, such as `a lock`.
+ */
 export function nameSegment(owner: string, name: string): string {
   if (name === '.' || name === '..') throw new TypeError(`${owner} cannot have the name "${name}"`);
   return encodeName(name);
@@ -49,7 +52,7 @@ export class Keyed {
   readonly key: string;
   readonly #key64: string | undefined;
 
-  /** `json` has the key as the API writes it: in `key` or in `key64`. */
+  /** Reads the key from the `key` or `key64` field of an API object. */
   constructor(json: JsonObject) {
     const { key, key64 } = json;
     this.#key64 = typeof key64 === 'string' ? key64 : undefined;

@@ -1,6 +1,6 @@
 /**
- * Follows an election by watching its key. A key that was written without the lease of the lock can
- * outlive its holder, and locks cannot be watched. So for such a key the lock is polled.
+ * Follows an election by watching its key. If the key is not attached to the election lock's lease,
+ * it can outlive the winner. In that case the lock is polled too, since locks cannot be watched.
  */
 import { pause } from './cutoff.ts';
 import { SynodError } from './errors.ts';
@@ -13,7 +13,10 @@ import { Watch } from './watch.ts';
 
 const POLL_MS = 500;
 
-/** The election key is on the lock's lease, is the current holder's without it, or is stale. */
+/**
+ * The state of an election key: `attached` to the lock's lease, `detached` if written without that
+ * lease during the current holder's term, or `stale` if missing or left by a former holder.
+ */
 type KeyStatus = 'attached' | 'detached' | 'stale';
 
 export async function* observe(

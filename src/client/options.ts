@@ -19,7 +19,7 @@ import type { CallOptions, Query } from './requests.ts';
 import type { TlsOptions } from './tls.ts';
 import type { TracedOptions, WriteOptions } from './write.ts';
 
-/** `ca`, `cert` and `key` are for Node. */
+/** Options for `connect`. The TLS options `ca`, `cert` and `key` require Node's APIs. */
 export interface ConnectOptions extends TlsOptions {
   /** An access token, or a function that is called for one before each request. */
   readonly token?: string | (() => string | Promise<string>) | undefined;
@@ -28,7 +28,7 @@ export interface ConnectOptions extends TlsOptions {
    * function has time to pick up the new one. Defaults to 0.
    */
   readonly tokenGraceMs?: number | undefined;
-  /** How long a call may take, with all its attempts; 10 s unless given. */
+  /** The timeout for each call, including retries. Defaults to 10 s. */
   readonly timeoutMs?: number | undefined;
   /** A custom `fetch` to use instead of the platform's. */
   readonly fetch?: Fetch | undefined;
@@ -49,7 +49,7 @@ export interface RevisionOptions extends ReadOptions {
 }
 
 export interface ListOptions extends RevisionOptions {
-  /** The list ends after this many entries. */
+  /** The maximum number of entries to list. */
   readonly limit?: number | undefined;
 }
 
@@ -62,9 +62,9 @@ export interface PageOptions extends ReadOptions {
 
 export interface ConditionOptions extends WriteOptions {
   /**
-   * The write is executed only if the key is still at this revision, else `ConditionFailed` is
-   * thrown. 0 or `undefined` stand for a key that does not exist, so that `item?.revision` always
-   * means "as I have seen it". Leave the field out for a write without a condition.
+   * Applies the write only if the key is still at this revision, and throws `ConditionFailed`
+   * otherwise. 0 or `undefined` means the key must not exist, so you can pass `item?.revision` from
+   * an earlier read. Omit the field for an unconditional write.
    */
   readonly ifRevision?: number | undefined;
 }
@@ -74,7 +74,7 @@ export interface PutOptions extends ConditionOptions {
   readonly ifAbsent?: boolean | undefined;
   /** The content type. Defaults to `text/plain`, or `application/octet-stream` for bytes. */
   readonly contentType?: string | undefined;
-  /** The key is deleted after this time. */
+  /** The key's time to live, after which it is deleted. */
   readonly ttlMs?: number | undefined;
   /** The id of a lease. The key is deleted when that lease ends. */
   readonly lease?: string | undefined;
@@ -108,9 +108,9 @@ export interface RequestOptions extends CallOptions {
   readonly query?: Query | undefined;
   readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
   readonly body?: string | Uint8Array | undefined;
-  /** How long the first attempt may take; 2 s unless given. Later ones get more. */
+  /** The timeout of the first attempt. Defaults to 2 s, and grows with each retry. */
   readonly attemptMs?: number | undefined;
-  /** See `WriteOptions`. Cluster changes have no idempotency key, so they are retried less. */
+  /** See `WriteOptions`. Cluster changes have no idempotency key, so fewer failures are retried. */
   readonly idempotencyKey?: string | false | undefined;
 }
 

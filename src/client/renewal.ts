@@ -65,7 +65,7 @@ export class Renewal {
       try {
         await this.#renew(signal);
       } catch (error) {
-        // `stop` ends a renewal that is under way.
+        // A renewal that was cancelled by `stop` does not mean that the lease is lost.
         if (!signal.aborted) this.#lose(error);
         return;
       }

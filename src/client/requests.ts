@@ -32,9 +32,9 @@ export interface Request extends CallOptions {
   readonly isRetryable: boolean;
   /** The idempotency key. `true` generates one per call, shared by all of its attempts. */
   readonly idempotencyKey?: string | boolean | undefined;
-  /** An attempt before this call may have had an effect, because the caller chose the key. */
+  /** Set if an earlier call may have taken effect, as when the caller reuses an idempotency key. */
   readonly isContinued?: boolean | undefined;
-  /** How long the first attempt may take. Each one gets twice the time of the one before. */
+  /** The timeout of the first attempt. It doubles with each retry. */
   readonly attemptMs?: number | undefined;
   /** How long a replica may deliberately hold the request. Added to the timeouts. */
   readonly waitMs?: number | undefined;
@@ -42,7 +42,7 @@ export interface Request extends CallOptions {
   readonly isPatient?: boolean | undefined;
   /** An HTTP status of 300 or above to treat as a result rather than a failure. */
   readonly expectedStatus?: number | undefined;
-  /** Aborts the request when `close` begins. Others continue while lock holders clean up. */
+  /** Aborts the request as soon as `close` is called, instead of after lock holders clean up. */
   readonly endsFirst?: boolean | undefined;
 }
 
@@ -74,7 +74,7 @@ const TEMPORARY: ReadonlySet<number | undefined> = new Set([
   503,
   504,
 ]);
-/** Statuses decided at the write's log position, proving that earlier attempts had no effect. */
+/** HTTP statuses that come from executing a write, and so prove no earlier attempt applied it. */
 const DECIDED: ReadonlySet<number | undefined> = new Set([404, 409, 410, 412, 413]);
 
 interface Outgoing {
@@ -136,7 +136,7 @@ export class Requests {
     for (const target of targets) this.#holders.set(target, holder);
     if (this.isClosed) queueMicrotask(() => void this.close());
     return () => {
-      // The id of a lost lease may have been granted again.
+      // Remove only our own entries: a lost lease's id may now belong to a new holder.
       for (const target of targets)
         if (this.#holders.get(target) === holder) this.#holders.delete(target);
     };
@@ -162,13 +162,13 @@ export class Requests {
     this.#endpoints.leave(endpoint, false);
   }
 
-  /** Resolves when the whole response has arrived. */
+  /** Sends a request, and resolves when the whole response has arrived. */
   ask(request: Request): Promise<BufferedResponse> {
     if (request.method === 'DELETE') this.#holders.get(targetOf(request))?.notify('released');
     return this.#untilResponse(request, readWhole);
   }
 
-  /** Resolves when the headers arrive. Timeouts stop applying then, but the signal still does. */
+  /** Opens a stream. Once the headers arrive, timeouts stop applying but the signal still does. */
   open(request: Request): Promise<StreamedResponse> {
     return this.#untilResponse(
       { endsFirst: true, ...request },
@@ -221,7 +221,7 @@ export class Requests {
     }
   }
 
-  /** Retries a 401 for a grace period: a token changes in the cluster before its file does. */
+  /** Whether to retry a 401. After a token is rotated, its file may take a moment to be updated. */
   #awaitsToken({ status }: Failed): boolean {
     if (status !== 401) return false;
     this.#graceEndsMs ??= performance.now() + this.#options.tokenGraceMs;
@@ -269,7 +269,7 @@ function withKey(request: Request): Request {
   return { ...request, headers: { ...headers, 'idempotency-key': key } };
 }
 
-/** `crypto.randomUUID` would need a page that was loaded over TLS. */
+/** Generates an idempotency key. Avoids `crypto.randomUUID`, which plain HTTP pages lack. */
 function newKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
@@ -360,7 +360,7 @@ function pauseAfter({ retryAfterMs, status }: Failed, tries: number): number {
 
 function outcomeOfAll({ outcome, problem, status }: Failed, before: Outcome): Outcome {
   if (before === 'not_applied' || outcome === 'applied') return outcome;
-  // The status alone proves nothing: it may come from a proxy that never saw the log.
+  // Also require Synod's `outcome` field, because the status alone may come from a proxy.
   const isDecided = DECIDED.has(status) && problem?.['outcome'] !== undefined;
   return before === 'unknown' && isDecided ? outcome : before;
 }

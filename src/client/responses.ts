@@ -61,7 +61,7 @@ export class StreamedResponse implements AsyncIterable<Uint8Array> {
     this.#cutoff = cutoff;
   }
 
-  /** Throws if the connection breaks before the end. */
+  /** Iterates over the body. Throws if the connection breaks before the end. */
   [Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {
     return this.pieces();
   }

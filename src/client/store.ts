@@ -164,7 +164,7 @@ export class Store {
     return items;
   }
 
-  /** All items of a range, or with a prefix, in the order of their keys unless you give another. */
+  /** Lists the items in a range or under a prefix, sorted by key by default. */
   list(range: string | LimitedSelection = {}, options: ListOptions = {}): Listing<Item> {
     const { limit, selection } = this.#selection('list', range, options);
     return new Listing(
@@ -248,7 +248,7 @@ export class Store {
     return update(this, key, change, { ...options, timeoutMs });
   }
 
-  /** `deleted` is 0 if there was no such key. */
+  /** Deletes a key. The result's `deleted` count is 0 if the key did not exist. */
   async delete(key: Key, options: DeleteOptions = {}): Promise<DeleteDone> {
     check('delete: the key', key, KEY);
     checkOptions('delete', options, DELETE);
@@ -315,7 +315,7 @@ export class Store {
     return new Watch(this.#requests, options, this.#space);
   }
 
-  /** A lease that is renewed until it is released. */
+  /** Grants a lease, and renews it automatically until it is released. */
   async lease(options: GrantOptions = {}): Promise<Lease> {
     checkOptions('lease', options, GRANT);
     return grantLease(this.#requests, options);
@@ -333,8 +333,8 @@ export class Store {
   }
 
   /**
-   * Does some work under a lock. Its `signal` aborts if the lock is lost or the client is closed; then
-   * this throws `LeaseLost`, even if the work continued to its end.
+   * Runs `work` while holding a lock. If the lock is lost or the client is closed, the signal
+   * passed to `work` aborts and this method throws `LeaseLost`, even if `work` completes.
    */
   async withLock<T>(
     name: string,
@@ -347,8 +347,8 @@ export class Store {
   }
 
   /**
-   * Waits until this client is elected. It holds the lock `name`, and a key of the same name has
-   * `value`, until it resigns with `release`, or disappears.
+   * Waits until this client is elected. The winner holds the lock `name` and publishes `value`
+   * under the key `name`, until it calls `release` or its lease expires.
    */
   async elect(
     name: string,

@@ -13,7 +13,7 @@ import { type Fetch, fetchOf, type PlainResponse, type Transport } from './trans
 
 /** TLS certificates and keys, as PEM strings. */
 export interface TlsOptions {
-  /** The CAs to trust, instead of those that Node knows. */
+  /** The CAs to trust, instead of Node's default ones. */
   readonly ca?: string | readonly string[] | undefined;
   /** The certificate of this client, and its key. */
   readonly cert?: string | undefined;
@@ -27,12 +27,13 @@ export interface NodeFetch {
 }
 
 /**
- * Drop idle connections first: a request that races the server's close has an unknown outcome.
- * Replicas and most proxies close after 60 s. Node lowers this timeout if `Keep-Alive` says less.
+ * Idle timeout for pooled connections. It must be below the server's, because a request that races
+ * the server's close has an unknown outcome. Replicas and most proxies close after 60 s. Node
+ * lowers this timeout if the `Keep-Alive` header gives a shorter one.
  */
 const KEPT_OPEN = { keepAlive: true, timeout: 30_000 } as const;
 
-/** Returns `undefined` where the platform's own `fetch` is better, or is the only option. */
+/** Creates a Node-based `fetch`, or returns `undefined` if the platform's own should be used. */
 export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined {
   const hasTls = ca !== undefined || cert !== undefined || key !== undefined;
   const { process } = globalThis;

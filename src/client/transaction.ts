@@ -24,8 +24,8 @@ interface KeyPart {
 }
 
 /**
- * A condition on one key, or on every key of a range. An absent key has 0 for all numbers, no lease,
- * and no value equals it. A range without keys counts as an absent key.
+ * A condition on one key, or on every key in a range. A missing key has version and revisions 0,
+ * has no lease, and never equals any value. An empty range is treated like a missing key.
  */
 export type Guard = (KeyPart | Range) & { readonly op?: '=' | '!=' | '<' | '>' } & (
     | { readonly revision: number }
@@ -48,11 +48,11 @@ type PutAction = KeyPart &
     readonly ttlMs?: number;
     /** The id of a lease. */
     readonly lease?: string;
-    /** The key must exist, and keeps its lease or the time at which it expires. */
+    /** Preserves the key's lease or expiry time. The key must exist. */
     readonly keepLifetime?: true;
   } & (
     | { readonly value: string | Uint8Array; readonly contentType?: string }
-    /** The key must exist, and keeps its value and content type. */
+    /** Preserves the key's value and content type. The key must exist. */
     | { readonly keepValue: true }
   );
 
@@ -61,9 +61,9 @@ export type Action =
   | (KeyPart & PrevPart & { readonly op: 'delete' })
   | (KeyPart & { readonly op: 'get' })
   | (KeyPart & { readonly op: 'incr'; readonly incr: number })
-  /** An empty prefix stands for every key, and needs `all`. */
+  /** Deletes the keys under a prefix. An empty prefix matches all keys, and needs `all: true`. */
   | (PrevPart & { readonly op: 'deletePrefix'; readonly prefix: string; readonly all?: true })
-  /** An empty prefix or start needs `all`. */
+  /** Deletes a range of keys. An empty `prefix` or `start` requires `all: true`. */
   | (Range & PrevPart & { readonly op: 'deleteRange'; readonly all?: true })
   | (Selection & {
       readonly op: 'list';
@@ -91,7 +91,7 @@ interface Written {
   readonly created: boolean;
 }
 
-/** A result has `prev` if its action requested it. It is `undefined` for a missing single key. */
+/** The result of one action. `prev` is set on request, except for a single key that was missing. */
 export type ActionResult =
   | { readonly op: 'get'; readonly item: Item | undefined }
   | ({ readonly op: 'put'; readonly prev?: Item | undefined } & Written)
@@ -121,7 +121,7 @@ export interface TransactionDone {
   readonly results: readonly ActionResult[];
 }
 
-/** The result of each action has the type of that action. `succeeded` tells the branches apart. */
+/** A transaction result, typed by its actions. Check `succeeded` to narrow it to one branch. */
 export type TypedTransactionDone<Then extends Actions, Else extends Actions> = {
   readonly revision: number;
 } & (Branch<true, Then> | ([Else] extends [never] ? never : Branch<false, Else>));
@@ -131,7 +131,7 @@ interface Branch<Succeeded, Done extends Actions> {
   readonly results: { readonly [At in keyof Done]: ResultOf<Done[At]> };
 }
 
-/** `Action` itself ends the recursion, for transactions whose actions are not known. */
+/** Maps an action type to its result type. The general `Action` type is the base case. */
 type ResultOf<Done> = Action extends Done
   ? ActionResult
   : Done extends { readonly op: 'txn'; readonly then: infer Then extends Actions }
@@ -145,7 +145,7 @@ type ElseOf<Done> = Done extends { readonly else?: infer Else extends Actions } 
 const LIST = kind('an array', Array.isArray);
 const FLAG = kind('true or false', (value) => typeof value === 'boolean');
 const LEASE = kind('the id of a lease (lease.id)', (id) => id === null || TEXT.accepts(id));
-// The API's own forms, such as `key64` and `ttl: '30s'`, are passed on.
+// Fields in the HTTP API's own format, such as `key64` and `ttl: '30s'`, are passed through.
 const KEYED = { key: KEY, key64: TEXT };
 const PREFIXED = { prefix: TEXT, prefix64: TEXT };
 const RANGED = { ...PREFIXED, start: TEXT, start64: TEXT, end: TEXT, end64: TEXT };
@@ -200,7 +200,7 @@ export function transactionJson(transaction: Transaction, space = new KeySpace()
   return JSON.stringify(branchesJson(transaction, 'transaction: ', space));
 }
 
-/** `where` begins the message of a `TypeError`. */
+/** Validates a transaction and converts it to JSON. `where` is the prefix for error messages. */
 function branchesJson(transaction: Transaction, where: string, space: KeySpace): JsonObject {
   check(`${where}then`, transaction.then, LIST);
   const actions = (name: 'then' | 'else') =>

@@ -53,7 +53,7 @@ export async function update(
   }
 }
 
-/** The key keeps its content type and its lifetime, unless the options name others. */
+/** Writes or deletes the key if unchanged. By default it keeps its content type and lifetime. */
 async function replace(
   store: Keys,
   { item, key, value }: { key: Key; item: Item | undefined; value: Changed },

@@ -24,22 +24,22 @@ import { KV, rangeQuery } from './routes/kv.ts';
 export interface WatchOptions extends CallOptions {
   /** Watches all keys that begin with this; every key, if it is empty. */
   readonly prefix?: string | undefined;
-  /** Watches the keys from this one on. Can be combined with `prefix` and `end`. */
+  /** The inclusive start of the key range to watch. Can be combined with `prefix` and `end`. */
   readonly start?: string | undefined;
-  /** Watches the keys before this one. */
+  /** The exclusive end of the key range to watch. */
   readonly end?: string | undefined;
   /** Watches a single key. */
   readonly key?: Key | undefined;
-  /** Begins with the changes after this revision, instead of those from now on. */
+  /** Reports the changes after this revision. By default the watch starts at the current one. */
   readonly since?: number | undefined;
   /**
-   * Begins with a `put` for each key that exists. If history is lost later, the watch reads the keys
-   * again and reports the differences, instead of throwing `HistoryGone`.
+   * First emits a `put` event for each existing key. If the watch later falls behind compaction, it
+   * rereads the keys and reports the differences, instead of throwing `HistoryGone`.
    */
   readonly initial?: boolean | undefined;
   /** Adds the key's previous item to each event. */
   readonly prev?: boolean | undefined;
-  /** How long the watch may be without a replica that serves it; for ever unless given. */
+  /** How long the watch keeps trying to connect to a replica. Unlimited by default. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -91,7 +91,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** The start revision, pinned if `ready` is accessed before iteration begins. */
   #pinned: Promise<number | undefined> | undefined;
 
-  /** `known`: an item that the caller has seen already. */
+  /** Creates a watch. `known` is an item that the caller already has, so `initial` can skip it. */
   constructor(requests: Requests, options: WatchOptions, space: KeySpace, known?: Item) {
     const { end, key, prefix, since, start } = options;
     if ((key === undefined) === ((prefix ?? start ?? end) === undefined)) {
@@ -118,8 +118,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /**
-   * Resolves once no later change can be missed. With `initial`, a loop that is already iterating
-   * has received the existing keys by then. Rejects if the watch ends first.
+   * Resolves once the watch is established, so no later change can be missed. With `initial`, a
+   * running iterator has received the existing keys by then. Rejects if the watch closes first.
    */
   get ready(): Promise<void> {
     if (!this.#isIterated && this.#pinned === undefined) {
@@ -248,7 +248,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
       }
-      // A replica that shuts down ends each stream at once.
+      // Fail over and pause, because a replica that is shutting down closes streams immediately.
       this.#requests.leave(response.endpoint);
       await pause(AGAIN_MS, this.#options.signal);
     }

@@ -9,7 +9,7 @@ export interface Fence {
 }
 
 export interface WriteOptions extends CallOptions {
-  /** The write is executed only while this is the current fence of its lock. */
+  /** A fencing token. The write is applied only if the token's holder still has the lock. */
   readonly fence?: Fence | undefined;
   /**
    * By default each write gets a fresh idempotency key, so a retry cannot apply it twice. Pass your

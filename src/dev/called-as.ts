@@ -1,6 +1,6 @@
 /** How the user invokes the local cluster commands, so that hints can use the same form. */
 export interface CalledAs {
-  /** An installed `synod` keeps data in the working directory; a checkout has a fixed folder. */
+  /** Whether `synod` is installed rather than run from a checkout. Affects where data is kept. */
   readonly isInstalled: boolean;
   readonly dev: string;
   readonly fault: string;

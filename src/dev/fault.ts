@@ -44,7 +44,7 @@ export async function causeFault(
 async function findReplica(cluster: RunningCluster, who: ReplicaChoice) {
   const replicas = await cluster.replicas();
   const urls = replicas.map(({ clientUrl }) => clientUrl);
-  // Waits for a leader only if it is needed.
+  // Wait for an election only if the fault targets the leader.
   const leader = await poll(who === 'leader' ? LEADER_MS : 1, () => findLeader(urls));
   const id = who === 'leader' ? leader : who;
   if (id === undefined) throw new Error('there is no leader');

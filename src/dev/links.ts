@@ -1,7 +1,7 @@
 /**
- * Runs the links between the replicas of a cluster: proxies that lose, delay and repeat messages as
- * they are told through a Unix socket. The launcher runs this as a child process, and
- * docker-compose.yml as a service.
+ * Runs the links: proxies between replicas that drop, delay and duplicate messages, controlled
+ * through a Unix socket. The launcher runs this as a child process, and docker-compose.yml as a
+ * service.
  */
 import {
   parseCommandLine,
@@ -82,7 +82,7 @@ async function ask(folder: string, text: string): Promise<void> {
   console.log(JSON.stringify(answer));
 }
 
-// Without an action of its own, commander would insist on a subcommand.
+// Set an empty action, or commander would require a subcommand.
 command.action(() => undefined);
 
 await runProgram('links', () => {

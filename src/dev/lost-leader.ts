@@ -131,7 +131,7 @@ interface Service {
   readonly currentLeader: () => Promise<number | undefined>;
   readonly killed: number;
   readonly killedAtMs: number;
-  /** The leader's response to the write before it was killed. */
+  /** The response to the write that was made before the leader was killed. */
   readonly before: KeyResponse;
 }
 
@@ -169,7 +169,7 @@ async function showCaughtUp(id: number, url: string, keyUrl: string, revision: n
   console.log('No acknowledged write was lost.');
 }
 
-/** Resolves when all replicas are ready, with a function that stops the cluster. */
+/** Starts a cluster. Once all replicas are ready, resolves to a function that stops it. */
 function startCluster(folder: string): Promise<() => Promise<void>> {
   const launcher = spawn(process.execPath, [LAUNCHER, '--data', folder], {
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -29,8 +29,8 @@ const ERROR = 50;
 const FATAL = 60;
 const KEPT_LINES = 20;
 /**
- * Variables hidden from the child. `NODE_OPTIONS` may load a test runner or open a debugger,
- * settings must be explicit, and `node --watch` makes Node send its own messages over our IPC.
+ * Environment variables that the child does not inherit. Replica settings must be explicit,
+ * `NODE_OPTIONS` may load a test runner or debugger, and `node --watch` would use our IPC channel.
  */
 const NOT_INHERITED = /^(?:SYNOD_|npm_|NODE_OPTIONS$|WATCH_REPORT_DEPENDENCIES$)/;
 

@@ -17,7 +17,7 @@ import type { Action, ClusterOptions } from './cluster.ts';
 const SERVER = fileURLToPath(new URL('../main.js', import.meta.url));
 const LIMIT_MS = 60_000;
 const LEADER_MS = 20_000;
-/** Temporary data needs no reserve file, which takes time to write. */
+/** A temporary cluster skips the disk space reserve file, which is slow to write. */
 const LIMITS = { diskReserveBytes: 0 };
 
 const options: ClusterOptions = JSON.parse(process.argv[2] ?? '');

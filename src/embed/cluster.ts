@@ -28,7 +28,7 @@ export interface Cluster extends AsyncDisposable {
   leader(): Promise<number>;
   /** Stops a replica gracefully. A leader hands over first. */
   stop(id: number): Promise<void>;
-  /** Ends a replica at once, as a crash does. */
+  /** Kills a replica immediately, to simulate a crash. */
   kill(id: number): Promise<void>;
   /** Starts a replica again, with its data and its address. */
   start(id: number): Promise<void>;

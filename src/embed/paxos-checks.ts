@@ -1,6 +1,6 @@
 /**
- * Checks what a driver passes to `synod/paxos`. The core trusts its input, so a wrong name or type
- * would lose promises, or be ignored without a word.
+ * Validates the arguments passed to `synod/paxos`. The core trusts its input, so a wrong field name
+ * or type could lose Paxos promises or be silently ignored.
  */
 import {
   check,
@@ -15,7 +15,7 @@ import { isObject } from '../client/json.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Message } from '../paxos/messages.ts';
 
-/** The required fields of each type of a union. */
+/** The required fields of each variant of a tagged union. */
 type Shapes<Type extends string = string> = Readonly<Record<Type, Kinds>>;
 
 const UNCHANGED = 'as the core gave it (v8.serialize keeps its bytes, and JSON does not)';

@@ -34,14 +34,14 @@ type InputType =
   | 'linkClosed';
 
 export type Input =
-  /** One unit of time. With a tick of 10 ms, a silent leader is replaced after about 400 ms. */
+  /** A clock tick. At 10 ms per tick, an unresponsive leader is replaced after about 400 ms. */
   { readonly type: 'tick' } | Extract<CoreInput, { readonly type: InputType }>;
 
 export type Effect = Exclude<CoreEffect, { readonly type: 'epochEnded' }>;
 
 export interface PaxosOptions {
   readonly self: ReplicaId;
-  /** The ids of all replicas, from 1. They are the same everywhere, and never change. */
+  /** The ids of all replicas, starting at 1. Every replica must use the same, fixed list. */
   readonly members: readonly ReplicaId[];
   /** After a restart: the durable records of all `write` effects, oldest first. */
   readonly records?: Iterable<LogRecord>;
@@ -65,7 +65,7 @@ export class Paxos {
       );
     }
     this.#checkInput = inputCheckOf(members);
-    // There are no effects yet, because no slot above `appliedUpTo` is known to be chosen.
+    // Starting the core yields no effects, as no slot above `appliedUpTo` is known to be chosen.
     this.#core = startCore({
       self,
       membership: membershipOf(members),

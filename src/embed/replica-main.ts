@@ -4,7 +4,7 @@ import { startServer } from '../process/server-loader.ts';
 await startServer([], {
   settings: JSON.parse(process.argv[2] ?? ''),
   onListening() {
-    // The parent may have exited before the replica started watching for that.
+    // Shut down if the parent process already exited while the replica was starting.
     if (process.connected) process.send?.('listening', undefined, undefined, () => undefined);
     else process.kill(process.pid, 'SIGTERM');
   },

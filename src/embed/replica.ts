@@ -28,7 +28,7 @@ export interface FileSettings {
     readonly peerUrl: string;
     readonly clientUrl: string;
   }[];
-  /** Unless given, the ports are those of this replica's entry in `members`. */
+  /** The addresses to listen on. Ports default to those in this replica's entry in `members`. */
   readonly listen?: {
     readonly client?: Address;
     readonly peer?: Address;
@@ -160,7 +160,10 @@ function launcherOf(settings: ReplicaSettings): () => Child {
   return () => startChild(program, { argument, variables, onLog });
 }
 
-/** Derives a listen address, taking only loopback hosts. The replica itself rejects a bad URL. */
+/**
+ * Derives a listen address from a URL: its port, and its host only if that is loopback. An invalid
+ * URL is left for the replica to reject.
+ */
 function addressOf(url = ''): Address {
   if (URL.parse(url) === null) return {};
   const { hostname, port } = new URL(url);

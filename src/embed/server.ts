@@ -1,8 +1,9 @@
 /**
- * `synod/server`, and `synod` itself: starts replicas from a Node program, and has the client too.
+ * The entry point of `synod/server` and `synod`: starts replicas from a Node program, and
+ * re-exports the client.
  *
- * Each replica is a process of its own, so neither side can delay or end the other. It ends when
- * the program does, however that happens. Nothing here prints, or handles a signal.
+ * Each replica is a separate process, so it and the program cannot block or crash each other. It
+ * always exits when the program does. This module prints nothing and installs no signal handlers.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { checkOptions, FUNCTION, isRecord, kind, TEXT } from '../client/arguments.ts';

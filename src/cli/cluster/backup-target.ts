@@ -40,7 +40,7 @@ type Download = AsyncGenerator<Buffer, void, undefined>;
 
 export const PARTIAL = '.partial';
 const STDOUT = 1;
-/** Paths of descriptors opened by the shell. They count as streams even if they are files. */
+/** Matches file descriptor paths such as `/dev/fd/3`, which are always written as streams. */
 const DESCRIPTOR = /^\/(dev\/stderr|(dev|proc\/self)\/fd\/\d+)$/;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 const SIGNALLED = 128;
@@ -66,7 +66,7 @@ export function targetOf(name: string, mayReplace: boolean): Target {
   throw new UsageError(`${name} exists: choose another name, or replace it with --force`);
 }
 
-/** A name that ends in `.gz` gets the backup gzipped. */
+/** Writes and verifies a backup, gzipping it if the destination's name ends in `.gz`. */
 export async function writeBackup(target: Target, download: Download): Promise<CheckedBackup> {
   const { name, type } = target;
   try {
@@ -91,7 +91,10 @@ function stop(signal: (typeof SIGNALS)[number]): void {
   process.exit(SIGNALLED + constants.signals[signal]);
 }
 
-/** The listeners stay: Node drops a signal that has arrived if its listener is removed first. */
+/**
+ * Deletes the partial file if a signal arrives. The signal listeners stay installed, because Node
+ * drops a pending signal when its listener is removed.
+ */
 function removeOnSignal(partial: string): void {
   unfinished = partial;
   for (const signal of SIGNALS) {

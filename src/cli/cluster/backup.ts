@@ -1,4 +1,4 @@
-/** `synod backup`: takes a backup, once or by schedule, or verifies one. */
+/** `synod backup`: takes a backup, once or on a schedule, or verifies one. */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,7 +20,7 @@ export interface BackupOptions {
 }
 
 const DEFAULT_KEPT = '24';
-/** A timer of more than 24 days would fire at once. */
+/** Maximum length of one sleep. A timer of more than 24 days overflows and fires immediately. */
 const LONGEST_SLEEP_MS = 86_400_000;
 /** Scheduled backups are named by UTC timestamp, so they sort chronologically. */
 const SCHEDULED = /^synod-\d{8}T\d{6}Z\.backup$/;

@@ -7,8 +7,8 @@ import type { Session } from '../session.ts';
 const ASK_MS = 1_000;
 
 /**
- * Waits for the view of the leader. If the leader does not answer at once, the view of any replica
- * that knows a leader will do.
+ * Fetches the cluster status from the leader. If the leader does not respond quickly, falls back to
+ * any replica that knows of a leader.
  */
 export async function viewCluster(session: Session): Promise<ClusterStatus> {
   const askAny = () => session.read(({ cluster }, call) => cluster.status(call));
@@ -30,9 +30,9 @@ export async function viewCluster(session: Session): Promise<ClusterStatus> {
 }
 
 /**
- * Replicas notice at different times that another one is gone. So that two questions in a row get
- * the same response, the leader's view comes first. A replica that knows no leader may be cut off
- * from the others, and would report them as gone.
+ * Picks the most reliable of the replicas' status reports. The leader's is preferred, to keep
+ * results consistent: replicas detect a failed peer at different times. A replica without a leader
+ * ranks last, because it may be partitioned and report healthy peers as down.
  */
 export function bestOf(views: readonly (ClusterStatus | undefined)[]): ClusterStatus | undefined {
   const known = views.filter((view) => view !== undefined);
@@ -79,7 +79,10 @@ export async function countVoters(session: Session, view: ClusterStatus): Promis
   return { all: voters.length, answering, spare: answering - needed };
 }
 
-/** Gets the larger quorum from a dry run; `undefined` if that is denied or there is no leader. */
+/**
+ * Returns the larger of the two Paxos quorum sizes, read from a dry run of a leader transfer.
+ * Returns `undefined` if the dry run fails or there is no leader.
+ */
 async function largestQuorum(session: Session, view: ClusterStatus): Promise<number | undefined> {
   if (view.leader === null) return undefined;
   try {
@@ -96,7 +99,7 @@ async function largestQuorum(session: Session, view: ClusterStatus): Promise<num
 }
 
 export function votersSentence({ all, answering, spare }: Voters, view: ClusterStatus): string {
-  // A replica that is starting knows no members, but it knows whom it waits for.
+  // A starting replica has no member list yet, so report what it is waiting for.
   if (all === 0) return `Replica ${view.replica} does not serve: ${view.reasons.join('; ')}.`;
   const count = `${answering} of ${all} ${all === 1 ? 'voter answers' : 'voters answer'}`;
   if (spare < 0) {

@@ -1,4 +1,4 @@
-/** `synod events`: elections, changes of the members and more, as they happen. */
+/** `synod events`: streams cluster events, such as elections and membership changes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject } from '../../client/json.ts';
 import type { ReplicaEvent } from '../../client/routes/maintenance.ts';

@@ -5,7 +5,7 @@ import type { Call } from '../command-tree.ts';
 import { UsageError } from '../../process/exit-status.ts';
 
 const HEAD = ['SLOT', 'BALLOT', 'STATE', 'ACCEPTED BY', 'COMMANDS'];
-/** Without a range, the last slots are shown. */
+/** How many of the most recent slots to show when no range is given. */
 const LAST = 20;
 
 interface SlotRange {

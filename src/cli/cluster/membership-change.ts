@@ -1,4 +1,4 @@
-/** Sends a change of the members or of the leader, or shows what it would do. */
+/** Sends a membership change or leader transfer, or previews it as a dry run. */
 import type { ChangeReport, LeaderMoved, QuorumReport } from '../../client/routes/cluster.ts';
 import type { Send, Session, Write } from '../session.ts';
 

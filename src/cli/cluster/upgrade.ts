@@ -9,7 +9,7 @@ export async function upgrade({ session }: Call<object>): Promise<void> {
   const versions = members.map(({ id, version }) => ({ id, version }));
   if (session.isJson) return session.out.json({ level, members: versions });
   session.out.pairs([
-    // The first release does not name its level.
+    // Synod's first release does not report a cluster level, so default to 1.
     ['level', `${level ?? 1} of ${Math.max(level ?? 1, NEWEST_LEVEL)}`],
     ...versions.map(({ id, version }) => [`replica ${id}`, version || 'unknown'] as const),
   ]);

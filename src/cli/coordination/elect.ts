@@ -28,7 +28,7 @@ export function elect(call: Call<ElectOptions>): Promise<number> {
     );
   }
   return stand(call, async ({ lost }, held) => {
-    // Listen first: a script may send a signal as soon as it reads the announcement.
+    // Install signal handlers before announcing the win, since a script may signal right away.
     const ended = untilSignal(lost);
     announce(call, held);
     await ended;

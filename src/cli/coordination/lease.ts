@@ -1,4 +1,4 @@
-/** `synod lease`: keys that live only as long as somebody renews them. */
+/** `synod lease`: manages leases, whose keys are deleted unless the lease is renewed. */
 import type { LeaseJson } from '../../client/routes/leases.ts';
 import type { Call } from '../command-tree.ts';
 import { apiDuration } from '../../client/item.ts';

@@ -27,7 +27,7 @@ export async function lock({
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;
   if (program.length === 0) {
-    // Listen first: a script may send a signal as soon as it reads the fence.
+    // Install signal handlers before printing the fence, since a script may signal right away.
     const ended = untilSignal(held.signal);
     out.line(session.isJson ? JSON.stringify(heldJson(held)) : fenceOf(held));
     out.note('Locked until you press Ctrl-C. Writes can be tied to it with --fence.');
@@ -58,11 +58,11 @@ export function lostBy({ fence, signal }: Lock): CommandError {
   ]);
 }
 
-/** Resolves when this process is told to end, or the lock is lost. */
+/** Resolves when this process receives a termination signal, or the lock is lost. */
 export function untilSignal(lost: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
-      // With a listener left, the next signal would not end the process.
+      // Remove the listeners, so that a second signal terminates the process.
       for (const name of SIGNALS) process.off(name, end);
       lost.removeEventListener('abort', end);
       resolve();

@@ -15,10 +15,16 @@ interface Process {
   readonly environment: () => string;
 }
 
-/** An inherited variable that tags descendants, even orphans. Replicas would reject `SYNOD_*`. */
+/**
+ * The environment variable that tags a program's descendants, so even orphans can be found. It
+ * starts with an underscore because a replica rejects unknown `SYNOD_*` variables.
+ */
 const MARKS = '_SYNOD_MARKS';
 
-/** Watchdog script that kills on EOF. Arguments: the target, the tag, and the grace in seconds. */
+/**
+ * Watchdog shell script that kills the program and its descendants when its stdin closes. Its
+ * arguments are the pid or process group, the descendants' tag, and the grace period in seconds.
+ */
 const GUARD = `read -r line
 for signal in TERM KILL; do
   kill -s $signal -- "$1" $(grep -ls "$2" /proc/[0-9]*/environ | cut -d/ -f3)
@@ -69,7 +75,7 @@ export class ProcessFamily {
     for (const member of members) if (!isReached(member)) send(member.pid, signal);
   }
 
-  /** Starts a watchdog that kills the family if this process dies. Returns a cancel function. */
+  /** Starts a watchdog that kills the process tree if `synod` dies. Returns a cancel function. */
   guard(graceMs: number): () => void {
     if (this.#target === undefined) return () => undefined;
     const args = ['synod-guard', `${this.#target}`, this.#mark, `${Math.ceil(graceMs / 1000)}`];
@@ -77,7 +83,7 @@ export class ProcessFamily {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
     });
-    // A container image may have no shell, but there the container usually stops with `synod`.
+    // Ignore a missing shell: a container without one usually stops when `synod` exits anyway.
     shell.on('error', () => undefined);
     return () => void (shell.pid === undefined || shell.kill('SIGKILL'));
   }
@@ -116,7 +122,7 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    // The process just exited or belongs to another user. The wait for its exit covers both.
+    // Ignore a process that just exited or is another user's. We wait for its exit either way.
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     if (code !== 'ESRCH' && code !== 'EPERM') throw error;
   }
@@ -127,7 +133,7 @@ function processesOfProc(): readonly Process[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   return pids.flatMap((pid) => {
     const stat = procFile(pid, 'stat');
-    // The name in parentheses may contain anything. The start is field 22 in proc(5).
+    // Skip the process name, which may contain anything. The start time is field 22 in proc(5).
     const [state, parent, group, ...rest] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     if (stat === '' || state === 'Z') return [];
     const ids = { pid: Number(pid), parent: Number(parent), group: Number(group) };

@@ -1,5 +1,5 @@
 /**
- * Runs the user's program for `lock`, `elect` and `watch`, passing on standard I/O and signals.
+ * Runs the user's program for `lock`, `elect` and `watch`, forwarding standard I/O and signals.
  * Stopping the program also stops all its descendants.
  */
 import { constants } from 'node:os';
@@ -26,7 +26,7 @@ export interface Ran {
   readonly endedBy: NodeJS.Signals | undefined;
 }
 
-/** How long a program may take to end after SIGTERM. */
+/** How long a program may take to exit after SIGTERM. */
 const STOP_MS = 5_000;
 const POLL_MS = 50;
 const ENDING: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];
@@ -40,8 +40,8 @@ export function statusOf(signal: NodeJS.Signals): number {
 }
 
 /**
- * `work` may run one program after another. The listeners stay for all of them, because Node drops a
- * signal that arrives while its listener is removed.
+ * Lets `work` run programs one after another, and forwards signals to the current one. Signal
+ * listeners stay installed throughout, because Node drops a pending signal when one is removed.
  */
 export async function withPrograms<T>(
   out: Output,
@@ -134,7 +134,7 @@ class Run {
   };
 
   async #endAll(): Promise<void> {
-    // Many programs take a second SIGTERM as an order to end without tidying up.
+    // Send SIGTERM only once: on a second one, many programs exit without cleaning up.
     if (!this.#wasTerminated) this.#terminate();
     if (await this.#allEnd()) return;
     this.#out.note(

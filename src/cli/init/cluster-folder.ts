@@ -61,7 +61,7 @@ export class ClusterFolder {
     }
   }
 
-  /** The configuration of each machine, by the path of its folder. */
+  /** Reads each machine's configuration into a map keyed by the path of its folder. */
   read(): ReadonlyMap<string, Config> {
     if (!existsSync(this.operatorFile('ca.key'))) {
       throw new UsageError(

@@ -90,7 +90,7 @@ async function create(
   noteVariables(out);
 }
 
-/** The members may have changed since the folder was written, so the cluster is asked. */
+/** Writes a new machine's files. Asks the cluster for its members, which may have changed. */
 async function addMachine(folder: ClusterFolder, host: string, out: Output): Promise<void> {
   const byFolder = folder.read();
   const configs = [...byFolder.values()];
@@ -114,8 +114,8 @@ async function addMachine(folder: ClusterFolder, host: string, out: Output): Pro
 }
 
 /**
- * Asks one machine after the other, the newest first, until one is ready. A replica that was removed or
- * is cut off may know an old membership, and should not see the admin token without need.
+ * Fetches the cluster status from the first ready replica, trying the newest first. A removed or
+ * partitioned replica may have stale membership, and should not get the admin token needlessly.
  */
 async function askCluster(
   folder: ClusterFolder,
@@ -151,7 +151,7 @@ async function renewFiles(folder: ClusterFolder, what: string, out: Output): Pro
     out.note('  If one of these machines was removed, delete its folder and do not install it.');
   });
   const machines = [...configs].flatMap(([place, { members, replicaId }]) => {
-    // A folder that an earlier renewal has left out has an old secret.
+    // When offline, skip folders with an outdated secret: an earlier renewal excluded them.
     const known = status?.members ?? (folder.hasCurrentSecret(place) ? members : []);
     const own = known.find(({ id }) => id === replicaId);
     if (own !== undefined)

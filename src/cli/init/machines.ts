@@ -22,7 +22,7 @@ const PORTS = 3;
 const MAX_PORT = 65_535;
 const NAME = /^(?!\d+(?:\.|$))[a-z\d](?:[a-z\d-]*[a-z\d])?(?:\.[a-z\d](?:[a-z\d-]*[a-z\d])?)*$/;
 
-/** `text` is `HOST` or `HOST:PORT`. */
+/** Parses a machine given as `HOST` or `HOST:PORT`. */
 export function parseMachine(text: string, id: number): Machine {
   const [, host = '', port = `${CLIENT_PORT}`] =
     isIP(text) === 6 ? ['', text] : (/^\[?(.*?)\]?(?::(\d+))?$/s.exec(text.toLowerCase()) ?? []);
@@ -36,7 +36,7 @@ export function parseMachine(text: string, id: number): Machine {
   return { id, host: host.toLowerCase(), port: Number(port) };
 }
 
-/** Refuses machines that cannot form one cluster. */
+/** Throws if the machines have overlapping ports, or mix loopback and remote addresses. */
 export function checkMachines(machines: readonly Machine[]): void {
   for (const [at, { host, port }] of machines.entries()) {
     const isTaken = (other: Machine) => other.host === host && Math.abs(other.port - port) < PORTS;

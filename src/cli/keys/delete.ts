@@ -17,7 +17,7 @@ export interface DeleteOptions extends KeyOptions, WriteOptions {
   readonly yes?: boolean;
 }
 
-/** A million keys can take longer than the default timeout. */
+/** A longer timeout for range deletes, since deleting a million keys can exceed the default. */
 const RANGE_TIMEOUT_MS = 60_000;
 /** Maximum keys per transaction when deleting in batches. */
 const STEP_KEYS = 1000;
@@ -54,7 +54,7 @@ async function deleteOne({ options, session }: Call<DeleteOptions>, key: string)
   session.out.done(result.revision, startMs);
 }
 
-/** The JSON of a transaction. Each of `keys` has the field `key` or `key64`. */
+/** Builds the JSON of a transaction that deletes `keys`. Each has a `key` or `key64` field. */
 function deletionOf(keys: readonly object[]): string {
   // oxlint-disable-next-line no-thenable -- the name is the API's
   return JSON.stringify({ then: keys.map((key) => ({ op: 'delete', ...key })) });
@@ -103,7 +103,7 @@ async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<voi
   session.out.done(result.revision, startMs, deleted);
 }
 
-/** Whether a delete of fewer keys may succeed. */
+/** Whether a failed delete might succeed if retried with fewer keys. */
 function isTooLarge(error: unknown): boolean {
   const reason = error instanceof CommandError ? error.cause : error;
   return reason instanceof SynodError && (reason.status === 413 || reason.code === 'disk_full');

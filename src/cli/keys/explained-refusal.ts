@@ -6,12 +6,12 @@ import type { WriteOptions } from './write-options.ts';
 interface Refused {
   /** The key as the user typed it. */
   readonly key: string;
-  /** What did not happen: `not written` or `not deleted`. */
+  /** The prefix of the error message: `not written` or `not deleted`. */
   readonly undone?: string;
   readonly options?: WriteOptions;
 }
 
-/** Calls `request`, and explains a missing key and a condition that does not hold. */
+/** Calls `request`, and turns a missing key or a failed condition into a readable error. */
 export async function explained<T>(refused: Refused, request: () => Promise<T>): Promise<T> {
   const { key, undone } = refused;
   const begin = undone === undefined ? '' : `${undone}: `;

@@ -60,7 +60,7 @@ export async function get({ args, options, session }: Call<GetOptions>): Promise
   if (out.isTerminal && value.length > 0 && value.at(-1) !== NEWLINE) out.note('');
 }
 
-/** A line for each key, whatever its value contains. `--json` has the exact bytes. */
+/** Prints one line per key, escaping the value as needed. Use `--json` for the exact bytes. */
 function printItems(items: readonly ItemJson[], { isJson, out }: Session): Promise<void> {
   const lineOf = (item: ItemJson): string =>
     isJson

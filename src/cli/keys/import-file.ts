@@ -29,14 +29,14 @@ export interface ImportedKey {
   readonly place: Located;
 }
 
-/** What to do with etcd's leased keys, whose TTL the file lacks. A number is a TTL in ms. */
+/** How to import etcd keys that have a lease: skip them, keep them, or set this TTL in ms. */
 export type Leased = 'skip' | 'keep' | number;
 
 /** A single-use reader for one export file. */
 export class ImportFile {
   readonly #leased: Leased | undefined;
   readonly #notes = new Set<string>();
-  /** The first key fixes the file's format, since `value` is text in one and base64 in another. */
+  /** The first key's export format. All keys must match it, since `value` encodings differ. */
   #first: { readonly format: Format; readonly place: Located } | undefined;
   #leasedKeys = 0;
   #hasValue = false;

@@ -25,7 +25,10 @@ const WHOLE: Rule = [
     (typeof one === 'string' && /^-?\d+$/.test(one)),
   'a whole number',
 ];
-/** A key exported just as it expired has `0ms`. Reject other zeros, which probably mean "never". */
+/**
+ * Validates a TTL. `0ms` is allowed, because a key exported just as it expired has that TTL. Other
+ * spellings of zero are rejected, since they probably mean "never expires".
+ */
 const TTL = text(
   (one) => one === '0ms' || (msIn(one) > 0 && msIn(one) <= MAX_TTL_MS),
   'a string with a unit, such as "600s", above 0 and at most ten years',
@@ -76,7 +79,7 @@ export function formatOf(json: unknown): Format {
   return 'mod_revision' in json || 'create_revision' in json ? 'etcd' : 'Synod';
 }
 
-/** Refuses a field that is unknown or wrong. `null` counts as absent. */
+/** Validates an object, and throws on an unknown or invalid field. `null` counts as absent. */
 export function checked(place: Located, fields: Fields): JsonObject {
   const { json } = place;
   if (!isObject(json)) throw refusal(place, 'expected an object with "key" and "value"');

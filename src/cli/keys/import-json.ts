@@ -87,7 +87,7 @@ function refuseAbove(chars: number): void {
   ]);
 }
 
-/** The lines that each chunk completes, without their LF. The last line may have none. */
+/** Splits a byte stream at LF, yielding a batch of lines per chunk. The final LF is optional. */
 async function* linesOf(source: Chunks): AsyncGenerator<readonly Buffer[], void, undefined> {
   const begun: Buffer[] = [];
   for await (const chunk of source) {
@@ -138,7 +138,7 @@ async function* transcoded(
   yield decoded();
 }
 
-/** `head` has at least the first two bytes, if there are that many. `all` includes it. */
+/** Peeks at a stream. `head` is its first two or more bytes, if any; `all` is the whole stream. */
 async function withHead(source: Chunks): Promise<{ head: Buffer; all: AsyncIterable<Buffer> }> {
   const rest = chunksOf(source);
   let head = Buffer.alloc(0);

@@ -71,7 +71,7 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
       if (bytes > largest.bytes) largest = { bytes, key };
       progress.at((count += 1));
     }
-    // A dry run of an ordinary file needs no cluster.
+    // A dry run contacts the cluster only if a value exceeds the default size limit.
     const asks = !session.isCurl && (!isDry || largest.bytes > USUAL_VALUE_BYTES);
     const most = asks ? await mostValueBytes(session) : Infinity;
     if (largest.key !== undefined && largest.bytes > most) {
@@ -130,7 +130,7 @@ function keys(count: number): string {
   return amount(count, count === 1 ? 'key' : 'keys');
 }
 
-/** Collects puts until a transaction is full. A key can be written only once in each. */
+/** Batches puts into transactions. A transaction can write each key only once. */
 class Batch {
   readonly #session: Session;
   readonly #total: number;

@@ -5,7 +5,7 @@ import type { Key } from '../../client/names.ts';
 import { UsageError } from '../../process/exit-status.ts';
 
 export interface KeyOptions {
-  /** The keys are written in base64url. */
+  /** Whether key arguments are base64url-encoded. */
   readonly key64?: boolean;
 }
 

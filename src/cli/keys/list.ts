@@ -85,7 +85,7 @@ function boundOf(flag: string, text: string | undefined): number | undefined {
   return text === undefined ? undefined : parseWhole(flag, text, 1);
 }
 
-/** Items and prefixes in the order of their keys. */
+/** Merges a page's items and common prefixes into one list, sorted by key. */
 function entriesOf({ items, prefixes }: RangePage<unknown>): readonly unknown[] {
   return prefixes.length === 0 ? items : [...items, ...prefixes].toSorted(byKey);
 }

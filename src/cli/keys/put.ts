@@ -14,7 +14,7 @@ export interface PutOptions extends KeyOptions, WriteOptions {
   readonly ttl?: string;
   readonly lease?: string;
   readonly type?: string;
-  /** The value is text, even if it is `-` or begins with `@`. */
+  /** Takes the value argument literally, even if it is `-` or begins with `@`. */
   readonly literal?: boolean;
 }
 

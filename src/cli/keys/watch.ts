@@ -17,7 +17,7 @@ export interface WatchOptions extends KeyOptions {
   readonly start?: string;
   readonly end?: string;
   readonly since?: string;
-  /** Begins with the keys as they are now. */
+  /** Reports the existing keys first, before any changes. */
   readonly initial?: boolean;
   readonly count?: string;
 }

@@ -5,7 +5,10 @@ import { CALL, FLAG, READ, type ReadOptions } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
 import { change, get, jsonBody, read, returning, route, type Traced } from './call.ts';
 
-/** A rule has `allow` and one other field. `keys` and `locks` are prefixes; `64` is base64url. */
+/**
+ * An access rule: `allow` plus one field that names the resource. `keys` and `locks` are prefixes,
+ * and `keys64` and `locks64` are their base64url forms.
+ */
 export interface Rule {
   /** `write` includes `read`. */
   readonly allow: 'read' | 'write';

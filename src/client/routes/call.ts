@@ -1,7 +1,7 @@
 /**
- * A call is a request as data, with the function that reads its response. Each file of this folder
- * has a table of routes: functions that make calls and send nothing. `Client` turns each table into
- * methods that check their arguments and send the call; the web UI also shows calls as `curl`.
+ * Defines `Call`: a request description plus its response parser. Each file in this folder has a
+ * table of routes, which are functions that build calls without sending them. `Client` turns each
+ * table into methods that validate arguments and send the call. The web UI shows calls as `curl`.
  */
 import type { Check } from '../arguments.ts';
 import { apiDuration } from '../item.ts';
@@ -21,7 +21,7 @@ export interface StreamedCall<Result> extends Request {
   readonly follow: (response: StreamedResponse) => Result;
 }
 
-/** An attempt to lead. Ballots are ordered by round, then by leader. */
+/** A Paxos ballot, which identifies one leadership attempt. Ordered by round, then by leader. */
 export interface Ballot {
   readonly round: number;
   readonly leader: number;
@@ -69,7 +69,7 @@ export type Methods<Routes> = {
     : never;
 };
 
-/** `checks` has one check for each argument. */
+/** Defines a route from a request builder and one validator per argument. */
 export function route<Make extends MakeCall>(checks: readonly Check[], make: Make) {
   return Object.assign(make, { checks });
 }
@@ -112,8 +112,8 @@ export function read(path: string, options: ReadOptions = {}, query: Query = {})
 }
 
 /**
- * A write whose response the server does not remember. Once it may have arrived it is never sent
- * again, so that attempt gets all the time of the call.
+ * Builds a write request that the server does not deduplicate. It cannot be retried once it may
+ * have arrived, so an attempt that connects gets the call's whole timeout.
  */
 export function change(
   method: string,

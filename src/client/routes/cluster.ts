@@ -18,7 +18,7 @@ export interface MemberAddress {
 
 export interface NewMember extends MemberAddress {
   readonly id: number;
-  /** A `voter`, the default, votes once it has caught up; `nonVoting` only when it is promoted. */
+  /** A `voter` (the default) votes once caught up. A `nonVoting` member must be promoted first. */
   readonly role?: 'voter' | 'nonVoting' | undefined;
 }
 
@@ -54,7 +54,7 @@ export interface Transfer {
 export interface ClusterStatus {
   readonly clusterId: string | null;
   readonly epoch: number;
-  /** Which features the cluster uses. The first release sends neither this nor `quorums`. */
+  /** The cluster's feature level. Synod's first release omits this field and `quorums`. */
   readonly level: number;
   readonly quorums: Quorums | null;
   readonly leader: number | null;
@@ -91,7 +91,7 @@ export interface PastEvent {
   readonly reason?: string;
 }
 
-/** What a replica says about itself. A figure is `null` while the replica does not know it. */
+/** A replica's own statistics. A value is `null` if the replica does not know it yet. */
 export interface ReplicaReport {
   readonly keys: number | null;
   readonly dataBytes: number | null;
@@ -140,7 +140,7 @@ export type LeaderMoved =
   | (ChangeReport & { readonly leader: number; readonly to: number });
 
 export interface ChangeOptions extends CallOptions {
-  /** Changes nothing, and reports what would happen. */
+  /** Reports what would happen without changing anything. */
   readonly dryRun?: boolean | undefined;
 }
 
@@ -154,7 +154,7 @@ export const CLUSTER = {
   status: route([options(CALL)], (options?: CallOptions) =>
     returning<ClusterStatus>('members', get('/v1/cluster', options)),
   ),
-  /** The figures, traffic and latest events of every replica. */
+  /** Returns the statistics, traffic and recent events of every replica. */
   reports: route([options(CALL)], (options?: CallOptions) =>
     returning<{ readonly replicas: readonly MemberReport[] }>(
       'replicas',
@@ -178,7 +178,7 @@ export const CLUSTER = {
   memberPromote: route([ID, CHANGE], (id: number, options?: ChangeOptions) =>
     report(change('POST', `${MEMBERS}/${id}/promote`, options), options),
   ),
-  /** Replaces a member. The successor, which may reuse the id, takes the vote once caught up. */
+  /** Replaces a member. The new one may reuse the id, and becomes a voter once it has caught up. */
   memberReplace: route(
     [ID, fields({ id: WHOLE, ...ADDRESS }), CHANGE],
     (id: number, successor: Omit<NewMember, 'role'>, options?: ChangeOptions) =>
@@ -195,7 +195,7 @@ export const CLUSTER = {
     (quorums: Quorums, options?: ChangeOptions) =>
       report(change('PUT', '/v1/cluster/quorums', options), options, quorums),
   ),
-  /** Raises the level. After this, the only way back to an older version is a backup. */
+  /** Raises the cluster level. After that, downgrading requires restoring a backup. */
   finishUpgrade: route([CHANGE], (options?: ChangeOptions) =>
     returning<ChangeReport & { readonly level: number }>(
       'level',

@@ -101,7 +101,7 @@ export interface RangeOptions extends PageOptions, RevisionOptions {
 }
 
 export interface KvPutOptions extends Omit<PutOptions, 'ttlMs'>, TracedOptions {
-  /** The key is deleted after this time, such as `30s`. */
+  /** The key's time to live, such as `30s`. */
   readonly ttl?: string | undefined;
 }
 
@@ -122,7 +122,7 @@ const PUT = {
 const TRANSACTION = kind('a transaction or its JSON', (given) => given !== undefined);
 
 export const KV = {
-  /** Throws the code `key_not_found` if there is no such key, as do `value` and `delete`. */
+  /** Reads a key. Like `value` and `delete`, fails with `key_not_found` if it is missing. */
   get: route([THE_KEY, options(READ_AT)], (key: Key, options?: RevisionOptions) =>
     returning<ItemJson>('value', readKey(key, options, { meta: true })),
   ),

@@ -76,14 +76,14 @@ export const LEASES = {
     const { cursor, limit } = options;
     return returning<Page<LeaseJson>>('items', read('/v1/leases', options, { limit, cursor }));
   }),
-  /** Throws `LeaseLost` if there is no such lease, as do `keepAlive` and `revoke`. */
+  /** Reads a lease. Like `keepAlive` and `revoke`, throws `LeaseLost` if it does not exist. */
   get: route([ID, options(READ)], (id: string, options?: ReadOptions) =>
     returning<LeaseJson>('id', read(leasePath(id), options)),
   ),
   keepAlive: route([ID, options(CALL)], (id: string, options?: CallOptions) =>
     returning<LeaseRenewed>('remaining', keepAlive(leasePath(id), options)),
   ),
-  /** Ends the lease, and deletes its keys. */
+  /** Revokes the lease, and deletes its keys. */
   revoke: route([ID, options(TRACED)], (id: string, options: TracedOptions = {}) =>
     returning<Ended & { readonly id: string }>(
       'deleted',
@@ -93,7 +93,7 @@ export const LEASES = {
 };
 
 export const LOCKS = {
-  /** Throws `LockHeld` if the lock is not free within `waitMs`. By default it does not wait. */
+  /** Acquires a lock. Throws `LockHeld` if it is not free within `waitMs`, which defaults to 0. */
   acquire: route(
     [LOCK_NAME, TTL, options({ waitMs: WHOLE, stayQueued: FLAG, ticket: TEXT, ...TRACED })],
     (name: string, ttl: string, options: AcquireOptions = {}) => {

@@ -1,4 +1,4 @@
-/** `client.maintenance`: the health, figures, log, events and backups of one replica. */
+/** `client.maintenance`: the health, metrics, log, events and backups of one replica. */
 import { argument, kind, NUMBER, options, TEXT, WHOLE } from '../arguments.ts';
 import { serverEventsIn } from '../event-stream.ts';
 import { isObject, type JsonObject } from '../json.ts';
@@ -88,7 +88,7 @@ export const MAINTENANCE = {
     ...get('/livez', options),
     parse: (): void => undefined,
   })),
-  /** A replica that is not ready is reported, not skipped. */
+  /** Returns a replica's readiness. Does not fail over if that replica is not ready. */
   health: route(PLAIN, (options?: CallOptions) => ({
     ...get('/readyz', options, { verbose: true }),
     expectedStatus: 503,
@@ -103,7 +103,7 @@ export const MAINTENANCE = {
   limits: route(PLAIN, (options?: CallOptions) =>
     returning<Readonly<Record<string, number>>>('valueBytes', get('/v1/limits', options)),
   ),
-  /** The reads and writes of the last 15 minutes. */
+  /** Returns read and write statistics for the last 15 minutes. */
   traffic: route(PLAIN, (options?: CallOptions) =>
     returning<Traffic>('spans', get('/v1/traffic', options)),
   ),

@@ -34,12 +34,12 @@ export type DamageKind = (typeof DAMAGES)[number];
 
 export interface DamageOptions {
   readonly what: DamageKind;
-  /** Returns a number from 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   /** The kinds of file to choose from. Defaults to all. */
   readonly files?: readonly FileKind[];
   readonly database?: DatabaseName;
-  /** The share of bits to flip, but at least one bit. By default drawn from 1e-3 to 1e-5. */
+  /** The fraction of bits to flip (at least one bit). By default, random between 1e-5 and 1e-3. */
   readonly flips?: number;
   /** An older copy of the directory. Needed for `old`. */
   readonly olderCopy?: string;
@@ -50,7 +50,7 @@ const BLOCK_BYTES = 4096;
 const CHUNK_BYTES = 64 * 1024;
 const BITS = 8;
 
-/** Returns a description of the damage. Throws if no file fits. */
+/** Damages a random file and describes the damage. Throws if no file matches the options. */
 export function damage(dataDir: string, options: DamageOptions): string {
   const file = drawFile(dataDir, options);
   const path = join(dataDir, file.path);
@@ -143,7 +143,7 @@ function overwrite(path: string, at: number, bytes: Buffer): void {
   }
 }
 
-/** A whole number from 0 to below the limit; 0 if the limit is not positive. */
+/** Returns a random integer in [0, limit), or 0 if the limit is not positive. */
 function below(limit: number, random: () => number): number {
   return Math.max(0, Math.floor(random() * limit));
 }

@@ -12,7 +12,10 @@ const FILE_KINDS = [
   'witness',
 ] as const;
 
-/** `journal`: the log of LevelDB, `*.log`. `table`: `*.ldb`. Segments and checkpoints are the engine's. */
+/**
+ * The kinds of data file. `journal` (`*.log`) and `table` (`*.ldb`) belong to LevelDB; segments and
+ * checkpoints belong to the state engine.
+ */
 export type FileKind = (typeof FILE_KINDS)[number];
 
 /** The acceptor's log, or the key-value state, including one that is being fetched from a peer. */
@@ -35,7 +38,7 @@ const KINDS: Readonly<Record<FileKind, RegExp>> = {
   witness: /^witness$/,
 };
 
-/** Files that are not empty, in the order of their paths. */
+/** Lists the non-empty data files that can be damaged, sorted by path. */
 export function victimFiles(dataDir: string): readonly VictimFile[] {
   const paths = readdirSync(dataDir, { recursive: true, encoding: 'utf8' }).toSorted();
   return paths.flatMap((path) => {

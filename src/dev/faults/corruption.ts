@@ -1,11 +1,8 @@
-/** Damages the data of a replica, which then gets its state and its vote back from the others. */
+/** Corrupts a replica's data, forcing it to recover from its peers before it can vote again. */
 import { damage } from '../damage/damage.ts';
 import { isSuspect, type Member } from './members.ts';
 
-/**
- * Flips bits in files that the replica needs: its log, or the data of its state. Returns which
- * ones. The replica must be stopped.
- */
+/** Flips bits in a stopped replica's log or state files, and describes the damage. */
 export function flipSomeBits(dataDir: string): string {
   const files = ['journal', 'table', 'segment', 'checkpoint'] as const;
   return damage(dataDir, { what: 'flip', files, random: Math.random });

@@ -2,7 +2,7 @@
 import { UsageError } from '../../process/exit-status.ts';
 import { harmSchema, type Harm } from '../local-cluster/control.ts';
 
-/** `leader` is the replica that leads when the fault happens. */
+/** A replica id, or `leader` for whichever replica is the leader when the fault is injected. */
 export type ReplicaChoice = number | 'leader';
 
 /** A selection of links. It always covers both directions. */
@@ -20,7 +20,7 @@ export type LinkFault =
   /** Cuts a link in one direction only. */
   | { readonly type: 'cut'; readonly from: ReplicaChoice; readonly to: ReplicaChoice }
   | { readonly type: 'slow'; readonly at: LinkChoice; readonly delayMs: Range }
-  /** `share` is from 0 to 1. */
+  /** Drops or duplicates a fraction of the messages. `share` is from 0 to 1. */
   | { readonly type: 'drop' | 'duplicate'; readonly at: LinkChoice; readonly share: number }
   | { readonly type: 'heal'; readonly at: LinkChoice }
   | {
@@ -41,7 +41,7 @@ const MAX_DELAY_MS = 60_000;
 const MIN_PERIOD_MS = 50;
 const MAX_PERIOD_MS = 60_000;
 const MIN_PERCENT = 0.1;
-/** `slow A MS` has two arguments; with more, `slow` names two replicas. */
+/** The argument count of `slow A MS`, which distinguishes it from `slow A B MS`. */
 const ARGUMENTS_OF_SLOW_A = 2;
 
 /** Parses a fault action, or throws `UsageError`. The argument count is already checked. */
@@ -84,7 +84,7 @@ function parseLinkFault(name: string, args: readonly string[]): LinkFault {
       return { type: name, from, to };
     }
     case 'slow': {
-      // `all MS [JITTER]`, `A MS`, or `A B MS [JITTER]`.
+      // The arguments of `slow` are `all MS [JITTER]`, `A MS`, or `A B MS [JITTER]`.
       const named = first === 'all' || args.length === ARGUMENTS_OF_SLOW_A ? 1 : 2;
       return { type: name, at: linksOf(args.slice(0, named)), delayMs: delayOf(args.slice(named)) };
     }

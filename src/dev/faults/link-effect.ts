@@ -15,7 +15,7 @@ const OBSERVE_MS = 2_500;
 const TOO_SLOW =
   'a leader can only be elected if responses arrive within the longest timeout: see docs/guide/configuration.md';
 
-/** What a replica says about itself. One that does not answer is not ready, and hears nobody. */
+/** A replica's self-reported state. An unresponsive replica counts as not ready, with no peers. */
 export interface Observation {
   readonly id: number;
   readonly ready: boolean;
@@ -28,7 +28,7 @@ export interface Observation {
 export interface Effect {
   readonly leader: number | undefined;
   readonly serving: readonly number[];
-  /** The replicas that know no leader, and say so. */
+  /** The replicas that are not serving clients. */
   readonly out: readonly number[];
 }
 
@@ -107,8 +107,8 @@ export function settledEffect(
 }
 
 /**
- * The effect of slow or lossy links, which need not stop anything. Each sample has the observations
- * of one moment. `undefined` if the leader changed between them.
+ * Summarizes which replicas kept serving over slow or lossy links. Each sample holds every
+ * replica's state at one time. Returns `undefined` if the leader changed between samples.
  */
 export function lastingEffect(samples: readonly (readonly Observation[])[]): Effect | undefined {
   const leaders = new Set(samples.map((replicas) => replicas.find(isLeading)?.id));

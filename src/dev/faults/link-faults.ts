@@ -54,7 +54,7 @@ export async function causeLinkFault(
   return done.affected;
 }
 
-/** Waits for a leader only if the fault names it. */
+/** Finds the leader, waiting for an election only if the fault targets `leader`. */
 function leaderFor(fault: LinkFault, urls: readonly string[]): Promise<number | undefined> {
   const isNeeded = JSON.stringify(fault).includes('"leader"');
   return poll(isNeeded ? LEADER_MS : 1, () => findLeader(urls));

@@ -1,8 +1,8 @@
 /**
- * Puts the links between the replicas of a running cluster, and takes them out again. Each member
- * gets another peer address, by the same request with which an operator moves a replica
- * (docs/guide/operations.md). So a cluster without faults has no proxy that slows it down, and no
- * replica is restarted.
+ * Inserts and removes the links (fault-injecting proxies) between running replicas. It changes each
+ * member's peer address with the same request that an operator uses to move a replica
+ * (docs/guide/operations.md). This needs no restart, and a cluster without faults has no proxy
+ * overhead.
  */
 import type { PeerAddress, RunningCluster } from '../local-cluster/running-cluster.ts';
 import { sendOnce } from '../processes/replica-requests.ts';
@@ -17,9 +17,7 @@ const KNOWN_MS = 10_000;
 const REQUEST_MS = 8_000;
 /** Statuses to retry: there is no leader, or the server does not know the outcome. */
 const RETRIED_STATUSES = new Set([503, 504]);
-/**
- * The text of a 409 if another membership change came first, such as that of a concurrent fault.
- */
+/** Matches the 409 error message for losing a race with another membership change. */
 const OVERTAKEN = /not the next epoch|change came first/;
 
 /** The cluster's replicas and addresses, cached because querying Docker is slow. */
@@ -31,7 +29,7 @@ interface Site {
 
 type Route = 'direct' | 'link';
 
-/** Routes peer traffic through the links, or throws. Returns messages; none if already routed. */
+/** Routes peer traffic through the link proxies if needed. Returns messages for the user. */
 export async function insertLinks(cluster: RunningCluster): Promise<readonly string[]> {
   const site = await siteOf(cluster);
   const isOpen = (await cluster.links()) !== undefined;
@@ -45,7 +43,8 @@ export async function insertLinks(cluster: RunningCluster): Promise<readonly str
 }
 
 /**
- * Whether the links are in place. Ignores unresponsive replicas, as insertion needs all of them.
+ * Whether all peer traffic goes through the link proxies. Unresponsive replicas are ignored,
+ * because inserting the proxies requires every replica to be running.
  */
 function areInserted(site: Site): boolean {
   const statuses = site.replicas.flatMap(({ status }) => (status === undefined ? [] : [status]));
@@ -53,8 +52,8 @@ function areInserted(site: Site): boolean {
 }
 
 /**
- * A replica that is down would bypass the links later, if a cut keeps it from learning new
- * addresses.
+ * Throws unless all replicas are running. A stopped replica could miss the new peer addresses, and
+ * bypass the link proxies when it comes back.
  */
 function checkAllRun({ replicas }: Site, cluster: RunningCluster): void {
   const down = replicas.find(({ state }) => state !== 'running');
@@ -101,7 +100,7 @@ async function waitForLeader(site: Site, done: string): Promise<void> {
   );
 }
 
-/** Moves one member after the other, until the leader knows all of them by their new addresses. */
+/** Updates the members' peer addresses one at a time, until the leader reports all the new ones. */
 async function moveMembers(site: Site, route: Route): Promise<void> {
   let last = 'there is no leader';
   const isDone = await poll(MOVE_MS, async () => {
@@ -122,7 +121,7 @@ interface Move {
   readonly clientUrl: string;
 }
 
-/** The members whose address does not fit the route. */
+/** Returns the address changes still needed to put every member on `route` (direct or proxied). */
 function misplaced({ members }: ClusterStatus, { addresses }: Site, route: Route): readonly Move[] {
   return members.flatMap(({ id, peerUrl, clientUrl }) => {
     const to = addresses.find((address) => address.id === id)?.[route];
@@ -142,7 +141,7 @@ async function requestMove(leaderUrl: string, { id, ...address }: Move): Promise
   throw new Error(`replica ${id} could not be moved: ${status} ${text}`);
 }
 
-/** A replica uses the old addresses until it hears of the new ones. */
+/** Waits until every replica has learned the new peer addresses. */
 async function untilKnown(site: Site, route: Route): Promise<void> {
   let late: readonly number[] = [];
   const areKnown = await poll(KNOWN_MS, async () => {

@@ -1,4 +1,4 @@
-/** Tells the members of the cluster from replicas that were removed but still run. */
+/** Distinguishes current cluster members from removed replicas that are still running. */
 import type { RunningCluster, RunningReplica } from '../local-cluster/running-cluster.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { clusterStatus } from '../processes/replica-status.ts';
@@ -6,7 +6,7 @@ import { clusterStatus } from '../processes/replica-status.ts';
 export interface Member extends RunningReplica {
   /** The member's role in the latest epoch any replica knows. Missing if no replica responds. */
   readonly role?: string;
-  /** What the replica says about itself. Missing if it does not answer. */
+  /** The status that the replica reports; missing if it does not respond. */
   readonly status?: ClusterStatus;
 }
 

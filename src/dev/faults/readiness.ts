@@ -7,7 +7,7 @@ import { poll } from '../processes/wait.ts';
 import { findMembers, isSuspect, type Member, namesOf } from './members.ts';
 
 const READY_MS = 30_000;
-/** Matches the refusal of a replica with an empty data directory, which says how to replace it. */
+/** Matches the error that a replica reports when peers reject it for an empty data directory. */
 const REFUSED = /^replica \d+ of cluster \w+ refused this replica: /;
 const SUSPECT_PAGE = 'docs/guide/operations.md, "A replica may have forgotten votes"';
 const CUT_OFF = 'cut links separate it from every majority';
@@ -51,7 +51,7 @@ export async function untilReady(cluster: RunningCluster, who: number | 'all'): 
   throw new Error(`replica ${late.id} is not ready after ${READY_MS / 1000} s: ${why}`);
 }
 
-/** Why a replica will not become ready without help; `undefined` if it may. */
+/** Returns what prevents a replica from ever becoming ready, or `undefined` if nothing does. */
 export function obstacleOf(
   one: Member,
   members: readonly Member[],

@@ -4,7 +4,7 @@ import type { RunningCluster, RunningReplica } from '../local-cluster/running-cl
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { clusterStatus, reachablePeers } from '../processes/replica-status.ts';
 
-/** One line for each replica, one for each link with rules, and one that counts messages. */
+/** Formats the cluster status: a line per replica, a line per faulty link, and message counts. */
 export async function statusLines(cluster: RunningCluster): Promise<readonly string[]> {
   const replicas = await cluster.replicas();
   const statuses = await Promise.all(replicas.map(({ clientUrl }) => clusterStatus(clientUrl)));

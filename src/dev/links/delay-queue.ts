@@ -1,6 +1,6 @@
 /** A queue that holds delayed messages until they are due. */
 
-/** The limits for one link, with all its queues together. */
+/** Maximum bytes and messages queued on one link, across all of its queues. */
 const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
 const MAX_QUEUED_MESSAGES = 16_384;
 
@@ -9,7 +9,7 @@ export class QueueSpace {
   #bytes = 0;
   #messages = 0;
 
-  /** Returns false if the link is full. */
+  /** Reserves queue space for a message. Returns false if the link is full. */
   take(bytes: number): boolean {
     if (this.#messages >= MAX_QUEUED_MESSAGES) return false;
     if (this.#bytes + bytes > MAX_QUEUED_BYTES) return false;
@@ -42,7 +42,7 @@ export class DelayQueue {
     this.#space = space;
   }
 
-  /** When the last message leaves; 0 if the queue is empty. */
+  /** When the last queued message is due; 0 if the queue is empty. */
   get lastDueMs(): number {
     return this.#messages.at(-1)?.dueMs ?? 0;
   }

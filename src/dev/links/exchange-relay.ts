@@ -1,7 +1,7 @@
 /**
- * Relays a request of one frame and its response of one frame: chosen slots, a snapshot's chunk, a
- * probe, a membership order. Each of the two frames obeys the rules of its own direction. A lost
- * one is lost silently: the peer waits until it gives up.
+ * Relays a single-frame request and its single-frame response, as used for chosen slots, snapshot
+ * chunks, probes and membership orders. Each frame is subject to the fault rules for its direction.
+ * Frames are dropped silently, so the requesting peer times out.
  */
 import { Buffer } from 'node:buffer';
 import { senderOf } from './frame-lines.ts';
@@ -10,7 +10,7 @@ import { isCutBothWays, type LinkPair, type Relay, type RelayOptions } from './r
 import { endSplit } from './split-write.ts';
 import { type ExchangeResponse, type Exchanges, passHead } from './upstream.ts';
 
-/** A size above the replica's limit. Longer requests are truncated, and rejected upstream. */
+/** Requests are truncated to this size, which is still too large for the replica to accept. */
 const MAX_REQUEST_BYTES = 128 * 1024;
 const NEWLINE = 0x0a;
 
@@ -84,7 +84,7 @@ export class ExchangeRelay implements Relay {
     };
   }
 
-  /** The peer takes only one response, so copies of it are dropped. */
+  /** Creates the outlet for a response. Duplicates are dropped, as the peer accepts only one. */
   #responseOutlet(link: Link, { head }: ExchangeResponse): Outlet {
     return {
       ...this.#outlet(link),

@@ -1,7 +1,7 @@
 /**
- * Relays a fetch stream (transport/fetch-stream.ts). The request's lines and the response's frames
- * each obey the rules of their own direction. A connection cannot skip a line, so a lost one ends
- * it: at once, or, if the link is cut, when the rules change.
+ * Relays a fetch stream (transport/fetch-stream.ts), applying each direction's fault rules. The
+ * stream cannot skip a line, so dropping one closes the connection. That happens immediately or, if
+ * the link is cut, when the rules next change.
  */
 import type { Buffer } from 'node:buffer';
 import type { ClientRequest, IncomingMessage } from 'node:http';
@@ -10,7 +10,7 @@ import type { Link, Outlet } from './link.ts';
 import type { LinkPair, Relay, RelayOptions } from './relay.ts';
 import { openUpstream, passHead } from './upstream.ts';
 
-/** A throttled link delivers whole frames, so empty lines at this interval mimic the trickle. */
+/** Interval for empty lines that simulate slow progress while a throttled link holds a frame. */
 const TRICKLE_MS = 100;
 
 export class FetchRelay implements Relay {

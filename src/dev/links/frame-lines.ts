@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 
 const NEWLINE = 0x0a;
 const NOTHING = Buffer.alloc(0);
-/** Slightly more than a peer accepts: a longer line is not a message. */
+/** Maximum line length to treat as a message, slightly above what a replica accepts. */
 export const MAX_LINE_BYTES = 9 * 1024 * 1024;
 /** How much of a frame to scan: enough for its header and the body's first field. */
 const HEAD_BYTES = 1_024;
@@ -20,7 +20,7 @@ const MAX_REPLACED_BYTES = 16;
 export interface LineHandlers {
   /** Receives each line with its newline. The buffer may be kept. */
   readonly onLine: (line: Buffer) => void;
-  /** Receives a line that is too long piece by piece, so that the replica can refuse it. */
+  /** Receives an oversized line in chunks, to be forwarded so that the replica can reject it. */
   readonly onBytes: (bytes: Buffer) => void;
 }
 
@@ -79,8 +79,8 @@ export function bodyTypeOf(line: Buffer): string {
 }
 
 /**
- * Cuts the end off, flips a bit, or replaces some bytes. The result always differs from `line`,
- * which must have a newline and something before it, and is still a single line.
+ * Corrupts a line by truncating it, flipping a bit or replacing bytes. `line` must be non-empty and
+ * newline-terminated. The result always differs from it, and is still a single line.
  */
 export function damageLine(line: Buffer, random: () => number): Buffer {
   const text = Buffer.from(line.subarray(0, -1));

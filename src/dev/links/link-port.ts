@@ -1,6 +1,4 @@
-/**
- * The port of the link to one replica. It relays each request of a peer to the replica's peer port.
- */
+/** The proxy port in front of one replica. It relays requests to that replica's peer port. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isFromBrowser } from '../../transport/browser-requests.ts';
 import { sendProblem } from '../../transport/refusal.ts';

@@ -14,28 +14,24 @@ import { z } from 'zod';
 export interface LinkRules {
   /** Every message is lost. */
   readonly cut?: boolean;
-  /** The share of messages that are lost, from 0 to 1. */
+  /** The fraction of messages to drop, from 0 to 1. */
   readonly loss?: number;
-  /** The delay of each message is drawn evenly from this range. */
+  /** Each message's delay is drawn uniformly from this range. */
   readonly delayMs?: readonly [least: number, most: number];
   /** Whether a message with a shorter delay may overtake an earlier one. */
   readonly reorder?: boolean;
-  /**
-   * The share of messages that are repeated, from 0 to 1. Responses to requests are never repeated.
-   */
+  /** The fraction of messages to duplicate, from 0 to 1. Responses are never duplicated. */
   readonly duplication?: number;
   /**
    * The maximum number of duplicates of a message (1 to 5), and their maximum delay. A duplicate
    * may arrive on a later stream.
    */
   readonly copies?: { readonly most: number; readonly lateMs: number };
-  /** The share of messages in which a bit is flipped, the end is missing, or bytes are replaced. */
+  /** The fraction of messages to corrupt by a bit flip, truncation or replaced bytes. */
   readonly corruption?: number;
   /** Bandwidth limit. Messages that would queue for more than 5 s are dropped. */
   readonly bytesPerSecond?: number;
-  /**
-   * Sends each byte in a write of its own, so that a message is split everywhere in its first KiB.
-   */
+  /** Sends the first KiB of each message one byte at a time. */
   readonly byteByByte?: boolean;
 }
 
@@ -68,7 +64,7 @@ const ruledLinkSchema = z
     from: replica,
     to: replica,
     rules: rulesSchema,
-    /** Cuts the link for this long, then restores it for this long, and so on. */
+    /** Makes the link flap: it alternates between cut and restored at this interval. */
     flapMs: ms.min(MIN_FLAP_MS).exactOptional(),
   })
   .readonly();
@@ -77,8 +73,9 @@ const ruledLinkSchema = z
 export const linkTableSchema = z.array(ruledLinkSchema).max(MAX_LINKS).readonly();
 
 /**
- * `set` replaces all earlier rules. If `before` is given and the rules have changed since they were
- * read, nothing is done, and the response says `isOvertaken`.
+ * Control requests for the link proxies. `set` replaces all rules. With `before` it is a
+ * compare-and-swap: if the current rules differ, nothing changes and the response has
+ * `isOvertaken`.
  */
 export const linksRequestSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('show') }),
@@ -93,7 +90,7 @@ export const linksResponseSchema = z.strictObject({
   ok: z.boolean(),
   message: z.string(),
   isOvertaken: z.boolean().exactOptional(),
-  /** The process that runs the links. */
+  /** The pid of the process that runs the link proxies. */
   pid: z.int().exactOptional(),
   links: linkTableSchema.exactOptional(),
   /** What happened to messages since the links were opened. */

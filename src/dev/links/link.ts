@@ -1,12 +1,12 @@
-/** One directed link: applies its rules to each message, and hands what is left to an `Outlet`. */
+/** A one-way link that applies fault rules to messages before delivering them to an `Outlet`. */
 import { Buffer } from 'node:buffer';
 import { DelayQueue, QueueSpace } from './delay-queue.ts';
 import { bodyTypeOf, damageLine } from './frame-lines.ts';
 import { NO_RULES, type LinkRules } from './link-rules.ts';
 
-/** With `bytesPerSecond`, messages that would queue longer are lost, as in a small router. */
+/** Maximum queueing delay on a throttled link. Messages that would wait longer are dropped. */
 const MAX_QUEUE_MS = 5_000;
-/** Messages that would take longer to transmit are lost, too. */
+/** Maximum transmission time on a throttled link. Messages that would take longer are dropped. */
 const MAX_TRANSFER_MS = 30_000;
 const PACKET_BYTES = 1_400;
 const MS_PER_SECOND = 1_000;
@@ -67,7 +67,7 @@ export class Link {
   readonly #options: LinkOptions;
   readonly #space = new QueueSpace();
   readonly #queues = new Set<DelayQueue>();
-  /** Copies have a queue of their own, because they may outlive the stream of their message. */
+  /** Duplicates have their own queue, because they may outlive the original message's stream. */
   readonly #copies = new DelayQueue(this.#space);
   /** The open streams, the newest last. */
   readonly #streams = new Set<Outlet>();
@@ -168,8 +168,9 @@ export class Link {
   }
 
   /**
-   * When the last byte has been sent; `undefined` if that would take too long. Connections share a
-   * real link packet by packet, so a message of one packet waits only for its own connection.
+   * Returns when a message will finish transmitting, or `undefined` if that would take too long. A
+   * real link interleaves packets, so a single-packet message queues only behind its own
+   * connection.
    */
   #transmit(bytes: number, nowMs: number, outlet: Outlet): number | undefined {
     const { bytesPerSecond } = this.#rules;

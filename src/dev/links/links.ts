@@ -53,8 +53,8 @@ export class Links {
   }
 
   /**
-   * Replaces the rules of a link. Messages that are already delayed keep their time, but are lost
-   * if the link is cut when they are due.
+   * Replaces a link's rules. Messages that are already delayed keep their due time, but are dropped
+   * if the link is cut by then.
    */
   setRules(from: number, to: number, rules: LinkRules): void {
     this.#link(from, to).setRules(rules);

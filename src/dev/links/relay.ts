@@ -27,7 +27,7 @@ export interface Relay {
   destroy(): void;
 }
 
-/** The two directions between the peer that asks and the replica that answers. */
+/** The two one-way links between a requesting peer and the responding replica. */
 export interface LinkPair {
   readonly out: Link;
   readonly back: Link;

@@ -1,16 +1,16 @@
-/** Writes a message byte by byte, so that its reader sees it split at every place. */
+/** Writes a message byte by byte, to test that the receiver handles a split at any offset. */
 import { Buffer } from 'node:buffer';
 import type { ClientRequest, OutgoingMessage } from 'node:http';
 
-/** Only the beginning of a longer message is split, because each piece costs time. */
+/** Only this many leading bytes of a message are sent one by one, because doing so is slow. */
 const MAX_SPLIT_BYTES = 1_024;
 const CHUNK_OF_ONE = '1\r\n?\r\n';
 const AT_BYTE = CHUNK_OF_ONE.indexOf('?');
 
 /**
- * Sends each byte as a chunk of the request's body. All chunks go to the socket in one write: a
- * thousand writes would block the event loop for milliseconds. Returns false if the socket is full,
- * until `drain`.
+ * Sends each byte as its own HTTP chunk. All chunks go out in one socket write, since a thousand
+ * writes would block the event loop for milliseconds. Returns false if the caller should wait for
+ * `drain`.
  */
 export function writeSplit(out: ClientRequest, bytes: Buffer): boolean {
   const { socket } = out;

@@ -1,6 +1,6 @@
 /**
- * Relays a peer's stream to a replica, message by message. The first frame tells who the peer is;
- * no rules apply to a stream that does not begin with one.
+ * Relays a peer's stream to a replica, message by message. The first frame identifies the sender.
+ * If the stream does not start with a frame, no fault rules apply to it.
  */
 import { Buffer } from 'node:buffer';
 import type { ClientRequest, IncomingMessage } from 'node:http';
@@ -113,7 +113,7 @@ export class StreamRelay implements Relay, Outlet {
     this.#open();
   }
 
-  /** Opens the request to the replica, once, unless nothing can pass. */
+  /** Opens the upstream request to the replica once, unless the link is cut in both directions. */
   #open(): void {
     clearTimeout(this.#firstLineTimer);
     if (this.#isOpened) return;
@@ -147,7 +147,7 @@ export class StreamRelay implements Relay, Outlet {
     if (!this.#mayPass() || response.destroyed) return;
     passHead(upstreamResponse, response);
     response.flushHeaders();
-    // Copies and injected lines may be of any type, so they take the peer's first stream.
+    // Duplicates and injected messages may be of any type, so keep them off the heartbeat stream.
     const takesAll = this.#options.request.url !== HEARTBEATS_PATH;
     if (upstreamResponse.statusCode === 200 && takesAll) this.#pair?.out.addStream(this);
   }
@@ -223,7 +223,7 @@ export class StreamRelay implements Relay, Outlet {
     this.#isUpstreamGone = true;
     this.#pair?.out.removeStream(this);
     const { request, response } = this.#options;
-    // Let a complete response reach the peer; it closes the connection by itself.
+    // Let a complete response reach the peer, after which the connection closes normally.
     if (!this.#isPeerGone && response.writableEnded) return;
     if (this.#isPeerGone || this.#mayPass()) this.destroy();
     else request.resume();

@@ -29,7 +29,7 @@ function upstreamHeaders(incoming: IncomingMessage, bodyBytes: number | undefine
   return headers;
 }
 
-/** Passes on the status and headers of a response. `bodyBytes` as for `openUpstream`. */
+/** Forwards a response's status and headers. `bodyBytes`, if given, replaces `Content-Length`. */
 export function passHead(
   upstreamResponse: IncomingMessage,
   response: ServerResponse,
@@ -56,7 +56,8 @@ export interface ExchangeResponse {
 }
 
 /**
- * Receives `undefined` if the connection ended without a response. Not called after a cancellation.
+ * Callback for the replica's response, which is `undefined` if the connection closed without one.
+ * It is not called for a cancelled request.
  */
 type OnResponse = (upstreamResponse: ExchangeResponse | undefined) => void;
 

@@ -1,4 +1,4 @@
-/** Finds the running cluster that `--data` or `--compose` means. */
+/** Finds the running cluster selected by `--data` or `--compose`. */
 import type { CalledAs } from '../called-as.ts';
 import { composeCluster } from './compose-cluster.ts';
 import { askLauncher } from './control.ts';

@@ -1,6 +1,6 @@
 /**
- * Faults on the containers of Docker Compose. Each replica is the service `replica-N`. The links
- * are the service `links`, which takes commands that run in its container.
+ * Injects faults into a Docker Compose cluster. Each replica is a service named `replica-N`. The
+ * link proxies are the `links` service, controlled by running commands in its container.
  */
 import { unreachable } from '../../kv/unreachable.ts';
 import { linksResponseSchema, type LinksResponse, type LinksRequest } from '../links/link-rules.ts';
@@ -122,9 +122,9 @@ async function askLinks(request: LinksRequest): Promise<LinksResponse> {
 }
 
 /**
- * A container shares the clock and the disk of its machine. So its clock cannot be changed, and its
- * disk can only count as full, because of the replica's own watermarks. That needs a new container;
- * the data stays in its volume.
+ * Injects a disk fault into a container. Clock faults are rejected, since containers share the
+ * host's clock. A full disk is simulated by raising the replica's free-space watermarks, which
+ * recreates the container but keeps its data volume.
  */
 async function harmContainer(id: number, harm: Harm, { dev }: CalledAs): Promise<string> {
   switch (harm.type) {

@@ -1,10 +1,10 @@
-/** The containers of the replicas, through `docker compose` in the folder of this project. */
+/** Manages the replicas' containers by running `docker compose` in the project folder. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { z } from 'zod';
 
-/** More than any disk has: a replica with this watermark considers its disk full. */
+/** A free-space watermark larger than any disk, which makes a replica treat its disk as full. */
 export const FULL_BELOW_BYTES = String(2 ** 52);
 
 const PROJECT_FOLDER = fileURLToPath(new URL('../../../..', import.meta.url));
@@ -66,7 +66,7 @@ async function docker(
 export async function containers(): Promise<readonly Container[]> {
   const output = (await compose(['ps', '--all', '--format', 'json'])).trim();
   if (output === '') return [];
-  // New versions of Compose print one object a line, old ones a list.
+  // Newer versions of Compose print one JSON object per line; older ones print an array.
   const text = output.startsWith('[') ? output : `[${output.split('\n').join(',')}]`;
   return z
     .array(containerSchema)
@@ -74,7 +74,7 @@ export async function containers(): Promise<readonly Container[]> {
     .flatMap(({ ID: name, Service: service, State: state, Publishers: published }) => {
       const id = Number(/^replica-(\d)$/.exec(service)?.[1] ?? 0);
       if (id === 0) return [];
-      // A stopped container publishes no port, so this falls back to that of docker-compose.yml.
+      // A stopped container publishes no port, so fall back to the port in docker-compose.yml.
       const port = published?.find(({ PublishedPort: at }) => at > 0)?.PublishedPort;
       return [{ id, name, state, port: port ?? FIRST_PORT + PORTS_APART * (id - 1) }];
     })
@@ -88,8 +88,8 @@ export async function containerOf(id: number): Promise<Container> {
 }
 
 /**
- * The replicas that consider their disk full. The settings of a container never change, so `known`
- * caches the answers by container.
+ * Returns the replicas configured to simulate a full disk. A container's settings never change, so
+ * `known` caches the result per container.
  */
 export async function fullDisks(
   among: readonly Container[],

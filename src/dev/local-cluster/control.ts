@@ -1,9 +1,8 @@
 /**
- * The requests that the launcher answers on its socket, such as faults from `scripts/fault`.
+ * The protocol of the launcher's control socket, which `scripts/fault` uses to inject faults.
  *
- * Only the launcher signals its replicas. It holds them as child processes, so it never looks up a
- * process id that might belong to another program by now, and it alone decides whether a replica is
- * restarted.
+ * Only the launcher sends signals to replicas. They are its child processes, so it never signals a
+ * pid that another program has reused, and it alone decides whether a replica is restarted.
  */
 import { z } from 'zod';
 import { linkTableSchema, linksResponseSchema } from '../links/link-rules.ts';
@@ -62,7 +61,7 @@ export type Harm = z.infer<typeof harmSchema>;
 export type ControlRequest = z.infer<typeof requestSchema>;
 export type ControlResponse = z.infer<typeof responseSchema>;
 
-/** Resolves with `undefined` if another launcher runs in this folder. */
+/** Listens on the control socket. Resolves to `undefined` if another launcher owns the folder. */
 export function openControlSocket(
   folder: string,
   answer: (request: ControlRequest) => Promise<ControlResponse>,
@@ -71,7 +70,7 @@ export function openControlSocket(
   return listenAt(place, (request) => answer(requestSchema.parse(request)));
 }
 
-/** Resolves with `undefined` if no launcher runs in this folder. */
+/** Sends a request to the folder's launcher. Resolves to `undefined` if none is running. */
 export async function askLauncher(
   folder: string,
   request: ControlRequest,

@@ -45,13 +45,10 @@ export function dataFolder(named: string | undefined, { isInstalled }: CalledAs)
 
 export interface ClusterShape {
   readonly replicas: number;
-  /**
-   * The client port of replica 1. Its peer port is the next one. Then come its etcd port, if it
-   * has one, and the port of its link.
-   */
+  /** Replica 1's client port. Its peer port, etcd port (if any) and link port follow in order. */
   readonly port: number;
   readonly etcd?: true;
-  /** The ports that speak TLS, if any does. */
+  /** The ports that use TLS, if any. */
   readonly tls?: readonly ('client' | 'peer')[];
 }
 
@@ -135,7 +132,7 @@ function readMarker(folder: string): Marker | undefined {
   return marker.data;
 }
 
-/** Replaces the file in one step, so that a crash cannot leave half of it. */
+/** Writes `cluster.json` atomically, so that a crash cannot leave a partial file. */
 function writeMarker(folder: string, marker: Marker): void {
   const file = path.join(folder, 'cluster.json');
   writeFileSync(`${file}.tmp`, `${JSON.stringify(marker, undefined, 2)}\n`);
@@ -152,7 +149,7 @@ function parseJson(text: string): unknown {
 
 /**
  * Creates the folder, `cluster.json` and the secret if they are missing, and writes the
- * configuration. Replicas that are not founders wait to be added.
+ * configuration. `founders` is the number of initial members; other replicas wait to be added.
  */
 export function prepareFolder(
   folder: string,

@@ -45,7 +45,7 @@ function requestsFor(urls: readonly string[], curl: string): readonly string[] {
   ];
 }
 
-/** The CLI finds a cluster at the usual ports by itself. */
+/** Returns example commands to try. `SYNOD_ENDPOINTS` is needed only for non-default ports. */
 function commandsFor(urls: readonly string[]): readonly string[] {
   const isUsual = urls[0] === 'http://127.0.0.1:7600';
   return [

@@ -79,7 +79,7 @@ export class Launcher {
     for (const replica of this.#replicas) replica.start();
   }
 
-  /** Resolves with false if the replicas are not ready in time. Ignores removed ones. */
+  /** Waits until all replicas, except removed ones, are ready. Resolves to false on timeout. */
   async becomeReady(limitMs: number): Promise<boolean> {
     const isDone = await poll(limitMs, async () => {
       const answers = await Promise.all(
@@ -187,7 +187,7 @@ export class Launcher {
   }
 }
 
-/** The process faults. Each describes what it did, or throws if the replica's state forbids it. */
+/** Process fault handlers. Each describes what it did, or throws if the fault does not apply. */
 const ACTIONS: Readonly<
   Record<ProcessAction, (replica: LocalReplica) => string | Promise<string>>
 > = { kill, restart, pause, resume };

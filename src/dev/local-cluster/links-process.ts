@@ -45,14 +45,14 @@ export class LinksProcess {
     return this.#isOpen;
   }
 
-  /** Does nothing if the links are open. Throws with the reason if they cannot be opened. */
+  /** Starts the link proxies unless they are running. Throws if they cannot be started. */
   async open(): Promise<void> {
     if (this.#isOpen) return;
     const taken = await linkPortsInUse(this.#options.addresses);
     if (taken.length > 0) throw new Error(`in use: port ${taken.join(', port ')}`);
     this.#table = [];
     this.#start();
-    // If the process ends at once, its last line is the reason.
+    // Also stop waiting if the process exits early. Its last output line then gives the reason.
     await Promise.race([poll(OPEN_MS, () => this.#ask({ do: 'show' })), this.#ended]);
     this.#isOpen = this.#child !== undefined;
     if ((await this.show()) !== undefined) return;
@@ -60,7 +60,7 @@ export class LinksProcess {
     throw new Error(`the links cannot be opened: ${this.#lastLine}`);
   }
 
-  /** Replaces all rules; if `before` is given, only if these are still the current ones. */
+  /** Replaces all link rules. If `before` is given, it must match the current rules. */
   async set(table: LinkTable, before?: LinkTable): Promise<LinksResponse> {
     const expected = before === undefined ? {} : { before };
     const response = await this.#ask({ do: 'set', links: table, ...expected });
@@ -68,7 +68,7 @@ export class LinksProcess {
     return response ?? { ok: false, message: 'the links are being reopened: try again' };
   }
 
-  /** Resolves with `undefined` if the links are not open, or do not answer. */
+  /** Fetches the state of the link proxies; `undefined` if they are stopped or unresponsive. */
   show(): Promise<LinksResponse | undefined> {
     return this.#isOpen ? this.#ask({ do: 'show' }) : Promise.resolve(undefined);
   }
@@ -122,7 +122,7 @@ export class LinksProcess {
       const response = await askAt(place, request);
       return response === undefined ? undefined : linksResponseSchema.parse(response);
     } catch {
-      // The process has ended in the meantime.
+      // The proxy process has already exited.
       return undefined;
     }
   }

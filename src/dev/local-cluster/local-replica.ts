@@ -6,13 +6,13 @@ import { type ProcessEnd, ReplicaProcess } from '../processes/replica-process.ts
 import { appendLog, fileOf, planOf, type ReplicaAddress } from './data-folder.ts';
 
 export const REPLICA_MAIN = fileURLToPath(new URL('../../main.js', import.meta.url));
-/** A little more than a replica's own deadline for a graceful stop. */
+/** How long to wait for a replica to stop: slightly more than its own shutdown deadline. */
 const STOP_MS = 12_000;
 const BACK_OFF = { minMs: 1_000, maxMs: 30_000 };
 
 export interface ReplicaEvents {
   onLogLine(id: number, line: string): void;
-  /** `text` continues a sentence that begins with the replica's name. */
+  /** Reports an event for a replica. `text` is printed after the replica's name. */
   onEvent(id: number, text: string): void;
 }
 

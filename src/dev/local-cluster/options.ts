@@ -1,4 +1,4 @@
-/** The options of `synod dev`, and the cluster that follows from them. */
+/** Validates the options of `synod dev`, and derives the cluster's layout from them. */
 import { flagKeptByNpm } from '../../config/npm-flags.ts';
 import type { ConfigSources } from '../../config/setting-sources.ts';
 import { UsageError } from '../../process/exit-status.ts';

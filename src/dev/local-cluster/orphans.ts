@@ -1,7 +1,7 @@
 /**
- * Replicas whose launcher was killed. They end by themselves, unless they are paused and cannot
- * notice. The next launcher resumes them, waits, and kills those that are still running after that.
- * It only touches processes that were started with a configuration file of its own folder.
+ * Cleans up replicas whose launcher was killed. Such orphans exit automatically unless they are
+ * paused. The next launcher resumes them, waits, and kills any that are still running. It only
+ * touches processes that were started with a configuration file from its own folder.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
@@ -41,7 +41,7 @@ function orphanOf(folder: string, id: number): number | undefined {
   return commandOf(pid).includes(fileOf(folder, id, 'json')) ? pid : undefined;
 }
 
-/** The command line of a process; empty if the process has ended, even if it was not reaped yet. */
+/** Returns a process's command line, or '' if it has exited, even if it is not yet reaped. */
 export function commandOf(pid: number): string {
   try {
     if (existsSync('/proc/self/cmdline')) return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
@@ -55,6 +55,6 @@ function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
-    // The process has ended in the meantime.
+    // The process has already exited.
   }
 }

@@ -1,4 +1,4 @@
-/** Finds ports that other programs use, before a replica or a link fails on them. */
+/** Detects ports that are already in use, before a replica or link proxy fails to bind them. */
 import { isFree } from '../processes/ports.ts';
 import type { ReplicaAddress } from './data-folder.ts';
 

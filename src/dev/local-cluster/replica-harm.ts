@@ -1,7 +1,7 @@
 /**
- * Faults of the clock and the disk of a single replica. The replica is restarted under a library
- * that intercepts its system calls (src/dev/shim). If that cannot be compiled here, a disk
- * can still count as full because of the replica's own watermarks.
+ * Injects clock and disk faults into one replica, by restarting it under a shim library that
+ * intercepts its system calls (src/dev/shim). If the shim cannot be compiled, a full disk is
+ * simulated by raising the replica's free-space watermarks.
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
@@ -54,8 +54,8 @@ export class ReplicaHarm {
   }
 
   /**
-   * Returns what was undone, or `undefined` if there was nothing to undo. Otherwise the replica is
-   * down afterwards, and its next start is without the shim.
+   * Clears all clock and disk faults by stopping the replica, which next starts without the shim.
+   * Returns a description, or `undefined` if there was nothing to clear.
    */
   async undo(): Promise<string | undefined> {
     if (this.#shim === undefined && this.#active.size === 0) return undefined;
@@ -131,7 +131,7 @@ export class ReplicaHarm {
     }
   }
 
-  /** Restarts the replica under the shim if needed. Returns a message suffix, or '' if not. */
+  /** Restarts the replica under the shim if needed. Returns a note about the restart, or ''. */
   async #startUnderShim(): Promise<string> {
     if (this.#shim !== undefined) return '';
     rmSync(this.#shimFolder, { recursive: true, force: true });

@@ -1,7 +1,4 @@
-/**
- * `synod dev --restore`: a backup becomes a new cluster of one replica, and the others join it one
- * after another.
- */
+/** `synod dev --restore`: restores a backup into one replica, then adds the others one by one. */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { CLUSTER, type NewMember } from '../../client/routes/cluster.ts';

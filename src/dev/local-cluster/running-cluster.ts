@@ -35,11 +35,11 @@ export interface RunningCluster {
   /** Undoes clock and disk faults, which may stop the replica. `undefined` if there were none. */
   undoHarm(id: number): Promise<string | undefined>;
   peerAddresses(): Promise<readonly PeerAddress[]>;
-  /** Returns `undefined` if the links are not open. */
+  /** Returns the state of the link proxies, or `undefined` if they are not running. */
   links(): Promise<LinksResponse | undefined>;
   /** Opens the links. Call it before routing any member through one. */
   openLinks(): Promise<void>;
-  /** Returns false, and does nothing, if the rules are no longer those in `before`. */
+  /** Replaces the link rules if they still equal `before`. Returns whether they were replaced. */
   changeLinks(before: LinkTable, table: LinkTable): Promise<boolean>;
   /** Removes all rules. */
   healLinks(): Promise<void>;

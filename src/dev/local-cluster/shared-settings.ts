@@ -1,6 +1,6 @@
 /**
- * The settings that `synod dev` passes on to all replicas, from its flags and its environment.
- * Those that it chooses itself are refused, so that none is dropped without a word.
+ * The settings that `synod dev` passes to all replicas, from its flags and its environment.
+ * Settings that the launcher controls are rejected rather than silently ignored.
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
@@ -56,8 +56,8 @@ export function sharedSettingsOf({ argv, env, otherFlags = [] }: ConfigSources):
 }
 
 /**
- * Throws `UsageError` with whatever would keep the first replica from starting or from reaching the
- * others. Returns what the launcher needs to ask the replicas.
+ * Validates the settings, and throws `UsageError` if the first replica could not start or reach its
+ * peers. Returns the credentials that the launcher needs to query the replicas.
  */
 export function checkSettings(
   { flags, tls }: SharedSettings,

@@ -24,8 +24,8 @@ export interface ListeningSocket {
 }
 
 /**
- * `answer` receives the request as parsed JSON, not validated. Resolves with `undefined` if another
- * process listens there.
+ * Listens on the Unix socket, and passes each request to `answer` as unvalidated JSON. Resolves to
+ * `undefined` if another process is already listening.
  */
 export async function listenAt(
   place: SocketPlace,
@@ -45,8 +45,8 @@ export async function listenAt(
 }
 
 /**
- * Resolves with the response as parsed JSON, not validated; with `undefined` if no process listens
- * there.
+ * Sends a request over the Unix socket. Resolves to the response as unvalidated JSON, or to
+ * `undefined` if no process is listening.
  */
 export async function askAt(place: SocketPlace, request: object): Promise<unknown> {
   const socket = await connect(place);

@@ -6,8 +6,8 @@ const pending = new Set<CleanUp>();
 let isGuarded = false;
 
 /**
- * Registered functions must be synchronous and run in reverse order. Returns a function that
- * cancels the registration, for a caller that has cleaned up earlier.
+ * Registers a synchronous cleanup function to run at exit, in reverse order of registration.
+ * Returns a function that unregisters it.
  */
 export function atExit(cleanUp: CleanUp): () => void {
   if (!isGuarded) guard();

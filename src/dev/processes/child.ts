@@ -13,9 +13,8 @@ export interface ChildOptions {
   /** The child's whole environment. Defaults to this process's environment. */
   readonly environment?: NodeJS.ProcessEnv;
   /**
-   * Usually this process kills the child when it exits. A detached child gets its own process
-   * group, so Ctrl-C does not reach it, and an IPC channel: it must stop by itself when the channel
-   * closes.
+   * Runs the child in its own process group, so Ctrl-C does not reach it. Unlike other children, it
+   * is not killed when this process exits: it must exit when its IPC channel closes.
    */
   readonly detached?: boolean;
   /** The uid and gid to run the child as. Requires root. */
@@ -25,7 +24,7 @@ export interface ChildOptions {
 export interface Child {
   /** The child's pid, or 0 if it could not be started. */
   readonly pid: number;
-  /** Resolves when the process has ended and all its output was read. */
+  /** Resolves when the process has exited and all its output has been read. */
   readonly ended: Promise<ExitStatus>;
   isRunning(): boolean;
   /** Sends a signal, unless the process has already exited. */

@@ -28,7 +28,7 @@ export interface LayoutOptions {
   readonly replicas: number;
   /** How many replicas are initial members; defaults to all. The rest can be added later. */
   readonly founders?: number;
-  /** Holds the data, the secret and the configuration files. */
+  /** The directory for the cluster's data, secret and configuration files. */
   readonly directory: string;
   /** Where the log files go. Defaults to `directory`. */
   readonly logDirectory?: string;

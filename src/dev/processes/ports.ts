@@ -1,7 +1,6 @@
 /**
- * Free ports for servers that need to know their port in advance. They lie below the range from
- * which the kernel takes the ports of outgoing connections, so no connection can take one before
- * the server listens.
+ * Finds free ports for servers that must know their port in advance. The ports are below the
+ * kernel's ephemeral range, so an outgoing connection cannot take one before the server listens.
  */
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
@@ -21,9 +20,9 @@ export async function freePorts(count: number): Promise<readonly number[]> {
 }
 
 /**
- * Returns false if the port is in use or reserved. A port is free until its server listens, and
- * again while that server restarts. So this process holds the UDP port of the same number until it
- * ends, and no other process that asks here gets the port meanwhile.
+ * Reserves a TCP port, or returns false if it is in use or reserved. The UDP port of the same
+ * number serves as a lock, held until this process exits. That keeps other callers from taking the
+ * port before its server listens, or while the server restarts.
  */
 export async function reservePort(port: number): Promise<boolean> {
   const socket = createSocket('udp4').unref();

@@ -1,10 +1,10 @@
 /**
- * One replica as a child process: started, paused, stopped and killed, and restarted when it ends
- * by itself, if it has a `backOff`.
+ * Runs one replica as a child process that can be paused, stopped and killed. If `backOff` is set,
+ * the replica is restarted when it exits unexpectedly.
  *
  *     start --> running --pause--> paused --resume--> running
  *     running, paused --kill--> killed --start--> running
- *     running --ends by itself--> waiting --after the back-off--> running
+ *     running --unexpected exit--> waiting --after the backoff--> running
  *     any --stop--> ended
  */
 import { readFileSync, statSync } from 'node:fs';
@@ -20,7 +20,7 @@ export interface ReplicaProcessOptions {
   /** Receives the output line by line, and writes the log file itself. */
   readonly onLogLine?: ChildOptions['output'] & object;
   readonly detached?: boolean;
-  /** The delay before a restart doubles from `minMs` to `maxMs` while the replica keeps ending. */
+  /** Restart backoff: the delay doubles from `minMs` to `maxMs` while the replica keeps exiting. */
   readonly backOff?: { readonly minMs: number; readonly maxMs: number };
   /**
    * The `SYNOD_*` variables of this process that the replica inherits; none by default, because
@@ -38,7 +38,7 @@ export interface ProcessEnd {
   readonly restartMs: number | undefined;
 }
 
-/** A replica that ran for this long was healthy: its next back-off is the shortest one again. */
+/** A replica that ran this long counts as healthy, which resets the restart backoff. */
 const HEALTHY_MS = 60_000;
 /** Readiness poll interval: short to keep tests fast, but leaving CPU time for the replica. */
 const ASK_EVERY_MS = 25;
@@ -49,7 +49,7 @@ export class ReplicaProcess {
   readonly command: readonly string[];
   /** Extra environment variables for the replica's next start. */
   environment: Readonly<Record<string, string>> = {};
-  /** While this is set, a replica that ends by itself is not restarted. */
+  /** Disables the automatic restart after an unexpected exit. */
   staysDown = false;
   readonly #options: ReplicaProcessOptions;
   #child: Child | undefined;
@@ -77,7 +77,7 @@ export class ReplicaProcess {
     return this.plan.clientUrl;
   }
 
-  /** Throws if the cluster was created without `etcd`. */
+  /** The URL of the replica's etcd port. Throws if the cluster was created without `etcd`. */
   get etcdUrl(): string {
     const { etcdPort, host, id } = this.plan;
     if (etcdPort === undefined) throw new Error(`replica ${id} does not have an etcd port`);
@@ -118,7 +118,7 @@ export class ReplicaProcess {
     this.#ended = this.#child.ended.then((status) => this.#end(status, startedAtMs));
   }
 
-  /** Sends SIGKILL. Resolves when the process has ended. The replica stays down. */
+  /** Kills the replica with SIGKILL, and resolves when it has exited. It is not restarted. */
   async kill(): Promise<void> {
     this.#wasKilled = true;
     this.#requestEnd('SIGKILL');
@@ -126,8 +126,8 @@ export class ReplicaProcess {
   }
 
   /**
-   * Sends SIGTERM, also to a paused process, and SIGKILL if it has not ended after `killAfterMs`.
-   * The replica stays down. Resolves when the process has ended; with `undefined` if none ran.
+   * Stops the replica, even if paused, with SIGTERM and then SIGKILL after `killAfterMs`. It is not
+   * restarted. Resolves to the exit status, or to `undefined` if it was not running.
    */
   async stop(killAfterMs?: number): Promise<ExitStatus | undefined> {
     const child = this.isRunning() ? this.#child : undefined;
@@ -159,25 +159,25 @@ export class ReplicaProcess {
     return wasPaused;
   }
 
-  /** Sends a signal. If that ends the process, the exit counts as unrequested. */
+  /** Sends a signal to the replica. If that terminates it, the exit is treated as unexpected. */
   signal(name: NodeJS.Signals): void {
     this.#child?.signal(name);
   }
 
   /**
-   * Waits until the replica says that it is ready. Rejects with the reasons if it is not in time,
-   * and at once if it has ended and will not be restarted.
+   * Waits until the replica reports that it is ready. Rejects with its reasons on timeout, or
+   * immediately if it has exited and will not be restarted.
    */
   async becomeReady(limitMs: number): Promise<void> {
     await this.#waitForReadiness(limitMs, (reasons) => reasons?.length === 0);
   }
 
-  /** Waits until the replica is ready, except that the cluster may still have to elect a leader. */
+  /** Waits until the replica has finished starting, even if no leader has been elected yet. */
   async haveStarted(limitMs: number): Promise<void> {
     await this.#waitForReadiness(limitMs, hasStarted);
   }
 
-  /** What the replica says about the cluster; `undefined` if it does not answer. */
+  /** Fetches the cluster status from this replica; `undefined` if it does not respond. */
   async status(): Promise<ClusterStatus | undefined> {
     return this.isRunning() ? clusterStatus(this.clientUrl) : undefined;
   }
@@ -197,7 +197,7 @@ export class ReplicaProcess {
     return this.wholeLog().trimEnd().split('\n').slice(-LOG_TAIL_LINES).join('\n');
   }
 
-  /** Called when the process has ended, before a restart. */
+  /** Called when the process has exited, before any restart. */
   protected onEnd(_end: ProcessEnd): void {}
 
   #requestEnd(signal: NodeJS.Signals): void {

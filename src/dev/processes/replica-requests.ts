@@ -1,6 +1,6 @@
 /**
- * Requests of a script to the client ports of replicas. A script that needs a token or certificates
- * works on one cluster, so they are set once for the whole process.
+ * Sends HTTP requests from scripts to the replicas' client ports. Credentials are process-wide,
+ * because a script that needs them only talks to one cluster.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';

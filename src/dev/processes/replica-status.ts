@@ -7,7 +7,7 @@ import { askReplica } from './replica-requests.ts';
 import { withinMs } from './wait.ts';
 
 const LIMIT_MS = 1_000;
-/** The only reason for not being ready that is the cluster's fault, not the replica's. */
+/** The only not-ready reason that concerns the whole cluster rather than the replica itself. */
 const NO_LEADER = 'no leader is known';
 
 /** The `members` field distinguishes a cluster status from an error response. */
@@ -46,9 +46,7 @@ export async function needsToken(clientUrl: string): Promise<boolean | undefined
   return response && (response.enabled ?? (response.code === 'unauthorized' || undefined));
 }
 
-/**
- * Whether a replica with these reasons has finished its own start and only waits for an election.
- */
+/** Whether a replica has finished starting: it is ready, or is only waiting for a leader. */
 export function hasStarted(reasons: readonly string[] | undefined): boolean {
   return reasons?.every((reason) => reason === NO_LEADER) === true;
 }
@@ -60,13 +58,13 @@ export async function isReadyOrRemoved(clientUrl: string): Promise<boolean> {
   return reasons.length === 0 || reasons.some((reason) => reason.startsWith('removed:'));
 }
 
-/** The peers from which a replica receives messages, according to itself. */
+/** Returns the peers that a replica reports as reachable. */
 export function reachablePeers(status: ClusterStatus | undefined, own: number): readonly number[] {
   const peers = status?.members.filter(({ id, reachable }) => id !== own && reachable) ?? [];
   return peers.map(({ id }) => id);
 }
 
-/** The leader that most of the replicas name. */
+/** Returns the leader reported by the most replicas. */
 export function leaderByVotes(statuses: Iterable<ClusterStatus | undefined>): number | undefined {
   const votes = new Map<number, number>();
   for (const status of statuses) {

@@ -4,16 +4,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 const POLL_MS = 50;
 
 export interface WaitOptions {
-  /** What is awaited, for the message of the error. */
+  /** Describes the awaited condition, for the timeout error message. */
   readonly what: string;
   readonly limitMs: number;
   readonly everyMs?: number;
 }
 
-/**
- * Resolves with the first result that is not `undefined`. If `ask` throws, it is called again.
- * Rejects when the time is up.
- */
+/** Polls `ask` until it returns a result, retrying if it throws. Rejects on timeout. */
 export async function waitFor<T>(
   ask: () => Promise<T | undefined> | T | undefined,
   { what, limitMs, everyMs = 10 }: WaitOptions,
@@ -33,8 +30,8 @@ export async function waitFor<T>(
 }
 
 /**
- * Resolves with the first result that is neither `undefined` nor `false`, or with `undefined` when
- * the time is up. If `ask` throws, `poll` rejects.
+ * Polls `ask` until it returns something other than `undefined` or `false`. Resolves to that
+ * result, or to `undefined` on timeout. Rejects if `ask` throws.
  */
 export async function poll<T>(
   limitMs: number,
@@ -69,7 +66,7 @@ export async function withinMs<T>(
   }
 }
 
-/** Pauses for this time, or until `isOver` returns true. */
+/** Sleeps for `ms`, or until `isOver` returns true. */
 export async function pauseUnless(isOver: () => boolean, ms: number): Promise<void> {
   const endsAtMs = performance.now() + ms;
   while (!isOver() && performance.now() < endsAtMs) {

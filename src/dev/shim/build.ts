@@ -1,7 +1,4 @@
-/**
- * Compiles the C library of the shim on the machine that uses it, because it must fit the local
- * libc.
- */
+/** Compiles the shim's C library on the machine that uses it, so that it matches the local libc. */
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -10,7 +10,7 @@ interface ClockError {
   readonly offsetNs: bigint;
   /** When the setting took effect, by the machine's real monotonic clock. */
   readonly sinceNs: bigint;
-  /** How much too fast the clock runs, in parts per billion. */
+  /** The clock's drift rate in parts per billion; positive if it runs fast. */
   readonly excess: bigint;
 }
 
@@ -34,7 +34,7 @@ export class ShimClocks {
     this.#control = control;
   }
 
-  /** Sets a clock forward by this time. Only the wall clock can be set back, by a negative time. */
+  /** Steps a clock forward by `ms`. Only the wall clock accepts a negative step. */
   step(name: ClockName, ms: number): void {
     if (name === 'monotonic' && ms < 0) throw new Error('a monotonic clock never goes back');
     const now = this.#now(name);

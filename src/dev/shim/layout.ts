@@ -33,8 +33,8 @@ const FILE_PATH_BYTES = 160;
 export const CONTROL_BYTES = FILES_AT + FILES * FILE_BYTES;
 
 /**
- * Old content is saved before an overwrite that is not synced yet, but only in the first pages of a
- * file.
+ * The shim saves a page's old content before an unsynced overwrite, so a simulated power cut can
+ * restore it. Only the first `SAVED_PAGES` pages of a file are saved.
  */
 export const PAGE_BYTES = 4096;
 export const SAVED_PAGES = 64;

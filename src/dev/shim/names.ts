@@ -1,4 +1,4 @@
-/** Reads the journal of file names that the library writes (names.c). */
+/** Reads the shim's journal of file creates, renames and unlinks (names.c). */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -9,7 +9,7 @@ export type NameChange =
 
 /** The file that a rename replaced or an unlink removed. */
 interface Gone {
-  /** The number under which the library keeps the file; `undefined` if there was none. */
+  /** The id of the hard link by which the shim preserves the removed file, if there is one. */
   readonly kept: number | undefined;
   readonly synced: number | undefined;
 }
@@ -19,7 +19,7 @@ const RENAME = /^(\d+) rename (-?\d+) (-?\d+) (\S+) (\S+)$/;
 const UNLINK = /^(\d+) unlink (-?\d+) (-?\d+) (\S+)$/;
 const SYNCED = /^(\d+) synced$/;
 
-/** The changes that would not survive a power cut, in order. Ignores an incomplete last line. */
+/** Returns the unsynced creates, renames and unlinks in order. Ignores a torn last journal line. */
 export function unsyncedNames(folder: string): readonly NameChange[] {
   const path = join(folder, 'journal');
   if (!existsSync(path)) return [];

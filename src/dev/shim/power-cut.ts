@@ -23,11 +23,11 @@ import { type NameChange, unsyncedNames } from './names.ts';
 
 export interface CutOptions {
   /**
-   * `all`: everything after the last sync is lost. `random`: some of it is lost, including single
-   * sectors. `torn`: the last write of each file is cut off at the border of a sector.
+   * How much unsynced data the power cut loses. `all` loses everything, and `random` a random part,
+   * including single sectors. `torn` truncates each file's last write at a sector boundary.
    */
   readonly mode: 'all' | 'random' | 'torn';
-  /** Returns a number from 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
 }
 
@@ -113,7 +113,7 @@ function tornLength(from: number, size: number, random: () => number): number {
   return Math.max(from, border);
 }
 
-/** Clears some sectors, as if the new length of the file was written but not this data. */
+/** Zeroes random sectors, as if the file's new length had reached the disk but its data had not. */
 function loseSectors(path: string, from: number, to: number, random: () => number): void {
   const [sector] = SECTORS;
   const file = openSync(path, 'r+');

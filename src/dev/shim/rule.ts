@@ -6,11 +6,11 @@ export type DiskOperation = keyof typeof OPERATIONS;
 
 export type DiskAction =
   | { readonly type: 'error'; readonly code: 'EIO' | 'ENOSPC' }
-  /** Waits before the call. */
+  /** Delays the system call by `ms`. */
   | { readonly type: 'sleep'; readonly ms: number }
   /** Blocks until the rule is removed or the process is killed. */
   | { readonly type: 'hang' }
-  /** A sync returns at once without doing anything. */
+  /** Makes fsync return immediately without syncing anything. */
   | { readonly type: 'lie' }
   /** Kills the process right before the call, or when the call has returned. */
   | { readonly type: 'kill'; readonly when: 'before' | 'after' };
@@ -28,7 +28,7 @@ export interface DiskRule {
   readonly path?: string;
   /** How many matching calls pass before the rule applies. Default: none. */
   readonly skip?: number;
-  /** To how many calls the rule applies. Default: all. */
+  /** How many calls the rule applies to. Defaults to all. */
   readonly times?: number;
   readonly action: DiskAction;
 }

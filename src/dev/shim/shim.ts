@@ -1,7 +1,7 @@
 /**
- * Controls the library that is loaded into a replica before its own libraries. The library maps a
- * control file, so that a change applies from the next system call on. What it knows about the
- * files outlives the process, and is used by the next one.
+ * Controls the shim, a fault injection library that is preloaded into a replica. The shim
+ * memory-maps a control file, so changes take effect at the next system call. Its record of the
+ * data files persists across replica restarts.
  */
 import {
   closeSync,
@@ -41,7 +41,7 @@ export interface SetRule {
 const FLAG_BYTES = 4;
 const COUNTER_BYTES = 8;
 const RULE_PLACES = Array.from({ length: RULES }, (_, at) => RULES_AT + at * RULE_BYTES);
-/** Set if a line of the journal of names is missing because the disk was full. */
+/** Offset of the flag that is set when a full disk kept a file name change out of the journal. */
 const BROKEN_AT = 32;
 const NAMES_BYTES = FILES_AT - KEPT_AT;
 

@@ -51,7 +51,7 @@ export class ChangeWriter {
     for (const { type } of batch) this.done[type] += 1;
   }
 
-  /** Forgets the changes that were not sent. */
+  /** Discards the changes that have not been sent. */
   drop(): void {
     this.#batch = [];
     this.#bytes = 0;
@@ -77,7 +77,7 @@ function actionOf(change: Change): JsonObject {
   return { op: 'put', key64, value: text, encoding: 'base64', contentType, lease };
 }
 
-/** The largest values do not fit into a transaction once they are in base64. */
+/** Builds a plain put, for a value too large to fit in a transaction once base64-encoded. */
 function singlePut(put: Extract<Change, { type: 'put' }>): Send<unknown> {
   const { contentType, key, lease, revision, value } = put;
   const options = { contentType, lease, ifRevision: revision };

@@ -1,4 +1,4 @@
-/** Reads the KV store of a running Consul. It has no pages: one response holds all keys of a prefix. */
+/** Reads a running Consul's KV store in a single request, because Consul has no pagination. */
 import { z } from 'zod';
 import { nodeFetch } from '../../../client/tls.ts';
 import { compareKeys, type Key } from '../../../kv/key.ts';
@@ -61,7 +61,7 @@ export class ConsulSource implements Source {
     };
   }
 
-  /** Sessions are not copied: no client of Consul could renew them here. */
+  /** Consul sessions are not copied, because no Consul client could renew them in Synod. */
   leases(): Promise<readonly string[]> {
     return Promise.resolve([]);
   }

@@ -62,7 +62,7 @@ export class CopiedLeases {
     return this.#known.get(original)?.id;
   }
 
-  /** Looks these leases up in both stores, and changes nothing. */
+  /** Looks up the given leases in the source store and in Synod, without changing either. */
   async learn(originals: readonly string[]): Promise<void> {
     const unknown = new Set(originals.filter((original) => !this.#known.has(original)));
     await forEach([...unknown], async (original) => {
@@ -70,7 +70,7 @@ export class CopiedLeases {
     });
   }
 
-  /** Grants or renews each lease, and continues to renew them. */
+  /** Grants or renews each copied lease, then keeps renewing them in the background. */
   async keepAlive(): Promise<void> {
     this.#renewing ??= this.#renewUntilClosed().catch((error: unknown) => {
       this.#failure = error;

@@ -1,4 +1,4 @@
-/** The options of `synod import` for a running source, and the source that they name. */
+/** Parses the `synod import` options for copying from a running etcd or Consul. */
 import { UsageError } from '../../../process/exit-status.ts';
 import { readNamed } from '../../input.ts';
 import { readTlsFiles } from '../../tls-files.ts';

@@ -1,4 +1,4 @@
-/** Walks through the source and Synod side by side, and decides what becomes of each key. */
+/** Compares the import source with Synod key by key, and decides what to do with each key. */
 import type { Key } from '../../../kv/key.ts';
 import type { CopiedLeases } from './copied-leases.ts';
 import { type Content, isCopy, markOf } from './origin-mark.ts';
@@ -20,7 +20,7 @@ export type Finding =
   | { readonly type: 'unchanged'; readonly key: Key }
   /** The key exists only in Synod, and was not imported from this source. */
   | { readonly type: 'own'; readonly key: Key }
-  /** The source has another value than the one that a client of Synod wrote. */
+  /** A conflict: a Synod client wrote this key, and the import source has a different value. */
   | { readonly type: 'conflict'; readonly key: Key }
   | { readonly type: 'tooLarge'; readonly key: Key; readonly why: string };
 

@@ -1,8 +1,8 @@
 /**
- * Calls to an etcd, over gRPC: its JSON gateway can be turned off, and refuses most client
- * certificates while authentication is on. Node's HTTP/2 carries them, because `@grpc/grpc-js`
- * hides the cause of a failed handshake and sends an IP address as the server's name, which Node
- * has deprecated.
+ * A minimal gRPC client for etcd. etcd's JSON gateway is not used, because it can be disabled and
+ * rejects most client certificates when authentication is on. This uses `node:http2` because
+ * `@grpc/grpc-js` hides the cause of a failed handshake, and sends an IP address as the TLS server
+ * name, which Node has deprecated.
  */
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import { unescape } from 'node:querystring';
@@ -75,7 +75,7 @@ export const GRPC = {
   unauthenticated: 16,
 } as const;
 
-/** etcd answered with an error, or with more than `RESPONSE_BYTES`. */
+/** An error response from etcd, or a response larger than `RESPONSE_BYTES`. */
 export class EtcdRefusal extends Error {
   override readonly name = 'EtcdRefusal';
   readonly code: number;

@@ -21,7 +21,7 @@ export interface EtcdUser {
   readonly password: string;
 }
 
-/** etcd limits a page by keys only, so each page is sized by the bytes of the one before it. */
+/** etcd limits pages only by key count, so we tune the count to the last page's size in bytes. */
 const PAGE = { firstKeys: 32, maxKeys: 10_000, growth: 4, aimBytes: 4 * 1024 * 1024 } as const;
 const MS_PER_S = 1000;
 /** In etcd, a zero byte is the lowest key as a range start, and means unbounded as a range end. */
@@ -93,7 +93,7 @@ export class EtcdSource implements Source {
     }
   }
 
-  /** Asks for fewer keys if the response is too large. */
+  /** Fetches a page, retrying with fewer keys if the response is too large. */
   async #page(range: JsonObject, limit: number): Promise<JsonObject> {
     try {
       return await this.#ask('Range', { ...range, limit });
@@ -109,7 +109,7 @@ export class EtcdSource implements Source {
     try {
       if (this.#calls.token === undefined) await this.#signIn();
       return await this.#calls.call(method, request).catch(async (error: unknown) => {
-        // A token lasts five minutes by default, and a copy may take longer.
+        // Sign in again if the etcd token expired, which by default happens after five minutes.
         if (!(error instanceof EtcdRefusal && STALE_TOKEN.test(error.message))) throw error;
         await this.#signIn();
         return this.#calls.call(method, request);

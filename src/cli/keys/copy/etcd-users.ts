@@ -1,6 +1,6 @@
 /**
- * Copies etcd's roles with their permissions, and its users with their roles, through Synod's etcd port.
- * etcd gives no passwords away, not even their hashes.
+ * Copies etcd's roles with their permissions, and its users with their roles, through Synod's etcd
+ * port. Passwords cannot be copied, because etcd exposes neither them nor their hashes.
  */
 import { randomUUID } from 'node:crypto';
 import { type JsonObject, listIn, objectOf } from '../../../client/json.ts';
@@ -36,7 +36,7 @@ const KINDS = {
   },
 } as const;
 
-/** Copies users and roles. Returns `undefined` if there are none or, with a note, if it cannot. */
+/** Copies users and roles. Returns `undefined` if there are none, or they cannot be copied. */
 export async function copyUsers(
   session: Session,
   source: Ask,
@@ -109,7 +109,7 @@ function differences(wanted: Accounts, present: Accounts, overwrites: boolean) {
     for (const [name, grants] of wanted[kind]) {
       const has = present[kind].get(name);
       const extra = [...(has ?? [])].filter(([on, one]) => !isSame(grants.get(on), one));
-      // A user must not get a role that allows more here than in the source.
+      // Never give a user a role that allows more in Synod than it does in the source etcd.
       const isTainted =
         kind === 'users' && [...grants.keys()].some((role) => conflicts.includes(`role ${role}`));
       if (isTainted || (extra.length > 0 && !overwrites)) {

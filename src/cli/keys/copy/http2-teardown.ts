@@ -1,10 +1,10 @@
 /**
- * Ends streams and sessions of Node's HTTP/2, which only clients use. Use these instead of `destroy` and `close`.
+ * Safely closes `node:http2` streams and sessions, which only our clients use. Call these helpers
+ * instead of `destroy` and `close`.
  *
- * Node runs listeners, and the promises and ticks that follow from them, while nghttp2 is still
- * reading a frame. Resetting a stream or ending a session there frees memory that nghttp2 continues
- * to use (CVE-2026-56848, not fixed in Node 20). Code cannot tell whether it runs there, but an
- * immediate never does.
+ * Node runs listeners, and the promises and ticks they trigger, while nghttp2 is still reading a
+ * frame. Resetting a stream or closing a session at that point is a use-after-free (CVE-2026-56848,
+ * not fixed in Node 20). Code cannot detect that state, but `setImmediate` callbacks are safe.
  */
 import type { Http2Stream } from 'node:http2';
 
@@ -18,7 +18,7 @@ export function destroySoon(
 export function resetSoon(stream: Http2Stream, code: number): void {
   setImmediate(() => {
     stream.close(code);
-    // `close` alone would wait for a peer that does not read.
+    // Also destroy the stream, because `close` alone would hang if the peer stops reading.
     stream.destroy();
   });
 }

@@ -1,12 +1,12 @@
 /**
- * Tells the keys that an import wrote from those of Synod's own clients. The mark is the content
- * type of the key:
+ * Distinguishes imported keys from keys written by Synod's own clients, using a marker in the key's
+ * content type:
  *
  *     application/octet-stream; from=etcd-8e9e05c52164694d; sum=5d41402a
  *
- * It is written with the value, so it needs no other record and survives a copy that is cut off.
- * A client's write replaces it. The sum covers the value and the lease, for a client that keeps the
- * content type while it changes one of them.
+ * The marker is written with the value, so it needs no separate record and survives an interrupted
+ * import. A client's write replaces it. The checksum covers the value and the lease, in case a
+ * client changes either but keeps the content type.
  */
 import { createHash } from 'node:crypto';
 
@@ -24,7 +24,7 @@ export function markOf(origin: string, content: Content, flags: string | undefin
   return flags === undefined ? mark : `${mark}; flags=${flags}`;
 }
 
-/** Whether an import from `origin` wrote this, and nobody has changed it since. */
+/** Whether the item was imported from `origin` and has not been modified since. */
 export function isCopy(origin: string, item: Content & { readonly contentType: string }): boolean {
   const [, from, sum] = MARK.exec(item.contentType) ?? [];
   return from === origin && sum === sumOf(item);

@@ -5,7 +5,7 @@ const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 const NO_CERTIFICATE = /ALERT_(BAD_CERTIFICATE|CERTIFICATE_REQUIRED|UNKNOWN_CA)/;
 const NOT_THERE = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT)$/;
 
-/** `product` is `etcd` or `Consul`. */
+/** Builds the error for a failed connection to `product`, which is `etcd` or `Consul`. */
 export function connectionFailure(product: string, url: URL, error: unknown): CommandError {
   let reason = error;
   while (reason instanceof Error && reason.cause !== undefined) reason = reason.cause;

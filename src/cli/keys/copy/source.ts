@@ -11,14 +11,14 @@ export interface SourceKey {
   readonly flags?: string;
 }
 
-/** The keys with a prefix, as they were at one moment. */
+/** A point-in-time snapshot of the source's keys under a prefix. */
 export interface SourceView {
   /** Identifies the source cluster, whichever member is asked: `etcd-8e9e05c52164694d`. */
   readonly origin: string;
   /** The view's point in time, for messages: `revision 42`. */
   readonly moment: string;
   readonly count: number;
-  /** What the user should know about this view. */
+  /** Notes about this snapshot to show to the user. */
   readonly notes: readonly string[];
   /** Yields the keys in order; repeatable. Throws `Outdated` if the revision was compacted. */
   pages(): AsyncIterable<readonly SourceKey[]> | Iterable<readonly SourceKey[]>;
@@ -32,7 +32,7 @@ export interface CopyRules {
 export interface CopiedUsers {
   readonly roles: number;
   readonly users: number;
-  /** How many changes were made, or would be. */
+  /** How many changes were made, or would be made in a dry run. */
   readonly changes: number;
   /** Users and roles that were skipped because Synod grants them more than the source does. */
   readonly conflicts: readonly string[];
@@ -40,9 +40,9 @@ export interface CopiedUsers {
 
 export interface Source {
   view(prefix: Key): Promise<SourceView>;
-  /** The ids of all leases, also of those without keys. */
+  /** Lists the ids of all leases, including those without keys. */
   leases(): Promise<readonly string[]>;
-  /** The time to live that a renewal gives. `undefined` if the lease has ended. */
+  /** Fetches a lease's full TTL, or `undefined` if the lease no longer exists. */
   leaseTtlMs(id: string): Promise<number | undefined>;
   /** Copies users and roles, if the source has any. Resolves to `undefined` if none were copied. */
   copyUsers?(session: Session, rules: CopyRules): Promise<CopiedUsers | undefined>;

@@ -1,4 +1,4 @@
-/** What a comparison found, before anything is written. */
+/** Collects the differences between the import source and Synod, before anything is written. */
 import { isUtf8 } from 'node:buffer';
 import type { Key } from '../../../kv/key.ts';
 import { printable } from '../../../process/terminal-text.ts';

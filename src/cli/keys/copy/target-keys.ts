@@ -12,8 +12,8 @@ export interface TargetKey extends Content {
 }
 
 /**
- * Reads each page at the latest revision. A cursor would be tied to one revision, which a long copy
- * outlasts, and every write is guarded anyway.
+ * Yields Synod's keys under a prefix, reading each page at the latest revision. A cursor's fixed
+ * revision could be compacted during a long import, and every write is conditional anyway.
  */
 export async function* targetKeys(session: Session, prefix: Key): AsyncGenerator<TargetKey, void> {
   let start: Key | undefined = prefix;
