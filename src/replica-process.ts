@@ -1,5 +1,5 @@
 /**
- * A replica's process: reads the configuration, runs the replica, and ends in one of these ways:
+ * A replica's process: reads the configuration, runs the replica, and exits in one of these ways:
  *
  *   status 0   after SIGTERM, SIGINT or the end of the launcher: a graceful shutdown
  *   status 1   at once: after a bug, a failed disk, a second signal, or a shutdown that took too long
@@ -82,7 +82,7 @@ function refuse(problems: readonly string[]): void {
   process.exitCode = 2;
 }
 
-/** Validates the configuration. Unlike a start, it fails on a certificate that others refuse. */
+/** Validates the configuration. Unlike startup, it fails on a certificate others would reject. */
 async function check(config: Config): Promise<void> {
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
@@ -191,7 +191,7 @@ class RestartableServer {
     void next.catch(this.#onFailed);
   }
 
-  /** If the disk hangs, the process must end, so that its launcher can start it again. */
+  /** If the disk hangs, the process must exit, so that its launcher can start it again. */
   async #closeInTime(server: Server): Promise<void> {
     const { closeMs } = this.#options.config.timing;
     const text = `rejoined the cluster, but did not shut down within ${closeMs} ms`;
@@ -213,8 +213,8 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
     const untilMs = performance.now() + closeMs;
     const late = `did not shut down within ${closeMs} ms`;
     setTimeout(() => endNow(log, new Error(late), 'exiting at once'), closeMs).unref();
-    // The timer above does not fire while this thread waits for the disk. But the thread of
-    // `killLater` is expensive to start, and writes pause while leadership is handed over.
+    // The shutdown timer cannot fire while this thread is blocked on the disk, so `killLater` backs
+    // it up. Start that lazily: its thread is slow to start, and writes pause during the handover.
     let cancelKill: (() => void) | undefined;
     const guard = (): void => {
       cancelKill ??= killLater(untilMs - performance.now() + END_NOW_MS, `${late}: ${KILLED}`);
@@ -232,7 +232,7 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
       .catch((error: unknown) => endNow(log, error, 'could not shut down cleanly'));
   };
   onEndSignals(end);
-  // Only a launcher opens a channel. When the launcher is gone, its replicas end too.
+  // An IPC channel means that a launcher started this replica. Shut down when the launcher exits.
   if (process.channel !== undefined) process.on('disconnect', () => end('the launcher is gone'));
 }
 
@@ -246,7 +246,7 @@ function endNow(log: Log, error: unknown, text: string): never {
   const err = toError(error);
   try {
     closePorts();
-    // To log the stack trace, a source map is read, perhaps from the disk that hangs.
+    // Arm the kill timer first: logging a stack trace reads a source map, and the disk may hang.
     killLater(END_NOW_MS, `${text}: ${err.message}: ${KILLED}`);
     log.finish();
     log.logger.fatal({ err }, `${text}: ${err.message}`);

@@ -69,15 +69,15 @@ export interface Server {
 }
 
 /**
- * How much of `closeMs` requests in flight may take, and how much the replica may take. The rest is
- * a margin.
+ * The fractions of the shutdown timeout (`closeMs`) for draining requests and for closing the
+ * replica. The rest is a safety margin.
  */
 const DRAIN_SHARE = 0.5;
 const STOP_SHARE = 0.25;
 /** Pause after a handover, so closing does not slow a successor's first writes on this machine. */
 const SUCCESSOR_MS = 100;
 const BOOT_NONCE_BYTES = 8;
-/** Poll interval for recording members that have gone silent among the past events. */
+/** How often to check for unreachable members and record them in the event history. */
 const REVIEW_MS = 500;
 
 const CLOCK: Clock = { nowMs: () => performance.now() };
@@ -368,7 +368,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       logger[level](fields, text);
       monitor.observe(event);
       parts.events.observe(event);
-      // Once there is a role, the state is open, which says whether access control is on.
+      // Wait for the first role event: only then is it known whether access control is on.
       if (!('role' in event) || isPortReported) return;
       isPortReported = true;
       for (const warning of openPort()) logger.warn(warning);

@@ -1,6 +1,6 @@
 /**
- * What the ports of one replica have in common. There is one of each, so that a token has one rate,
- * and the responses of both ports share one budget of memory and of time.
+ * The objects shared by a replica's HTTP and etcd ports. Sharing them gives each token a single
+ * rate limit, and all responses a single memory and time budget.
  */
 import type { ReplicaApi } from '../host/api.ts';
 import { AccessControl, type AccessOptions } from './access/access-control.ts';

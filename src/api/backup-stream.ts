@@ -5,7 +5,7 @@ import type { Capacity } from './capacity.ts';
 import type { ApiLimits } from './limits.ts';
 
 export interface BackupSink {
-  /** Whether the client is still to be served, once the backup is ready. */
+  /** Whether to send the backup to this client. Checked once the backup is ready. */
   accepts(): boolean;
   refuse(reason: NotDoneReason): void;
   /** Called before the first piece. The sink must call `stop` when its client is done or gone. */

@@ -1,11 +1,10 @@
 /**
- * Who has sent a request, on either port: what it may do, whether it still may, and its lines in the
- * audit. A token can be changed or revoked while its request is served, so every question is about
- * the rules that it has now. A port only finds the secret in the request, and maps a `Denial` to its
- * own error.
+ * The sender of a request on either port: its identity, its permissions and its audit entries. A
+ * token can be changed or revoked mid-request, so every check uses the token's current rules. A
+ * port only extracts the secret from the request, and maps a `Denial` to its own error.
  *
- * This replica may be behind, and not know of a new token or of wider rules. So before a port refuses
- * a caller, it calls `catchUp` and asks again.
+ * A lagging replica may not have applied a new token or wider rules yet. So before a port refuses a
+ * caller, it calls `catchUp` and checks again.
  */
 import { randomUUID } from 'node:crypto';
 import { certificateProblemOf, clientNameOf } from '../certificates/client-certificates.ts';
@@ -22,7 +21,7 @@ import type { ApiContext } from './api-context.ts';
 /** A permission check that a request must pass, such as `mayReadLeases`. */
 export type Right = (rules: Rules) => boolean;
 
-/** Why a caller is not served. With `tokensUnknown`, this replica cannot judge the token yet. */
+/** Why a request is denied. `tokensUnknown` means that the tokens are not loaded yet. */
 export type Denial =
   | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'forbidden' }
   /** The caller sent no token, and its certificate is invalid or names no user or token. */
@@ -30,14 +29,14 @@ export type Denial =
   | { readonly type: 'overRate'; readonly ratePerSecond: number; readonly waitS: number };
 
 export interface Origin {
-  /** What the request has sent as its token. */
+  /** The token secret sent with the request. */
   readonly secret: string | undefined;
   readonly socket: { readonly remoteAddress?: string | undefined };
   /** The name of the request in the audit; `undefined` if the port does not know it. */
   readonly operation: string | undefined;
 }
 
-/** What a line of the audit is about: a write, or the names of keys, locks, leases or members. */
+/** The subject of an audit entry: a write, or the names of keys, locks, leases or members. */
 export type Subject = Operation | readonly string[];
 
 type AuditedResult = Pick<AuditedRequest, 'status' | 'revision' | 'isReplayed'>;
@@ -45,13 +44,13 @@ type AuditedResult = Pick<AuditedRequest, 'status' | 'revision' | 'isReplayed'>;
 /** A permission check that every valid token passes. */
 export const anyRules: Right = () => true;
 
-/** Whether the rules allow anything on any key. It can be asked before a request is read. */
+/** Whether the rules grant access to any key. Can be checked before the request is parsed. */
 export const hasKeys: Right = (rules) => rules.some((rule) => 'keys' in rule || 'range' in rule);
 
 /** The right to propose this command. It is checked again when the command is applied. */
 export function mayPropose(command: Parameters<typeof mayDo>[1]): Right {
-  // A command that names no key, such as the deletion of an empty range, breaks no rule. A token
-  // without rules must not take a slot of the log even with that.
+  // A command without keys, such as deleting an empty range, violates no access rule. Still deny it
+  // to a token without rules, which must not be able to consume log slots.
   return (rules) => rules.length > 0 && mayDo(rules, command);
 }
 
@@ -170,8 +169,8 @@ export class Caller {
   }
 
   /**
-   * Catches up, then tells `done` whether to retry a write that was forbidden, here or in the log,
-   * and so had no effect. `judged` is the value that `token` had when the write was denied.
+   * Catches up, then calls `done` with whether to retry a forbidden write. Such a write had no
+   * effect, whether it was denied locally or when applied. `judged` is the token that was denied.
    */
   recheckRights(
     right: Right,
@@ -181,7 +180,7 @@ export class Caller {
     this.catchUp(() => done(this.token !== judged && this.has(right)));
   }
 
-  /** The first check of a request that is not public. It counts against the rate of the token. */
+  /** Authorizes a non-public request on arrival, and charges it to the token's rate limit. */
   admit(right: Right): Denial | undefined {
     const { token } = this;
     this.#admittedFor = right;
@@ -199,7 +198,7 @@ export class Caller {
     return right(token.rules) ? undefined : { type: 'forbidden' };
   }
 
-  /** Counts a further message of a stream. Returns how many ms the next one has to wait. */
+  /** Charges a stream message to the rate limit. Returns how many ms the next one must wait. */
   countMessage(): number {
     return this.token === undefined ? 0 : this.#access.countMessage(this.token);
   }
@@ -209,21 +208,21 @@ export class Caller {
     return rules === undefined || right(rules);
   }
 
-  /** A stream or a wait depends on this right, until the returned function is called. */
+  /** Registers a permission that a stream or wait must keep. Returns an unregister function. */
   needs(right: Right): () => void {
     (this.#needs ??= new Set()).add(right);
     return () => this.#needs?.delete(right);
   }
 
-  /** A stream depends on the right to all keys of the range that the caller may read now. */
+  /** Requires a stream's caller to keep read access to the keys in `range` that it can read now. */
   needsReadable(range: KeyRange): void {
     const parts = readableParts(this.rules ?? ADMIN_RULES, range);
     this.needs((rules) => parts.every((part) => mayReadRange(rules, part) === 'all'));
   }
 
   /**
-   * Whether the caller has lost its token, the right for which it was admitted, or one that it
-   * `needs`. A replica that is catching up may learn of a change long after it happened.
+   * Whether the caller has lost its token, the permission checked by `admit`, or one registered
+   * with `needs`. A lagging replica may apply an access change long after it was made.
    */
   hasLostAccess(): boolean {
     if (this.isStranger || this.rules === undefined) return false;
@@ -249,7 +248,7 @@ export class Caller {
     return this.#api.access;
   }
 
-  /** Resolves the caller's token. One revoked meanwhile is kept, for the audit and for `denial`. */
+  /** Resolves the caller's token. A token revoked mid-request is kept for auditing and errors. */
   #identify(): void {
     this.#wasOn = this.#access.isOn;
     this.#token = this.#wasOn ? (this.sentToken ?? this.#token) : undefined;
@@ -257,7 +256,7 @@ export class Caller {
 
   #audited(names: readonly string[], result: AuditedResult): AuditedRequest {
     const { operation } = this.#origin;
-    // A change of the tokens needs a token also while access control is off.
+    // Changing tokens requires a token even while access control is off.
     const name = (this.token ?? this.sentToken)?.name;
     const token = name === undefined ? undefined : auditedName(name);
     return { requestId: this.requestId, client: this.address, token, operation, names, ...result };

@@ -1,9 +1,12 @@
-/** What the responses of both ports compete for: the event loop, memory, and the disk. */
+/** The resources that responses on both ports share: event loop time, memory and disk reads. */
 import type { Clock } from './deadline.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { Turns } from './turns.ts';
 
-/** Concurrent page reads. Pages are unbudgeted until read, and the log shares the I/O threads. */
+/**
+ * Maximum concurrent page reads. It is low because a page counts toward the memory budget only
+ * after it is read, and because log writes use the same I/O threads.
+ */
 const MAX_PAGES = 8;
 const MIN_PAGES = 2;
 /** One concurrent page read is allowed for this many bytes of the memory budget. */
@@ -24,7 +27,7 @@ export class Capacity {
     this.#pagesAtOnce = Math.max(MIN_PAGES, Math.min(MAX_PAGES, pages));
   }
 
-  /** Calls `read` when it may read a page of the store. It must call `endPage` afterwards. */
+  /** Calls `read` once the limit on concurrent page reads allows. Call `endPage` afterwards. */
   beginPage(read: () => void): void {
     if (this.#pages === this.#pagesAtOnce) return void this.#waiting.add(read);
     this.#pages += 1;

@@ -10,7 +10,7 @@ export class Deadline {
   readonly #latestMs: number;
   #atMs: number;
 
-  /** The read has `workMs`. Time in which it waits for memory is added, up to `totalMs` in all. */
+  /** Sets the deadline `workMs` from now. Waiting for memory extends it to at most `totalMs`. */
   constructor(clock: Clock, workMs: number, totalMs: number = workMs) {
     const nowMs = clock.nowMs();
     this.#clock = clock;

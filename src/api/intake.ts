@@ -1,7 +1,7 @@
 /**
- * Divides the work on arriving requests over the turns of the event loop. The limits on a request
- * keep each step short, but one turn can bring thousands of requests. When a turn has had its share,
- * further steps wait: connections take turns, and the steps of each keep their order.
+ * Time-slices the handling of incoming requests across event loop turns. Request limits keep each
+ * step short, but thousands of requests can arrive in one turn. Once a turn's time slice is used
+ * up, further steps are queued. Connections are served round-robin, each in its own order.
  */
 
 /** Time slice for request intake in each event loop turn. No step starts once it is used up. */
@@ -18,7 +18,7 @@ export class Intake {
     this.#nowMs = nowMs;
   }
 
-  /** Whether a step may do another piece of work. If not, it passes the rest to `run`. */
+  /** Whether this turn's time slice has time left. If not, queue the remaining work with `run`. */
   get hasTime(): boolean {
     return this.#untilMs === undefined || this.#nowMs() < this.#untilMs;
   }

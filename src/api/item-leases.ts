@@ -4,7 +4,7 @@ import type { Item } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';
 import { leaseKey } from '../kv/leases/lease-records.ts';
 
-/** Brings the leases into memory without blocking. Calls `done` at once if they are. */
+/** Loads the items' leases without blocking. Calls `done` at once if they are already in memory. */
 export function loadLeases(
   store: StoreReader,
   entries: readonly { readonly item: Item | undefined }[],

@@ -1,6 +1,6 @@
 /**
- * The limits that both ports have. Each port counts for itself, unless it is said otherwise. A limit with
- * the same name as a setting (`limits.valueBytes`) has the value of that setting.
+ * Limits common to the HTTP and etcd ports. They apply per port unless stated otherwise. A limit
+ * named like a setting (`limits.valueBytes`) takes its value from that setting.
  */
 export interface ApiLimits {
   readonly valueBytes: number;

@@ -1,6 +1,6 @@
 /**
- * The log, as the server sees it. An error is written with its message and stack only under the
- * name `err`; under any other name it would become `{}`. So the types allow it nowhere else.
+ * The server's logger interface. An error is logged with its message and stack only in the field
+ * `err`. In any other field it would be logged as `{}`, so the types forbid that.
  */
 
 /** Maps `Error`, and any type that could hold one, to `never`. */
@@ -34,7 +34,7 @@ export interface Logger extends Readonly<Record<Level, WriteLine & ((text: strin
   child(fields: object): Logger;
 }
 
-/** Logs the change at the more verbose of the two levels, so that it is seen. */
+/** Logs a log level change at the more verbose of the two levels, so that it is visible. */
 export function setLogLevel(logger: Logger, level: string, cause: string): void {
   const text = `${cause}: the log level is now ${level}`;
   const wasShown = logger.isLevelEnabled('info');

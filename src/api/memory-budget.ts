@@ -1,13 +1,13 @@
 /**
- * The memory for responses, from their first key until the client has read them: `unsentBytes` for both
- * ports together.
+ * The memory budget for responses, from when they are built until the client has read them. Both
+ * ports share one limit, `unsentBytes`.
  *
  * - A large response waits until there is room. A small one never waits.
  * - A connection whose large responses hold a quarter of the budget gets no further one until it reads.
  * - One response at a time may overdraw the budget. Otherwise responses that are half collected could wait
  *   for each other, and one that is larger than the budget would wait for ever.
  * - While others wait for room, a connection that reads nothing for a second loses its responses.
- * - What cannot wait, such as the response to a write, takes room from the oldest unread responses if it
+ * - A response that cannot wait, such as that of a write, evicts the oldest unread responses if it
  *   would exceed the budget by a quarter.
  */
 import { ChurnSet } from '../replica/churn-map.ts';
@@ -22,7 +22,7 @@ export const ENTRY_BYTES = 512;
 
 const STALLED_MS = 1000;
 const SWEEP_MS = 250;
-/** Responses above this size leave a quarter of the budget to the others. */
+/** Responses above this size must leave a quarter of the memory budget for smaller ones. */
 const HUGE_BYTES = 8 * 1024 * 1024;
 /** A connection may always have this many large responses, so one long list does not block it. */
 const RESPONSES_OF_CONNECTION = 8;
@@ -68,7 +68,7 @@ export class MemoryBudget {
     return this.#bytes;
   }
 
-  /** Whether this much more would stay within the budget. */
+  /** Whether allocating `bytes` more would stay within the memory budget. */
   fits(bytes: number): boolean {
     return this.#withinBytes + bytes <= this.#limitBytes;
   }
@@ -128,7 +128,10 @@ export class MemoryBudget {
     return this.fits(bytes + (keptBytes > HUGE_BYTES ? this.#limitBytes / 4 : 0));
   }
 
-  /** Whether the client must read first. Started responses go on, as finishing frees memory. */
+  /**
+   * Whether the client must read earlier responses before it gets more memory. A large response in
+   * progress is exempt, because finishing it frees memory.
+   */
   #isBehind({ bytes, reader }: Share): boolean {
     if (bytes > SMALL_BYTES || reader.largeResponses < RESPONSES_OF_CONNECTION) return false;
     return reader.bytes > this.#limitBytes / 4;
@@ -147,7 +150,10 @@ export class MemoryBudget {
     }
   }
 
-  /** Schedules a sweep for stalled clients. Sets the cutoff now: this process may stall too. */
+  /**
+   * Schedules a check for clients that have stopped reading. The cutoff time is computed now, so
+   * that a stall of this process is not blamed on them.
+   */
   #sweepLater(): void {
     if (this.#sweepTimer !== undefined || (this.#waiting.size === 0 && this.fits(0))) return;
     const stalledAtMs = this.#clock.nowMs() - STALLED_MS;
@@ -199,7 +205,7 @@ export class MemoryBudget {
   }
 }
 
-/** What one request or stream holds of the budget. After `close`, nothing is counted any more. */
+/** The part of the memory budget held by one request or stream. Accounting stops at `close`. */
 export class Share {
   readonly reader: Reader;
   /** Bytes collected or reserved for a response that is not built yet. */
@@ -229,7 +235,7 @@ export class Share {
   }
 
   /**
-   * Keeps these bytes as soon as there is room. `done` is called in a later turn; with false if the
+   * Reserves `bytes` as soon as the budget allows. Calls `done` in a later turn, with false if the
    * deadline has passed or the share is closed.
    */
   takeLater(bytes: number, deadline: Deadline | undefined, done: (hasRoom: boolean) => void): void {
@@ -259,7 +265,7 @@ export class Share {
     this.#change(0, -bytes);
   }
 
-  /** Disconnects the client because of this limit. */
+  /** Disconnects the client, and reports which limit it exceeded. */
   cut(limit: 'sendMs' | 'unsentBytes'): void {
     if (!this.isClosed) this.#budget.onLimit(limit);
     this.close();

@@ -1,4 +1,4 @@
-/** What pages, changes and the results of writes take of the memory budget. */
+/** Estimates the memory used by pages, changes and write results, for the memory budget. */
 import type { ChangedItem, PageEntry } from '../storage/state/state.ts';
 import { ENTRY_BYTES } from './memory-budget.ts';
 import type { Operation } from '../kv/operation.ts';
@@ -27,9 +27,9 @@ export function memoryOfChanges(changes: readonly ChangedItem[]): number {
 }
 
 /**
- * The response to a write cannot wait for memory, because it exists as soon as the write is applied. So
- * a write that returns values waits for this much before it is submitted. It is a guess: the most that
- * a write can return would allow only a few of them at a time.
+ * Memory reserved before submitting a write that returns values. Its response exists as soon as the
+ * write is applied, so it cannot wait for memory then. This is an estimate: reserving the worst
+ * case would allow only a few concurrent writes.
  */
 export const RESULT_BYTES = 256 * 1024;
 

@@ -1,7 +1,7 @@
 /**
  * A few connections beyond a port's limit, each for one health check or one scrape of the metrics.
- * Without them, an orchestrator would restart a replica that merely has many clients, and nobody
- * could ask it for the reason.
+ * Without them, an orchestrator would restart a replica that merely has many clients, and its
+ * metrics would be unavailable.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';

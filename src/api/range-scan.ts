@@ -17,11 +17,11 @@ export interface ScanOptions {
   readonly capacity: Capacity;
   readonly replica: { readonly store: StoreReader };
   readonly deadline?: Deadline | undefined;
-  /** Until it has read this many bytes (`memoryOf`), a scan gets the deadline's full extension. */
+  /** A scan that has read fewer bytes than this may run until the fully extended deadline. */
   readonly modestBytes?: number;
   /** Maximum keys across all pages of the scan. */
   readonly maxKeys?: number;
-  /** Leaves out the keys that these rules hide, without reading them. */
+  /** The caller's access rules. The scan skips forbidden keys without reading them. */
   readonly rules?: Rules | undefined;
   /** Whether the leases of a page's items are brought into memory with it. */
   readonly withLeases?: boolean;
@@ -47,7 +47,7 @@ export type ScanStop =
   | { readonly type: 'unreadable'; readonly error: Error }
   | { readonly type: 'deadline' | 'tooManyKeys' | 'abandoned' };
 
-/** Keys per page. Up to double if that saves a second page: Kubernetes lists 500 at a time. */
+/** Keys per page. A limit of up to twice as many, such as Kubernetes' 500, is read as one page. */
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 1024 * 1024;
 
@@ -65,7 +65,9 @@ export class RangeScan {
     return (this.#bytes < modestBytes ? deadline?.isPastWaiting : deadline?.isPast) === true;
   }
 
-  /** Calls `done` at the end, with the reason if the walk was stopped. It reads at least one page. */
+  /**
+   * Scans the range, reading at least one page. If the scan stops early, `done` gets the reason.
+   */
   walk(walk: Walk, done: (stop?: ScanStop) => void): void {
     this.#keepPage(walk, (page) => {
       if (page.type !== 'page') return done(page);
@@ -84,7 +86,7 @@ export class RangeScan {
     const { capacity, replica, rules } = this.#options;
     const parts = rules === undefined ? [range] : [...readableParts(rules, range)];
     const addNext = (sum: number): void => {
-      // Without a readable part, the empty range still tells whether the revision can be read.
+      // If the caller may read no key, query an empty range to still validate the revision.
       const part = parts.pop() ?? { start: range.start, end: range.start };
       const finish = (result: number | ScanStop): void => {
         capacity.endPage();
@@ -164,7 +166,7 @@ function readablePage(
 ): void {
   if (rules === undefined) return store.page(query, done);
   const [part, following] = readableParts(rules, query);
-  // Without a readable part, the empty range still tells whether the revision can be read.
+  // If the caller may read no key, query an empty range to still validate the revision.
   const { end, start } = part ?? { start: query.start, end: query.start };
   store.page({ ...query, start, end }, (error, page) => {
     const isAtEnd = page.type === 'page' && page.next === undefined;

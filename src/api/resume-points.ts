@@ -1,13 +1,13 @@
 /**
- * The client of a watch resumes after the last revision that it was told. If only other keys change,
- * that revision leaves the history, although the client has missed nothing. So both ports tell it a
- * newer one in time.
+ * Keeps idle watches resumable. A client resumes after the last revision that it received. If only
+ * unwatched keys change, that revision eventually drops out of the history, although the client has
+ * missed nothing. So both ports send it a newer revision before that happens.
  */
 import type { ReplicaApi } from '../host/api.ts';
 import type { Steps, Turns } from './turns.ts';
 
 export interface Resumable {
-  /** The client would resume with the changes above this revision. */
+  /** The revision after which the client would resume its watch. */
   readonly resumePoint: number;
   /** Sends the client the watch's progress. Called repeatedly while `resumePoint` nears expiry. */
   renewResumePoint(): void;

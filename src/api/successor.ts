@@ -3,8 +3,8 @@ import type { ReplicaStatus } from '../host/api.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 
 /**
- * Why a transfer to this replica is refused, if it is. A leader that offers leadership to a replica
- * that does not campaign pauses writes for a timeout, and may need an election to go on.
+ * Why leadership cannot be transferred to replica `to`; `undefined` if it can. A transfer to a
+ * replica that cannot campaign pauses writes until it times out, and may force an election.
  */
 export function successorRefusal(
   to: ReplicaId,

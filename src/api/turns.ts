@@ -1,6 +1,6 @@
 /**
- * Divides long work over turns of the event loop. All requests share one allowance a turn, so that a
- * thousand large responses delay a heartbeat no more than one does.
+ * Time-slices long work across event loop turns. All requests share one time slice per turn, so a
+ * thousand large responses delay a heartbeat no more than a single one does.
  */
 
 /** Work that yields wherever it may be interrupted, which should be every millisecond or sooner. */
@@ -28,7 +28,7 @@ export class Turns {
     return nowMs - this.#beganAtMs >= TURN_MS;
   }
 
-  /** Whether a value of unknown size may be read at once. */
+  /** Whether this turn's byte budget allows reading another value of unknown size. */
   get mayRead(): boolean {
     return this.#bytes < TURN_BYTES;
   }
@@ -38,7 +38,7 @@ export class Turns {
     this.#schedule();
   }
 
-  /** Runs one step of long work in a later turn, after those that wait already. */
+  /** Queues one step of long work for a later event loop turn, in FIFO order. */
   later(step: () => void): void {
     this.#making.add(() => step());
     this.#schedule();

@@ -1,6 +1,6 @@
 /**
- * What this replica knows about access control, for its client port. It stays known
- * while the state is being replaced.
+ * This replica's view of access control, used by its client port. The view remains available while
+ * the state is being replaced.
  */
 import {
   type AccessState,
@@ -33,7 +33,7 @@ export interface Access extends Users {
 /** Remembers whether access control was on, for the time before the state is open. */
 export interface AccessMemory {
   readonly wasGuarded?: boolean;
-  /** Saves whether access control is on. A hint that power loss may undo. Throws on disk errors. */
+  /** Saves whether access control is on. May not survive a power loss. Throws on disk errors. */
   noteGuarded?(isGuarded: boolean): void;
 }
 
@@ -45,7 +45,7 @@ export interface AccessOptions {
 export class KnownAccess implements Access {
   readonly hasAdminToken: boolean;
   readonly #memory: AccessMemory;
-  /** Whether tokens are required until this replica, which may be behind, applies a decision. */
+  /** Whether tokens are required initially, until the log turns access control on or off. */
   readonly #isOnAtFirst: boolean;
   readonly #listeners = new Set<() => void>();
   #state: AccessState | undefined;

@@ -143,7 +143,7 @@ export interface ReplicaApi {
   leader(): Leader | undefined;
   status(): ReplicaStatus;
   write(operation: Operation, options: WriteOptions, done: WriteDone): void;
-  /** When the callback is called, the store is exactly at the revision of the grant. */
+  /** Waits until a read may be served. During `done`, the store is at the granted revision. */
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void;
   /** Whether this replica was removed from its cluster. If so, its state no longer changes. */
   isRemoved(): boolean;
@@ -165,8 +165,8 @@ export interface ReplicaApi {
   /** The events of this replica. The caller must close the reader. */
   events(): EventReader;
   /**
-   * Calls `done` when this replica has applied that the lock belongs to the command `waiter`:
-   * perhaps at once, perhaps never. The returned function ends the wait.
+   * Calls `done` once this replica's state shows that the command `waiter` holds the lock, which
+   * may be immediately or never. Returns a function that cancels the wait.
    */
   awaitLock(name: Key, waiter: CommandId, done: (held: HeldLock) => void): () => void;
   /** The access control view. Always returns the same object. */

@@ -3,8 +3,8 @@
  *
  * 1. Every replica without a genesis record introduces itself to all initial members.
  * 2. The founder, which is the member with the lowest id, waits until it knows the incarnations of
- *    all members. It asks each one for its version, so that the cluster starts at the newest level
- *    that all of them know.
+ *    all members. It asks each one for its version, so that the cluster starts at the highest level
+ *    that all of them support.
  * 3. The founder draws the cluster id, makes the genesis record durable, and sends it to the
  *    members.
  * 4. A member stores the first genesis that names it in its own incarnation, and refuses any other.
@@ -14,8 +14,8 @@
  * that were sent to the receiver before it lost its disk.
  *
  * A replica that comes back with an empty disk introduces itself like a new one. Members whose
- * genesis names another incarnation under its id refuse it, and say what to do. So a founder that
- * lost its disk cannot found a second cluster.
+ * genesis names another incarnation under its id reject it with instructions for the operator. So a
+ * founder that lost its disk cannot found a second cluster.
  *
  * A replica that an operator adds later introduces itself in the same way. The answer is the
  * membership that names it, which becomes its genesis. Its epoch is later than the first.
@@ -70,16 +70,16 @@ export interface BootstrapOptions {
 }
 
 /**
- * Ask for a version again after this many ticks. A question that was sent over a broken link may
- * only fail seconds after the link works again.
+ * Ticks before a version request is retried. A request sent over a broken link may not fail until
+ * seconds after the link has recovered.
  */
 const ASK_AGAIN_TICKS = 5;
 
 export class Bootstrap {
   readonly #options: BootstrapOptions;
-  /** Members whose introduction names this replica in its present incarnation. */
+  /** The incarnations of members whose introduction was addressed to our current incarnation. */
   readonly #incarnations = new Map<ReplicaId, Incarnation>();
-  /** Each member's last heard incarnation, perhaps stale. Introductions to the member name it. */
+  /** The last incarnation seen from each member, possibly stale. Used to address introductions. */
   readonly #heard = new Map<ReplicaId, Incarnation>();
   readonly #versions = new Map<Incarnation, string>();
   /** Members that are being asked for their version, and since which tick. */
@@ -133,7 +133,7 @@ export class Bootstrap {
     return Math.min(...this.#options.members.map(({ id }) => id));
   }
 
-  /** Repeats messages that may have been lost. */
+  /** Resends messages that may have been lost. */
   tick(): void {
     this.#ticks += 1;
     const { directory, members, self } = this.#options;
@@ -215,7 +215,7 @@ export class Bootstrap {
     });
   }
 
-  /** The newest level that all members know; `undefined` if some version is not known yet. */
+  /** The highest cluster level that all members support; `undefined` if a version is unknown. */
   #commonLevel(members: readonly Member[]): Level | undefined {
     const unknown = members.filter(({ incarnation }) => !this.#versions.has(incarnation));
     for (const member of unknown) this.#askVersion(member);

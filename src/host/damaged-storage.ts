@@ -28,7 +28,7 @@ export interface DamagedStorageOptions extends HostOptions {
   readonly snapshots: Snapshots;
   /** Ends the current run, lets `change` replace the state on the disk, and begins the next run. */
   readonly restart: (genesis: Membership, change: (done: (error?: Error) => void) => void) => void;
-  /** Lets the network and the snapshots ask the latest known members. */
+  /** Passes the latest known membership to the network and to snapshot transfers. */
   readonly useLatestMembership: (genesis: Membership) => void;
 }
 
@@ -59,7 +59,7 @@ export class DamagedStorage {
     else this.#options.onFatal(error);
   }
 
-  /** This replica has stopped with an error. */
+  /** Handles the error that stopped a replica: repairs damage or divergence, otherwise exits. */
   replicaFailed(replica: Replica, error: Error): void {
     const { onFatal, run, scheduler } = this.#options;
     if (error instanceof Disagreement) {
@@ -73,7 +73,7 @@ export class DamagedStorage {
     });
   }
 
-  /** The state could not be read while a peer was fetching it. */
+  /** Handles a failure to read the state while sending it to a peer. */
   sendingFailed(error: Error): void {
     const { onFatal, run } = this.#options;
     if (run.replica !== undefined) return this.replicaFailed(run.replica, error);
@@ -91,7 +91,7 @@ export class DamagedStorage {
     run.defer(() => this.abandonHistory(slot));
   }
 
-  /** Sets the data aside, and makes the log depend on a peer's state at this slot or a later one. */
+  /** Sets diverged data aside, and records that a peer's state at `slot` or later is required. */
   abandonHistory(slot: Slot): void {
     const { directory, restart, run } = this.#options;
     const { diverged, genesis } = directory;
@@ -131,7 +131,7 @@ export class DamagedStorage {
     this.#report('the state on the disk was damaged, and was moved aside');
   }
 
-  /** There is a complete state again, so a damaged one that was moved aside is deleted. */
+  /** Deletes the damaged state that was moved aside. Call it once a complete state exists again. */
   deleteStateSetAside(): void {
     this.#options.staging.discardDamaged();
     this.#isReported = false;
@@ -141,7 +141,7 @@ export class DamagedStorage {
     this.#options.observe({ type: 'damagedState', reason });
   }
 
-  /** Stops working on this log for good. It stays as it is until the replica is readmitted. */
+  /** Permanently stops using a damaged log, which is kept until the replica is readmitted. */
   abandonLog(reason: string, state: State | undefined): void {
     const { directory, observe, run, useLatestMembership } = this.#options;
     directory.storeSuspicion(reason);
@@ -189,7 +189,7 @@ export interface OfferedStateOptions extends HostOptions {
   readonly membership: Membership;
   readonly snapshots: Snapshots;
   readonly run: Pick<ReplicaRun, 'watchDisk'>;
-  /** Peers can no longer fetch the state. */
+  /** Called when the state is no longer offered to peers. */
   readonly onEnded: (reason: string) => void;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Delivers the events of this replica to readers. A reader asks for events, like a watch, and gets
  * them in a later turn. If too many events wait for a reader, it is told that it has missed some,
- * and gets no more. Without readers there are no costs: no event is built, and no step of the core
- * is watched.
+ * and gets no more. Without readers there is no overhead: no event is built, and no step of the
+ * core is watched.
  */
 import type { RoleName } from '../paxos/effects.ts';
 import {

@@ -1,6 +1,6 @@
 /**
  * Shuts a replica down without disturbing its clients: it hands leadership to another replica, lets
- * pending requests finish, and writes the state to the disk. Only then it stops.
+ * pending requests finish, and writes the state to the disk. Only then does it stop.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { bestSuccessor } from '../replica/membership/leadership-transfer.ts';

@@ -84,9 +84,12 @@ export interface HostOptions {
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;
   readonly watcher?: StepWatcher | undefined;
-  /** The replica was readmitted in another incarnation, and must restart to begin in that one. */
+  /** Called when the replica is readmitted. It must then restart under its new incarnation. */
   readonly onRejoined: () => void;
-  /** Called if another process already is this member, so this one must exit. Enables the check. */
+  /**
+   * Called if this process runs on a copy of a running member's data directory, and must exit. If
+   * the callback is absent, copies are not detected.
+   */
   readonly onCopy?: (error: Error) => void;
   readonly onFatal: (error: Error) => void;
 }

@@ -1,7 +1,8 @@
 /**
- * A replica from its start to its end, as the HTTP API and the network see it. It first waits for
- * the genesis record, then runs on the log and the state that belong to that cluster
- * (lifecycle.ts). While no replica is running, the host answers that it is not ready, and why.
+ * Hosts a replica from startup to shutdown, and is its interface to the HTTP API and the network.
+ * It first waits for the genesis record, then runs on the log and the state that belong to that
+ * cluster (lifecycle.ts). While no replica is running, the host answers that it is not ready, and
+ * why.
  */
 import type { CommandId } from '../kv/command-id.ts';
 import type { Key } from '../kv/key.ts';
@@ -83,7 +84,7 @@ const TRANSFER_MS = 5_000;
 /** Timeout of a membership change. Must be below the timeout of a request between replicas. */
 const MEMBERSHIP_REQUEST_MS = 8_000;
 
-/** What clients read while no replica is running. */
+/** The empty store that clients read while no replica is running. */
 const EMPTY_STORE: StoreReader = {
   revision: 0,
   oldestRevision: 0,
@@ -96,7 +97,7 @@ const EMPTY_STORE: StoreReader = {
   load: (_keys, done) => done(undefined),
   count: (_range, _revision, done) => done(undefined, 0),
   page({ revision }, done) {
-    // A list that the client began before a snapshot replaced the state has not reached its end.
+    // A snapshot may replace the state mid-list. An empty page would look like the end of the list.
     if (revision > 0) done(undefined, { type: 'ahead', revision: 0 });
     else done(undefined, { type: 'page', entries: [], next: undefined });
   },
@@ -160,7 +161,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.#lifecycle = new Lifecycle({ ...options, stepWatchers, onSending }, (system) => {
       this.#watches.applied();
       this.#lockWaits.applied(system);
-      // An older state would bring revoked tokens back.
+      // Skip access updates during a replay, since an older state would restore revoked tokens.
       if (this.replica === undefined || this.#lifecycle.isReplaying) return;
       this.#access.applied(this.replica.access);
     });
@@ -391,7 +392,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
     done: (answer: SnapshotResponse | undefined) => void,
   ): void {
     const canRead = this.replica?.knowsLevel(from) !== false;
-    // Only the leader shares a state in doubt: if none has a majority, copying this one makes one.
+    // If its state may have diverged, only the leader serves snapshots. When no state has a
+    // majority, copying the leader's creates one.
     const isWithheld = this.#serving !== this.replica && this.leader()?.id !== this.replicaId;
     if (this.#isClosed || !canRead || isWithheld) done(undefined);
     else this.#lifecycle.snapshots.serve(from, request, done);

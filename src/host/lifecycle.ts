@@ -35,8 +35,8 @@ export class Lifecycle {
   readonly #damage: DamagedStorage;
 
   /**
-   * `onApplied`: the state has changed; `system` are the system keys that were written.
-   * `undefined`: another state has replaced it.
+   * `onApplied` is called after each state change with the system keys that were written, or with
+   * `undefined` if the whole state was replaced.
    */
   constructor(options: LifecycleOptions, onApplied: (system: readonly Key[] | undefined) => void) {
     this.#options = options;
@@ -94,7 +94,7 @@ export class Lifecycle {
     const { onFatal, openStorage } = this.#options;
     this.#run.cancelDeferred();
     openStorage(genesis, (error, storage, state) => {
-      // Closing the databases makes an opening fail. The next start finds any real damage again.
+      // Ignore open errors during shutdown, which causes them. The next start detects real damage.
       if (this.#run.isClosed) return;
       if (error !== undefined) runOrFail(this.#options, () => this.#damage.repair(error, state));
       else if (storage === undefined) onFatal(new Error('the storage did not open'));
@@ -103,8 +103,8 @@ export class Lifecycle {
   }
 
   /**
-   * Before a replica runs on an installed state, its log must say that it depends on that state.
-   * If the log said so before the install, a crash in between would leave it without its state.
+   * Records in the log that it depends on the installed snapshot, before the replica starts. This
+   * must follow the install, or a crash in between would leave the log without its state.
    */
   #noteBase(genesis: Membership, storage: OpenedStorage): void {
     const { log, recovered, store } = storage;
@@ -141,9 +141,9 @@ export class Lifecycle {
   }
 
   /**
-   * The replica's own epoch has ended, and no member of it is left that could say how. So it
-   * continues on the state of a member of this later epoch, as if the slots that it lacks were
-   * trimmed.
+   * Fetches the state from a member of a later epoch, as if the missing slots had been trimmed.
+   * Used when this replica's epoch has ended and none of that epoch's members is left to catch up
+   * from.
    */
   continueFrom(later: Membership): void {
     const { directory, observe } = this.#options;
@@ -159,7 +159,7 @@ export class Lifecycle {
       observe({ type: 'rebuilds', above, reason });
       this.snapshots.begin(genesis, storage.store);
       this.#useLatestMembership(genesis);
-      // The members of the later epoch may be gone. Then this state may be the latest there is.
+      // If no peer has a newer state, restart on our own, which may be the latest that survives.
       const workOn = (): void => this.#restart(genesis, (done) => done());
       this.snapshots.rebuild(above, former, () => this.#run.defer(workOn));
     });
@@ -188,8 +188,8 @@ export class Lifecycle {
     if (access instanceof StorageError) {
       return this.#run.defer(() => this.#damage.repair(access, storage.store));
     }
-    // What the state lacks is in the log, unless this is a suspect, whose log may lack its last
-    // writes.
+    // The state and the log are now complete, so delete any damaged state that was set aside. A
+    // suspect replica keeps it, because its log may have lost its last writes.
     if (options.directory.suspicion === undefined) this.#damage.deleteStateSetAside();
     const onMembership = (next: Membership): void => {
       options.directory.noteMembership(next);
@@ -219,9 +219,8 @@ export class Lifecycle {
   }
 
   /**
-   * Replaces the state by the one that was fetched. Waiting requests end as they do when a replica
-   * closes. Writes on their way to the log are not lost, since the next run begins on what is in
-   * the log by then.
+   * Installs the fetched snapshot as the state. Pending requests fail as they do at shutdown. Log
+   * writes in progress are not lost, because the next run reads the log after they finish.
    */
   #install(slot: Slot, level: Level): boolean {
     const { directory, staging } = this.#options;

@@ -1,5 +1,6 @@
 /**
- * Shows the log to people: the command of each slot, and whether it is accepted, chosen or applied.
+ * Lists log entries for inspection: each slot's command, and whether it is accepted, chosen or
+ * applied.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../paxos/command.ts';

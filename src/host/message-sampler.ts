@@ -1,5 +1,6 @@
 /**
- * Reports a sample of the messages between replicas, at a limited rate, and every higher promise.
+ * Reports a rate-limited sample of the messages between replicas, and every promise of a higher
+ * ballot.
  */
 import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';

@@ -5,8 +5,8 @@
  * noted. But that may be old: all of them may have been replaced, or may have rejoined in other
  * incarnations, which ignore its messages. So it also introduces itself, like a new replica. Any
  * replica that knows a later membership that names it answers with that one. Such a membership is
- * only used to know whom to ask. The fetched state and the log then contain the membership that
- * counts.
+ * only used to find peers to ask. The fetched state and the log then contain the authoritative
+ * membership.
  *
  * **It has its state, but its epoch has ended and no member of that epoch is left to say so.**
  * Running replicas therefore send their membership to members that are silent. A replica that knows
@@ -31,7 +31,7 @@ export interface MissedEpochsOptions {
   readonly onMembership: (membership: Membership) => void;
   /** A view of the running replica; `undefined` if none is running yet. */
   readonly running: () => RunningReplica | undefined;
-  /** The replica should continue on a state of this later membership. */
+  /** Called when the replica must fetch its state from a member of this later membership. */
   readonly onLeftBehind: (membership: Membership) => void;
 }
 
@@ -63,7 +63,7 @@ export function runningReplica(
  * would have elected a leader or said that the epoch has ended.
  */
 export const LOST_MS = 2_000;
-/** If the later membership stops arriving for this long, its sender hears this replica again. */
+/** If peers stop sending a later membership for this long, assume that contact is restored. */
 const SHOWN_AGAIN_MS = 1_000;
 
 /** A period in which a later membership kept arriving, while no further slot was chosen. */
@@ -82,7 +82,7 @@ export class MissedEpochs {
     this.#options = options;
   }
 
-  /** Repeats messages that may have been lost. */
+  /** Resends messages that may have been lost. */
   tick(): void {
     const { directory, isRebuilding, network, self } = this.#options;
     if (!isRebuilding()) {
@@ -117,7 +117,7 @@ export class MissedEpochs {
     }
   }
 
-  /** Handles a membership that a running replica receives. True if nothing else needs to see it. */
+  /** Handles a membership received by a running replica. Returns true if it is fully handled. */
   #isShown(shown: Membership): boolean {
     const { directory, onLeftBehind, running, self } = this.#options;
     const own = running();

@@ -4,7 +4,7 @@ import type { Membership } from '../paxos/membership.ts';
 import type { OpenedStorage } from '../replica/opened-storage.ts';
 
 export interface MissingState {
-  /** Only a state at a higher slot is useful. */
+  /** The fetched state must be at a slot above this one. */
   readonly above: Slot;
   /** Why the state must be fetched, as a message for the operator. */
   readonly reason: string;
@@ -15,12 +15,11 @@ const SET_ASIDE =
   'can read what is left of it';
 
 /**
- * There are two cases. Slots between the state and the log may be missing, so that the replica
- * cannot serve anything. Or the replica was added after the first epoch: its log then begins above
- * the slots of earlier epochs, and it gets their result as one state.
+ * Describes the state that a replica must fetch before it starts; `undefined` if it needs none. It
+ * needs one if slots are missing between its state and its log, or if it joined after the first
+ * epoch, since its log then begins above the slots of earlier epochs.
  *
- * Returns `undefined` if the replica has what it needs. `hasSetAside`: a damaged state was moved
- * aside, and may be all that is left.
+ * `hasSetAside` is true if a damaged state, possibly the last copy, was moved aside.
  */
 export function missingState(
   genesis: Membership,

@@ -1,6 +1,6 @@
 /**
- * Tells a member from a process that runs on a copy of its data directory. Both have the same
- * identity, and both can send. But peers send only to the member's address, so a copy hears nothing.
+ * Detects a process that runs on a copy of a member's data directory. Both have the same identity
+ * and can send messages. But peers send only to the member's address, so the copy receives none.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { memberOf } from '../paxos/membership.ts';
@@ -29,7 +29,10 @@ export class OwnAddress {
     this.#options = options;
   }
 
-  /** Probes the member's address until something arrives here. A copy of a sole member is harmless. */
+  /**
+   * Probes this member's address for another process with the same identity, until a message
+   * arrives here. Skipped in a single-member cluster, where a copy is harmless.
+   */
   tick(): void {
     const { clock, directory, network, onCopy, self } = this.#options;
     const { incarnation, latest } = directory;

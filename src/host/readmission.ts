@@ -40,10 +40,10 @@ export interface ReadmissionOptions {
   readonly onRejoined: () => void;
 }
 
-/** How often to ask the leader, and how long it may take to execute the request. */
+/** The retry interval and timeout of a readmission request to the leader. */
 export const ASK_MS = 1_000;
 const MEMBERSHIP_REQUEST_MS = 5_000;
-/** Peers answer each introduction. After this long without a message, the operator is told. */
+/** Warn the operator if no peer has answered this replica's introductions for this long. */
 const UNREACHED_MS = 5_000;
 const UNREACHED =
   'no peer has reached this process at the address of its member. Start the other replicas; ' +
@@ -63,7 +63,7 @@ export class Readmission {
     this.#options = options;
   }
 
-  /** Repeats messages that may have been lost. */
+  /** Resends messages that may have been lost. */
   tick(): void {
     const { clock, directory, membership } = this.#options;
     const known = membership();
@@ -96,7 +96,7 @@ export class Readmission {
     return true;
   }
 
-  /** A replica that knows a membership with the new incarnation answers with it. */
+  /** Announces the new incarnation. A peer replies with its membership if that includes it. */
   #introduce(others: readonly ReplicaId[]): void {
     const { directory, network } = this.#options;
     const message = { type: 'introduce', incarnation: directory.nextIncarnation() } as const;

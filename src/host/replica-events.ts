@@ -1,6 +1,6 @@
 /**
- * The events that a replica streams to clients of `/v1/events`: all that it reports to its
- * operator, and more. They never contain a key or a value.
+ * The events that a replica streams to clients of `/v1/events`: a superset of the events that it
+ * logs. They never contain a key or a value.
  */
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -36,7 +36,7 @@ export interface Election {
   readonly why: string;
 }
 
-/** The situation when a client starts to read the events. It is the first event of each stream. */
+/** The replica's current role and progress, sent as the first event of each event stream. */
 export interface RoleStatus {
   readonly type: 'standing';
   readonly role: RoleName | 'starting';

@@ -45,9 +45,7 @@ export class ReplicaRun {
     this.scrub?.close();
   }
 
-  /**
-   * Reports a read of the state to the replica. Call the returned function when the read has ended.
-   */
+  /** Times a state read to detect a hung disk. Call the returned function when it completes. */
   watchDisk(): () => void {
     return this.replica?.diskWaits.begin(this.#options.clock.nowMs()) ?? NOTHING_WATCHED;
   }
@@ -58,8 +56,8 @@ export class ReplicaRun {
   }
 
   /**
-   * Runs `run` soon, unless another run has begun or this one has ended. For steps that end this
-   * run and so must not be taken by a callback from within it.
+   * Defers a callback, and drops it if the replica restarts or stops first. Use it for steps that
+   * stop the replica, which must not run inside one of the replica's own callbacks.
    */
   defer(run: () => void): void {
     const number = this.#number;
@@ -79,7 +77,7 @@ export class ReplicaRun {
     this.#snapshots.stop();
     if (ended === undefined) return;
     const resume = (error?: Error): void => {
-      // A flush can meet damage. That state is about to be replaced, or opened and checked again.
+      // A damaged state is not fatal here: it is about to be replaced, or reopened and rechecked.
       if (error !== undefined && !(error instanceof DamagedStateError))
         this.#options.onFatal(error);
       else if (!this.#isClosed) runOrFail(this.#options, ended);

@@ -1,11 +1,10 @@
 /**
- * Decides when the whole state on the disk is read and verified, and how fast.
+ * Schedules and throttles the scrub, which reads and verifies the whole state on disk.
  *
- * A scrub runs at each start, and the replica waits for it if it does not take long. A larger state
- * is served after a moment, because its scrub could not end in time anyway. The scrub repeats for as
- * long as the replica runs, because ordinary reads do not notice when the disk has lost a record.
- * A small state takes at most one hundredth of the time. A state that takes longer than the longest
- * pause allows takes more.
+ * A scrub runs at each start, and the replica waits for it if it is quick. If the state is too
+ * large to verify in time, the replica starts serving after a short sample. The scrub then repeats,
+ * because ordinary reads do not detect a lost record. It runs at most 1 % of the time, unless that
+ * would need a pause longer than the maximum.
  */
 import type { ScrubLimits } from '../replica/limits.ts';
 import type { Clock, Scheduler } from '../replica/ports.ts';
@@ -14,7 +13,7 @@ import type { WatchScan } from '../storage/database/scans.ts';
 import type { ScrubPass, ScrubPiece, State } from '../storage/state/state.ts';
 import { type HostOptions, runOrFail } from './host-options.ts';
 
-/** The pause before the next pass is this many times as long as the last pass took. */
+/** The pause between scrub passes, as a multiple of the last pass's duration. */
 const PAUSE_SHARE = 99;
 
 export interface ScrubOptions {
@@ -26,7 +25,7 @@ export interface ScrubOptions {
   readonly tickMs: number;
   readonly limits: ScrubLimits;
   readonly watchDisk: WatchScan;
-  /** Called once: the state may be served now. */
+  /** Called once, when the replica may start serving the state. */
   readonly onServable: () => void;
   /** Called after each pass that has found no damage. */
   readonly onWhole: () => void;
@@ -35,7 +34,7 @@ export interface ScrubOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-/** Starts a scrub whose callbacks end the process if they throw. */
+/** Starts a scrub whose callbacks exit the process if they throw. */
 export function startScrub(
   options: HostOptions,
   store: State,
@@ -64,7 +63,7 @@ interface Pass {
   bytes: number;
 }
 
-/** Scrub reads are this many times larger until the replica starts serving requests. */
+/** The scrub's read size before the replica serves requests, as a multiple of `pieceBytes`. */
 const EARLY_PIECES = 16;
 /** Share of the startup wait after which the scrub's throughput can be estimated. */
 const SAMPLE_SHARE = 0.1;
@@ -143,7 +142,7 @@ export class Scrub {
     if (this.#isTooLarge(pass)) this.#serve();
   }
 
-  /** Whether the state is so large that this pass would outlast the wait. */
+  /** Whether the state is too large for this scrub pass to finish within the startup wait. */
   #isTooLarge({ beganAtMs, bytes }: Pass): boolean {
     const { clock, limits, stateBytes = 0 } = this.#options;
     const tookMs = clock.nowMs() - beganAtMs;

@@ -13,7 +13,7 @@ import { memoryWarning, responseMemoryWarning } from '../replica/memory-pressure
 import type { Replica } from '../replica/replica.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 
-/** The start of the reason why a lagging replica is not ready. */
+/** Prefix of the not-ready message of a lagging replica. */
 export const CATCHING_UP = 'catching up';
 
 export function runningStatus(

@@ -26,9 +26,8 @@ export function promise(context: StepContext, ballot: Ballot): void {
 }
 
 /**
- * 1b. Sends the report in as many parts as it needs, beginning with the first part that the
- * candidate lacks. The outgoing queue may be too short for all parts, and then the last ones are
- * dropped.
+ * Phase 1b: reports the accepted proposals, split into parts. Starts with the first part that the
+ * candidate lacks, because a full outgoing queue drops the last parts sent.
  */
 export function answerPrepare(context: StepContext, to: ReplicaId, message: Prepare): void {
   const { core } = context;

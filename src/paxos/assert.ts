@@ -1,4 +1,4 @@
-/** A bug in Synod. The replica must stop instead of continuing from an impossible state. */
+/** An error that indicates a bug in Synod. The replica must stop, since its state is invalid. */
 export class AssertionFailed extends Error {
   override readonly name = 'AssertionFailed';
 }
@@ -14,8 +14,8 @@ export function unreachable(value: never): never {
 }
 
 /**
- * Two commands for one slot. Besides a bug, a quorum can cause this if one of its disks was reset to
- * an old copy. The core must not be stepped again.
+ * Thrown when two different commands are chosen for one slot. The cause is a bug, or a voter whose
+ * disk was restored from an old copy. The core must not be stepped again.
  */
 export class Disagreement extends AssertionFailed {
   readonly slot: number;

@@ -36,7 +36,7 @@ export function tickElection(
     else if (!diskStalled) checkCampaign(context);
   } else if (role.name === 'checking') {
     role.ticks += 1;
-    // A peer that refuses at first may be about to notice the loss of the leader too.
+    // Retry a refused pre-vote quickly: the peer may be about to notice that the leader is gone.
     const mayRelent = role.wasRefused && role.ticks < limits.heartbeatTicks;
     if (role.ticks >= leaderTimeoutTicksOf(core)) backOff(context, 'no quorum would promise');
     else if (mayRelent || role.ticks % limits.retransmitTicks === 0) askPeers(context, role);
@@ -130,7 +130,7 @@ export function receiveCampaignChecked(
  */
 export function receiveTakeOver(context: StepContext, from: ReplicaId, message: TakeOver): void {
   const { core } = context;
-  // The leader repeats its request. Each new campaign would begin with a write of its own.
+  // Ignore a repeated `takeOver`, since restarting the campaign would cost another disk write.
   if (core.role.name === 'candidate') return;
   if (from !== message.ballot.leader || !isSame(message.ballot, core.election.heard)) return;
   if (core.election.leader !== from || hasGoneOn(core, message)) return;

@@ -38,13 +38,13 @@ export function receiveSnapshotFailed({ learner }: CoreState, from: ReplicaId): 
   learner.failedSnapshots = [...learner.failedSnapshots.filter((id) => id !== from), from];
 }
 
-/** Waits for the peer whose slots are arriving, because another fetch would only share the link. */
+/** Keeps waiting for a peer whose slots are arriving. A second fetch would split the bandwidth. */
 export function receiveFetchProgress(core: CoreState, from: ReplicaId): void {
   if (isFetchingSnapshot(core)) return;
   core.learner.fetching = { from, what: 'slots', fromLeader: false, ticks: 0, isArriving: true };
 }
 
-/** Takes over chosen slots that a peer has sent, in order, and asks for more. */
+/** Records the chosen slots fetched from a peer, in order, and asks for more. */
 export function receiveFetched(
   context: StepContext,
   from: ReplicaId,
@@ -58,7 +58,7 @@ export function receiveFetched(
   if (floor !== undefined) learner.floors.set(from, floor);
   const before = learner.chosenUpTo;
   for (const proposal of proposals ?? []) {
-    // Slots of a later epoch are fetched again there, because they need a promise of that epoch.
+    // Stop at the epoch's end. Later slots need the next epoch's promise, so it refetches them.
     if (core.ended !== undefined || proposal.epoch !== core.membership.epoch) break;
     if (isRoundTooHigh(context, from, proposal.ballot)) break;
     if (proposal.slot === learner.chosenUpTo + 1) learnChosen(context, from, proposal);
@@ -75,9 +75,9 @@ export function receiveFetched(
 }
 
 /**
- * Records a slot that was chosen elsewhere, unless this replica holds it in at least that ballot.
- * If it holds another command, the history has forked. It then gives way to its leader only, so that
- * one returning replica cannot stop a working quorum.
+ * Records a chosen slot from a peer, unless it is already accepted here in at least that ballot. If
+ * the two commands then differ, the history has forked. This replica defers only to its leader in
+ * that case, so that one returning replica cannot stop a working quorum.
  */
 function learnChosen(context: StepContext, from: ReplicaId, proposal: Proposal): void {
   const own = context.core.acceptor.accepted.get(proposal.slot);
@@ -104,8 +104,8 @@ export function notePeer(core: CoreState, peer: ReplicaId, chosenUpTo: Slot): vo
 }
 
 /**
- * Stops waiting for slots from this peer, so that another one can be asked. If they arrive later,
- * they are still taken over. A snapshot has its own time limit.
+ * Stops waiting for slots from this peer, so that another peer can be asked. Slots that arrive late
+ * are still used. Snapshot fetches have their own timeout.
  */
 export function stopWaitingFor({ learner }: CoreState, peer: ReplicaId): void {
   const { fetching } = learner;
@@ -141,9 +141,9 @@ export function tickLearner(context: StepContext): void {
 }
 
 /**
- * The leader, if another peer has not answered for a leader timeout and the leader may have the
- * next slot. This replica hears the leader, whereas the other peer may be cut off. A peer that
- * has proved to be only slow gets more time, or every slot would be sent twice over a slow link.
+ * Returns the leader if a fetch should switch to it: the current peer has been silent for a leader
+ * timeout and may be partitioned, and the leader may have the next slot. A peer known to be merely
+ * slow gets more time, or every slot would be sent twice over a slow link.
  */
 function leaderToAskInstead(core: CoreState, { from, ticks }: Fetching): ReplicaId | undefined {
   const { leader } = core.election;
@@ -187,7 +187,7 @@ export function fetchIfBehind(context: StepContext, delayTicks: number): void {
   context.effects.push({ type: 'fetch', to: from, from: learner.chosenUpTo + 1 });
 }
 
-/** Whether there is memory for more slots. If the store has applied everything, there must be. */
+/** Whether there is memory to fetch more slots. Always true once all chosen slots are applied. */
 function hasRoomToPull({ acceptor, learner, limits }: CoreState): boolean {
   const behind = learner.chosenUpTo - learner.appliedUpTo;
   if (behind === 0) return true;

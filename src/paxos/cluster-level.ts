@@ -2,7 +2,7 @@
  * The level of a cluster: which rules, commands, messages and formats its replicas use. If replicas
  * applied the same command by different rules, their states would differ. So the level is part of
  * the membership and holds for a whole epoch. An operator raises it once every member runs a
- * version that knows the new level. Until then, a member can return to the previous version.
+ * version that supports the new level. Until then, a member can return to the previous version.
  *
  *   1  everything that version 0.1.0 does
  *   2  - heartbeats carry the cluster time (cluster-time.ts)
@@ -15,7 +15,7 @@
  *   4  - writes that survive their leader
  *      - users and roles (kv/access/users.ts)
  *   5  - range deletes of a million keys of any size (kv/range-deletes)
- *      - stored responses that are compact and expire by themselves (kv/responses)
+ *      - stored responses that are compact and expire automatically (kv/responses)
  *      - missed slots and snapshots are streamed
  *      - a client keeps its position in the queue of a lock from one request to the next
  *
@@ -29,9 +29,7 @@ export const NEWEST_LEVEL: Level = 5;
 
 /** From this level on, heartbeats carry the cluster time. */
 export const TIMED_HEARTBEATS: Level = 2;
-/**
- * From this level on, remembering the answer to a write that changed nothing creates no revision.
- */
+/** From this level on, storing the response to a write that changed nothing creates no revision. */
 export const WAITING_ANSWERS: Level = 2;
 /** From this level on, `timeout` and `trace` do not matter when two requests are compared. */
 export const BARE_REQUESTS: Level = 2;
@@ -57,13 +55,17 @@ export const XXH64_CHECKSUMS: Level = 4;
 export const HEARTBEAT_LANES: Level = 4;
 /** From this level on, large message bodies have a MAC of their own (transport/body-macs.ts). */
 export const BODY_MACS: Level = 4;
-/** From this level on, slots and snapshots are streamed, and a snapshot tells its expected size. */
+/**
+ * From this level on, slots and snapshots are streamed, and snapshots report their expected size.
+ */
 export const FETCH_STREAMS: Level = 5;
 /** From this level on, there can be users and roles. */
 export const USERS_AND_ROLES: Level = 4;
-/** From this level on, a range delete takes a million keys of any size (kv/range-deletes). */
+/** From this level on, a range delete can remove a million keys of any size (kv/range-deletes). */
 export const BULK_DELETES: Level = 5;
-/** From this level on, stored responses are compact, expire by themselves and have a memory limit. */
+/**
+ * From this level on, stored responses are compact, expire automatically and have a memory limit.
+ */
 export const RESPONSE_GENERATIONS: Level = 5;
 /** From this level on, a request for a lock can continue the wait of an earlier one. */
 export const LOCK_TICKETS: Level = 5;

@@ -8,8 +8,9 @@
  * regain time that had already passed.
  *
  * A deposed leader goes on counting while the time stands still for the others, so its stamps are
- * ahead of its successor's. That is why a stamp only counts together with its ballot. A batch is
- * opaque here and names none: its stamp arrives as the time of the store, once it is applied.
+ * ahead of its successor's. That is why a stamp only counts together with its ballot. The core
+ * cannot see a batch's ballot, so it learns the stamp from the store's time once the batch is
+ * applied.
  *
  * A higher ballot only outranks a lower one once its `NOOP` is chosen. Until then, commands of the
  * lower one that it missed can still enter the log, and the time must go on from theirs.
@@ -19,19 +20,22 @@ import type { Command, Proposal } from './command.ts';
 import type { CoreState } from './core-state.ts';
 import type { StepContext } from './step-context.ts';
 
-/** Records a timestamp of a ballot whose `NOOP` is chosen. A higher ballot may set time back. */
+/**
+ * Updates cluster time from a timestamp of a ballot whose `NOOP` is chosen. A timestamp from a
+ * higher ballot wins even if it is earlier.
+ */
 export function noteStamp(core: CoreState, ballot: Ballot, stampMs: number): void {
   if (isHigher(core.stampBallot, ballot)) return;
   core.stampMs = isSame(core.stampBallot, ballot) ? Math.max(core.stampMs, stampMs) : stampMs;
   core.stampBallot = ballot;
 }
 
-/** Records a command of this epoch that is chosen. */
+/** Updates cluster time from a command chosen in this epoch, if it is a `NOOP`. */
 export function noteCommand(core: CoreState, command: Command): void {
   if (command.type === 'noop') noteStamp(core, command.ballot, command.timeMs);
 }
 
-/** Cluster time is never behind the time of the store. A leader counts on from there. */
+/** Advances cluster time, and a leader's running clock, to at least the store's time. */
 export function noteStoreTime({ core, nowMs }: StepContext, timeMs: number): void {
   if (core.role.name === 'leader' && timeMs > peekClusterTimeMs(core, nowMs)) {
     core.leadingSince = { stampMs: timeMs, atMs: nowMs };
@@ -39,7 +43,7 @@ export function noteStoreTime({ core, nowMs }: StepContext, timeMs: number): voi
   core.stampMs = Math.max(core.stampMs, timeMs);
 }
 
-/** Continues from the stamp of the highest ballot that the new leader's log will have. */
+/** Starts a new leader's cluster time at the timestamp of the highest ballot its log will hold. */
 export function startClusterTime(context: StepContext, inherited: Iterable<Proposal>): void {
   const { core } = context;
   let highest = core.stampBallot;

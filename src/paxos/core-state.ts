@@ -16,7 +16,7 @@ import { type Epoch, type Incarnation, type Membership, memberOf } from './membe
 interface AcceptedEntry {
   readonly epoch: Epoch;
   readonly ballot: Ballot;
-  /** Replaced by `FORGOTTEN` when the entry is removed. */
+  /** The accepted command. Replaced by `FORGOTTEN` when the entry is removed, to free memory. */
   command: Command;
 }
 
@@ -71,7 +71,8 @@ export interface LearnerState {
    */
   readonly floors: Map<ReplicaId, Slot>;
   /**
-   * Peers that failed to send slots while this replica was behind, latest last. Asked again last.
+   * Peers whose fetches failed during this catch-up, oldest failure first. They are retried only
+   * after the other peers.
    */
   failed: readonly ReplicaId[];
   /** Peers that failed to send a snapshot since this replica fell behind. */
@@ -99,11 +100,13 @@ export interface ElectionState {
    */
   known: Known | undefined;
   ticksSinceLeader: number;
-  /** There is no leader to wait for: none was heard, it closed its stream, or it was given up. */
+  /**
+   * Whether there is no leader to wait for: none was seen, it disconnected, or it was abandoned.
+   */
   isLeaderGone: boolean;
   /**
-   * When `ticksSinceLeader` reaches this value plus the grace (timeouts.ts), the replica asks
-   * whether it may campaign.
+   * The election timeout. A pre-vote starts when `ticksSinceLeader` reaches this value plus the
+   * grace period (timeouts.ts).
    */
   timeoutTicks: number;
   /** The highest round seen anywhere. The next campaign uses a higher one. */
@@ -217,7 +220,7 @@ export interface Leader {
    * The slot of the stop proposed by this leader. After it, nothing is proposed and no read starts.
    */
   stop: Slot | undefined;
-  /** Ticks since each peer last answered with something new in this ballot. */
+  /** Ticks since each peer's last non-duplicate response in this ballot. */
   readonly ticksSinceHeard: Map<ReplicaId, number>;
   /** Peers whose connection has closed, until they answer a heartbeat again. */
   readonly unlinked: Set<ReplicaId>;
@@ -225,7 +228,7 @@ export interface Leader {
   heartbeatIn: number;
   round: ReadRound | undefined;
   readQueue: ReadWaiter[];
-  /** The quorum that confirmed the last round, if that began within this tick. */
+  /** The quorum that confirmed the last read round, if that round began in the current tick. */
   quickest: ReadonlySet<ReplicaId> | undefined;
   /** `undefined` if leases are off, or if the leader takes no more leases in this ballot. */
   lease: Lease | undefined;
@@ -335,7 +338,7 @@ export function leaderOf({ election, role, self }: CoreState): ReplicaId | undef
   return role.name === 'leader' ? self : election.leader;
 }
 
-/** Whether this replica leads and its own `NOOP` is chosen, and with it all that it inherited. */
+/** Whether this replica leads and its own `NOOP`, and thus every inherited slot, is chosen. */
 export function isNoopChosen({ learner, role }: CoreState): boolean {
   return role.name === 'leader' && learner.chosenUpTo >= role.firstOwnSlot;
 }

@@ -141,7 +141,7 @@ function tick(context: StepContext, diskStalled: boolean, isPromisePending: bool
   tickLearner(context);
 }
 
-/** A message from another epoch only shows who is behind. Messages from non-members are ignored. */
+/** Dispatches a message. One from another epoch only triggers catch-up. Non-members are ignored. */
 function receive(context: StepContext, from: ReplicaId, message: Message): void {
   const { core } = context;
   const { epoch } = core.membership;

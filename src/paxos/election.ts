@@ -57,7 +57,7 @@ export function hearHeartbeat(context: StepContext, { ballot, beat }: Heartbeat)
   return true;
 }
 
-/** Records that a follower has answered the leader with something new. */
+/** Resets a follower's silence timer at the leader after a non-duplicate response. */
 export function hearFollower(role: Leader, from: ReplicaId): void {
   if (role.ticksSinceHeard.has(from)) role.ticksSinceHeard.set(from, 0);
 }
@@ -156,12 +156,12 @@ function longestTimeout({ limits }: CoreState): number {
 }
 
 /**
- * Rounds grow by one from campaign to campaign. A much larger step comes from a bug or a forged
- * message. Following it would use up the numbers, until no replica could campaign any more.
+ * Maximum accepted jump in a ballot's round. Rounds grow by one per campaign, so a huge jump means
+ * a bug or a forged message. Accepting it could exhaust the round numbers and block all elections.
  */
 const MAX_ROUND_JUMP = 2 ** 32;
 
-/** Whether to refuse a message because of this ballot. If so, also raises an alarm. */
+/** Whether a ballot's round is implausibly high. If so, also raises an alarm. */
 export function isRoundTooHigh(context: StepContext, from: ReplicaId, ballot: Ballot): boolean {
   if (ballot.round - context.core.election.highestRound <= MAX_ROUND_JUMP) return false;
   context.effects.push({

@@ -33,7 +33,7 @@ export function resolveEpochs(
       .filter((proposal) => proposal.epoch === epoch && proposal.slot >= epochFrom)
       .toSorted((a, b) => a.slot - b.slot);
     const stop = ofEpoch.find(({ slot, command }) => slot <= chosenUpTo && command.type === 'stop');
-    // Not push(...): a log may hold more proposals than a call can take arguments.
+    // Avoid push(...): the number of proposals may exceed the limit on function arguments.
     for (const proposal of ofEpoch) {
       if (stop === undefined || proposal.slot <= stop.slot) kept.push(proposal);
     }

@@ -24,7 +24,7 @@ import { isBoundByLease } from './read-lease.ts';
 import { mayCampaign } from './suspect.ts';
 import { reportRole, sendNow, type StepContext } from './step-context.ts';
 
-/** Ends the epoch if this step handed on a stop. A leader first tells its peers what is chosen. */
+/** Ends the epoch if this step chose a stop command. A leader first announces that to its peers. */
 export function finishEpoch(context: StepContext): void {
   const { core, effects } = context;
   if (core.ended === undefined) return;
@@ -34,7 +34,7 @@ export function finishEpoch(context: StepContext): void {
 
 /**
  * Creates the core of the next epoch, which replaces `before`. It continues the numbering of writes
- * and does not hand on slots again. If this replica led the old epoch and may campaign, it does so
+ * and does not deliver slots again. If this replica led the old epoch and may campaign, it does so
  * at once.
  */
 export function startNextEpoch(
@@ -106,8 +106,8 @@ function extraTimeoutTicks(before: CoreState, { election, limits, membership }: 
 }
 
 /**
- * A replica in a later epoch holds this epoch's stop, which is above everything known here as
- * chosen.
+ * Starts catching up from a peer in a later epoch. That peer must hold this epoch's stop command,
+ * which is above every slot known here to be chosen.
  */
 export function noteLaterEpoch(context: StepContext, from: ReplicaId, message: Message): void {
   const { core } = context;

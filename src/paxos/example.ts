@@ -16,7 +16,7 @@
  *
  * Here a write is durable as soon as it is in the array `disk`. The server's driver
  * (src/replica/loop.ts) writes many records with one sync and holds messages back meanwhile. It also
- * passes regular ticks. With these, a core campaigns by itself and repeats messages that were lost.
+ * passes regular ticks. With these, a core campaigns automatically and resends lost messages.
  */
 import { assert } from './assert.ts';
 import type { ReplicaId } from './ballot.ts';

@@ -37,7 +37,7 @@ export function nextBeat({ nowMs }: StepContext, { beats }: Leader): number {
   return beats.sent;
 }
 
-/** The age to send to this follower with the next heartbeat; `undefined` if it is unknown. */
+/** The staleness bound to send to a follower in the next heartbeat; `undefined` if unknown. */
 export function freshnessFor(
   { core, nowMs }: StepContext,
   role: Leader,
@@ -84,7 +84,7 @@ export function answerNonce({ core, nowMs }: StepContext): number {
   return core.firstNonce + Math.floor(nowMs);
 }
 
-/** Records the age that came with a heartbeat. */
+/** Records the staleness bound that came with a heartbeat. */
 export function noteFreshness(
   { core, nowMs }: StepContext,
   { chosenUpTo, fresh }: Heartbeat,

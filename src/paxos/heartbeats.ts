@@ -28,9 +28,7 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   }
 }
 
-/**
- * An answer counts as a sign of life unless this follower has already answered a later heartbeat.
- */
+/** Handles a heartbeat response. It proves liveness only if no later heartbeat was answered. */
 export function receiveHeard(context: StepContext, from: ReplicaId, message: Heard): void {
   const { role } = context.core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
@@ -45,8 +43,8 @@ export function receiveHeard(context: StepContext, from: ReplicaId, message: Hea
 }
 
 /**
- * What was sent to this follower while its connection was closed is lost. So the next tick repeats
- * it, without the wait for a slow network, which may be several seconds.
+ * Schedules a retransmission for the next tick, because messages sent while the follower was
+ * disconnected are lost. This skips the usual timeout, which may be several seconds.
  */
 function repeatSoon({ inFlight, round }: Leader, follower: ReplicaId): void {
   for (const entry of inFlight.values()) {

@@ -1,7 +1,7 @@
 /**
  * The leader (PMS 3; PMMC 2.2, the commander). It first proposes again what it inherited and fills
  * gaps with `NOOP`. Then it proposes a `NOOP` of its own ballot, and after that new commands.
- * Several slots are in flight at once. They may be chosen in any order and are handed on in slot
+ * Several slots are in flight at once. They may be chosen in any order and are delivered in slot
  * order.
  *
  * - In one ballot, a slot only ever has one command, also when it is sent again (I3).
@@ -37,13 +37,13 @@ import { peersOf, reportRole, sendAfter, sendNow, type StepContext } from './ste
 /** How many slots may be sent again in one tick. */
 const RETRANSMIT_SLOTS = 4;
 /**
- * How much of a large command travels and is written in one tick, on a slow network or disk. Sending
- * it again sooner would only delay it further.
+ * Assumed throughput of a slow network or disk, in bytes per tick. It extends the retransmission
+ * timeout of a large command, since resending too early would only delay it further.
  */
 const BYTES_PER_TICK = 64 * 1024;
 /** Assumed throughput after a retransmission. The link is slow, and more copies would fill it. */
 const SLOW_BYTES_PER_TICK = 4 * 1024;
-/** For how many slots votes are kept, for inspecting the log and recognizing duplicate votes. */
+/** How many recent slots keep their votes, for log inspection and duplicate detection. */
 const RECENT_SLOTS = 1024;
 
 /** Starts to lead with what phase 1 reported. From here on only phase 2 is needed. */
@@ -170,7 +170,7 @@ function proposeCommand(context: StepContext, role: Leader, command: Command): v
   role.recentVotes.delete(slot - RECENT_SLOTS);
 }
 
-/** Ends reads once a stop is proposed: the next epoch may then write without this leader. */
+/** Stops serving reads after proposing a stop command: the next epoch may have newer writes. */
 function endReads(role: Leader, stop: Slot): void {
   role.stop = stop;
   role.lease = undefined;
@@ -208,7 +208,7 @@ export function receiveAccepted(context: StepContext, from: ReplicaId, message: 
   advanceLeader(context, role);
 }
 
-/** Hands on chosen slots in order. A slot waits until all slots before it are chosen. */
+/** Delivers chosen slots in order. A slot waits until all slots before it are chosen. */
 function advanceLeader(context: StepContext, role: Leader): void {
   const { learner } = context.core;
   const before = learner.chosenUpTo;
@@ -220,7 +220,10 @@ function advanceLeader(context: StepContext, role: Leader): void {
   startReadRound(context, role);
 }
 
-/** Announces a chosen `NOOP` or a ready handover before the next heartbeat, as clients wait. */
+/**
+ * Notifies peers immediately when the leader's `NOOP` is chosen or a pending handover can proceed.
+ * Clients are waiting in both cases, so the next heartbeat would be too late.
+ */
 function announceIfAwaited(context: StepContext, role: Leader, before: Slot): void {
   const { core } = context;
   const isNoopNew = before < role.firstOwnSlot && isNoopChosen(core);

@@ -6,7 +6,7 @@
  * - All other chosen slots are fetched from a peer (catch-up.ts).
  * - `chosen` effects are emitted in slot order, once per slot, without gaps (I11), even though a
  *   leader may get slots chosen in any order.
- * - A stop ends the epoch. No later slot of that epoch is ever handed on (I20).
+ * - A stop ends the epoch. No later slot of that epoch is ever delivered (I20).
  */
 import { release } from './acceptor.ts';
 import { assert } from './assert.ts';
@@ -17,7 +17,8 @@ import type { CoreState, LearnerState } from './core-state.ts';
 import type { StepContext } from './step-context.ts';
 
 /**
- * After a restart, hands on the slots that the log knows as chosen and the store has not applied.
+ * After a restart, redelivers the slots that the log records as chosen but that the store has not
+ * applied.
  */
 export function resumeChosen(context: StepContext, chosenUpTo: Slot): void {
   const { core } = context;
@@ -66,8 +67,8 @@ export function chooseNext(context: StepContext): void {
 }
 
 /**
- * A chosen stop ends the epoch, unless it is an earlier one that is handed on again after a
- * restart.
+ * Ends the epoch at a chosen stop command, unless that command belongs to an earlier epoch and is
+ * only being replayed after a restart.
  */
 function endEpoch(core: CoreState, slot: Slot, command: Command): void {
   assert(core.ended === undefined, 'I20: nothing is handed on above a stop');

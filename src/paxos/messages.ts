@@ -109,7 +109,8 @@ export interface Heartbeat {
   readonly beat: number;
   readonly chosenUpTo: Slot;
   /**
-   * Asks for a read lease. The sender's clock when it left, in whole milliseconds, rounded down.
+   * When the heartbeat was sent, by the leader's clock, rounded down to whole milliseconds. Its
+   * presence requests a read lease.
    */
   readonly sentAtMs?: number;
   /** How old `chosenUpTo` may be; absent if the leader cannot tell (freshness.ts). */
@@ -139,12 +140,12 @@ export interface Heard {
   readonly ballot: Ballot;
   /** The number of the heartbeat that this answers. */
   readonly beat: number;
-  /** The time at the sender, in a form that only the sender can read (freshness.ts). */
+  /** The sender's clock plus a random offset, opaque to the receiver (freshness.ts). */
   readonly nonce: number;
   readonly lease?: LeaseGrant;
 }
 
-/** Every attempt uses a new `nonce`, so a late answer never confirms a later round. */
+/** Checks leadership for a read. Each attempt has a new `nonce`, so late answers are ignored. */
 export interface ConfirmLeader {
   readonly type: 'confirmLeader';
   readonly epoch: Epoch;
@@ -189,8 +190,8 @@ export interface TakeOver {
   readonly ballot: Ballot;
   readonly chosenUpTo: Slot;
   /**
-   * The leader proposed nothing above this slot. If it has since, this message is out of date. It
-   * is `chosenUpTo` if absent, as it always is below level 4.
+   * The leader's highest proposed slot. If it has proposed more since, this message is stale.
+   * Defaults to `chosenUpTo`, and is always absent below cluster level 4.
    */
   readonly proposedUpTo?: Slot | undefined;
 }
@@ -224,7 +225,7 @@ export interface Status {
   readonly responseMemory?: CapacityLevel;
   /** The sender's recent peak disk latency; absent if its disk is fast, or below level 4. */
   readonly slowDiskMs?: number;
-  /** Up to which write each other replica's log is known to have been durable. */
+  /** For each other replica, the number of its latest log write known to have been durable. */
   readonly known: readonly {
     readonly id: ReplicaId;
     readonly incarnation: Incarnation;

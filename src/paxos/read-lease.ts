@@ -11,9 +11,9 @@
  * than `forMs`. Every phase 1 quorum overlaps that quorum. So no other leader can be elected
  * meanwhile, and nothing is chosen that this leader did not propose.
  *
- * - Only time ends a grant, not a closed connection or a restart. After a start, an acceptor
- *   promises nothing until every lease that it may have granted before has ended. This also holds
- *   in the next epoch.
+ * - A grant lasts until it expires, even across a closed connection or a restart. After a start, an
+ *   acceptor promises nothing until every lease that it may have granted before has ended. This
+ *   also holds in the next epoch.
  * - The leader that holds the lease may campaign again, and so may the replica to which it hands
  *   over. Before it hands over, the leader drops its lease, and it takes no other in this ballot,
  *   because its successor's `prepare` may come late.

@@ -31,7 +31,7 @@ import { peersOf, sendNow, type StepContext } from './step-context.ts';
 
 /** Maximum number of waiting reads. A peer asks for one at a time, so there are usually few. */
 const MAX_WAITERS = 1024;
-/** The wait between attempts grows to at most this many times the first one. */
+/** Maximum backoff factor for retrying a read round, relative to the first timeout. */
 const MAX_BACKOFF = 32;
 
 /** Starts a read at this replica. The leader starts a round; any other replica asks the leader. */
@@ -47,7 +47,7 @@ export function read(context: StepContext, nonce: number): void {
   }
 }
 
-/** A read at a peer. Only a round that begins after this request arrived may answer it. */
+/** Handles a peer's read index request. Only a round that starts after it arrives may answer it. */
 export function receiveReadIndex(context: StepContext, from: ReplicaId, nonce: number): void {
   const { core } = context;
   if (core.role.name === 'leader') {

@@ -1,6 +1,6 @@
 /**
- * How a leader hands over to another voter. The successor runs an ordinary campaign, so safety
- * needs nothing here but the end of the leader's lease.
+ * How a leader hands over to another voter. The successor runs an ordinary campaign, so safety only
+ * requires that the leader gives up its lease.
  *
  * A leader proposes nothing new, waits until its proposals are chosen, and sends `takeOver`. Writes
  * then pause for both phases. From level 4, under load, phase 1 overlaps the leader's last batch
@@ -22,11 +22,12 @@ import type { HandOver, TakeOver } from './messages.ts';
 import { leaderTimeoutTicksOf } from './timeouts.ts';
 import { sendNow, type StepContext } from './step-context.ts';
 
-/** A follower that is not needed for a quorum is often a slot or two behind. */
+/** How many slots a healthy successor may lag. Followers outside the quorum often lag by 1 or 2. */
 const KEEPING_UP_SLOTS = 4;
 
 /**
- * Handles an operator's request. A late copy must not depose a later leader, so the ballot counts.
+ * Handles an operator's handover request. Its ballot must match, so that a delayed duplicate cannot
+ * depose a later leader.
  */
 export function receiveHandOver(context: StepContext, message: HandOver): void {
   const { role } = context.core;
@@ -50,7 +51,10 @@ export function transfer(context: StepContext, to: ReplicaId): void {
   if (!takesLastBatch) tickTransfer(context, role);
 }
 
-/** Whether the successor looks healthy. If it fails, promising in advance costs an election. */
+/**
+ * Whether the successor looks healthy enough to promise its ballot in advance. If it fails after
+ * that promise, an election is needed.
+ */
 function keepsUp({ learner, limits }: CoreState, role: Leader, to: ReplicaId): boolean {
   const silentTicks = role.ticksSinceHeard.get(to) ?? Infinity;
   if (role.unlinked.has(to) || silentTicks > limits.heartbeatTicks) return false;
@@ -63,7 +67,7 @@ export function isHandingOver(role: Leader): boolean {
   return role.transfer?.takesLastBatch === false;
 }
 
-/** The leader has just proposed a batch. If a transfer was waiting for one, phase 1 begins. */
+/** Starts the successor's phase 1 if a handover was waiting for the batch just proposed. */
 export function endBatches(context: StepContext, role: Leader): void {
   const { core } = context;
   if (role.transfer === undefined) return;
@@ -81,7 +85,7 @@ export function tickTransfer(context: StepContext, role: Leader): void {
   if (handOver.ticks >= leaderTimeoutTicksOf(core)) return giveUp(context, role);
   const { takesLastBatch, ticks } = handOver;
   const { heartbeatTicks } = core.limits;
-  // While a batch is in flight, the next one is probably waiting for the disk.
+  // Keep waiting for a last batch while one is in flight: it is probably queued behind the disk.
   handOver.takesLastBatch &&= role.inFlight.size > 0 && ticks < heartbeatTicks;
   if (takesLastBatch || ticks % heartbeatTicks === 0) offerLeadership(context, role);
   handOver.ticks += 1;
@@ -96,7 +100,7 @@ function giveUp(context: StepContext, role: Leader): void {
   election.timeoutTicks = 0;
 }
 
-/** Once all proposals are chosen, the successor is told so, and inherits nothing. */
+/** Asks the successor to take over once all proposals are chosen, so that it inherits none. */
 export function offerLeadership(context: StepContext, role: Leader): void {
   if (role.transfer === undefined || !isHandingOver(role) || role.inFlight.size > 0) return;
   sendHeartbeats(context, role);

@@ -90,7 +90,7 @@ export function receiveHeartbeat(context: StepContext, from: ReplicaId, message:
   if (!mayVote(core)) return followWithoutVote(context, message);
   if (isHigher(core.acceptor.promised, message.ballot)) {
     reject(context, from, message.ballot);
-    // What is chosen stays chosen. A leader that hands over announces its last batch this late.
+    // Learn chosen slots even from an old ballot: in a handover, the last batch is announced late.
     return learnAnnounced(context, message.ballot, message.chosenUpTo);
   }
   yieldTo(context, message.ballot);

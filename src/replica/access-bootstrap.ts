@@ -1,7 +1,7 @@
 /**
- * Turns access control on for the whole cluster as soon as a replica whose configuration has an
- * admin token leads it. After that, replicas without this setting ask for tokens too. It happens
- * once: what an admin decides later stays (kv/access/access-operations.ts).
+ * Turns on access control for the whole cluster when a replica with an admin token becomes leader.
+ * Replicas without that setting then require tokens too. This happens only once, so it never
+ * overrides an admin's later decision (kv/access/access-operations.ts).
  */
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { Operation } from '../kv/operation.ts';

@@ -33,10 +33,16 @@ export type Slowness = keyof typeof MARGINS;
 
 /** All delays are forgotten after this many minimum election timeouts without a new one. */
 const RECENT_TIMEOUTS = 7;
-/** Older delays last this many minimum timeouts, capped at `OLDER_FACTOR` times recent ones. */
+/**
+ * How long an observed delay is remembered, in minimum election timeouts. An old delay extends the
+ * timeout by at most `OLDER_FACTOR` times as much as the recent delays do.
+ */
 const KEPT_TIMEOUTS = 100;
 const OLDER_FACTOR = 4;
-/** A deposed leader adds up to this share of the minimum timeout, or twice any other delay's. */
+/**
+ * Caps the timeout increase after a live leader is deposed: this fraction of the minimum timeout,
+ * or twice the increase from other delays if that is more.
+ */
 const DEPOSED_SHARE = 0.2;
 
 interface Delay {
@@ -83,7 +89,7 @@ export class AdaptiveTimeout {
     return this.#delays[0]?.cause;
   }
 
-  /** `lateMs`: by how much this tick is late. `writingMs`: for how long a write has been pending. */
+  /** Records local delays: how late this tick is, and how long a log write has been pending. */
   tick(core: CoreState, nowMs: number, { lateMs = 0, writingMs = 0 } = {}): void {
     this.#noteRole(core, nowMs);
     this.#note('this replica stalled', lateMs, nowMs);
@@ -107,13 +113,13 @@ export class AdaptiveTimeout {
       const asked = this.#asked.get(message.type === 'promise' ? 'candidate' : 'checking');
       if (asked === undefined || !isSame(asked.role.ballot, message.ballot)) return;
       if (core.role.name === 'leader' || core.election.leader !== undefined) return;
-      // A pre-vote is resent until granted, so only a response after it has ended proves a delay.
+      // Pre-votes are resent, so a response proves a delay only if the pre-vote is already over.
       if (message.type === 'campaignChecked' && core.role.name !== 'follower') return;
       this.#note('round trips were long', nowMs - asked.atMs, nowMs);
     }
   }
 
-  /** Forgets a disconnected peer, which has probably exited, so its next message is not late. */
+  /** Forgets a disconnected peer's last heartbeat, so that its restart is not taken for a delay. */
   linkClosed(peer: ReplicaId): void {
     this.#heartbeats.delete(peer);
   }
@@ -149,7 +155,7 @@ export class AdaptiveTimeout {
     const lateMs = isNext ? nowMs - last.atMs - intervalMs : 0;
     this.#note('heartbeats came late', lateMs, nowMs);
     if (fresh !== undefined) {
-      // The nonce is when this replica sent the response that this heartbeat echoes (freshness.ts).
+      // The echoed nonce encodes when this replica sent its heartbeat response (freshness.ts).
       const answeredAtMs = fresh.nonce - core.firstNonce;
       this.#note('round trips were long', nowMs - answeredAtMs - intervalMs, nowMs);
     }
@@ -185,7 +191,7 @@ export class AdaptiveTimeout {
     this.#delays = [...longer, { atMs: nowMs, extraTicks, cause }];
   }
 
-  /** Reclassifies the delays that a returning leader saw just before learning it was deposed. */
+  /** Reduces the weight of the delays that a leader observed just before it was deposed. */
   #discountAbsence(nowMs: number): void {
     const absence = this.#delays.find(({ atMs }) => atMs > nowMs - this.#leastMs);
     if (absence === undefined) return;

@@ -81,7 +81,7 @@ export interface ApplierOptions {
   /** Runs `resume` in a later turn of the loop. */
   readonly defer: (resume: () => void) => void;
   readonly onAnswer: (id: CommandId, slot: Slot, answer: CommandAnswer) => void;
-  /** `system`: the system keys that the slot wrote, without those that it deleted. */
+  /** Called after a slot is applied, with the system keys that it wrote (excluding deletes). */
   readonly onApplied: (slot: Slot, system: readonly Key[]) => void;
   readonly onFailed: (error: Error) => void;
   /** Starts timing a wait for the disk. Call the returned function when the wait ends. */
@@ -99,14 +99,14 @@ interface Reading extends RangeRead {
 }
 
 /**
- * Where applying may pause: before a command, after a key or several (their number of bytes, as in
- * kv/pausable.ts), or until a range or values are read.
+ * A yield point while applying a slot: before a command, after processing keys (given as a byte
+ * count, as in kv/pausable.ts), or to wait for a range or values to be read.
  */
 type Pause = 'command' | number | Reading | ValueRead;
 
 /** Decoding or authorizing a transaction or role above this size may take a whole loop turn. */
 const LONG_BYTES = 64 * 1024;
-/** An access change visits all tokens, users and roles. Above this many, it ends the turn. */
+/** With more tokens, users and roles than this, yield at each access change, which visits all. */
 const MANY_TOKENS = 256;
 /** A command that is applied in steps costs as much as several keys, even if it changes one. */
 const COMMAND_BYTES = 4 * KEY_BYTES;
@@ -159,7 +159,7 @@ export class Applier {
     this.#run(0);
   }
 
-  /** `commands`: how many commands were started in this turn already. */
+  /** Applies slots until it must yield. `commands` counts those already started in this turn. */
   #run(commands: number): void {
     const { applyCommands } = this.#options.limits;
     let begun = commands;
@@ -336,8 +336,8 @@ function* changeAccess(work: SlotWork, writes: readonly Write[]): Pausable<void>
 }
 
 /**
- * Applies a command at once and returns the size of the value that it read. `undefined` if the
- * command must be applied in steps; nothing is done then.
+ * Fast path that applies a simple command without yielding, and returns the size of the value it
+ * read. Returns `undefined`, and changes nothing, if the command must be applied incrementally.
  */
 function applyPlain(work: SlotWork, command: ClientCommand): number | undefined {
   const operation = plainOperation(command);
@@ -350,7 +350,7 @@ function applyPlain(work: SlotWork, command: ClientCommand): number | undefined 
   return valueLength(before);
 }
 
-/** Runs the steps on the slot's view of the store, and reads what they ask for. */
+/** Runs a command's steps on the slot's view of the store, performing the reads they request. */
 function* withScans<Result>(
   work: SlotWork,
   goesOn: (bytes: number) => boolean,
@@ -401,8 +401,9 @@ function keysOf(
 }
 
 /**
- * The commands of a slot. A batch from before the latest leader's ballot is void and has none: they
- * may have been resubmitted (writes/stamp.ts). A batch is only chosen in the epoch of its ballot.
+ * The commands to apply for a slot. A batch from a ballot below the latest leader's is skipped, as
+ * its commands may have been resubmitted (writes/stamp.ts). The ballots are comparable because a
+ * batch is only chosen in the epoch of its ballot.
  */
 export function commandsToApply(command: Command, mark: Ballot): readonly Uint8Array[] {
   if (command.type !== 'batch') return [];

@@ -1,5 +1,5 @@
 /**
- * Decides when the queued commands go into a slot, and when the queued reads get their round.
+ * Decides when to batch the queued commands into a slot, and the queued reads into a read round.
  *
  * A slot or a round costs several wake-ups on several replicas, whatever it carries. Most clients
  * send their next request as soon as they have a response. If a batch were always cut as soon as
@@ -36,7 +36,7 @@ export class BatchTiming {
   #waitsSinceMs: number | undefined;
   #stopTimer: (() => void) | undefined;
 
-  /** `wake` is called when a wait is over. */
+  /** `wake` is called when the wait for more requests to batch is over. */
   constructor(gathering: Gathering, scheduler: Pick<Scheduler, 'every'>, wake: () => void) {
     this.#gathering = gathering;
     this.#scheduler = scheduler;
@@ -55,8 +55,8 @@ export class BatchTiming {
   }
 
   /**
-   * How long to wait for more requests, in whole ms. A timer may fire slightly early. Waiting again
-   * for the tiny rest could continue forever if the clock does not advance by it.
+   * How long to wait for more requests, rounded to whole ms. Without rounding, a timer that fires
+   * slightly early could be rescheduled forever for a remainder too small to advance the clock.
    */
   waitMs(queued: number, nowMs: number): number {
     const { enough, gatherMs } = this.#gathering;

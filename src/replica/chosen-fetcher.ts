@@ -1,7 +1,7 @@
 /**
- * Executes the core's fetches of chosen slots. When a peer stays silent, the core asks another one,
- * so several requests may be open. The first response that begins to arrive gets the link to itself:
- * the others are aborted at their first bytes, and the core waits for as long as that one moves.
+ * Fetches chosen slots for the core. When a peer stays silent, the core asks another, so several
+ * requests may be open. The first response to start arriving wins, and the others are aborted at
+ * their first bytes. The core keeps waiting as long as the winning response makes progress.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { commandBytes } from '../paxos/command.ts';
@@ -18,7 +18,7 @@ export interface ChosenFetcherOptions {
   readonly post: (input: Input) => void;
 }
 
-/** A response is never limited to less than `catchUpBytes` divided by this. */
+/** Maximum factor by which the response size (`catchUpBytes`) shrinks after truncated fetches. */
 const MAX_DIVISOR = 64;
 /** Backpressure: one batch of this size may be fetched while the previous one is being written. */
 const BATCH_BYTES = 2 * 1024 * 1024;
@@ -28,18 +28,21 @@ export class ChosenFetcher {
   /** Open fetches that are still wanted. The first to receive bytes cancels the others. */
   #wanted: readonly ChosenRequest[] = [];
   /**
-   * Shortens the responses after one was cut off, until the replica has caught up. Versions up to
-   * 0.4.0 end a response after 10 s, and some links do not keep a connection for long.
+   * Divides the requested response size after a truncated response, until the replica catches up.
+   * Versions up to 0.4.0 abort a response after 10 s, and some links drop long-lived connections.
    */
   #divisor = 1;
-  /** The current batch follows write number `after`, and waits for the earlier write `needs`. */
+  /**
+   * The batch being fetched. It began after log write `after`, and its fetches wait until the
+   * earlier log write `needs` is durable.
+   */
   #batch = { bytes: 0, after: 0, needs: 0 };
 
   constructor(options: ChosenFetcherOptions) {
     this.#options = options;
   }
 
-  /** `writes`: the number of the core's latest write. */
+  /** Fetches slots once backpressure allows. `writes` is the number of the core's latest write. */
   request(to: ReplicaId, wanted: Omit<ChosenRequest, 'maxBytes'>, writes: number): void {
     const { after, bytes } = this.#batch;
     if (bytes >= BATCH_BYTES) this.#batch = { bytes: 0, after: writes, needs: after };

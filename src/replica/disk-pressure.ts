@@ -1,9 +1,9 @@
 /**
- * What happens when disks are nearly full. Each replica tells the others how much room it has.
+ * Handles nearly full disks. Each replica reports its capacity level to the others.
  *
  * - While the voters with enough room are a quorum by themselves, writes continue.
  * - A leader with a full disk hands leadership to a replica with room. It proposes nothing during
- *   an attempt, so it tries each candidate once and then leads on for a while.
+ *   an attempt, so it tries each candidate once and then stays leader for a while.
  * - When a quorum needs a replica with a full disk, writes that add data are refused. Deletes are
  *   still accepted, since they make room. Writes are accepted again as soon as there is room.
  *

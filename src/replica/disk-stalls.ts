@@ -11,7 +11,9 @@ import { isPhase2Quorum, isVoter } from '../paxos/membership.ts';
 
 /** A disk is faster than another if it takes less than this share of the other's time. */
 const FASTER = 0.5;
-/** When a slow disk operation is reported to peers, and for how long, in disk timeouts. */
+/**
+ * The threshold for reporting a slow disk to peers, and the report's lifetime, in disk timeouts.
+ */
 const REPORTED_FROM = 0.25;
 const REPORTED_FOR = 2;
 /** A stall of this many disk timeouts makes the replica unready, even if all disks are slow. */
@@ -27,7 +29,7 @@ export class DiskSpeed {
     this.#timeoutMs = diskTimeoutMs;
   }
 
-  /** `busyMs`: how long the oldest operation in progress has taken. */
+  /** Updates the peak disk latency. `busyMs` is the age of the oldest pending disk operation. */
   tick(nowMs: number, busyMs: number): void {
     this.#busyMs = busyMs;
     const isOld = nowMs - this.#slowest.atMs > REPORTED_FOR * this.#timeoutMs;

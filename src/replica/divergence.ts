@@ -3,7 +3,7 @@
  * same slots must hold the same state. So each one sends the hash of its state at a slot in its
  * `status` messages, and compares the hashes that it receives with its own for the same slot.
  *
- * If a majority of the voters reports one and the same other hash for a slot, this replica is wrong
+ * If a majority of the voters reports the same differing hash for a slot, this replica is wrong
  * and must stop serving its state. If two replicas differ and no majority shows which one is wrong,
  * both warn the operator. Several replicas that differ from this one prove nothing by themselves,
  * because each of them may be wrong in its own way.
@@ -43,7 +43,7 @@ export class Divergence {
   readonly #kept: HashedSlot[] = [];
   /** What peers reported about slots that are not applied here yet. */
   readonly #ahead = new Map<ReplicaId, HashedSlot>();
-  /** For each peer that differed at the last comparison: its differing hashes, the latest last. */
+  /** The mismatching state hashes of each peer that failed the last comparison, oldest first. */
   readonly #differing = new Map<ReplicaId, Map<Slot, string>>();
   /** The peers that agreed at the last comparison. */
   readonly #agreeing = new Set<ReplicaId>();
@@ -82,7 +82,10 @@ export class Divergence {
     return report;
   }
 
-  /** Whether a majority differs from this state, or the leader does and no majority shares it. */
+  /**
+   * Whether this replica's state is in doubt: it differs from a majority of the voters, or it
+   * differs from the leader and no majority agrees with it.
+   */
   isInDoubt(leader: ReplicaId | undefined): boolean {
     if (this.#differing.size === 0) return false;
     if (this.#isMajority((id) => this.#differing.has(id))) return true;

@@ -28,9 +28,9 @@ export class GroupCommit {
   readonly #meter: Meter | undefined;
   #records: LogRecord[] = [];
   #held: Held[] = [];
-  /** The latest held action of each topic. */
+  /** For each topic, the latest action that was queued to wait for a log write. */
   readonly #latest = new Map<string, Held>();
-  /** Records are numbered in the same way as in the core. */
+  /** The number of the latest log record. It matches the core's numbering of writes. */
   #emitted = 0;
   #durable = 0;
   #startedAtMs: number | undefined;

@@ -92,9 +92,8 @@ export class Housekeeping {
   }
 
   /**
-   * Call it before each message is handled. An idle follower ticks when its leader's heartbeats
-   * arrive, so it rarely needs its timer. The core gets the ticks first, because they belong to the
-   * time before the message.
+   * Delivers elapsed ticks to the core before a message is handled. An idle follower thus ticks
+   * when its leader's heartbeats arrive, and rarely needs its timer.
    */
   beforeMessage(): void {
     if (this.#pace === BUSY || this.#options.loop.core.role.name !== 'follower') return;
@@ -210,10 +209,10 @@ export class Housekeeping {
   }
 
   /**
-   * Ticks the core. Ticks missed while the process was stalled are not replayed, since no peer was
-   * at fault. But if every tick is late, a timeout already raised to n times the minimum would be
-   * stretched twice. So a late tick counts up to n times: timing out takes at least as many chances
-   * to hear peers as the minimum timeout has ticks, and at least the current timeout.
+   * Ticks the core. Ticks missed during a process stall are not replayed, since no peer was at
+   * fault. But if every tick is late, that would stretch an adaptive timeout that is already n
+   * times the minimum. So a late tick counts as up to n ticks. A timeout then still takes at least
+   * its full duration, and at least as many real ticks as the minimum timeout has.
    */
   #tickCore(ticks: number, nowMs: number): void {
     const { diskSpeed, diskWaits, limits, loop, adaptiveTimeout, peers } = this.#options;

@@ -1,9 +1,9 @@
 /**
- * Keeps the log for peers that fetch the state. Under a load of writes, the log would otherwise be
- * trimmed above the fetched state before the peer has received it, and the peer would never catch
- * up. So the log is not cut above the slot of that state while the peer fetches it and then catches
- * up from there. The log may grow to `logMargins.heldBytes` for this, and only while the disk has
- * room.
+ * Retains the log for peers that are fetching a snapshot. Under write load, the log would otherwise
+ * be trimmed above the fetched state before the peer has received it, and the peer would never
+ * catch up. So the log is not cut above the slot of that state while the peer fetches it and then
+ * catches up from there. The log may grow to `logMargins.heldBytes` for this, and only while the
+ * disk has room.
  *
  * A hold ends when the peer has caught up, or when it has shown no progress for `idleMs`. A peer
  * that has not started on the fetched state yet gets at least as long as the transfer took, since
@@ -24,8 +24,8 @@ interface Hold {
   /** When the peer last showed progress. */
   usedAtMs: number;
   /**
-   * The peer has caught up once it has this slot: our applied slot at the last check, if the peer
-   * had started by then. Under load, the peer never has all of the later slots.
+   * The slot at which the peer counts as caught up: our applied slot at the last check, if the peer
+   * had installed the snapshot by then. Under load, the peer never reaches our very latest slot.
    */
   goal: Slot | undefined;
 }
@@ -81,7 +81,7 @@ export class LogHolds {
   }
 }
 
-/** Whether the peer has started on the fetched state, or on a later one. */
+/** Whether the peer is running on the fetched snapshot, or on a later state. */
 function hasStarted({ slot, stateSlot }: Hold): boolean {
   return slot > stateSlot;
 }

@@ -1,10 +1,9 @@
 /**
- * Trims the log. From time to time it asks the log where it may be cut. The state must be durable
- * beyond that place (I18), and no record up to it may still be on its way to the disk (I19).
+ * Periodically trims the log. The state must be durable beyond the trim point (I18), and no write
+ * of a record up to that point may still be pending (I19).
  *
- * This also repairs damaged records: once the slot of a damaged record is durably in the state, the
- * log is cut above it, even if that removes more of the log than usual. Peers that are behind then
- * get the state instead.
+ * Trimming also removes damaged records. Once a damaged record's slot is durable in the state, the
+ * log is trimmed past it, even if that removes more than usual. Lagging peers then get a snapshot.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -53,14 +52,14 @@ export class LogTrimmer {
     this.cutDamaged(options.recovered.damagedUpTo);
   }
 
-  /** The record of this applied slot is damaged: the log will be cut above it. */
+  /** Schedules trimming the log past an applied slot whose record is damaged. */
   cutDamaged(slot: Slot): void {
     if (slot <= this.#damagedUpTo) return;
     this.#damagedUpTo = slot;
     this.#options.observe({ type: 'cutDamaged', slot });
   }
 
-  /** The peer is fetching the state at this slot, and will need the log above it. */
+  /** Retains the log above `slot` for a peer that is fetching a snapshot at that slot. */
   hold(to: ReplicaId, slot: Slot, nowMs: number): void {
     this.#holds.sent(this.#options.loop.core, to, slot, nowMs);
   }
@@ -103,7 +102,8 @@ export class LogTrimmer {
    */
   #trim(floor: TrimFloor): void {
     const { log, loop } = this.#options;
-    // Reset only now: an earlier search would begin below this floor and find nothing.
+    // Allow the next trim point search only now. Any sooner, it would start below this floor and
+    // find nothing.
     this.#isLooking = false;
     if (loop.commit.settledUpTo(floor.slot) < floor.slot) return;
     log.trim(floor);

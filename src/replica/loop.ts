@@ -35,7 +35,7 @@ export interface LoopHandlers {
   readonly onRole: (change: RoleChange) => void;
   readonly onReadIndexed: (nonce: number, readIndex: Slot) => void;
   readonly onReadRefused: (nonce: number) => void;
-  /** The core already belongs to the next epoch, but its first effects are not executed yet. */
+  /** Called after the next epoch's core is created, before its first effects are executed. */
   readonly onEpochEnded: (slot: Slot, membership: Membership) => void;
   /** Called before a stop command that leads to this membership is written to the log. */
   readonly onStop: (membership: Membership) => void;
@@ -46,7 +46,7 @@ export interface LoopHandlers {
   readonly onTurnEnd: () => void;
   /** A write of the log failed. `onFatal` follows. */
   readonly onWriteFailed: (error: Error) => void;
-  /** A bug or a disk failure: the process must end. */
+  /** A bug or a disk failure: the process must exit. */
   readonly onFatal: (error: Error) => void;
 }
 
@@ -134,7 +134,7 @@ export class Loop {
     if (!this.#isScheduled) this.post(() => undefined);
   }
 
-  /** A command of this size was encoded, decoded or applied. If it is long, the next stage waits. */
+  /** Records the size of a command just processed. After a large one, the loop yields. */
   noteCommand(bytes: number): void {
     if (bytes >= LONG_BYTES) this.#hasHandledLong = true;
   }
@@ -169,7 +169,7 @@ export class Loop {
         if (this.isStopped || (stage > first && this.#pausesBefore(stage))) return;
         this.#runStage(STAGES[stage]);
       }
-      // The write was the last stage, so the next turn need not pause for it.
+      // The turn is over, so the next one need not yield for a large command handled in this one.
       this.#hasHandledLong = false;
       // Events may have arrived during the pause.
       if (first > 0) this.wake();
@@ -205,7 +205,9 @@ export class Loop {
     return true;
   }
 
-  /** Calls `run` when no write is in progress, perhaps at once, with the error of that write. */
+  /**
+   * Calls `run` once no log write is in progress, passing the error if the awaited write failed.
+   */
   whenIdle(run: (error: Error | undefined) => void): void {
     if (this.commit.isBusy) this.#onIdle.push(run);
     else run(undefined);

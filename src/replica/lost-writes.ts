@@ -1,7 +1,7 @@
 /**
  * Detects that this replica's log has lost writes that were durable. The replica and its peers
- * remember how long each other's logs were. If the own log turns out to be shorter than it once
- * was, the replica may have forgotten votes, and becomes a suspect (paxos/suspect.ts). The
+ * remember how long each other's logs were. If this replica's log turns out to be shorter than it
+ * once was, the replica may have forgotten votes, and becomes a suspect (paxos/suspect.ts). The
  * directory records that durably before anything else happens, and never forgets it.
  *
  * Replicas only ever report durable writes. So while a disk works correctly, its log is never
@@ -60,7 +60,7 @@ export class LostWriteDetector {
     this.#report();
   }
 
-  /** What goes with every message to this peer: the length of both logs, as known here. */
+  /** The known lengths of our log and the peer's, sent with every message to detect lost writes. */
   knownWritesFor(peer: ReplicaId): KnownWrites {
     const { log } = this.#options;
     const incarnation = this.#incarnationOf(peer);
@@ -95,8 +95,8 @@ export class LostWriteDetector {
   }
 
   /**
-   * After a failed write, nobody can tell whether the data is on the disk (ATC'20). A write that
-   * failed because the disk was full is certainly not.
+   * Marks the replica as suspect after a failed log write, which may or may not have reached the
+   * disk (ATC'20). A disk-full error is exempt, because that write certainly did not.
    */
   writeFailed(error: Error): void {
     if (error instanceof DiskFullError) return;

@@ -1,16 +1,17 @@
 /**
- * What happens when the index fills the memory (memory-shares.ts). As with disks (disk-pressure.ts),
+ * Handles the index running out of memory (memory-shares.ts). As with disks (disk-pressure.ts),
  * each replica tells the others how much room it has, and the leader refuses writes before they
  * enter the log.
  *
- * - The history gives way first, which frees the tombstones.
- * - One full voter is enough, and a full leader does not hand over. Every replica holds every key, so
- *   a full one that went on applying new keys would be killed, and could not start again.
+ * - History is dropped first, which frees the tombstones.
+ * - One full voter is enough to refuse writes, and a full leader does not hand over. Every replica
+ *   holds every key, so a full one that went on applying new keys would be killed, and could not
+ *   start again.
  * - Only writes that could create a key are refused. One that passes names only keys that exist, so
  *   it can at worst bring back a key that was deleted while it was on its way.
  * - When stored responses fill their share, new idempotency keys are refused, those of deletes last.
  *   No response is dropped early, and retries still get theirs.
- * - A voter that does not answer stops nothing, because nobody would hear that it has room again.
+ * - An unreachable voter blocks no writes, because it could not report having free memory again.
  */
 import type { IdempotencyLimits } from '../kv/idempotency.ts';
 import { type ClientCommand, grows, type Operation, writesKey } from '../kv/operation.ts';
@@ -31,13 +32,16 @@ import type { ReplicaEvent } from './ports.ts';
 
 /** While memory is low, the state's clock lags cluster time by at most this much. */
 const AGING_MS = 2_000;
-/** How much history stays once keys and tombstones exceed each share of the limit. */
+/** History retention by memory use: keys and tombstones, as a fraction of the memory limit. */
 const HISTORY_LIMITS = [
   { share: 1.25, historyMs: 0 },
   { share: 1, historyMs: 1_000 },
   { share: 1 - SOFT_SHARE, historyMs: COMPACTED_MS },
 ] as const;
-/** History is not cut for tombstones below this share of the limit, unless keys are refused. */
+/**
+ * History is dropped early only if tombstones use more than this fraction of the memory limit, or
+ * if new keys are being refused.
+ */
 const MIN_TOMBSTONE_SHARE = 1 / 64;
 
 export interface MemoryPressureOptions {
@@ -125,8 +129,8 @@ export class MemoryPressure {
   }
 
   /**
-   * A replica of version 0.4.0 ages its history only when slots are applied. There may be none while
-   * writes are refused, so the leader orders a command that does nothing.
+   * Proposes a no-op command so that old history expires. Version 0.4.0 expires history only when
+   * it applies a slot, and there may be no slots while writes are refused.
    */
   #ageHistory(nowMs: number): void {
     const { loop, store, write } = this.#options;

@@ -1,10 +1,8 @@
 /**
- * Divides the memory of the index among keys, tombstones and stored responses, so that only keys
- * make the cluster refuse keys.
- *
- * A replica sets aside twice the keys' limit, for the time in which it fetches a snapshot
- * (config/memory-limit.ts). Tombstones and responses go away by themselves, so they may borrow from
- * the second half.
+ * Divides the index memory among keys, tombstones and stored responses, so that new keys are
+ * refused only when keys themselves fill it. A replica reserves twice the key limit, to have space
+ * while it fetches a snapshot (config/memory-limit.ts). Tombstones and responses expire, so they
+ * may borrow from the second half.
  */
 import { RESPONSE_RECORDS } from '../kv/idempotency.ts';
 import { GENERATION_RECORDS } from '../kv/responses/generations.ts';
@@ -13,7 +11,10 @@ import type { State } from '../storage/state/state.ts';
 /** Watermarks of free key memory. The last tenth is for writes in flight, leases and locks. */
 export const SOFT_SHARE = 0.25;
 export const HARD_SHARE = 0.1;
-/** Tombstones beyond this share of the limit count as keys. An open backup can pin that many. */
+/**
+ * Tombstones beyond this fraction of the memory limit are charged as keys. That can happen while an
+ * open backup pins them.
+ */
 const TOMBSTONE_SHARE = 2 / 3;
 /** Memory reserved for stored responses, on top of the key limit: enough for 1,000 writes/s. */
 const RESPONSE_RESERVE_BYTES = 32 * 1024 * 1024;
@@ -25,7 +26,7 @@ const MAX_BORROWED_SHARE = 1 / 3;
 export interface MemoryShares {
   /** Memory used by keys and their tombstones. */
   readonly keyBytes: number;
-  /** Memory of tombstones. Measuring visits leaves, so it is 0 until keys use half of the limit. */
+  /** Memory used by tombstones. Costly to measure, so 0 until keys use half of the limit. */
   readonly tombstoneBytes: number;
   /** Bytes that count toward the memory limit for keys. */
   readonly chargedBytes: number;
@@ -57,7 +58,7 @@ export function memorySharesOf(
       : index.bytesIn(start, GENERATION_RECORDS.start) + index.bytesIn(GENERATION_RECORDS.end, end);
   const reserveBytes = Math.min(limitBytes / 2, RESPONSE_RESERVE_BYTES);
   const maxResponseBytes = reserveBytes + MAX_BORROWED_SHARE * limitBytes;
-  // Below level 5 no leader refuses responses, so their excess has to count as keys.
+  // Below cluster level 5, stored responses have no memory limit, so charge their excess as keys.
   const keyBytes = Math.ceil(
     memoryBytes - generationBytes - Math.min(queueBytes, maxResponseBytes),
   );

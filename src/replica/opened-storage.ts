@@ -23,8 +23,8 @@ export function findEpoch(
 }
 
 /**
- * The lowest slot that the log says is chosen, but whose command is neither in the log nor in the
- * state. A part of the log that recovery did not check is missing then. `undefined`: no such slot.
+ * The lowest chosen slot whose command is in neither the log nor the state; `undefined` if there is
+ * none. Such a gap means that data is missing from a part of the log that recovery did not check.
  */
 export function firstGap(
   { proposals }: EpochHistory,

@@ -33,7 +33,7 @@ export type WriteOutcome =
   | { readonly type: 'notApplied'; readonly reason: NotDoneReason }
   | { readonly type: 'unknown'; readonly reason: UnknownReason };
 
-/** Why nobody can say whether a write was applied, or still will be. */
+/** Why the outcome of a write is unknown: it may have been applied, or may still be. */
 export type UnknownReason =
   | 'deadline'
   /** This replica stopped, or replaced its state, before it had applied the write. */
@@ -66,8 +66,8 @@ export interface WriteOptions {
   /** Whether the client wants a trace of this write. */
   readonly trace?: boolean | undefined;
   /**
-   * The client would rather try another replica than wait for its deadline at one that has had no
-   * leader for `noLeaderMs`.
+   * Fail the write early once this replica has had no leader for `noLeaderMs`, so that the client
+   * can try another replica.
    */
   readonly requiresLeader?: boolean | undefined;
 }

@@ -55,7 +55,7 @@ export class Peers {
   #leaderSeenAtMs: number;
   /** The status that was last sent, as JSON; empty if the last interval was skipped. */
   #sentStatus = '';
-  /** What a leader has announced as chosen, until it is applied here. */
+  /** A leader's announcement of chosen slots that this replica has not finished applying. */
   #announced: Known | undefined;
   /**
    * The store includes every write that was acknowledged before this time. Not known until the
@@ -79,7 +79,10 @@ export class Peers {
     }
   }
 
-  /** Updates the staleness bound. Tracks one announcement at a time, as new ones keep coming. */
+  /**
+   * Updates the staleness bound of local reads. Tracks one of the leader's announcements until it
+   * is applied, because under load there is always a newer one.
+   */
   #refresh({ learner }: CoreState, known: Known | undefined): void {
     const { appliedUpTo } = learner;
     if (this.#announced !== undefined && appliedUpTo >= this.#announced.upTo) {
@@ -124,7 +127,7 @@ export class Peers {
     return Math.ceil(nowMs - this.#freshAtMs);
   }
 
-  /** Adds the staleness to a local read, as it is when the read is granted. */
+  /** Wraps a local read's callback to add the state's staleness at the time of the grant. */
   withStaleness(
     loop: { readonly core: CoreState },
     done: (grant: ReadGrant) => void,

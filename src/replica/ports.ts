@@ -1,7 +1,7 @@
 /**
- * What the loop gets from outside, so that a server and a simulation can run the same code: time, a
- * scheduler, disk space, and observers. The network and the database are ports of their own
- * folders.
+ * The replica loop's injected dependencies, which let the server and the simulator run the same
+ * code: clock, scheduler, disk space and observers. The network and database interfaces are defined
+ * in their own folders.
  */
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
@@ -73,7 +73,7 @@ export type ReplicaEvent =
       readonly leader: ReplicaId | undefined;
       readonly why: string;
     }
-  /** A new membership decides from slot `from` on. */
+  /** A new membership takes effect at slot `from`. */
   | {
       readonly type: 'epoch';
       readonly epoch: number;
@@ -115,7 +115,7 @@ export type ReplicaEvent =
 /** The part of the data directory that remembers memberships. */
 export interface MembershipStore {
   readonly incarnation: Incarnation;
-  /** The latest membership that was noted, else the genesis. Used only to know whom to ask. */
+  /** The latest recorded membership, or else the genesis. Used only to find peers to contact. */
   readonly latest: Membership | undefined;
   /** Records the latest known membership. Throws if the disk fails. */
   noteMembership(membership: Membership): void;

@@ -1,4 +1,4 @@
-/** What a running replica consists of, and what it gets from outside. */
+/** The components and injected dependencies of a running replica. */
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { Key } from '../kv/key.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
@@ -50,16 +50,16 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;
   readonly stepWatchers: StepWatchers;
-  /** The state has changed. `system`: the system keys that were written. */
+  /** Called after the state changes, with the system keys that were written. */
   readonly onApplied: (system: readonly Key[]) => void;
-  /** A bug or a disk failure: the process must end with a non-zero status. */
+  /** A bug or a disk failure: the process must exit with a non-zero status. */
   readonly onFatal: (error: Error) => void;
   readonly fetchSnapshot: FetchSnapshot;
-  /** The state differs from that of a majority, and must not be served any more. Called once. */
+  /** Called once if the state differs from the majority's. It must no longer be served. */
   readonly onWrongState: (reason: string, slot: Slot) => void;
 }
 
-/** The Paxos core that continues from what the replica has found on its disk. */
+/** Creates the Paxos core from the log and state recovered from disk. */
 export function startCoreFromStorage(options: ReplicaOptions): {
   core: CoreState;
   effects: Effect[];

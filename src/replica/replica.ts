@@ -247,7 +247,7 @@ export class Replica {
     try {
       this.#grantRead(options, done);
     } catch (error) {
-      // Local and lease reads can be granted at once, where the loop does not see their errors.
+      // Local and lease reads can run outside the loop, so pass their damage errors to it.
       if (!(error instanceof DamagedStateError)) throw error;
       this.#loop.fail(error);
     }
@@ -358,8 +358,8 @@ export class Replica {
   }
 
   /**
-   * All members know the cluster's level. A replica that was removed before it was raised may still
-   * run version 0.1.0, and ask what it has missed.
+   * The highest cluster level that a peer can be sent. All members support the current level, but a
+   * replica removed before the upgrade may still run version 0.1.0 and ask for missed slots.
    */
   #levelKnownBy(peer: ReplicaId): Level {
     const isMember = memberOf(this.core.membership, peer) !== undefined;
@@ -416,7 +416,7 @@ export class Replica {
     this.#isClosing = true;
   }
 
-  /** Stops for good. Requests that are still waiting end as `unknown` or `notApplied`. */
+  /** Stops permanently. Requests that are still waiting end as `unknown` or `notApplied`. */
   close(why: NotDoneReason = 'closing'): void {
     this.#isClosing = true;
     this.#stopTicks();

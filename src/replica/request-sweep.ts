@@ -20,7 +20,7 @@ export function waitsForLeader({ membership }: CoreState, { requiresLeader }: Re
   return requiresLeader !== true && levelOf(membership) >= WRITE_RESUBMISSION;
 }
 
-/** `leaderlessMs`: how long this replica has known no leader. */
+/** Fails overdue requests. `leaderlessMs` is how long this replica has been without a leader. */
 export function sweepRequests(
   { limits, reads, writes }: Swept,
   core: CoreState,

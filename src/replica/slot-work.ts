@@ -1,4 +1,4 @@
-/** What the commands of one slot have changed so far. The store has none of it yet. */
+/** Buffers the changes made by one slot's commands before they are applied to the store. */
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import type { Write, Writes } from '../kv/apply-context.ts';
@@ -65,7 +65,7 @@ export class SlotWork {
     return (this.#store.index?.count(start, end) ?? 0) - this.changes.size;
   }
 
-  /** Makes a revision, unless nothing is written. */
+  /** Creates a new revision from these writes, unless there are none. */
   add(own: readonly Write[]): void {
     for (const write of this.#begin(own)) this.#change(write);
   }
@@ -82,7 +82,7 @@ export class SlotWork {
     }
   }
 
-  /** Hides the ranges of bulk deletes, also what earlier commands of the slot wrote into them. */
+  /** Hides the keys in bulk-deleted ranges, including keys written earlier in the same slot. */
   *#hideRanges(writes: readonly Write[]): Pausable<void> {
     const added = new RangeTombstones();
     for (const { bulk } of writes) {
@@ -98,7 +98,7 @@ export class SlotWork {
     }
   }
 
-  /** Returns all writes of the new revision. They include those that were waiting. */
+  /** Starts a new revision and returns all of its writes, including the deferred ones. */
   #begin(own: readonly Write[], hasBulk = false): readonly Write[] {
     if (own.length === 0) return own;
     const writes = withDeferred(own, this.waiting);

@@ -1,6 +1,6 @@
 /**
- * Makes the state and the log give back disk space before writes must be refused
- * (disk-pressure.ts), and tells the operator when that costs history.
+ * Reclaims disk space from the state and the log before writes have to be refused
+ * (disk-pressure.ts), and reports to the operator when history is dropped to do so.
  */
 import type { DiskShortage, HistoryCutCause } from '../storage/state/space-reclaimer.ts';
 import { COMPACTED_MS } from '../storage/state/state-options.ts';
@@ -8,11 +8,11 @@ import type { State } from '../storage/state/state.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
 
 /**
- * A shortage lasts this much longer than its cause. Otherwise cleaning would stop right above the
- * watermark, with most of what an operator has deleted still on the disk.
+ * How long reclaiming continues after free disk space has recovered. Otherwise it would stop just
+ * above the watermark, with most of the deleted data still on disk.
  */
 const HYSTERESIS_MS = 60_000;
-/** The history that is kept when less than half of the headroom is left. */
+/** History retention when free disk space is below half of the required headroom. */
 const MIN_HISTORY_MS = 1_000;
 const REPORT_INTERVAL_MS = 60_000;
 
@@ -42,7 +42,7 @@ export class SpaceRecovery {
   tick(nowMs: number): void {
     const { diskSpace, observe, store } = this.#options;
     this.#shortage = this.#measure(nowMs);
-    // A migration may have ended since the last tick.
+    // Register the disk again, since a migration to the engine may have just finished.
     store.reclaimer?.watchDisk(diskSpace);
     const cut = store.reclaimer?.tick(nowMs, this.#shortage);
     if (cut === undefined) return;

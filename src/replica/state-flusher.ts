@@ -31,8 +31,9 @@ export interface StateFlusherOptions {
 }
 
 /**
- * With this share of `flushBytes` pending, `flushFactor` also stretches the flush interval, but
- * only while writes keep coming, because a joining replica may be waiting for the flush.
+ * The store counts as busy while writes keep arriving and this fraction of `flushBytes` is pending.
+ * Only then is the flush interval multiplied by `flushFactor`, because a joining replica may be
+ * waiting for the flush.
  */
 const BUSY_SHARE = 1 / 8;
 

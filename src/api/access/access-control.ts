@@ -63,7 +63,10 @@ export class AccessControl {
     return this.#known.isOn;
   }
 
-  /** Whether tokens are loaded. Until then none may be called invalid, or its client gives up. */
+  /**
+   * Whether the tokens are loaded. Until they are, no token may be reported as invalid, because its
+   * client would stop retrying.
+   */
   get knowsTokens(): boolean {
     return this.#known.knowsTokens;
   }
@@ -97,8 +100,8 @@ export class AccessControl {
   }
 
   /**
-   * Why a browser may not use this replica under these `hosts`, or `undefined`. A web page cannot know
-   * a token, so whoever has one may use any name.
+   * Why a browser request to these host names is refused; `undefined` if it is allowed. A request
+   * with a valid token may use any host name, because a malicious page cannot know a token.
    */
   refusalOfHosts(hosts: readonly string[], socket: object, secret?: string): string | undefined {
     const refusal = this.#names.refusalOf(hosts, socket);
@@ -115,7 +118,7 @@ export class AccessControl {
     return this.#rates.borrow(this.currentOf(token) ?? token);
   }
 
-  /** The token as it is now; `undefined` if it has been revoked. */
+  /** The current version of a token; `undefined` if it has been revoked. */
   currentOf(token: KnownToken): KnownToken | undefined {
     if (token === this.#admin) return token;
     const now = this.#named(token.name);

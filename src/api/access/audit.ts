@@ -19,17 +19,17 @@ export interface AuditEntry {
   /** The id of the operation, as in `/openapi.json`, such as `putKey`; `null` for no known path. */
   readonly operation: string | null;
   /**
-   * The keys, prefixes (`user/*`), ranges (`a..c`), locks, leases, members or tokens that it was
-   * about. For a compaction it is the revision.
+   * The request's targets: keys, prefixes (`user/*`), ranges (`a..c`), locks, leases, members or
+   * tokens. For a compaction, the target is the revision.
    */
   readonly on: readonly string[];
   readonly outcome: 'done' | 'refused' | 'unknown';
   readonly status: number;
-  /** For a change of the store: its revision afterwards. */
+  /** The store's revision after the request, if the request changed the store. */
   readonly revision?: number;
-  /** The response was the stored one of an earlier attempt, which made the change. */
+  /** Set if the request was a retry that got the stored response of an earlier attempt. */
   readonly replayed?: true;
-  /** How many refusals of the same token before this one have no line, because there were too many. */
+  /** How many earlier refusals of the same token the audit's rate limit has suppressed. */
   readonly omitted?: number;
 }
 
@@ -61,7 +61,7 @@ export interface AuditOptions {
   readonly logger?: AuditLog;
 }
 
-/** The refusals of one token, or of those without one, in the current second. */
+/** Refused requests in the current second, for one token or for all anonymous callers. */
 interface Refusals {
   count: number;
   /** The latest refusal that exceeded the audit's rate limit. */
@@ -80,7 +80,8 @@ export class Audit {
 
   constructor({ audit, logger }: AuditOptions) {
     this.isConfigured = audit !== undefined;
-    // Audit at any log level. Assigned, as pino ignores a `level` option equal to the parent's.
+    // Audit entries are logged at any log level. Set the level by assignment, because pino ignores
+    // a `level` option that equals the parent's.
     const own = logger?.child?.({});
     if (own !== undefined) own.level = 'info';
     const log = own ?? logger;
@@ -101,7 +102,7 @@ export class Audit {
     else refusals.last = entry;
   }
 
-  /** Ends the current second of refusals. Call it when the ports have closed. */
+  /** Flushes the pending entries for rate-limited refusals. Call it after the ports close. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

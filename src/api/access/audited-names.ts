@@ -6,7 +6,7 @@ import type { Operation } from '../../kv/operation.ts';
 import type { Action } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
-/** A transaction can change thousands of keys, but a line of a log should stay readable. */
+/** Maximum length of the names in one audit entry. A transaction can change thousands of keys. */
 const MAX_CHARS = 32_768;
 const NOT_ASCII = /[\x80-\uffff]/;
 
@@ -50,7 +50,7 @@ export function namesIn(operation: Operation): readonly string[] {
   }
 }
 
-/** A transaction may have been refused for a key that it only reads, so those are named too. */
+/** The names to audit for a refused operation, including keys that a transaction only reads. */
 export function namesInRefused(operation: Operation): readonly string[] {
   if (operation.type !== 'transaction') return namesIn(operation);
   return shortened([...new Set([...changedBy(operation), ...readBy(operation)])]);

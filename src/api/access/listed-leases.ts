@@ -1,4 +1,7 @@
-/** A user may list leases only if it may read all of their keys, as in etcd. A token has a rule for that. */
+/**
+ * Permission check for listing leases. As in etcd, a user must be allowed to read every key
+ * attached to them. Tokens have a separate access rule for listing leases.
+ */
 import { mayReadKey, type Rules } from '../../kv/access/rules.ts';
 import { heldRange, keyOfHeld } from '../../kv/leases/lease-records.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';

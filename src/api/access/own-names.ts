@@ -1,7 +1,8 @@
 /**
- * The names under which a browser may use this replica. The owner of a web page can make its name
- * point at 127.0.0.1 (DNS rebinding), and the browser then lets the page read and write here. Only
- * `Host` gives that away. Programs may send any `Host`, as they do through a proxy.
+ * The host names that browsers may use for this replica, as a defence against DNS rebinding. An
+ * attacker can point a web page's domain at 127.0.0.1, and the browser then lets that page read and
+ * write here. Only the `Host` header reveals this. Non-browser clients may send any `Host`, as they
+ * do through a proxy.
  */
 import { isIP } from 'node:net';
 import type { ReplicaApi } from '../../host/api.ts';
@@ -18,7 +19,7 @@ export class OwnNames {
     this.#names = ['localhost', '*.localhost', ...names].map(withoutDot);
   }
 
-  /** Why a request of a browser that names these hosts is refused, or `undefined`. */
+  /** Why a browser request to these host names is refused; `undefined` if it is allowed. */
   refusalOf(hosts: readonly string[], socket: object): string | undefined {
     const foreign = hosts
       .map(nameIn)
@@ -50,7 +51,7 @@ function withoutDot(name: string): string {
   return name.replace(/\.$/, '');
 }
 
-/** Whether the connection has TLS, with a certificate of this replica for the name. */
+/** Whether the connection uses TLS and this replica's certificate covers the host name. */
 function isCertified(name: string, socket: object): boolean {
   // Load `node:tls` lazily, so that not every start pays for it.
   const { TLSSocket } = process.getBuiltinModule('node:tls');

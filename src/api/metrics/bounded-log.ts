@@ -13,7 +13,7 @@ export class BoundedLog {
   /** Lines in the current period, including suppressed ones. */
   #lines = 0;
 
-  /** `subject` is a plural, such as `slow requests`. */
+  /** `subject` names what is logged, as a plural such as `slow requests`. */
   constructor(subject: string, write: WriteLine) {
     this.#subject = subject;
     this.#write = write;
@@ -29,7 +29,7 @@ export class BoundedLog {
     this.#write(fields, text);
   }
 
-  /** Ends the period, if its time is over. */
+  /** Once the rate limit's period is over, resets it and logs how many lines were suppressed. */
   tick(nowMs: number): void {
     if (nowMs < this.#endsAtMs) return;
     const leftOut = this.#lines - LINES_PER_PERIOD;

@@ -36,11 +36,11 @@ export function causeOf(holdups: Holdups, { hasPeers, isLeaderNew }: ClusterFact
   if (leaderlessMs === mostMs) return 'noLeader';
   if (busyMs >= tookMs / 2) return 'processor';
   if (clusterMs < tookMs / 2 || !hasPeers) return 'request';
-  // A silent leader counts as the leader until the timeout.
+  // If the leader has changed, the request was waiting for a failed leader to time out.
   return isLeaderNew ? 'noLeader' : 'peer';
 }
 
-/** Describes a cause for the log. `follows` is the leader, unless that is this replica. */
+/** Describes why a request was slow. `follows` is the leader's id if this replica is a follower. */
 export function causeText(cause: Cause, follows?: ReplicaId): string {
   const peer =
     follows === undefined

@@ -26,7 +26,7 @@ export class Elections {
   readonly #leaderless = new Spans();
   #last: { readonly leader: ReplicaId; readonly ballot: string } | undefined;
   #lost: { readonly atMs: number; readonly why: string } | undefined;
-  /** The ballot of a leader that is known to hand over. */
+  /** The ballot of a leader that is known to be handing over leadership. */
   #handedOver: string | undefined;
 
   constructor(startMs: number) {
@@ -48,7 +48,7 @@ export class Elections {
       if (this.#last !== undefined) this.#last = { ...this.#last, ballot: '' };
     }
     if (event.type !== 'role') return undefined;
-    // A successor still names the old leader while it campaigns.
+    // During a handover, the campaigning successor still reports the old leader as the leader.
     if (event.leader === event.ballot.leader) return this.#found(event.leader, event, nowMs);
     this.#lost ??= { atMs: nowMs, why: this.#whyLost(event) };
     return undefined;

@@ -50,7 +50,7 @@ export class MeasuredScheduler implements Scheduler {
     return () => {
       stop();
       if (!this.#timers.delete(timer)) return;
-      // The turn after a stall may stop the only timer that is overdue.
+      // Record the delay of an overdue timer on cancellation: it may be the only sign of a stall.
       const nowMs = clock.nowMs();
       if (nowMs - timer.dueAtMs >= MIN_STALL_MS) this.#fired(timer.dueAtMs, nowMs);
     };
@@ -75,7 +75,7 @@ export class MeasuredScheduler implements Scheduler {
     for (const timer of this.#timers) dueAtMs = Math.min(dueAtMs, timer.dueAtMs);
     this.#noteStall(dueAtMs, nowMs);
     this.#noteBusy(nowMs);
-    // One stall delays several timers. The later ones only report what was added to it.
+    // One stall delays several timers, so report only the delay since the last measurement.
     const delayMs = nowMs - Math.max(dueAtMs, this.#measuredAtMs);
     if (dueAtMs <= this.#measuredAtMs && delayMs < MIN_STALL_MS) return;
     this.#measuredAtMs = nowMs;

@@ -1,6 +1,6 @@
 /**
- * A histogram of times, as Prometheus reads it. Every request is counted in one. prom-client's would
- * turn its labels and its bucket into text each time, which is a few percent of the cost of a write.
+ * A Prometheus histogram of durations, updated for every request. prom-client's histogram converts
+ * its labels and bucket to strings on each update, which costs a few percent of a write.
  */
 
 export type Labels = Readonly<Record<string, string | number>>;
@@ -60,7 +60,7 @@ export class Histogram {
     this.help = help;
   }
 
-  /** A series is shown from the first call on. Labels are not escaped: never take them from a client. */
+  /** Gets or creates the series for these labels. They are not escaped: never use client input. */
   series(labels: Labels = {}): Series {
     const key = Object.values(labels).join();
     const series = this.#series.get(key) ?? new Series(labels);

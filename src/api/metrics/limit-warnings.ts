@@ -1,9 +1,9 @@
 /**
- * Tells an operator which limit turns clients away. A limit is logged at its first refusal, then once
- * a minute with a count, and stays among the warnings until it has refused nobody for a minute.
+ * Warns the operator when a load limit rejects requests. A limit is logged at its first rejection,
+ * then once a minute with a count. Its warning clears after a minute without rejections.
  *
- * These are the limits on load. A request that is too large is invalid at any load, and its response
- * says so. A full disk and a full memory have warnings of their own.
+ * Size limits are not covered: an oversized request is invalid at any load, and its response says
+ * so. Running out of disk space or memory has separate warnings.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { PERIOD_MS, type WriteLine } from './bounded-log.ts';
@@ -48,7 +48,7 @@ const ADVICE = {
 
 export type LimitName = keyof typeof ADVICE;
 export type PortName = 'client' | 'etcd' | 'peer';
-/** A limit has turned a client away. `port` is absent if the ports share the limit. */
+/** Called when a limit rejects a client. `port` is absent if both ports share the limit. */
 export type OnLimit = (limit: LimitName, port?: PortName) => void;
 
 interface Reached {

@@ -136,7 +136,7 @@ export class Metrics extends MetricSet {
   }
 }
 
-/** `read` gives `undefined` while the value is not known. */
+/** Defines a gauge. `read` returns its value, or `undefined` while the value is unknown. */
 export function gauge(help: string, read: () => number | undefined): Metric {
   return {
     type: 'gauge',
@@ -150,7 +150,7 @@ export function counter(help: string, read: () => number | undefined): Metric {
   return { ...gauge(help, read), type: 'counter' };
 }
 
-/** A metric with one label. `read` gives the values by that label. */
+/** Defines a metric with one label. `read` returns pairs of label value and metric value. */
 export function labelled(
   { label, type }: { readonly type: Metric['type']; readonly label: string },
   help: string,

@@ -1,7 +1,7 @@
 /**
- * Tells an operator why a replica is slow. It times the disk, the event loop, the peers and the
- * elections for the histograms, and remembers when each held the replica up. From that come the
- * cause in the log line of a slow request, and the warnings. It never sees a key or a value.
+ * Diagnoses why a replica is slow. It records disk, event loop, peer and election latencies in
+ * histograms, and remembers when each of them delayed the replica. Those records drive the warnings
+ * and the cause that is logged for a slow request. It never sees a key or a value.
  */
 import { isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
@@ -190,8 +190,8 @@ export class Monitor implements Meter {
   }
 
   /**
-   * Notes the sync in progress if it is long, and returns the disk's part of it. A stalled process
-   * learns late that a sync has ended, which is not the fault of the disk.
+   * Records the current fsync if it is slow, and returns the time attributable to the disk. Event
+   * loop stalls are subtracted, because a stalled process notices the completion late.
    */
   #noteSync(nowMs: number): number {
     const beganAtMs = this.#syncBeganAtMs ?? nowMs;

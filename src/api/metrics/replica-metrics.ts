@@ -61,7 +61,7 @@ export function statusMetrics(replica: ReplicaApi): MetricTable {
 
 export type { Validity };
 
-/** `read` gives the certificates by port. The etcd port uses that of the client port. */
+/** Metrics for each port's certificate dates. The etcd port uses the client port's certificate. */
 export function certificateMetrics(read: () => Readonly<Record<string, Validity>>): MetricTable {
   const date = (field: keyof Validity, what: string) =>
     labelled(

@@ -1,4 +1,4 @@
-/** The recent spans of time in which one thing, such as the disk, held the replica up. */
+/** The recent time spans in which one cause, such as the disk, delayed the replica. */
 
 interface Span {
   readonly fromMs: number;

@@ -1,6 +1,6 @@
 /**
- * How often something happened in the last 15 minutes, and how long it took. Each span of ten
- * seconds has a histogram, so the memory does not grow with the traffic.
+ * Request counts and latencies over the last 15 minutes. Each ten-second span has one histogram, so
+ * memory use does not grow with traffic.
  */
 import type { Times, TrafficReport } from '../../transport/messages/report-schema.ts';
 
@@ -14,7 +14,7 @@ interface Span {
 
 const SPAN_MS = 10_000;
 const SPANS = 90;
-/** The buckets reach from 0.01 ms to over a minute. Each ends 9 % later than the one before. */
+/** Latency buckets range from 0.01 ms to over a minute. Each bound is 9 % above the previous. */
 const SHORTEST_MS = 0.01;
 const BUCKETS_PER_DOUBLING = 8;
 const BUCKETS = 184;

@@ -1,6 +1,6 @@
 /**
- * The figures, traffic and events of every replica. This replica asks its peers over the peer port,
- * so a client needs to reach only one replica, and its token goes nowhere else.
+ * Collects the statistics, traffic and events of every replica. This replica asks its peers over
+ * the peer port, so a client needs to reach only one replica, and its token goes nowhere else.
  */
 import type { ReplicaApi } from '../../host/api.ts';
 import { CATCHING_UP } from '../../host/status.ts';
@@ -29,7 +29,7 @@ interface ClusterReportsOptions {
 
 /** However many clients ask, the peers are asked at most this often. */
 export const REUSE_MS = 1_000;
-/** Versions without the report route. They would count requests as refused, raising an alert. */
+/** Versions that serve no reports. Asking them would count as a refusal and raise an alert. */
 const OLD_VERSION = /^0\.[1-3]\./;
 
 export class ClusterReports {

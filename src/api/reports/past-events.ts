@@ -1,5 +1,5 @@
 /**
- * The latest events of this replica that an operator would ask about. They are kept in memory, and
+ * This replica's recent events, for operators. They are kept in memory, and
  * never contain a key or a value.
  */
 import { electionOf, type RoleEvent, withoutKey } from '../../host/replica-events.ts';
@@ -58,7 +58,7 @@ export class PastEvents {
     const before = this.#role;
     this.#role = event;
     const { ballot, leader, type, why } = electionOf(event, before.role);
-    // A follower still names the old leader while a successor campaigns.
+    // During a handover, a follower still reports the old leader while the successor campaigns.
     if (type === 'leader') {
       return leader === ballot.leader ? { event: type, member: leader, ballot } : undefined;
     }

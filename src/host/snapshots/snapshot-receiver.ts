@@ -19,16 +19,16 @@ import type { SnapshotLimits } from '../../replica/limits.ts';
 
 /** Give up on a response after this much silence if the link was interrupted meanwhile. */
 const SILENT_MS = 2_000;
-/** After a transfer that ran out of disk space, the next one waits this many times as long. */
+/** Backoff after a transfer runs out of disk space, as a multiple of that transfer's duration. */
 const NO_SPACE_BACKOFF = 5;
 
-/** Holds a state that is not complete yet, and replaces the state of the replica by it. */
+/** Stores a snapshot while it downloads, then installs it as the replica's state. */
 export interface StagingArea {
-  /** Opens what an earlier transfer has left, or an empty database if `fresh`. */
+  /** Opens the staging database left by an earlier transfer, or an empty one if `fresh`. */
   open(fresh: boolean, done: (error: Error | undefined, database?: Database) => void): void;
   /**
-   * Makes the database that was opened last the state of the replica, atomically and durably.
-   * Nothing may use the old state any more. Throws if the disk fails.
+   * Installs the most recently opened staging database as the replica's state, atomically and
+   * durably. The old state must no longer be in use. Throws if the disk fails.
    */
   adopt(): void;
   /**
@@ -44,12 +44,13 @@ export interface StagingArea {
 
 export interface SnapshotReceiverOptions extends StagingOptions {
   /**
-   * The peer to ask. An earlier transfer continues from its own sender, if `mayContinue` allows it.
+   * The peer to fetch from. An interrupted transfer resumes from its original sender instead, if
+   * `mayContinue` allows it.
    */
   readonly from: ReplicaId;
   /** Whether an earlier transfer from this peer may continue. */
   readonly mayContinue: (id: ReplicaId) => boolean;
-  /** Only a state at a higher slot is useful. */
+  /** The snapshot must be at a slot above this one. */
   readonly above: Slot;
   readonly epoch: Epoch;
   readonly network: Network;
@@ -58,7 +59,7 @@ export interface SnapshotReceiverOptions extends StagingOptions {
   readonly clock: Clock;
   readonly limits: SnapshotLimits;
   readonly onFact: (fact: ReceiverFact, slot: Slot) => void;
-  /** The staging database durably holds a complete state, which is not adopted yet. */
+  /** Called once the complete snapshot is durable in the staging database, before its install. */
   readonly onComplete: (slot: Slot, level: Level) => void;
   /** The state could not be fetched from this peer. */
   readonly onFailed: () => void;
@@ -76,9 +77,7 @@ export class SnapshotReceiver {
   #askAgainAtMs: number | undefined;
   /** When the pending request was sent, or last made progress; `undefined` if none is pending. */
   #askedAtMs: number | undefined;
-  /**
-   * The link was interrupted since the request, which may be lost although the link works again.
-   */
+  /** Whether the link has dropped since the last request, which may therefore have been lost. */
   #wasLinkLost = false;
   /** Numbers the requests, so that late answers to earlier ones can be ignored. */
   #requests = 0;
@@ -207,9 +206,7 @@ export class SnapshotReceiver {
     this.#askAgainAtMs = clock.nowMs() + limits.retryMs;
   }
 
-  /**
-   * Gives up on the current sender. If that is not the requested peer, starts again with that one.
-   */
+  /** Gives up on the current sender, and falls back to the requested peer if that is different. */
   #giveUp(): void {
     this.#failures = 0;
     this.#requests += 1;
@@ -238,7 +235,7 @@ export class SnapshotReceiver {
     staging.add(answer, done, hasNext);
   }
 
-  /** Frees the space of the staged state, because the replica needs the last of it to keep running. */
+  /** Discards the partial snapshot and backs off. The replica needs the remaining disk space. */
   #backOff(slot: Slot): void {
     const { clock, onFact } = this.#options;
     onFact('noSpace', slot);

@@ -1,8 +1,8 @@
 /**
  * Sends the state to peers that need slots which are no longer in the log. Each peer reads one
  * consistent view of the state, and requests it chunk by chunk, so only one chunk is in memory. The
- * read rate is limited, and the loop never waits for these reads. A peer can go back as far as a
- * lost connection or a crash can set it back.
+ * read rate is limited, and the loop never waits for these reads. A peer can rewind far enough to
+ * resume after a lost connection or a crash.
  */
 import { toError } from '../../config/unknown-values.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -32,25 +32,25 @@ export interface SnapshotSenderOptions {
   readonly limits: SnapshotLimits;
   /** Generates a snapshot id: 32 random hexadecimal digits. */
   readonly drawId: () => string;
-  /** A peer has requested a chunk of the state at this slot. */
+  /** Called when a peer requests a chunk of the snapshot taken at `slot`. */
   readonly onSent: (to: ReplicaId, slot: Slot) => void;
-  /** A peer has requested the first chunk, or gets the last one. */
+  /** Called when a peer requests the first chunk of a snapshot, and when it gets the last. */
   readonly onSending: (fact: SendingFact, to: ReplicaId, slot: Slot) => void;
-  /** The state could not be read. */
+  /** Called if the state cannot be read. */
   readonly onFatal: (error: Error) => void;
 }
 
 /**
- * If a scan takes longer than this, the disk hangs, and the receivers should ask another peer. A
- * scan that has to skip millions of keys that were just deleted takes a second or two.
+ * A scan that takes longer than this indicates a hung disk, so receivers should ask another peer.
+ * For comparison, skipping millions of recently deleted keys takes a second or two.
  */
 const HUNG_MS = 5_000;
 /**
- * A first chunk that takes this long is kept for the next request. It must be below `HUNG_MS` and
- * the transport's `fetchMs`, because after either of them the receiver asks again.
+ * If reading a snapshot's first chunk takes this long, the chunk is kept for the receiver's retry.
+ * Must be below `HUNG_MS` and the transport's `fetchMs`, either of which triggers that retry.
  */
 const LATE_MS = 4_000;
-/** How many chunks back a transfer can be resumed: twice what can be sent and not durable yet. */
+/** How many chunks a transfer can rewind: twice the maximum that are sent but not yet durable. */
 const KEPT_POSITIONS = 2 * (MAX_READ_AHEAD_FRAMES + MAX_BUFFERED_CHUNKS);
 /** Size of the rate limit's token bucket. Without one, each chunk would wait for a tick. */
 const BURST_MS = 50;
@@ -80,7 +80,7 @@ interface Sending {
   usedAtMs: number;
   /** The final chunk was sent. It is kept in case the peer requests it again. */
   isDone: boolean;
-  /** The first chunk has taken so long that its receiver may have given up, and has no `id`. */
+  /** Whether the first chunk was so slow that the receiver may retry without the snapshot's id. */
   isFirstLate: boolean;
   waiting: { readonly request: SnapshotRequest; readonly done: Done } | undefined;
 }
@@ -101,8 +101,8 @@ export class SnapshotSender {
   readonly #sendings = new Map<ReplicaId, Sending>();
   #freeAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * When the read of a chunk began, or one of its scans began or ended; `undefined` if none is
-   * being read. A read can also wait between its scans, behind others that hang.
+   * When the current chunk read last made progress: it began, or one of its scans began or ended.
+   * `undefined` when idle. A read can also stall between scans, queued behind hung ones.
    */
   #progressAtMs: number | undefined;
   /** The request whose chunk is being read. */
@@ -134,8 +134,8 @@ export class SnapshotSender {
     const known = this.#sendings.get(from);
     if (request.id === '') {
       if (known === undefined || !isOwed(known, request)) return this.#begin(from, request, done);
-      // A new snapshot would be just as late. A chunk that is ready is repeated only once, because
-      // a receiver also begins again if it has refused one.
+      // Reuse the open snapshot, since a new one would be just as slow. Resend a finished first
+      // chunk only once, because a receiver also starts over after rejecting a chunk.
       known.isFirstLate = known.chunk === undefined;
       return this.#queue(known, request, done);
     }
@@ -146,7 +146,7 @@ export class SnapshotSender {
     this.#queue(known, request, done);
   }
 
-  /** The peer is still receiving, so its snapshot and the log above it are kept. */
+  /** Keeps a peer's snapshot, and the log above it, while the peer is still downloading. */
   keep(to: ReplicaId): void {
     const sending = this.#sendings.get(to);
     if (sending?.chunk === undefined) return;
@@ -352,7 +352,7 @@ function positionOf({ positions }: Sending, request: SnapshotRequest): Position 
     : undefined;
 }
 
-/** The expected size, corrected by what has been sent. Only the last chunk reaches it. */
+/** The snapshot's estimated size. It stays above the bytes sent until the last chunk. */
 function estimateOf({ expectedBytes, isDone, next }: Sending): { readonly expectedBytes?: number } {
   if (expectedBytes === undefined) return {};
   return { expectedBytes: isDone ? next.bytes : Math.max(expectedBytes, next.bytes + 1) };

@@ -33,17 +33,17 @@ export interface SnapshotsOptions {
   readonly limits: ReplicaLimits;
   /** Generates a snapshot id: 32 hexadecimal digits. */
   readonly drawId: () => string;
-  /** A read of the state begins. Call the returned function when it has ended. */
+  /** Times a state read to detect a hung disk. Call the returned function when it completes. */
   readonly watchDisk: () => () => void;
   readonly observe: (event: ReplicaEvent) => void;
-  /** A peer has requested a chunk of the state at this slot. */
+  /** Called when a peer requests a chunk of the snapshot taken at `slot`. */
   readonly onSent: (to: ReplicaId, slot: Slot) => void;
-  /** A peer has requested the first chunk, or gets the last one. */
+  /** Called when a peer requests the first chunk of a snapshot, and when it gets the last. */
   readonly onSending: (fact: SendingFact, to: ReplicaId, slot: Slot) => void;
   readonly onFatal: (error: Error) => void;
   /**
-   * A complete state at this slot and level is staged. Returns false if it is not useful any more.
-   * Otherwise it replaces the state of the replica, and `begin` follows.
+   * Called when a snapshot is fully downloaded. Returns false if it is no longer needed. Otherwise
+   * the snapshot replaces the replica's state, and `begin` is called again.
    */
   readonly onComplete: (slot: Slot, level: Level) => boolean;
 }
@@ -79,7 +79,7 @@ export class Snapshots {
     this.#options = options;
   }
 
-  /** The store is open, so peers can fetch it. */
+  /** Starts serving snapshots of the opened store to peers. */
   begin(membership: Membership, store: State): void {
     const { clock, drawId, limits, onFatal, onSending, onSent, watchDisk } = this.#options;
     this.#membership = membership;
@@ -113,7 +113,7 @@ export class Snapshots {
     this.#keepTicking();
   }
 
-  /** The peer is still receiving chunks that were served. */
+  /** Keeps a peer's snapshot open while the peer is still downloading it. */
   keep(to: ReplicaId): void {
     this.#sender?.keep(to);
   }
@@ -173,8 +173,8 @@ export class Snapshots {
   }
 
   /**
-   * Asks all members, and those of the membership `before`, one after the other, until one has a
-   * state above this slot. `onNoneFound` is called after each round without success.
+   * Fetches a snapshot at a slot above `above`, trying each current member and each member of
+   * `before` in turn. Calls `onNoneFound` after each unsuccessful round.
    */
   rebuild(
     above: Slot,
@@ -201,7 +201,7 @@ export class Snapshots {
     return [...sent, { direction: 'from', peer: from, ...progress }];
   }
 
-  /** Sends and fetches nothing more until `begin` is called again. */
+  /** Stops sending and fetching snapshots until `begin` is called again. */
   stop(): void {
     this.#sender?.close();
     this.#sender = undefined;

@@ -15,7 +15,7 @@ export function rangeOfWatched(watched: Watched): KeyRange {
   return { start: watched.key, end: keyAfter(watched.key) };
 }
 
-/** A prefix that all watched keys have. For a range it is what its ends have in common. */
+/** The common prefix of all watched keys. For a range, it is the common prefix of its bounds. */
 function prefixOf(watched: Exclude<Watched, { readonly type: 'key' }>): Key {
   if (watched.type === 'prefix') return watched.prefix;
   const { end = '', start } = watched;
@@ -45,8 +45,8 @@ interface Indexed {
 }
 
 /**
- * Waiting watches by key and prefix. Finding those for a change takes no longer if there are many.
- * Watches of ranges are found by a prefix and then filtered.
+ * Indexes waiting watches by key and prefix, so lookup time does not grow with their number. Range
+ * watches are looked up by prefix and then filtered.
  */
 export class WatchIndex<Watch extends Indexed> {
   readonly #byKey = new Map<Key, Set<Watch>>();
@@ -101,8 +101,8 @@ export class WatchIndex<Watch extends Indexed> {
   }
 
   /**
-   * The watches that the changes concern, grouped by what they watch. It yields after each
-   * `STEP_CHANGES` that it has looked at. A watch that is added meanwhile must have seen them all.
+   * Finds the watches that match the changes, grouped by what they watch. Yields every
+   * `STEP_CHANGES` changes. A watch added meanwhile must already be past all of these changes.
    */
   *concernedBy(changes: readonly ChangedItem[]): Generator<void, readonly Concerned<Watch>[]> {
     const found = new Map<ReadonlySet<Watch>, ChangedItem[]>();
@@ -132,7 +132,10 @@ export class WatchIndex<Watch extends Indexed> {
     }
   }
 
-  /** The watches indexed under a key or its prefixes. No generator: it may run 100,000 times. */
+  /**
+   * The watches on a key or its prefixes. Returns an array, since a generator would be too slow for
+   * 100,000 calls in a row.
+   */
   #watching(key: Key): readonly ReadonlySet<Watch>[] {
     const watches = this.#byKey.size === 0 ? undefined : this.#byKey.get(key);
     const found = watches === undefined ? [] : [watches];
@@ -144,7 +147,7 @@ export class WatchIndex<Watch extends Indexed> {
   }
 }
 
-/** `found`: watches, and the changes that have the key or prefix under which they are indexed. */
+/** Pairs the watches found in the index with their changes, filtered by each watch's range. */
 function* concernedAmong<Watch extends Indexed>(
   found: ReadonlyMap<ReadonlySet<Watch>, readonly ChangedItem[]>,
 ): Generator<void, readonly Concerned<Watch>[]> {

@@ -6,11 +6,11 @@
  *
  * Watches that have seen all changes wait together, in an index of the keys and prefixes that they
  * watch. New changes are read once for all of them, and the index finds the watches for each
- * changed key. A watch that is behind reads the history for itself until it has caught up with the
+ * changed key. A watch that is behind reads the history separately until it has caught up with the
  * others. Only a few may read from the disk at a time, because the log is written by the same few
  * threads.
  *
- * A range delete can be too large to hold in memory. Each watch reads such a revision for itself,
+ * A range delete can be too large to hold in memory. Each watch reads such a revision separately,
  * and reports it in pieces.
  */
 import { MAX_CHANGED_KEYS } from '../../kv/apply-context.ts';
@@ -97,10 +97,7 @@ const BEFORE_ALL: ChangesQuery = {
 export class Watches {
   readonly #options: WatchesOptions;
   readonly #waiting = new WatchIndex<OpenWatch>();
-  /**
-   * Watches that have seen everything but could not join the waiting ones. They retry after the
-   * next change.
-   */
+  /** Up-to-date watches that could not join the waiting index. They retry at the next change. */
   #ahead: OpenWatch[] = [];
   /** Watches that must read from the disk, in the order in which they asked. */
   readonly #behind = new Set<OpenWatch>();
@@ -109,7 +106,7 @@ export class Watches {
   #oversized = 0;
   /** The waiting watches have seen all changes up to this revision. */
   #upTo = 0;
-  /** New changes are being read for the waiting watches, or reported to one after the other. */
+  /** Whether new changes are being read for, or delivered to, the waiting watches. */
   #isReporting = false;
   /** The read in progress does not include the previous items of the changed keys. */
   #lacksBefore = false;
@@ -122,8 +119,8 @@ export class Watches {
   }
 
   /**
-   * A compaction that a client asked for ends no open watch. It only refuses new ones that begin
-   * with a change below its revision.
+   * Opens a watch, unless its first change would be below the compacted revision. A compaction
+   * requested by a client does not cancel watches that are already open.
    */
   open(options: WatchOptions): Watch {
     const { compactedRevision } = this.#options.store();
@@ -157,7 +154,7 @@ export class Watches {
   }
 
   /**
-   * The state has changed, or another state has replaced it. Reports the changes in a later turn.
+   * Schedules delivery of new changes to watches. Call it when the state changes or is replaced.
    */
   applied(): void {
     const hasAny = this.#waiting.size > 0 || this.#ahead.length > 0;
@@ -170,7 +167,7 @@ export class Watches {
     });
   }
 
-  /** Adds a watch to the waiting ones. Returns false if they have seen more than this watch. */
+  /** Adds a watch to the waiting index. Returns false if it is behind the watches already there. */
   wait(watch: OpenWatch): boolean {
     if (this.#waiting.size === 0 && !this.#isReporting) this.#upTo = this.#startFor(watch);
     const lacks = this.#lacksBefore && watch.options.withBefore;
@@ -182,8 +179,8 @@ export class Watches {
   }
 
   /**
-   * Where the waiting watches start if this one is the first. If the changes that it has not seen
-   * are in memory, it may join at once, since others may soon be as far, and one read serves all.
+   * The revision at which an empty waiting index starts when this watch joins. A lagging watch may
+   * join if its missing changes are in memory, so that watches just as far behind share one read.
    */
   #startFor({ upTo }: OpenWatch): number {
     const { flushedRevision, revision } = this.#options.store();
@@ -278,9 +275,9 @@ export class Watches {
     const isOversized = changes.type === 'changes' && changes.cursor !== undefined;
     if (isOversized) this.#oversized = changes.upTo + 1;
     if (error !== undefined || changes.type === 'compacted' || isOversized) {
-      // Each watch reads for itself, because some have seen more than others, and may continue.
-      // Move the common revision to the end first: a watch that has seen everything can then wait
-      // again at once for new changes, instead of for the ones that are gone.
+      // Fall back to a separate read per watch, since some are further ahead and can continue.
+      // Advance the shared revision first, so that an up-to-date watch waits for new changes
+      // instead of unavailable ones.
       const upTo = this.#upTo;
       this.#upTo = this.#options.store().revision;
       for (const watch of this.#waiting.takeAll()) {
@@ -384,7 +381,7 @@ class OpenWatch implements Watch {
     if (!this.#isClosed) done?.(error, result);
   }
 
-  /** Up to this revision there are no other changes for this watch. */
+  /** Advances the watch to revision `upTo`, up to which it has no more changes to report. */
   hasSeen(upTo: number): void {
     this.#upTo = Math.max(this.#upTo, upTo);
   }

@@ -45,7 +45,7 @@ export interface Proposer {
   readonly id: number;
   /** All acceptors. Quorums are counted from these, even if an attempt contacts only some. */
   readonly acceptors: readonly number[];
-  /** The highest round used or heard of. */
+  /** The highest round used or seen. */
   round: number;
   writes: number;
   /** The value that this proposer was asked to propose. */
@@ -95,7 +95,7 @@ export function stepProposer(proposer: Proposer, input: ProposerInput): readonly
   }
 }
 
-/** 1a (PMS 2.2, phase 1 a). Uses a new ballot, higher than any that this proposer has heard of. */
+/** 1a (PMS 2.2, phase 1 a). Uses a new ballot, higher than any that this proposer has seen. */
 function campaign(proposer: Proposer, to: readonly number[]): readonly ProposerEffect[] {
   proposer.round += 1;
   proposer.writes += 1;
@@ -172,7 +172,8 @@ function onPromise(
 }
 
 /**
- * PMS 2.2, P2c: of all proposals that the quorum reported, the one with the highest ballot binds.
+ * The highest-ballot proposal that the quorum reported. The proposer must adopt its value (PMS 2.2,
+ * P2c).
  */
 function inheritedFrom(reported: Iterable<Vote | undefined>): Vote | undefined {
   let inherited: Vote | undefined;

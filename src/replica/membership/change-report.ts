@@ -105,9 +105,8 @@ function probedProblem(
 }
 
 /**
- * Why the cluster cannot be raised to the level; `undefined` if every member answers and runs a
- * version that knows it. A member that does not answer might come back in an old version, which
- * could not take part any more.
+ * Why the cluster cannot be raised to `level`; `undefined` if every member is reachable and
+ * supports it. An unreachable member might restart on an older version and be unable to take part.
  */
 export function levelProblem(members: readonly MemberStatus[], level: Level): string | undefined {
   const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
@@ -123,7 +122,7 @@ export function levelProblem(members: readonly MemberStatus[], level: Level): st
   return `${runs.join(', ')}; upgrade to version ${firstVersionOf(level)} or later first`;
 }
 
-/** A replica should have the chosen slots before it votes, which it does from the next epoch on. */
+/** Why a joining replica cannot become a voter yet. It should catch up before it starts voting. */
 function promotionProblem({ core, members, order }: CheckedChange): string | undefined {
   if (order.type !== 'promote') return undefined;
   const { id } = order;

@@ -9,10 +9,9 @@ import type { MemberStatus, Peers } from '../peers.ts';
 import type { Clock } from '../ports.ts';
 
 /**
- * The best successor of this leader among the reachable voters that are accepted by `isCandidate`.
- * Those that need a snapshot come last. Otherwise, those that have accepted the last chosen slot come
- * first, since their disks respond. Then come those with room on their disks, then those that have
- * applied the most slots.
+ * Picks the best successor among the reachable voters that pass `isCandidate`. In order of
+ * priority, it prefers voters that need no snapshot, that accepted the last chosen slot (so their
+ * disk is responsive), that have free disk space, and that have applied the most slots.
  */
 export function bestSuccessor(
   core: CoreState,
@@ -115,7 +114,7 @@ export class LeadershipTransfer {
     );
   }
 
-  /** The replica stops, so it will not learn how its pending transfers end. */
+  /** Fails all pending leadership transfers when the replica shuts down. */
   close(): void {
     this.#end(
       () => true,

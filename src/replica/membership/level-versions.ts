@@ -1,11 +1,11 @@
 /**
- * Which levels of the cluster (paxos/cluster-level.ts) a replica knows, judged by the version it reports.
- * Replicas cannot be asked for their level, since version 0.1.0 refuses messages with unknown
- * fields. But every status and every response to a probe contains the version.
+ * Derives the cluster levels (paxos/cluster-level.ts) that a replica supports from its version.
+ * Replicas cannot report a level directly, since version 0.1.0 rejects messages with unknown
+ * fields. But every status message and probe response contains the version.
  */
 import { FIRST_LEVEL, type Level } from '../../paxos/cluster-level.ts';
 
-/** The first version that knows each level, the newest first. */
+/** The first version that supports each cluster level, newest first. */
 const KNOWN_SINCE: readonly { readonly level: Level; readonly since: readonly number[] }[] = [
   { level: 5, since: [0, 5, 0] },
   { level: 4, since: [0, 4, 0] },
@@ -21,7 +21,7 @@ export function newestLevelOf(version: string): Level {
   return known?.level ?? FIRST_LEVEL;
 }
 
-/** The first version that knows the level. */
+/** The first version that supports a cluster level. */
 export function firstVersionOf(level: Level): string {
   const known = KNOWN_SINCE.findLast((one) => one.level >= level);
   return known?.since.join('.') ?? '0.1.0';

@@ -8,7 +8,7 @@ import type { Loop, RoleChange } from '../loop.ts';
 export type ChangeOutcome =
   /** The stop command is chosen. */
   | { readonly type: 'changed' }
-  /** `reason` is a message for the operator. */
+  /** The membership change was refused. `reason` is a message for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The stop command may have been chosen, or may still be. */
@@ -25,8 +25,8 @@ interface PendingChange extends ChangeRequest {
 }
 
 /**
- * Executes one change at a time. Later ones wait, and are most likely refused in the end,
- * because they were planned for the old membership.
+ * Runs membership changes one at a time. Queued changes are usually refused when their turn comes,
+ * because they were planned for the previous membership.
  */
 export class MembershipChange {
   readonly #loop: Loop;
@@ -100,7 +100,7 @@ export class MembershipChange {
     this.#end({ type: 'unknown', reason: 'deadline' });
   }
 
-  /** The replica stops, so it will not learn how the current change ends. */
+  /** Fails pending changes at shutdown. The outcome of the change in progress is `unknown`. */
   close(): void {
     this.#end({ type: 'unknown', reason: 'steppedDown' });
     for (const { done } of this.#waiting.splice(0)) done({ type: 'notApplied', reason: 'closing' });

@@ -25,7 +25,7 @@ type Refusal = string;
 const UPGRADE_FIRST =
   'peerUrl can only be https:// once the upgrade of the cluster is finished; see "synod upgrade finish"';
 
-/** `incarnation`: reported by the replica that is added or that replaces another one. */
+/** Plans the next membership. `incarnation` identifies the replica being added, if there is one. */
 export function planChange(
   membership: Membership,
   order: RequestedChange,

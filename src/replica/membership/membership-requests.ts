@@ -23,7 +23,7 @@ import { planChange } from './membership-plan.ts';
 import type { MemberStatus, Peers } from '../peers.ts';
 import type { Clock } from '../ports.ts';
 
-/** A relayed request gets this much less time, so that its answer can travel back. */
+/** Time subtracted from a forwarded request's deadline, to let the response travel back. */
 const RELAY_MS = 250;
 
 type Done = (outcome: MembershipOutcome) => void;
@@ -31,7 +31,7 @@ type Done = (outcome: MembershipOutcome) => void;
 const CLOSING: MembershipOutcome = { type: 'notApplied', reason: 'closing' };
 const LOST: MembershipOutcome = { type: 'unknown', reason: 'leaderLost' };
 
-/** Stands for a replica that has not answered yet. No replica has this incarnation. */
+/** Placeholder incarnation for a replica that has not responded yet. No real replica has it. */
 const UNKNOWN: Incarnation = '0'.repeat(32);
 
 /** The answer of the replica that a request names, or why there is none. */
@@ -56,7 +56,7 @@ export interface MembershipRequestsOptions {
 
 export class MembershipRequests {
   readonly #options: MembershipRequestsOptions;
-  /** Requests that wait for another replica, with their outcome in case this one stops first. */
+  /** Requests waiting for a peer, each with the outcome to report if this replica shuts down. */
   readonly #waiting = new Map<Done, MembershipOutcome>();
 
   constructor(options: MembershipRequestsOptions) {

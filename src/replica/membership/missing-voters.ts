@@ -26,7 +26,7 @@ export function missingVotersWarning(
   return `${missing.join(', ')}; ${consequence(membership.quorums, left)}`;
 }
 
-/** `left`: how many voters can still vote. */
+/** Describes the cluster's remaining fault tolerance when only `left` voters can vote. */
 function consequence({ phase1, phase2 }: Membership['quorums'], left: number): string {
   const spare = left - Math.max(phase1, phase2);
   if (spare === 0) {

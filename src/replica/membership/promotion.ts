@@ -1,12 +1,12 @@
 /**
- * Makes joining replicas voters when they have caught up. The leader does this by itself, one
- * replica at a time. The next one must wait until the new epoch has chosen a command of its own.
+ * Promotes joining replicas to voters once they have caught up. The leader does this automatically,
+ * one replica at a time. The next promotion waits until the new epoch has chosen a command.
  */
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
 import type { MembershipRequests } from './membership-requests.ts';
 
-/** Retry interval for promotions, since the reason for a refusal may go away by itself. */
+/** Retry interval for promoting a replica to voter, since a refusal may be temporary. */
 const EVERY_MS = 500;
 const DEADLINE_MS = 5_000;
 

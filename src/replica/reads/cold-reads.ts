@@ -10,9 +10,12 @@ import type { Key } from '../../kv/key.ts';
 import { ChurnSet } from '../churn-map.ts';
 import type { State } from '../../storage/state/state.ts';
 
-/** Reads per load. Loads run one at a time: the log shares the threads, and values may be big. */
+/**
+ * Maximum reads in one batch loaded from disk. Batches load one at a time, because values may be
+ * large and log writes use the same I/O threads.
+ */
 const READS_PER_LOAD = 64;
-/** Size at which a load takes no more reads, so that all of its records fit in a small cache. */
+/** Size limit of one batch loaded from disk, so that all of its records fit in a small cache. */
 const LOAD_BYTES = 2 * 1024 * 1024;
 
 export interface ColdRead {
@@ -44,7 +47,7 @@ export class ColdReads<Read extends ColdRead> {
     return keys !== undefined && !keys.every((key) => this.#loading.store.isInMemory(key));
   }
 
-  /** Reads that are added in one turn share a load. */
+  /** Queues a read. Reads queued in the same turn are loaded from disk in one batch. */
   add(read: Read): void {
     this.#reads.add(read);
     if (this.#isLoading) return;
@@ -57,7 +60,10 @@ export class ColdReads<Read extends ColdRead> {
     for (const read of this.#reads) if (!isKept(read)) this.#reads.delete(read);
   }
 
-  /** Loads the next batch. Evicted items are not awaited twice: the cache may be too small. */
+  /**
+   * Loads the next batch and grants its reads, even if their items were evicted again meanwhile.
+   * The cache may be too small to ever hold them all.
+   */
   #loadNext(): void {
     const { loop, store } = this.#loading;
     const batch: Read[] = [];

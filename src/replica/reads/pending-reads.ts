@@ -55,7 +55,10 @@ export class PendingReads {
   #pausedUntilMs = 0;
   #backoff = 1;
 
-  /** `ask` starts a round. Nonces count up from `firstNonce`. `position` must stay up to date. */
+  /**
+   * `ask` requests a read index, with nonces that count up from `firstNonce`. `position` must be a
+   * live view of the store's applied slot and revision.
+   */
   constructor(options: {
     readonly ask: (nonce: number) => void;
     readonly position: Position;
@@ -106,7 +109,9 @@ export class PendingReads {
     }
   }
 
-  /** Starts a round for all reads that have arrived, unless one is in progress or more are due. */
+  /**
+   * Starts a read round for the queued reads, unless one is running or the batch is still filling.
+   */
   startRound(nowMs: number): void {
     if (this.#round !== undefined || this.#arrived.length === 0) return;
     if (nowMs < this.#pausedUntilMs) return;

@@ -1,11 +1,11 @@
 /**
- * The read lease of this replica, as its reads use it. The core knows which peers granted the lease
+ * Serves reads from this replica's read lease. The core knows which peers granted the lease
  * and until when (paxos/read-lease.ts). This class checks it once more right before each answer.
  *
  * The monotonic clock stops while the machine is suspended; the wall clock does not. If the wall
  * clock has advanced more than the monotonic one by more than a lease allows, the lease has
  * expired, although the monotonic clock does not show it. A wall clock that is set forward looks
- * the same, and ends a lease without need. A wall clock that is set back while the machine is
+ * the same, and drops the lease unnecessarily. A wall clock that is set back while the machine is
  * suspended hides it.
  */
 import { holdsLease, maxUnnoticedPauseMs } from '../../paxos/read-lease.ts';
@@ -26,10 +26,7 @@ export interface ReadLeaseOptions {
 export class ReadLease {
   readonly #options: ReadLeaseOptions;
   readonly #isOn: boolean;
-  /**
-   * The smallest lead of the wall clock over the monotonic one since the machine was last
-   * suspended.
-   */
+  /** The minimum of wall clock time minus monotonic time since the machine was last suspended. */
   #leastAheadMs = Number.POSITIVE_INFINITY;
 
   constructor(options: ReadLeaseOptions) {

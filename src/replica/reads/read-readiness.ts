@@ -1,24 +1,24 @@
 /**
- * Whether a follower can serve linearizable reads: the leader must hear it, and it must apply in
- * time what the leader announces. The lag is measured in time, because one missing slot can take a
- * minute over a slow link, and a thousand can take a moment.
+ * Decides whether a follower can serve linearizable reads: its messages must reach the leader, and
+ * it must apply chosen slots promptly. Lag is measured in time, not slots, because one slot can
+ * take a minute over a slow link while a thousand can take a moment.
  */
 import type { Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 
 /** A follower that lags by more than this is not ready. Well below a request's default deadline. */
 const MAX_LAG_MS = 2_000;
-/** A follower is not ready if the leader has confirmed none of its heartbeat responses this long. */
+/** How long a follower stays ready without the leader acknowledging a heartbeat response. */
 const MAX_UNHEARD_MS = 5_000;
-/** Slack on `MAX_UNHEARD_MS`: a healthy link's confirmation can be this many heartbeats old. */
+/** Heartbeat intervals added to `MAX_UNHEARD_MS`, as acknowledgements lag even on a good link. */
 const CONFIRMATION_HEARTBEATS = 3;
 
 export type ReadObstacle = 'behind' | 'unheard';
 
 export class ReadReadiness {
-  /** The announced slot that is being timed. Under load there is always a later one. */
+  /** The chosen slot used to measure lag. It stays fixed until applied, as new ones keep coming. */
   #goal: { readonly slot: Slot; readonly sinceMs: number } | undefined;
-  /** True at startup and after a target slot is applied late, until one is applied in time. */
+  /** Whether the follower is lagging. True at startup, and until a slot is applied in time. */
   #isBehind = true;
   #followsSinceMs: number | undefined;
   readonly #tickMs: number;
@@ -27,7 +27,10 @@ export class ReadReadiness {
     this.#tickMs = tickMs;
   }
 
-  /** What blocks reads, if anything. Call it on each tick too. `extraMs` extends the timeout. */
+  /**
+   * Why this follower cannot serve reads, if it cannot. Must also be called on each tick. `extraMs`
+   * extends the wait for the leader's acknowledgement.
+   */
   check(core: CoreState, nowMs: number, extraMs: number): ReadObstacle | undefined {
     const { election, learner } = core;
     if (election.leader === undefined) {

@@ -8,7 +8,7 @@ export class StepWatchers {
     this.#all = first === undefined ? [] : [first];
   }
 
-  /** The watchers. Copy-on-write, so one that is removed during a step still sees its end. */
+  /** The current watchers. Copy-on-write, so one removed mid-step still sees that step finish. */
   get all(): readonly StepWatcher[] {
     return this.#all;
   }

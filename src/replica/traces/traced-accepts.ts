@@ -1,6 +1,6 @@
 /**
- * Slots that a leader traces at this acceptor: how long each one took here, from the `accept` to
- * the durable write. The answer is sent just before the `accepted` message for the same write.
+ * The acceptor's side of write tracing. For each traced slot it measures the time from `accept` to
+ * the durable write, and sends that to the leader just before the `accepted` message.
  */
 import { type Ballot, isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';

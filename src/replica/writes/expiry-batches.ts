@@ -1,7 +1,7 @@
 /**
- * Divides what is due among `Expire` commands. Each command is one revision, which a watch on the
- * etcd port gets in one response, perhaps with the previous values. gRPC clients end their watch at
- * a response above 4 MiB, so what merely expires at the same time must not add up to that.
+ * Splits expired keys and leases into `Expire` commands. Each command is one revision, which an
+ * etcd watch receives in one response, possibly with the previous values. gRPC clients abort a
+ * watch on a response above 4 MiB, so unrelated keys that expire together must stay below that.
  */
 import { MAX_CHANGED_KEYS, MAX_SUPERSEDED_BYTES } from '../../kv/apply-context.ts';
 import type { ExpiredKey, ExpiredLease } from '../../kv/leases/lease-operations.ts';
@@ -22,7 +22,7 @@ export class ExpiryBatches {
   #bytes = 0;
   #leasedKeys = 0;
 
-  /** Whether the batches together reach one command's limits. They may all share a slot. */
+  /** Whether the batches, which may share a slot, together reach the size limits of one command. */
   get isFull(): boolean {
     return this.#leasedKeys >= MAX_CHANGED_KEYS || this.#bytes >= MAX_SUPERSEDED_BYTES;
   }

@@ -1,8 +1,7 @@
 /**
- * Ends expired leases and keys. The leader looks for those that are due in cluster time, and orders
- * `Expire` commands that name them. Whether they end is decided when their command is applied: a
- * lease that was renewed meanwhile stays, and so does a key that was written. Nothing ends if
- * another leader has taken over.
+ * Deletes expired leases and keys. The leader finds those that are due in cluster time, and
+ * proposes `Expire` commands for them. Expiry is rechecked when a command is applied: a lease
+ * renewed or a key written in the meantime survives. Nothing expires if the leader has changed.
  */
 import { valueLength } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
@@ -46,14 +45,18 @@ export class Expiry {
     this.#nextMs = Math.min(this.#nextMs, dueOf(key).untilMs);
   }
 
-  /** Expires what is due, once the state has this leader's ballot. Until then another may lead. */
+  /**
+   * Expires the keys and leases that are due. Waits until the state has applied this leader's
+   * ballot, because until then another replica may be the leader.
+   */
   tick(nowMs: number): void {
     const { loop, store } = this.#options;
     const { role } = loop.core;
     if (this.#isBusy || role.name !== 'leader' || !isSame(store.ballot, role.ballot)) return;
     if (this.#nextMs > peekClusterTimeMs(loop.core, nowMs)) return;
     this.#isBusy = true;
-    // Skip earlier expiry times: they are done, and each renewal leaves more in the history.
+    // Start the scan at the next expiry time. Earlier entries are already handled, and every
+    // renewal leaves more of them in the history.
     const range = duesFrom(this.#nextMs);
     this.#nextMs = NEVER;
     store.keys({ ...range, limit: MAX_EXPIRED + 1 }, (error, keys) => {

@@ -27,7 +27,7 @@ export class ForwardFilter {
     this.#refused.clear();
   }
 
-  /** Keeps a refusal in case it is lost. Unlike a result, the sender cannot find it in the log. */
+  /** Remembers a refusal so that it can be resent. Unlike a result, it never appears in the log. */
   refuse(id: CommandId, reason: NotDoneReason): void {
     if (this.#refused.size >= REMEMBERED) this.#refused.clear();
     this.#refused.set(id, reason);

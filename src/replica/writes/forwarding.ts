@@ -1,6 +1,6 @@
 /**
- * Commands on their way from a follower to the leader, at both ends. The leader's answer is only a
- * shortcut: the follower also finds the result when it applies the slot itself.
+ * Forwards commands from a follower to the leader, and receives them at the leader. The leader's
+ * response is only an optimization: the follower also gets the result when it applies the slot.
  */
 import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
@@ -42,7 +42,7 @@ export interface ForwardingOptions {
   readonly writes: PendingWrites;
   readonly traces: WriteTraces;
   readonly limits: { readonly tickMs: number; readonly requestSweepMs: number };
-  /** Why this leader refuses the operation for want of disk space or memory, if it does. */
+  /** Why the leader refuses an operation for lack of disk space or memory; `undefined` if not. */
   readonly roomRefusal: (command: ClientCommand) => NotDoneReason | undefined;
 }
 
@@ -127,7 +127,7 @@ export class Forwarding {
   /**
    * A peer forwards the command of one of its clients. A command that was meant for another ballot
    * is ignored without an answer: this replica may have taken an earlier copy of it, and the sender
-   * notices the change of leader by itself.
+   * notices the leader change anyway.
    */
   receiveForward(from: ReplicaId, message: Forward, nowMs: number): void {
     const { loop, roomRefusal, traces, writes } = this.#options;

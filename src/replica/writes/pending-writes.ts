@@ -17,7 +17,7 @@ import type { Meter } from '../ports.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
 import { isBelow, type Stamp } from './stamp.ts';
 
-/** The queue drops the entries before its head when there are this many. */
+/** The queue's array is compacted once this many dequeued entries have accumulated. */
 const COMPACT_AFTER = 1024;
 
 /** One submission of a command, either to a leader or to this replica's own log. */
@@ -146,7 +146,10 @@ export class PendingWrites {
     this.settle(request, { type: 'applied', slot, answer });
   }
 
-  /** Resubmits attempts stamped below `mark`. All that was applied up to it is already answered. */
+  /**
+   * Resubmits writes that were sent to a leader older than `mark` (stamp.ts). This is safe because
+   * any of them that was applied has already been answered.
+   */
   passed(mark: Stamp): void {
     for (const request of this.#byId.values()) {
       const stamp = request.sent?.stamp;
@@ -163,7 +166,7 @@ export class PendingWrites {
     this.#resubmitted += 1;
   }
 
-  /** Ends unstamped attempts at a lost leader as `unknown`: nothing will reveal their fate. */
+  /** Fails writes sent to a lost leader as `unknown`, if they have no stamp to allow a retry. */
   lost(to: ReplicaId | 'log', reason: 'leaderLost' | 'steppedDown'): void {
     for (const request of this.#byId.values()) {
       const { sent } = request;
@@ -172,7 +175,7 @@ export class PendingWrites {
     }
   }
 
-  /** The replica stops, so it will not learn what becomes of the attempts that are under way. */
+  /** Fails all pending writes at shutdown. Those already submitted get the outcome `unknown`. */
   close(reason: NotDoneReason): void {
     this.refuse(reason, () => true);
     for (const request of this.#byId.values()) {
@@ -180,7 +183,7 @@ export class PendingWrites {
     }
   }
 
-  /** Refuses these requests, unless an attempt is under way. */
+  /** Refuses the matching writes, except those that are already proposed or forwarded. */
   refuse(reason: NotDoneReason, isMeant: (request: PendingWrite) => boolean): void {
     for (const request of this.#byId.values()) {
       if (request.sent === undefined && isMeant(request)) {
@@ -208,10 +211,9 @@ export class PendingWrites {
 }
 
 /**
- * Makes a finished request keep nothing else in memory. A map with many changes leaves old tables
- * behind, and these hold on to its entries until the next full garbage collection. Without this,
- * the HTTP request, its response and the command stay alive too, and garbage collection takes a
- * third of a leader's time.
+ * Clears a finished request's references. A frequently changed `Map` leaves old tables behind,
+ * which retain its entries until the next full garbage collection. Without this, the HTTP request,
+ * its response and the command stay alive too, and GC takes a third of a leader's time.
  */
 function releaseMemory(request: PendingWrite): void {
   request.settle = SETTLED;

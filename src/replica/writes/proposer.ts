@@ -25,8 +25,8 @@ import type { TracedWrite } from '../traces/traced-write.ts';
 import { WriteTraces, type WriteTracesOptions } from '../traces/write-traces.ts';
 
 /**
- * Nothing more is proposed while this much is in flight. Heartbeats travel behind the proposals, and
- * would arrive too late behind many large ones.
+ * Maximum bytes of proposals in flight. Heartbeats queue behind proposals, so too many large ones
+ * would make them late.
  */
 const MAX_FLIGHT_BYTES = 2 * 1024 * 1024;
 
@@ -86,7 +86,10 @@ export class Proposer {
     });
   }
 
-  /** A slot was applied, and its clients are answered. */
+  /**
+   * Resubmits pending writes if the applied slot shows a leader change. Call it after answering
+   * that slot's clients.
+   */
   onApplied(): void {
     const { store, writes } = this.#options;
     const mark = markOf(store);
@@ -144,9 +147,9 @@ export class Proposer {
   }
 
   /**
-   * A command that may begin a lifetime waits until the leader's `NOOP` is chosen. Otherwise it could
-   * enter the log without it, and count by a clock that later leaders know nothing of
-   * (paxos/cluster-time.ts). The commands behind it wait too, so that they keep their order.
+   * The next command to propose. One that may start a TTL or lease waits until the leader's `NOOP`
+   * is chosen. Otherwise it could be chosen without the `NOOP`, and expire by a clock unknown to
+   * later leaders (paxos/cluster-time.ts). Later commands wait too, to preserve their order.
    */
   #next(): PendingWrite | undefined {
     const { loop, writes } = this.#options;

@@ -1,4 +1,4 @@
-/** The leader orders the deletion of stored responses when they expire, also in an idle cluster. */
+/** The leader proposes deleting stored responses when they expire, even in an idle cluster. */
 import type { IdempotencyLimits } from '../../kv/idempotency.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';

@@ -22,7 +22,7 @@ export interface Stamp {
   readonly ballot: Ballot;
 }
 
-/** The part of the state that holds the mark: the epoch and its highest leader ballot. */
+/** The part of the state that identifies the latest leader: the epoch and its highest ballot. */
 export interface MarkedStore {
   readonly ballot: Ballot;
   /** The state's epoch. `membership` is undefined until an applied slot sets one. */
@@ -52,8 +52,8 @@ export function isSameStamp(a: Stamp | undefined, b: Stamp | undefined): boolean
 }
 
 /**
- * The ballot of the mark after a slot. An inherited `NOOP` can follow a newer one that fills a gap,
- * so the last ballot need not be the highest. Levels below 4 keep the last.
+ * The state's leader ballot after a slot: the highest `NOOP` ballot, or the last one below level 4.
+ * They can differ, because an inherited `NOOP` can follow a newer one that fills a gap.
  */
 export function ballotAfter(before: Ballot, command: Command, level: Level): Ballot {
   switch (command.type) {
@@ -71,8 +71,8 @@ export function ballotAfter(before: Ballot, command: Command, level: Level): Bal
 }
 
 /**
- * The time of the store after a slot. From level 4, only a command that is not below the mark moves
- * it: a deposed leader's stamps are ahead (paxos/cluster-time.ts). A stop names no ballot.
+ * The store's time after a slot. From level 4, a deposed leader's commands do not advance it, as
+ * their timestamps run ahead (paxos/cluster-time.ts). Nor does a stop command, which has no ballot.
  */
 export function timeAfter(
   before: { readonly ballot: Ballot; readonly timeMs: number },
