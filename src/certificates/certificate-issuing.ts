@@ -1,12 +1,12 @@
 /**
- * Makes a certificate authority and certificates, to try TLS with or to secure a small cluster. The
- * folder keeps the CA, so that more certificates can be made later:
+ * Issues a CA and certificates, for trying out TLS or securing a small cluster. The CA stays in the
+ * output folder, so that more certificates can be issued later:
  *
- *     ca.crt          everybody who connects needs it        ca.key       signs certificates
- *     replica.crt     for both ports of a replica            replica.key
- *     client.crt      for clients that must have one         client.key
+ *     ca.crt          needed by everyone who connects        ca.key       signs certificates
+ *     replica.crt     for a replica's ports                  replica.key
+ *     client.crt      for client authentication              client.key
  *
- * Only this file and what it imports load the library for certificates, which no replica needs.
+ * Only this file and its imports load the X.509 library, which replicas do not need.
  */
 import { createPrivateKey, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ export interface CertificateRequest {
   readonly user?: string | undefined;
   /** Days for which the certificates are valid. Default: 365. The CA is valid for ten years. */
   readonly days?: number | undefined;
-  /** Whether the certificates and keys of replica and client may be replaced. The CA never is. */
+  /** Whether existing replica and client files may be overwritten. The CA is never overwritten. */
   readonly mayReplace?: boolean | undefined;
 }
 
@@ -39,7 +39,7 @@ export type CertificatesMade =
     }
   /** Nothing was written, because this file exists and `mayReplace` is not set. */
   | { readonly type: 'exists'; readonly file: string }
-  /** Nothing was written. `problem` says what is wrong with the request or the folder. */
+  /** Nothing was written. `problem` describes the error in the request or the folder. */
   | { readonly type: 'refused'; readonly problem: string };
 
 const OWN_HOSTS = ['localhost', '127.0.0.1', '::1'];
@@ -150,7 +150,7 @@ async function newCa(): Promise<Ca> {
   const x509 = await loadLibrary();
   const keys = await newKeys();
   const notAfter = new Date(Date.now() + CA_DAYS * DAY_MS);
-  // Two CAs with one name would be confused by some clients.
+  // Add a random suffix, because some clients confuse two CAs that have the same name.
   const subject = `CN=Synod CA ${randomBytes(4).toString('hex')}`;
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: subject,
@@ -176,7 +176,7 @@ async function newCa(): Promise<Ca> {
   };
 }
 
-/** Loads the CA from the folder, or returns a string that says what is wrong with it. */
+/** Loads the CA from the folder, or returns an error message. */
 async function readCa(folder: string): Promise<Ca | string> {
   const advice = 'use an empty folder, or put back the files of the CA';
   const files = ['ca.crt', 'ca.key'].map((name) => path.join(folder, name));
@@ -227,7 +227,7 @@ async function issue(ca: Ca, { name, hosts, validUntil }: Wanted): Promise<Made>
   const keys = await newKeys();
   const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
   const names = hosts?.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
-  // Go finds the CA by the bytes of its name, and by its key identifier, so both are copied.
+  // Copy the CA's name bytes and key identifier exactly: Go uses both to find the issuer.
   const issuer = new x509.X509Certificate(new X509Certificate(ca.certificate).toString());
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const certificate = await x509.X509CertificateGenerator.create({
@@ -263,8 +263,8 @@ async function keyText(key: webcrypto.CryptoKey): Promise<string> {
 }
 
 /**
- * The library registers its algorithms with tsyringe, which asks `Reflect` for the metadata of each
- * class and refuses to load without these functions. None of the classes has any.
+ * Loads the X.509 library. Its dependency tsyringe fails to load without the `Reflect` metadata
+ * functions. Stubs are enough, because none of the library's classes has metadata.
  */
 async function loadLibrary() {
   if (!('getMetadata' in Reflect)) {

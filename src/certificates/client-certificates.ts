@@ -27,7 +27,10 @@ export function noteCertificateProblem(socket: object, why: string): void {
 
 export class ClientCertificates {
   readonly #open = new Map<TLSSocket, X509Certificate>();
-  /** Certificates near expiry, by subject. Kept for a day after last use, to cover daily jobs. */
+  /**
+   * Client certificates that expire soon, by subject. An entry is kept for a day after the
+   * certificate's last use, so that clients that connect only daily stay listed.
+   */
   readonly #expiring = new Map<string, { readonly untilMs: number; readonly seenAtMs: number }>();
 
   get warnings(): readonly string[] {

@@ -1,7 +1,7 @@
 /**
- * Logs why connections to a port fail because of TLS: many clients show only a timeout. Anybody can
- * cause such a failure, so each cause gets one line at once, and then at most one a minute. No line
- * quotes what a client has sent, so there are only few causes.
+ * Logs the cause of TLS connection failures, since many clients show only a timeout. Anyone can
+ * trigger one, so each cause is logged immediately and then at most once a minute. Log lines never
+ * quote client data, which keeps the number of distinct causes small.
  */
 import { unreachable } from '../paxos/assert.ts';
 import { NO_CERTIFICATE, type OnTlsFailure, type TlsFailure } from './tls-failures.ts';

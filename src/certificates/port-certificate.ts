@@ -98,7 +98,10 @@ export function lastToExpire(all: readonly X509Certificate[]): X509Certificate |
   return all.toSorted((one, other) => Date.parse(one.validTo) - Date.parse(other.validTo)).at(-1);
 }
 
-/** Why OpenSSL rejects the files, if it does. Its rules, as for key size, vary by Node version. */
+/**
+ * Returns OpenSSL's reason for rejecting the TLS files, if any. Its rules, such as the minimum key
+ * size, vary by Node version.
+ */
 function opensslProblem({ ca, ...own }: Pick<PortCertificate, 'ca' | 'cert' | 'key'>) {
   try {
     const { createSecureContext } = process.getBuiltinModule('node:tls');
@@ -122,7 +125,7 @@ function statOf(setting: string, file: string): Stats {
   return reading(setting, () => statSync(file));
 }
 
-/** Turns I/O errors into refusals: a file may vanish at any moment while it is being replaced. */
+/** Rethrows read errors as a `Refusal`: a file may briefly vanish while it is being replaced. */
 function reading<T>(setting: string, read: () => T): T {
   try {
     return read();

@@ -1,6 +1,6 @@
 /**
- * How a port uses TLS. The certificate can be replaced while the port is in use: connections keep
- * the one that they began with, and new ones get the new one.
+ * A port's TLS configuration. The certificate can be replaced while the port is in use: existing
+ * connections keep the old certificate, and new connections get the new one.
  */
 import { constants } from 'node:crypto';
 import type { SecureContextOptions, Server, TlsOptions } from 'node:tls';
@@ -72,7 +72,7 @@ export function createTerminator(tls: PortTls, options: TlsOptions): Server {
   return terminator;
 }
 
-/** New connections get the certificate that `tls` has now. */
+/** Switches the TLS server to the port's current certificate, for new connections. */
 export function renewTerminator(terminator: Server, tls: PortTls): void {
   terminator.setSecureContext(serverContextOf(tls));
   keepPartialTrust(terminator, tls);
@@ -89,9 +89,8 @@ function serverContextOf({ context }: PortTls): SecureContextOptions {
 }
 
 /**
- * Node's server makes its context from a fixed list of options, which lacks
- * `allowPartialTrustChain` (Node 20 to 24), and it cannot be given a context. So this replaces the
- * one that it has made.
+ * Replaces the TLS server's internal secure context to enable `allowPartialTrustChain`. In Node 20
+ * to 24 the server ignores that option, and does not accept a ready-made context.
  */
 function keepPartialTrust(terminator: Server, tls: PortTls): void {
   const context = serverContextOf(tls);

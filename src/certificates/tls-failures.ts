@@ -1,4 +1,4 @@
-/** The ways in which a connection fails because of TLS, and what they mean. */
+/** Types of TLS connection failure, and their explanations. */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 export type TlsRefusal =
   /** The client sent plain text. `beginning` holds its first bytes, to identify the protocol. */
   | { readonly type: 'plainText'; readonly beginning: string }
-  /** `why` says what is wrong with the client's certificate. */
+  /** The client's certificate was rejected, for the reason in `why`. */
   | { readonly type: 'badCertificate'; readonly why: string };
 
 export type TlsFailure =
@@ -26,7 +26,7 @@ export function beginsTls(first: Uint8Array): boolean {
   return first[0] === HANDSHAKE;
 }
 
-/** Whether Node's HTTP parser gave up because it was given a handshake. */
+/** Whether Node's HTTP parser failed because it received a TLS handshake. */
 export function isTlsForParser(error: Error): boolean {
   const isFirstByte = 'code' in error && error.code === 'HPE_INVALID_METHOD';
   const packet = 'rawPacket' in error ? error.rawPacket : undefined;
@@ -40,7 +40,7 @@ export function addressOf(socket: Duplex & Partial<Pick<Socket, 'remoteAddress'>
 export const NO_CERTIFICATE = 'there is none';
 export const UNKNOWN_CA = 'no known CA has signed it';
 
-/** What OpenSSL's codes mean for the certificate of the other side. */
+/** Readable explanations of OpenSSL's certificate verification codes. */
 const TROUBLES: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'it has expired',
   CERT_NOT_YET_VALID: 'it is not valid yet; perhaps a clock is wrong',
@@ -63,7 +63,7 @@ export function certificateTrouble(code: string): string {
   return TROUBLES[code] ?? code;
 }
 
-/** Why a client refuses the certificate of a server; `undefined` if the error has another cause. */
+/** Explains why a server's certificate was rejected, or returns `undefined` for other errors. */
 export function serverCertificateTrouble(error: NodeJS.ErrnoException): string | undefined {
   const { code = '' } = error;
   if (code in TROUBLES) return certificateTrouble(code);

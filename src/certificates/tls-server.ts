@@ -1,8 +1,8 @@
 /**
- * Lets an HTTP server speak TLS, and plain text on the same port if that is allowed. The first byte
- * of a connection tells which of the two it is.
+ * Adds TLS to an HTTP server, optionally alongside plain text on the same port. The protocol is
+ * detected from the first byte of each connection.
  *
- * Without TLS, a server is never passed to this file, and Node's TLS is not even loaded.
+ * Servers without TLS do not use this file, so they never load Node's TLS module.
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';

@@ -20,7 +20,10 @@ export function tryAsPeers(tls: PortTls) {
   return shakeHands(tls, tls.context, tls.settings.requireCertificate);
 }
 
-/** Tries a handshake as a client trusting the topmost known issuer. Host names are not checked. */
+/**
+ * Tries a handshake as a client that trusts the highest known issuer in the port's certificate
+ * chain. Host names are not checked.
+ */
 export function tryAsClient(tls: PortTls) {
   const { caCertificates, chain, signers } = tls.certificate;
   const trusted = [
@@ -38,7 +41,7 @@ async function shakeHands(
   const [there, back] = [new PassThrough(), new PassThrough()];
   const near = Duplex.from({ readable: back, writable: there }).on('error', ignore);
   const far = Duplex.from({ readable: there, writable: back }).on('error', ignore);
-  // Yield before creating each end: parsing certificates blocks the replica's heartbeats.
+  // Yield before creating the server and the client: parsing certificates delays heartbeats.
   await nextTurn();
   const terminator = createTerminator(tls, { requestCert });
   await nextTurn();

@@ -9,7 +9,10 @@ import { certificateTrouble, UNKNOWN_CA } from './tls-failures.ts';
 import type { HandshakeFailure } from './trial-handshake.ts';
 import { dateText, type Validity, validityOf, WARN_BEFORE_MS, warnBeforeMs } from './validity.ts';
 
-/** A `caFile` with more CAs counts as a system bundle, where some CA is always about to expire. */
+/**
+ * Maximum CAs to check for expiry. A larger `caFile` is treated as a system bundle, in which some
+ * CA is always about to expire.
+ */
 const MAX_WATCHED_CAS = 16;
 
 export interface ValidationError {
@@ -19,7 +22,7 @@ export interface ValidationError {
 }
 
 export interface Circumstances {
-  /** The name of the port's settings. */
+  /** The prefix of the port's TLS settings. */
   readonly port: 'tls.client' | 'tls.peer';
   /** The port's advertised URLs. The certificate must cover the hosts of the `https://` ones. */
   readonly urls: readonly string[];
@@ -54,7 +57,10 @@ export function firstToExpire(tls: PortTls): Validity {
     .reduce((first, one) => (one.validUntilMs < first.validUntilMs ? one : first));
 }
 
-/** The CA that expires last, if client certificates are required. After that, none is valid. */
+/**
+ * If the port requires client certificates, returns the trusted CA that expires last. No client
+ * certificate is valid after that date.
+ */
 function lastForClients({ certificate, settings }: PortTls): X509Certificate | undefined {
   return settings.requireCertificate ? lastToExpire(certificate.caCertificates) : undefined;
 }
@@ -76,7 +82,7 @@ function dateErrors(tls: PortTls, { failure, nowMs, port }: Circumstances) {
   }
   for (const one of watchedCas(tls)) {
     const validity = validityOf(one);
-    // A CA that expires before the port's certificate is not one renewed daily, so warn early.
+    // Warn early if the CA expires before the port's certificate: it is not being renewed daily.
     const isEarly = validity.validUntilMs <= own.validUntilMs;
     const validationError = dateError(
       validity,
@@ -117,7 +123,7 @@ function watchedCas(tls: PortTls): readonly X509Certificate[] {
   return [...new Set(all)].filter((one) => latestOf(one) === one);
 }
 
-/** Checks a certificate's dates. The error's text is a phrase to append to its description. */
+/** Checks a certificate's validity dates. The error text is a phrase like "expired on DATE". */
 function dateError(
   { validFromMs, validUntilMs }: Validity,
   beforeMs: number,
@@ -154,7 +160,7 @@ function nameError(
   return { text, isBroken: false };
 }
 
-/** `isInUse`: whether others connect to the port with TLS. */
+/** Explains a failed trial handshake. `isInUse` is true if the port is reached over TLS. */
 function handshakeError(
   { certificate, settings }: PortTls,
   { failure, port }: Circumstances,
@@ -196,7 +202,10 @@ function opensslReason(message: string): string {
   return /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ?? message;
 }
 
-/** Flags a chain without the leaf's issuer, as after renewal. Clients may still trust the leaf. */
+/**
+ * Warns if the chain lacks the leaf certificate's issuer, which can happen after a renewal. This is
+ * not fatal, because clients may trust the leaf anyway.
+ */
 function strayChainError(
   { certificate: { chain, signers }, settings }: PortTls,
   { port }: Circumstances,

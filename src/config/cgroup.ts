@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 
-/** Returns an empty string if the file cannot be read. */
+/** Reads a text file, returning an empty string if it is unreadable. */
 type ReadFile = (path: string) => string;
 
 export interface MemoryCgroup {
@@ -14,7 +14,7 @@ export interface MemoryCgroup {
   readonly directories: readonly string[];
 }
 
-/** The lowest limit of the cgroup and its ancestors. Without one, it is huge or `Infinity`. */
+/** The lowest memory limit of the cgroup and its ancestors. Huge or `Infinity` if unlimited. */
 export function cgroupMemoryBytes(read: ReadFile = readIfPossible): number {
   const cgroup = memoryCgroup(read);
   if (cgroup === undefined) return Infinity;

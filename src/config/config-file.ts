@@ -9,8 +9,8 @@ type FileText =
 const MAX_CONFIG_FILE_BYTES = 1_048_576;
 
 /**
- * Why a running replica does not read this path again; `undefined` if it may. Reading a pipe would
- * stop the whole process until somebody writes to it.
+ * Returns an error message if the file is a pipe and so cannot be reloaded. Reading a pipe would
+ * block the whole process until something writes to it.
  */
 export function rereadProblem(file: string): string | undefined {
   try {
@@ -42,8 +42,8 @@ export function readConfigText(file: string): FileText {
 }
 
 /**
- * Looks at the byte order mark or, without one, at the zero byte next to the first character, which
- * is always ASCII.
+ * Detects a file's encoding from its byte order mark. Without one, UTF-16 is recognized by the zero
+ * byte in the first character, which is always ASCII.
  */
 function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';

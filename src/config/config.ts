@@ -1,7 +1,7 @@
 /**
- * Loads the configuration of a replica from a JSON file, from `SYNOD_*` variables and from flags.
- * Flags override variables, variables override the file, and the file overrides the defaults.
- * Unknown settings are refused, so that a typo is noticed.
+ * Loads a replica's configuration. In order of precedence, the sources are flags, `SYNOD_*`
+ * environment variables, a JSON file, and the defaults. Unknown settings are rejected, to catch
+ * typos.
  *
  * The secret and the admin token are not settings: see `secret.ts`.
  */
@@ -60,7 +60,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     ['previousSecretFile', 'SYNOD_PREVIOUS_SECRET', secretVariables.previousSecret] as const,
     ['adminTokenFile', 'SYNOD_ADMIN_TOKEN', adminTokenVariable] as const,
   ].flatMap(([setting, variable, value]) => {
-    // A variable overrides the configuration file, but not another variable or a flag.
+    // A secret in the environment overrides a secret file named in the configuration file, but
+    // conflicts with one named by a flag or another environment variable.
     const from = collected.originOf([setting]);
     if (value === undefined || !from.startsWith(' (from')) return [];
     return [`${setting}${from}: ${variable} is set too; use one of them`];

@@ -1,10 +1,9 @@
 /**
- * A JSON parser for people: configuration files, lists in variables and flags, and the files that
- * the CLI reads. Errors have a line and a column, and say what to do. Unlike JSON.parse, it refuses
- * repeated names.
+ * Parses hand-written JSON: configuration files, lists in environment variables and flags, and the
+ * CLI's input files. Errors give the line and column and suggest a fix, but never quote a value,
+ * which could be a secret. Unlike `JSON.parse`, it rejects duplicate field names.
  *
- * `http/request/strict-json.ts` parses requests, with limits on their size. Errors here never
- * contain a value, which could be a secret.
+ * Requests are parsed by `http/request/strict-json.ts` instead, which enforces size limits.
  */
 
 type ReadJson<T = unknown> =
@@ -159,10 +158,7 @@ class JsonReader {
     }
   }
 
-  /**
-   * After a field or an element: returns whether `close` follows. Otherwise the next one starts
-   * here.
-   */
+  /** After a field or element, consumes the closing bracket (returns true) or a comma (false). */
   #endsAfterItem(close: '}' | ']', begin: number): boolean {
     if (this.#takes(close)) return true;
     if (this.#isAtEnd) return this.#refuseOpen(close, begin);

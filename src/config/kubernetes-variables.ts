@@ -1,6 +1,6 @@
 /**
- * Recognizes the variables that Kubernetes sets in every container for each Service of its
- * namespace. They start with the name of the Service: `synod` becomes SYNOD_SERVICE_HOST and
+ * Recognizes the environment variables that Kubernetes sets in every container for each Service of
+ * its namespace. They start with the name of the Service: `synod` becomes SYNOD_SERVICE_HOST and
  * SYNOD_PORT, and `synod-client` becomes SYNOD_CLIENT_SERVICE_HOST. They look like settings, but
  * must be ignored.
  */
@@ -11,8 +11,8 @@ const NUMBER = /^\d+$/;
 const PROTOCOL = /^(?:tcp|udp|sctp)$/i;
 
 /**
- * Both the name and the value must match, because SYNOD_PORT=7600 was written by a person and must
- * be refused as an unknown setting.
+ * Name and value patterns of the environment variables that Kubernetes sets. Both must match,
+ * because a hand-written SYNOD_PORT=7600 must be rejected as an unknown setting.
  */
 const FORMS: readonly (readonly [name: RegExp, isValue: (value: string) => boolean])[] = [
   [/_SERVICE_HOST$/, (value) => isIP(value) !== 0],

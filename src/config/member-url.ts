@@ -1,8 +1,7 @@
 /**
- * Checks the addresses of members. `isPeerUrl` and `isClientUrl` check stored addresses and those
- * from peers: what they accept, they must always accept. `peerUrlProblem` and `clientUrlProblem`
- * check what a person wrote, in the configuration or in a request, before it is stored. They can
- * become stricter.
+ * Validates member URLs. `isPeerUrl` and `isClientUrl` check URLs from storage or from peers, so
+ * they must never become stricter. `peerUrlProblem` and `clientUrlProblem` check user input from
+ * the configuration or a request before it is stored, and may become stricter.
  */
 
 export const MAX_URL_CHARS = 2_048;

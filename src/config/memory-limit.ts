@@ -6,9 +6,9 @@ import type { Config } from './settings-schema.ts';
 const MIB = 1024 * 1024;
 /** Minimum memory limit. Node, code and garbage use most of it, so smaller buffers do not help. */
 export const MIN_MEMORY_BYTES = 256 * MIB;
-/** From this limit on, caches and buffers have their full size. */
+/** The memory limit at which caches and buffers reach their full size. */
 const AMPLE_MEMORY_BYTES = 2048 * MIB;
-/** What a busy replica needs beside its keys: its code, caches, buffers, and requests in flight. */
+/** Memory that a busy replica needs besides keys: code, caches, buffers and in-flight requests. */
 const OTHER_BYTES = 384 * MIB;
 const MIN_KEY_SHARE = 1 / 8;
 
@@ -28,7 +28,10 @@ export function memoryLimitOf(setting: number | undefined): number {
   );
 }
 
-/** Memory for keys: half of what is left, as fetching a snapshot holds two sets of keys. */
+/**
+ * The memory budget for keys: half of the limit after fixed overhead, because a replica holds two
+ * sets of keys while it fetches a snapshot.
+ */
 export function keyMemoryOf(limitBytes: number): number {
   return Math.floor(Math.max((limitBytes - OTHER_BYTES) / 2, limitBytes * MIN_KEY_SHARE));
 }

@@ -4,7 +4,7 @@ import { bufferSizesOf, memoryLimitOf, MIN_MEMORY_BYTES, SIZED_SETTINGS } from '
 import type { Config } from './settings-schema.ts';
 
 const MIB = 1024 * 1024;
-/** From this memory limit on, there is room for garbage however large Node sized its heap. */
+/** A memory limit this high has room for uncollected garbage, whatever Node's heap size. */
 const ANY_HEAP_BYTES = 1024 * MIB;
 
 export interface ProcessMemory {
@@ -75,7 +75,10 @@ export function memoryWarnings(
   return warnings;
 }
 
-/** Whether Node's heap is too large for the limit. Below the minimum, only more memory helps. */
+/**
+ * Whether Node's heap is too large for the memory limit. False if the limit is below the supported
+ * minimum, where shrinking the heap would not help.
+ */
 function isHeapOversized(
   limitBytes: number,
   { assumedBytes, nodeOptions }: ProcessMemory,

@@ -1,6 +1,6 @@
 /**
- * Without `--` in front of them, npm keeps the flags of a script for itself, and leaves only a
- * variable behind. `npm start --admin-token-file=F` would start a replica that is open to all.
+ * Detects flags that npm consumed because `--` was missing. npm turns them into environment
+ * variables, so `npm start --admin-token-file=F` would start a replica without access control.
  */
 
 /** An error message if npm consumed one of these flags instead of passing it to the script. */

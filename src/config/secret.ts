@@ -1,8 +1,8 @@
 /**
- * The secret of the cluster, with which peers authenticate their messages, and the admin token,
- * with which a client may do everything. Each comes from a file that only its owner can read, or
- * from a variable. It never comes from an argument, which all users of the machine can see, and it
- * has no default. Errors never contain any part of it. Line breaks at the end are ignored.
+ * Loads the cluster secret, which authenticates messages between peers, and the admin token, which
+ * grants a client full access. Each comes from an environment variable or a file that only its
+ * owner can read, never from an argument, which other users could see. There are no defaults.
+ * Trailing line breaks are ignored, and errors never quote any part of a secret.
  */
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { messageOf } from './unknown-values.ts';
@@ -28,7 +28,7 @@ const PREVIOUS_SECRET: SecretNames = {
 };
 const ADMIN_TOKEN: SecretNames = { setting: 'adminTokenFile', variable: 'SYNOD_ADMIN_TOKEN' };
 
-/** The variable overrides the file, as for every setting. `undefined` if there is no secret. */
+/** Reads an optional secret from its environment variable or, if that is unset, from its file. */
 function readSecret(
   file: string | undefined,
   variable: string | undefined,
@@ -77,8 +77,8 @@ type TokenRead =
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
 /**
- * Clients send the token in a header, so it must be text without spaces. The byte order mark that
- * some editors put in front of it is not a part of it.
+ * Reads the admin token, stripping any byte order mark that an editor added. The token must be
+ * printable ASCII without spaces, because clients send it in a header.
  */
 export function readAdminToken(file: string | undefined, variable: string | undefined): TokenRead {
   const read = readSecret(file, variable, ADMIN_TOKEN);
@@ -107,7 +107,7 @@ function readSecretFile(file: string, { setting }: SecretNames): SecretRead {
     return refused(messageOf(error));
   }
   try {
-    // Checks the open file, because the path may refer to another one by now.
+    // Stat the descriptor rather than the path, which may point to a different file by now.
     const stat = fstatSync(descriptor);
     if (!stat.isFile())
       return refused(`${file} is not a file: a reload reads it again, so name a regular file`);
@@ -128,8 +128,8 @@ function readSecretFile(file: string, { setting }: SecretNames): SecretRead {
 }
 
 /**
- * Whether only the owner can read the file. A file of root may also be readable by a group:
- * Kubernetes mounts secrets like this for the `fsGroup` of a pod, and the replica cannot change it.
+ * Whether only the owner can read the file. A root-owned file may also be group-readable:
+ * Kubernetes mounts secrets that way for a pod's `fsGroup`, and the replica cannot change it.
  */
 export function isPrivate({ gid, mode, uid }: Pick<Stats, 'gid' | 'mode' | 'uid'>): boolean {
   if ((mode & 0o077) === 0) return true;

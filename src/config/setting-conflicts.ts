@@ -114,7 +114,7 @@ function timingContradictions({ timing }: Config): readonly Contradiction[] {
   return found;
 }
 
-/** A wall clock counts whole ms, so shorter pauses cannot be noticed. */
+/** The shortest detectable pause, given the wall clock's resolution of one millisecond. */
 const MIN_STANDSTILL_MS = 2;
 
 function leaseContradictions({ leaseReads, timing }: Config): readonly Contradiction[] {
@@ -153,8 +153,8 @@ function diskContradictions({ limits }: Config): readonly Contradiction[] {
 }
 
 /**
- * A chunk must be ready within two seconds. After that, the receiver gives up on it if the link was
- * interrupted.
+ * Checks that the snapshot rate limit allows one chunk within two seconds. After that time, the
+ * receiver abandons the chunk if the link was interrupted.
  */
 function snapshotContradictions({ limits }: Config): readonly Contradiction[] {
   if (limits.snapshotChunkBytes <= 2 * limits.snapshotBytesPerSecond) return [];

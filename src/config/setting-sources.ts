@@ -1,7 +1,7 @@
 /**
- * Collects settings from a file, from `SYNOD_*` variables and from flags. Their names follow from
- * the schema: `timing.tickMs` is `SYNOD_TIMING_TICK_MS` and `--timing-tick-ms`. The schema checks
- * the values later, and errors say where a value came from.
+ * Collects settings from a file, from `SYNOD_*` environment variables and from flags. Their names
+ * follow from the schema: `timing.tickMs` is `SYNOD_TIMING_TICK_MS` and `--timing-tick-ms`. The
+ * schema checks the values later, and errors say where a value came from.
  */
 import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
@@ -18,13 +18,16 @@ export interface ConfigSources {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Settings to use in place of a configuration file. */
   readonly settings?: Tree | undefined;
-  /** Other flags of the CLI, to suggest them for misspelled ones. */
+  /** The CLI's other flags, used as suggestions when a flag is misspelled. */
   readonly otherFlags?: readonly string[];
   /** Whether a running replica is reloading its configuration. */
   readonly isReload?: boolean;
 }
 
-/** A setting as a variable or flag. Lists and booleans are JSON; names may be comma-separated. */
+/**
+ * Describes a setting's environment variable and flag. Lists and booleans are written as JSON, but
+ * a list of names may also be comma-separated.
+ */
 interface Setting {
   readonly path: readonly string[];
   readonly variable: string;
@@ -57,8 +60,8 @@ const OTHER_VARIABLES = [
   'SYNOD_ADMIN_TOKEN',
 ];
 /**
- * Variables of the CLI: its settings, which are often set for a whole machine, and what
- * it passes to the programs that it runs, such as a replica under a lock.
+ * `SYNOD_*` environment variables that belong to the CLI. A replica may inherit them: they are
+ * often set machine-wide, and the CLI sets some for the programs that it runs, as in `synod lock`.
  */
 const CLIENT_VARIABLES = [
   'SYNOD_ENDPOINTS',
@@ -168,7 +171,10 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
   };
 }
 
-/** Resolves the config file's paths against `folder`. Flags and variables stay relative to cwd. */
+/**
+ * Resolves relative paths from the configuration file against `folder`. Paths from flags and
+ * environment variables stay relative to the working directory.
+ */
 function resolvePaths(tree: Tree, folder: string, isInFile: (name: string) => boolean): void {
   for (const [name, value] of Object.entries(tree)) {
     if (isTree(value)) resolvePaths(value, folder, (inner) => isInFile(`${name}.${inner}`));
@@ -177,7 +183,7 @@ function resolvePaths(tree: Tree, folder: string, isInFile: (name: string) => bo
   }
 }
 
-/** The origin of the setting or of the closest group above it. */
+/** Returns where a setting came from, falling back to the source of its nearest parent group. */
 function originOf(path: readonly string[], origins: ReadonlyMap<string, string>) {
   for (let length = path.length; length > 0; length -= 1) {
     const origin = origins.get(path.slice(0, length).join('.'));
@@ -269,9 +275,9 @@ interface Written {
 }
 
 /**
- * Parses the text of a variable or a flag. A value that does not fit the setting stays a string,
- * and the schema refuses it. Whitespace around a number is ignored, because files often end in a
- * line break.
+ * Parses the text of an environment variable or a flag. A value that does not fit the setting stays
+ * a string, and the schema refuses it. Whitespace around a number is ignored, because files often
+ * end in a line break.
  */
 function take({ setting, text, from }: Written, given: Given[], problems: string[]): void {
   if (setting.kind === 'text') return void given.push({ setting, value: text, from });
@@ -313,10 +319,7 @@ function isTree(value: unknown): value is Tree {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/**
- * Sets one value. Returns a problem if the file has something other than an object on the path to
- * it.
- */
+/** Sets a nested setting. Returns an error message if one of its parents is not an object. */
 function set(tree: Tree, path: readonly string[], value: unknown): string | undefined {
   let at = tree;
   for (const [depth, name] of path.slice(0, -1).entries()) {

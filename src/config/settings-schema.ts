@@ -32,10 +32,7 @@ const allowedHost = z
     'must be a name without scheme and port, such as synod.example.com or *.example.com',
   );
 const replicaId = z.int().min(1).max(65_535);
-/**
- * Stores each address in one spelling, because all replicas must found the cluster with the same
- * list.
- */
+/** Schema that normalizes a member URL, because all founders need an identical member list. */
 function memberUrl(problemOf: (text: string) => string | undefined) {
   return z.string().transform((text, context) => {
     const message = problemOf(text);
@@ -91,7 +88,7 @@ const listenSchema = z.strictObject({
     .prefault({}),
 });
 
-/** Schema of one port's TLS settings. `whom` names who connects to it, for the help. */
+/** Schema of one port's TLS settings. `whom` describes the port's users in the help text. */
 function portTlsSchema(whom: string) {
   return z
     .strictObject({

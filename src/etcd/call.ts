@@ -1,10 +1,10 @@
 /**
- * One call of a client, as a service sees it, whether it came as gRPC or as JSON.
+ * A client call as the services see it, independent of the transport (gRPC or JSON).
  *
- * A call ends once: with its response, with a failure, or because the client has gone or its deadline
- * has passed. Whatever a service sends after that is dropped. The port also ends long-lived calls: when
- * it closes, when their caller loses a right that they need,
- * and when they need a leader and there has long been none.
+ * A call ends exactly once: with a response, a failure, a disconnect or an expired deadline.
+ * Anything sent after that is dropped. Long-lived calls are also cancelled when the port closes,
+ * when the caller loses a required right, or when they require a leader and the replica has been
+ * without one for too long.
  */
 import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
 import type { Share } from '../api/memory-budget.ts';
@@ -38,7 +38,7 @@ export interface Wire<Response> {
 export interface CallHead {
   readonly method: MethodName;
   readonly caller: Caller;
-  /** Infinite if the client has set no deadline. */
+  /** The client's timeout, or `Infinity` if it set no deadline. */
   readonly timeoutMs: number;
   readonly needsLeader: boolean;
 }
@@ -47,7 +47,7 @@ export class Call<Response = never> {
   readonly port: PortContext;
   readonly method: MethodName;
   readonly caller: Caller;
-  /** Whether the client has sent `hasleader`. */
+  /** Whether the client requires a leader, which it signals with the `hasleader` metadata. */
   readonly needsLeader: boolean;
   readonly #wire: Wire<Response>;
   readonly #untilMs: number;
@@ -77,8 +77,8 @@ export class Call<Response = never> {
   }
 
   /**
-   * How long the next read or write may take: `requestMs`, or less if the client's deadline is
-   * nearer. After the end of the call it is `requestMs` again, so that a service can clean up.
+   * Timeout for the next read or write: `requestMs`, capped by the client's deadline. Once the call
+   * has ended, the cap no longer applies, so that a service can clean up.
    */
   get deadlineMs(): number {
     const { clock, limits } = this.port;
@@ -125,8 +125,8 @@ export class Call<Response = never> {
   }
 
   /**
-   * Sends a message of a stream. If it returns false, send nothing that can wait until the listener of
-   * `onDrain` is called. A client that then reads nothing for `sendMs` loses the call.
+   * Sends a stream message. Returns false on backpressure: hold back non-urgent messages until the
+   * `onDrain` listener runs. The call is aborted if the client then reads nothing for `sendMs`.
    */
   send(response: Response): boolean {
     this.#isFull = this.#isOver || !this.#wire.send(response);
@@ -167,13 +167,13 @@ export class Call<Response = never> {
   }
 
   /**
-   * Makes this a long-lived call, as every stream is from its start. A unary call needs this before it
-   * waits for other clients. Returns false if the call is over instead.
+   * Marks the call as long-lived. Streams always are; a unary call must be marked before it waits
+   * for other clients. Returns false if the call has ended or is rejected.
    */
   makeLongLived(): boolean {
     const { port } = this;
     if (this.#isOver || this.#isLongLived) return !this.#isOver;
-    // Streams that need no token get only half the limit, to leave room for the others.
+    // Unauthenticated streams get only half the stream limit, to leave room for the others.
     const streams = port.limits.streams / (this.#isPublicStream ? 2 : 1);
     if (port.isClosing) this.fail(FAILURES.stopped);
     else if (this.hasLostAccess()) this.fail(FAILURES.invalidToken);
@@ -217,8 +217,8 @@ export class Call<Response = never> {
   }
 
   /**
-   * Calls `done` while the store is exactly at `revision`, or fails the call. `right` is checked
-   * before and after the wait, because this replica may only then have learned of a revocation.
+   * Waits until a read is granted, then calls `done` with the store's current revision, or fails
+   * the call. `right` is checked again after the wait, in case a revocation arrived meanwhile.
    */
   read(
     options: Pick<ReadOptions, 'consistency' | 'keys'>,
@@ -235,7 +235,7 @@ export class Call<Response = never> {
       try {
         if (!this.#isOver && this.allows(right)) done(grant.revision);
       } catch (error) {
-        // An item is damaged. The client gets its response, and the replica replaces its state.
+        // An item is corrupt. Fail the call, and rethrow so that the replica replaces its state.
         this.fail(FAILURES.unreadable);
         throw error;
       }
@@ -243,8 +243,8 @@ export class Call<Response = never> {
   }
 
   /**
-   * Calls `done` with the answer of the state machine, even if the call is over by then. If the write
-   * fails or is refused (`refusalIn`), it fails the call instead.
+   * Submits a write and calls `done` with the state machine's result, even if the call has ended.
+   * If the write fails or is refused (`refusalIn`), fails the call instead.
    */
   write(operation: Operation, done: (answer: CommandAnswer) => void): void {
     this.tryWrite(operation, (result) => {

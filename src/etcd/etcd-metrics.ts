@@ -1,6 +1,6 @@
 /**
- * The metrics that etcd's dashboard and alerts use, under their names and labels, wherever Synod
- * measures the same thing. Only `/metrics` of this port has them.
+ * Exports metrics under the names and labels that etcd's dashboard and alerts use, wherever Synod
+ * has an equivalent. They appear only on the etcd port's `/metrics` page.
  */
 import type { Labels } from '../api/metrics/histogram.ts';
 import {

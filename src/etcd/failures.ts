@@ -83,7 +83,10 @@ export const FAILURES = {
   ),
   unreadable: ofServer('unavailable', 'this member could not read its state'),
   tooManyRequests: ofServer('resourceExhausted', 'too many requests'),
-  /** `tooManyRequests` for streams. With etcd's wording, Go clients would map it to that code. */
+  /**
+   * A retryable `tooManyRequests` for streams. The message differs from etcd's, which Go clients
+   * would map back to `ResourceExhausted`.
+   */
   busy: ofServer('unavailable', 'too many requests for now, try again'),
   noSpace: ofServer('resourceExhausted', 'mvcc: database space exceeded'),
   noMemory: ofServer('resourceExhausted', `mvcc: database space exceeded: ${MEMORY_REFUSAL}`),

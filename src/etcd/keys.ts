@@ -28,8 +28,8 @@ export function checkedKeyOf(bytes: Uint8Array): Key | Failure {
 }
 
 /**
- * The keys that `key` and `range_end` name, with bounds that a command can hold. It is `EMPTY_RANGE`
- * itself if no key can be in it. The caller decides what an empty `key` means.
+ * Converts etcd's `key` and `range_end` to a range whose bounds are short enough for a command.
+ * Returns the `EMPTY_RANGE` constant if no key can match. The caller must handle an empty `key`.
  */
 export function rangeOf(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
   const start = keyOf(key);

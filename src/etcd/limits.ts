@@ -15,7 +15,7 @@ export interface EtcdLimits extends ApiLimits {
   readonly streams: number;
   /** How long a stream with `hasleader` stays open without a leader. */
   readonly leaderlessMs: number;
-  /** How long a watch with `progress_notify` stays silent. */
+  /** Idle time after which a watch with `progress_notify` gets a progress notification. */
   readonly progressMs: number;
 }
 
@@ -31,5 +31,5 @@ export const ETCD_LIMITS = {
 /** After this many leader timeouts without a leader, etcd clients are sent to another member. */
 export const LEADERLESS_TIMEOUTS = 3;
 
-/** A transaction with more parts is validated and submitted over several event loop turns. */
+/** Transaction size, in parts, above which validation and submission yield to the event loop. */
 export const PARTS_AT_ONCE = 1_000;

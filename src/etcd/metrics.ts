@@ -1,4 +1,4 @@
-/** The metrics of the etcd port. They appear among those of the replica, on both ports. */
+/** The etcd port's metrics. Both client ports export them along with the replica's metrics. */
 import { gauge, type MetricTable } from '../api/metrics/metrics.ts';
 import type { Listener } from './listener/listener.ts';
 import type { Load } from './listener/load.ts';

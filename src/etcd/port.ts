@@ -79,14 +79,14 @@ export class EtcdPort {
     );
   }
 
-  /** Resolves to the port that it listens on; port 0 picks a free one. */
+  /** Starts listening and resolves to the port number. Port 0 picks a free one. */
   async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
     const port = await this.#listener.listen(address);
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
     return port;
   }
 
-  /** Call it when a peer has opened its stream to this replica. */
+  /** Marks a peer's cached etcd URL as stale. Call it when that peer connects to this replica. */
   onLink(peer: ReplicaId): void {
     this.#urls.onLink(peer);
   }
@@ -113,7 +113,7 @@ export class EtcdPort {
     for (const look of this.#load.awaitingStart) look();
     this.#ticks += 1;
     if (this.#ticks % TICKS_PER_SWEEP !== 0) return;
-    // A replica that was removed will never see what these calls are waiting for.
+    // A removed replica receives no more changes, so its long-lived calls would wait forever.
     if (replica.isRemoved()) this.#endLongLived(FAILURES.removed, () => true);
     this.#endLongLived(FAILURES.deadlineExceeded, (call) => call.isOverdue);
     this.#listener.sweep(nowMs);

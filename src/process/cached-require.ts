@@ -1,6 +1,6 @@
 /**
- * Loads the CommonJS files of one folder, and keeps what V8 compiles for their next start. Compiling
- * takes longer than all the work of a short command, and Node 20 has no compile cache.
+ * Loads a folder's CommonJS files, and caches V8's compiled code for the next run. Compiling takes
+ * longer than all the work of a short command, and Node 20 has no compile cache.
  */
 const fs = process.getBuiltinModule('fs');
 const { Script } = process.getBuiltinModule('vm');
@@ -52,7 +52,7 @@ function store(folder: string, file: string, script: InstanceType<typeof Script>
     fs.mkdirSync(folder, { recursive: true, mode: 0o755 });
     fs.accessSync(folder, fs.constants.W_OK);
   } catch {
-    // An installation that this user cannot change works without a cache.
+    // Skip the cache if the installation directory is not writable.
     return;
   }
   try {

@@ -1,7 +1,7 @@
 /**
- * The secrets and certificates of this replica. They are read again on SIGHUP and when their files
- * change, and take effect without interrupting a connection. If a new file is wrong, the replica
- * keeps what it has, and says so in its log and its warnings.
+ * Manages this replica's secrets and certificates. They are reloaded on SIGHUP and when their files
+ * change, without interrupting connections. If a new file is invalid, the replica keeps the current
+ * credentials, logs the error and raises a warning.
  */
 import { stat } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -27,7 +27,7 @@ import {
 } from './port-certificates.ts';
 
 const POLL_MS = 5_000;
-/** A file that has changed is read once it stays the same for this long: it may be half written. */
+/** How long a modified file must stay unchanged before a reload, in case it is half written. */
 const SETTLE_MS = 1_000;
 const MAX_REPLACED = 4;
 
@@ -59,8 +59,8 @@ export class Credentials {
   #files: Files;
   #secrets: Secrets;
   /**
-   * The secrets before each change, latest first. They are accepted until every peer uses the new
-   * one: a peer may have missed the latest change, and even the one before.
+   * Replaced cluster secrets, newest first. They are accepted until every peer uses the current
+   * secret, because a peer may have missed more than one rotation.
    */
   #replaced: readonly Uint8Array[] = [];
   #addresses: Addresses;
@@ -208,7 +208,7 @@ export class Credentials {
     this.#logger.info('every replica uses the new secret: the previous one is not accepted now');
   }
 
-  /** OpenSSL is slow to parse certificates and keys, so each step with them gets a turn of its own. */
+  /** Runs `work` for each port in its own event loop turn, as parsing certificates is slow. */
   #forEachPort(work: (port: Port) => Promise<void>): Promise<void> {
     this.#reading = this.#reading.then(async () => {
       for (const port of PORTS) {
@@ -285,7 +285,7 @@ export class Credentials {
     ];
   }
 
-  /** Logs each warning when it begins, and when it is over. */
+  /** Logs each warning when it first appears and when it is resolved. */
   #report(): void {
     const now = this.#currentWarnings();
     for (const text of now) if (!this.#warnings.includes(text)) this.#logger.warn(text);

@@ -1,6 +1,6 @@
 /**
- * Without a listener, SIGUSR1 makes Node open its debugger, through which every user of the machine
- * can run code in this process. Tools such as logrotate send that signal as a matter of course.
+ * Ignores SIGUSR1, which tools such as logrotate send routinely. By default it opens Node's
+ * debugger, through which any local user could run code in this process.
  */
 export function keepDebuggerClosed(): void {
   process.on('SIGUSR1', () => undefined);

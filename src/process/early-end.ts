@@ -1,6 +1,6 @@
 /**
- * Reports if Node exits before the returned function is called. That happens when no timer or
- * connection is left that could end a wait, and Node would exit with status 0 or without a message.
+ * Reports a premature exit, meaning one before the returned function is called. If the event loop
+ * runs empty while a promise is pending, Node otherwise exits silently or with status 0.
  */
 export function reportEarlyEnd() {
   process.once('beforeExit', report);

@@ -1,7 +1,7 @@
 /**
- * V8 compiles a function when it is first called, and zod a schema when it is first used. For the
- * code of an election, that would happen while all writes wait. So each process holds one in memory
- * when it starts. Nothing of it reaches the disk or the network.
+ * Warms up the election code by running a mock election at startup, with no disk or network I/O. V8
+ * compiles functions and zod compiles schemas on first use, which would otherwise happen during a
+ * real election, while all writes are blocked.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../paxos/cluster-level.ts';
@@ -29,7 +29,9 @@ const MEMBERSHIP: Membership = {
   level: NEWEST_LEVEL,
 };
 
-/** Replica 1 is elected, and hands over to replica 2 with a last batch. Returns the cores. */
+/**
+ * Elects replica 1, then transfers leadership to 2 with a final batch. Returns the Paxos states.
+ */
 export function rehearseElection(): readonly CoreState[] {
   const common = { membership: MEMBERSHIP, limits: DEFAULT_CORE_LIMITS, firstNonce: 0, nowMs: 0 };
   const cores = IDS.map(

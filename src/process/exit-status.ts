@@ -28,7 +28,7 @@ export class CommandError extends Error {
   }
 }
 
-/** The command line, or what it names, is wrong. Nothing was done. */
+/** Thrown when the command line, or an input that it refers to, is invalid. Nothing was done. */
 export class UsageError extends CommandError {
   constructor(message: string, ...hints: readonly string[]) {
     super(EXIT.usage, message, hints);

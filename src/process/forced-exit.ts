@@ -1,10 +1,10 @@
 /**
- * Ends the process even if its disk hangs. `process.exit` waits for all threads that are in a
- * system call, and a call to a disk that hangs does not return. So this file first looks at the
- * threads, and kills the process if one of them stays in a system call.
+ * Exits the process even if its disk hangs. `process.exit` waits for every thread that is in a
+ * system call, and I/O on a hung disk never returns. So this file polls the threads first, and
+ * kills the process if one of them is stuck.
  *
- * If the kernel cannot interrupt the call, even SIGKILL has to wait for it, and the process keeps
- * its files and ports until then. That is why the ports are closed first.
+ * Even SIGKILL waits for an uninterruptible system call, and the process holds its files and ports
+ * until then. That is why the ports are closed first.
  */
 import { spawn } from 'node:child_process';
 import fs from 'node:fs';
@@ -53,9 +53,9 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
 }
 
 /**
- * Another process kills this one if it still exists after a while. A worker could not, because
- * `process.exit` ends all workers before it waits. This needs /bin/sh, and has no effect on the
- * first process of a container.
+ * Spawns a shell that kills this process after a delay. A worker thread cannot do this, because
+ * `process.exit` stops all workers before it waits. Needs /bin/sh, and has no effect on PID 1 of a
+ * container.
  */
 function killFromOutside(): void {
   const script = `sleep ${RETURN_MS / MS_PER_S}; kill -KILL ${process.pid}`;
@@ -90,9 +90,9 @@ export function killLater(afterMs: number, lastWords = ''): () => void {
 }
 
 /**
- * In a container, the first process ignores signals from inside, and a worker has no
- * `process.abort`. But V8 aborts the process if a new worker asks for more address space than
- * exists. Standard error is closed first, because V8's report could block on it.
+ * Code with which a worker thread kills the process. PID 1 of a container ignores its own SIGKILL,
+ * and workers lack `process.abort`, so the fallback makes V8 abort by requesting an impossible
+ * amount of address space. It closes stderr first, because V8's crash report could block on it.
  */
 const KILL_TEXT = `
   process.kill(process.pid, 'SIGKILL');
@@ -164,7 +164,7 @@ function stateOf(id: string): 'idle' | 'running' | 'blocked' {
     if (idleCalls.has(call)) return 'idle';
     return call === 'running' ? 'running' : 'blocked';
   } catch (error) {
-    // The thread continued while the kernel was looking at it.
+    // EAGAIN means that the thread resumed while the kernel was inspecting it.
     const isRunning = error instanceof Error && 'code' in error && error.code === 'EAGAIN';
     return isRunning ? 'running' : stateByLetter(id);
   }

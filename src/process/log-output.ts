@@ -1,10 +1,10 @@
 /**
- * Writes the log without ever blocking the replica. Lines that cannot be written are dropped and
- * counted, and a line in the log says how many are missing at that place.
+ * Writes the log without ever blocking the replica. Lines that cannot be written are dropped, and
+ * replaced by a notice that says how many are missing.
  *
- * `write` to a pipe or a terminal blocks for as long as the reader is stopped, so those are opened
- * in non-blocking mode. That mode has no effect on files, whose disk may hang, so a thread writes
- * to them: each time, all lines that have arrived since its last write.
+ * Pipes and terminals are opened in non-blocking mode, because a stalled reader would block
+ * `write`. That mode has no effect on files, whose disk may hang, so files are written from a
+ * thread, in batches of all lines logged since the previous write.
  */
 import { constants, fstatSync, openSync, write, writeSync } from 'node:fs';
 
@@ -16,7 +16,7 @@ const PIPE_BYTES = 4096;
 const ROOM_MS = 100;
 /** How long to wait before trying again after an error, such as a full disk. */
 const RETRY_MS = 1000;
-/** A reader that takes nothing for this long has stopped, and `drain` gives up. */
+/** `drain` gives up if the process that consumes the log reads nothing for this long. */
 const STOPPED_MS = 3000;
 /** How long `finish` waits for a write that is in progress on a thread. */
 const WRITE_WAIT_MS = 10;
@@ -105,7 +105,7 @@ export class LogOutput {
     this.#writeWaiting();
   }
 
-  /** Resolves when no line waits any more, when the reader has stopped, or after `withinMs`. */
+  /** Resolves when all log lines are written, the consumer stalls, or `withinMs` has passed. */
   async drain(withinMs: number): Promise<void> {
     const startMs = performance.now();
     let [left, movedAtMs] = [Infinity, startMs];
@@ -118,13 +118,13 @@ export class LogOutput {
   }
 
   /**
-   * Writes all waiting lines before it returns, but gives up after `withinMs`. For the end of the
-   * process. Lines that are logged later are written at once.
+   * Flushes the log synchronously before the process exits, giving up after `withinMs`. Lines
+   * logged afterwards are written immediately.
    */
   finish(withinMs: number): void {
     const untilMs = performance.now() + withinMs;
     this.#isFinishing = true;
-    // The thread completes its batch without the event loop.
+    // A write on the thread pool completes even while the event loop is blocked, so just sleep.
     if (this.#isWriting) {
       sleep(WRITE_WAIT_MS);
       this.#isWriting = false;
@@ -233,7 +233,7 @@ export class LogOutput {
   }
 }
 
-/** Writes to standard error, for a process that ends before it has a log. */
+/** Writes to standard error, for a process that exits before its log is set up. */
 export function complain(text: string): void {
   const output = new LogOutput(openStandard(2), () => '');
   output.write(text);

@@ -1,6 +1,6 @@
 /**
- * The log: JSON lines or, on a terminal, lines for people. It records events and errors, but never
- * requests, so it contains no values of keys and no secrets.
+ * The process log: JSON lines, or human-readable lines on a terminal. It records events and errors
+ * but never requests, so it contains no stored values and no secrets.
  */
 import { isatty } from 'node:tty';
 import { inspect } from 'node:util';
@@ -12,7 +12,7 @@ import { complain, LogOutput, openStandardOutput } from './log-output.ts';
 import { nameAllSources } from './stack-traces.ts';
 import { onTerminal, printable } from './terminal-text.ts';
 
-/** How long to wait for a slow reader when the process ends. */
+/** How long to wait at exit for a slow consumer of the log. */
 const FINISH_MS = 300;
 
 /** pino-pretty options: one line per entry, omitting fields that the message repeats. */
@@ -26,9 +26,9 @@ export interface Log {
   readonly logger: Logger;
   /** How many lines were dropped since the start, because they could not be written. */
   droppedLines(): number;
-  /** Writes all waiting lines before the process ends. Returns soon, even if the reader is slow. */
+  /** Flushes the log before exit. Returns promptly, even if the log's consumer is slow. */
   finish(): void;
-  /** Waits for a slow reader as long as it reads, but at most `withinMs`. */
+  /** Waits up to `withinMs` for the log to be flushed. Gives up early if its consumer stalls. */
   drain(withinMs: number): Promise<void>;
   /** Reports the number of unwritten lines, if any, on standard error. Call it just before exit. */
   reportUnwritten(): void;

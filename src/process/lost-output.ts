@@ -1,9 +1,9 @@
 import { toError } from '../config/unknown-values.ts';
 
 /**
- * What a command does when its standard output takes no more. A full disk is a failure. A reader
- * such as `head` that leaves early is not one: the CLI finishes its work, so that nothing is left
- * half done, and ends with the status of that work.
+ * Handles write errors on stdout. A full disk fails the command. A pipe closed early, as by `head`,
+ * does not: the CLI completes its work, so that nothing is left half done, and exits with the
+ * status of that work.
  */
 const { fstatSync, writeFileSync } = process.getBuiltinModule('fs');
 

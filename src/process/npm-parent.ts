@@ -1,7 +1,7 @@
 /**
- * npm passes SIGTERM on to the shell that runs a script, and some shells end without passing it on
- * themselves. So a process that one of Synod's own scripts has started watches that shell.
- * `start` and `cluster` replace their shell with `exec`, so that npm also waits for them.
+ * Watches the parent shell of a process started by one of Synod's npm scripts. npm forwards SIGTERM
+ * to that shell, but some shells exit without forwarding it to their child. The `start` and
+ * `cluster` scripts replace their shell with `exec`, so that npm also waits for them.
  */
 const SCRIPTS = ['restore', 'recover'];
 const POLL_MS = 100;

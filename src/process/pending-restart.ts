@@ -34,7 +34,7 @@ export function loadAgain(sources: ConfigSources): LoadedConfig {
   }
 }
 
-/** The settings that only a restart applies. Members are left out: no restart changes them. */
+/** The settings that need a restart to take effect. Excludes `members`, which a restart ignores. */
 function fixedPartOf({ adminToken, config, secrets }: RunnableConfig): object {
   const [client, peer] = [config.tls.client, config.tls.peer].map(
     (port) => port && { requireCertificate: port.requireCertificate },

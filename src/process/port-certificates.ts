@@ -40,7 +40,7 @@ export async function tryTls(port: Port, tls: PortTls): Promise<TriedTls> {
   return { tls, failure: await (port === 'peer' ? tryAsPeers(tls) : tryAsClient(tls)) };
 }
 
-/** Where others reach the ports of this replica. */
+/** The advertised addresses of this replica's ports. */
 export interface Addresses {
   readonly peerUrl?: string;
   readonly clientUrl?: string;

@@ -1,11 +1,11 @@
 /**
- * Loads the server, and starts a replica. `npm run build` puts the whole server into one file, which
- * loads in a third of the time that its 500 modules take. Without that file, as in a copy of the
- * build with a planted bug, this runs the modules themselves.
+ * Loads the server and starts a replica. `npm run build` bundles the server into one file, which
+ * loads three times as fast as its 500 modules. If the bundle is missing, as in a build with a
+ * planted bug, the individual modules are loaded instead.
  *
- * Nothing is imported here. An ES module that imports `node:http` or `node:fs` makes Node load all
- * that these offer, such as a client for WebSockets, which takes a tenth of a second. `require`
- * does not, so the one file is a CommonJS module.
+ * This file has no imports. Importing `node:http` or `node:fs` from an ES module loads all their
+ * exports, such as the WebSocket client, which takes 0.1 s. `require` does not, so the bundle is
+ * CommonJS.
  */
 const { existsSync } = process.getBuiltinModule('fs');
 const { fileURLToPath } = process.getBuiltinModule('url');
@@ -13,7 +13,7 @@ const { fileURLToPath } = process.getBuiltinModule('url');
 /** Delay before flushing the compile cache. By then all startup code has been compiled. */
 const FLUSH_MS = 3_000;
 
-/** What `startReplica` gives a replica in place of a configuration file and a log to watch. */
+/** Options for a replica launched by `startReplica`: inline settings and a readiness callback. */
 export interface Embedding {
   readonly settings: Record<string, unknown>;
   /** Called once all ports are listening. */
@@ -22,7 +22,7 @@ export interface Embedding {
 
 type RunReplica = (argv: readonly string[], embedding?: Embedding) => Promise<void>;
 
-/** `argv` has the flags of the replica. */
+/** Loads the server and runs a replica with the command-line flags in `argv`. */
 export async function startServer(argv: readonly string[], embedding?: Embedding): Promise<void> {
   refuseWindows();
   // Ignore SIGUSR1 before the slow load of the server (see debugger-signal.ts).
@@ -57,7 +57,7 @@ async function loadServer(): Promise<{ runReplica: RunReplica }> {
   const bundle = fileURLToPath(new URL('../../bundle/replica-process.js', import.meta.url));
   if (existsSync(bundle))
     return process.getBuiltinModule('module').createRequire(import.meta.url)(bundle);
-  // Stack traces name the TypeScript files. This has to come before the files are loaded.
+  // Enable source maps before loading the modules, so that stack traces show TypeScript files.
   process.setSourceMapsEnabled(true);
   return import(new URL('../replica-process.js', import.meta.url).href);
 }

@@ -1,7 +1,4 @@
-/**
- * What the process does on a signal: SIGTERM and SIGINT end it, and SIGHUP reads the configuration
- * again.
- */
+/** Signal handling: SIGTERM and SIGINT stop the process, and SIGHUP reloads the configuration. */
 import { type Logger, setLogLevel } from '../api/logger.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import type { Credentials } from './credentials.ts';
@@ -11,8 +8,8 @@ import { loadAgain } from './pending-restart.ts';
 const ECHO_MS = 500;
 
 /**
- * Reports SIGTERM and SIGINT once each time they are sent. With Ctrl-C, or when a service manager
- * signals the whole process group, npm passes on a signal that this process has already received.
+ * Calls `end` on SIGTERM and SIGINT, ignoring duplicates from npm. When Ctrl-C or a service manager
+ * signals the whole process group, npm forwards a signal that this process has already received.
  */
 export function onEndSignals(end: (signal: NodeJS.Signals) => void): void {
   const isUnderNpm = process.env['npm_lifecycle_event'] !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Makes stack traces name the TypeScript files. Node can do that itself, but then it reads the
- * source map of the server at each start. That takes as long as loading half of the server, and few
+ * Maps stack traces to the TypeScript sources on demand. Node's built-in support would read the
+ * server's source map at every start, which takes half as long as loading the server, although few
  * processes ever log a stack trace.
  */
 import { readFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ const mapSchema = z.object({
   mappings: z.string(),
 });
 
-/** In a build, this is the file that holds the server. */
+/** The path of this module, which in a build is the server bundle. */
 const THIS_FILE = fileURLToPath(import.meta.url);
 /** In a build, the etcd port is in a file of its own. */
 const ETCD_FILE = path.join(path.dirname(THIS_FILE), 'etcd-port.js');
@@ -38,7 +38,7 @@ export function nameSources(stack: string, file = THIS_FILE): string {
     .join('');
 }
 
-/** `part` begins with a line and a column. */
+/** Maps the `line:column` at the start of `part` to its position in the original source. */
 function withSource(
   part: string,
   { file, map }: { readonly file: string; readonly map: SourceMap },

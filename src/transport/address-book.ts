@@ -17,7 +17,7 @@ export interface AddressBookOptions {
   readonly timers: Timers;
 }
 
-/** After this time a look-up counts as slow, and the last known address is used meanwhile. */
+/** After this time a lookup counts as slow, and the last known address is used meanwhile. */
 export const LOOKUP_WAIT_MS = 200;
 /** How long the result of a lookup is cached. */
 export const FRESH_MS = 3_000;
@@ -25,11 +25,11 @@ export const FRESH_MS = 3_000;
 const MAX_NAMES = 256;
 
 interface Entry {
-  /** The last result. A failed look-up does not clear it. */
+  /** The addresses from the last successful lookup. */
   found: readonly LookupAddress[];
   heard: readonly LookupAddress[];
   isFresh: boolean;
-  /** The look-up in progress. */
+  /** The lookup in progress. */
   round: { isSlow: boolean } | undefined;
   waiting: Found[];
   cancelTimer: () => void;

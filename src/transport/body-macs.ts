@@ -1,10 +1,10 @@
 /**
- * AES-GMAC over the long body of a frame. It is ten times as fast as HMAC-SHA256, and it does not
- * cover the receiver, so one serves all peers. The frame's own MAC covers it (signed-frame.ts).
+ * Authenticates large frame bodies with AES-GMAC, which is ten times as fast as HMAC-SHA256. A body
+ * MAC does not cover the receiver, so all peers share it. The frame's MAC covers the body MAC
+ * (signed-frame.ts).
  *
- * Whoever sees two bodies with the same key and nonce can forge others. So the secret is never the
- * key itself: each sender draws a salt when it starts, derives its key from the secret and that
- * salt, and counts its nonces from 1.
+ * Reusing a key and nonce would allow forgery, so the secret is never used as the key. Each sender
+ * derives its key from the secret and a random salt chosen at startup, and counts nonces from 1.
  */
 import { Buffer } from 'node:buffer';
 import {
@@ -50,7 +50,7 @@ export class BodyMacs {
     return timingSafeEqual(given, this.#tagOf(secret, bodyMac, body));
   }
 
-  /** GMAC is GCM with nothing to encrypt. `start` begins with the salt and the nonce. */
+  /** Computes a GMAC tag (GCM with no plaintext). `start` begins with the salt and the nonce. */
   #tagOf(secret: KeyObject, start: string, body: Buffer): Buffer {
     const key = this.#keyOf(secret, start.slice(0, SALT_CHARS));
     const nonce = Buffer.from(start.slice(SALT_CHARS, TAG_AT), 'hex');

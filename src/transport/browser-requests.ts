@@ -1,6 +1,6 @@
 /**
- * Tells the requests of browsers from those of programs. Any web page can make a browser connect to
- * ports that only the user's machine reaches, so browsers are trusted less.
+ * Detects requests from browsers. They are trusted less than other clients, because any web page
+ * can make a browser connect to ports that are reachable only from the user's machine.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
@@ -18,15 +18,15 @@ export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
   return language !== undefined && !(language === '*' && isFetchOfProgram(headers));
 }
 
-/** The hosts that a browser has named in this request. Empty if a program has sent it. */
+/** The `Host` and `:authority` values of a browser's request. Empty for other clients. */
 export function hostsOfBrowser(headers: IncomingHttpHeaders): readonly string[] {
   if (!isFromBrowser(headers)) return [];
   return [headers[':authority'], headers.host].filter((host) => typeof host === 'string');
 }
 
 /**
- * Node's `fetch` sends `Sec-Fetch-Mode`, and Deno's offers Brotli. A page can set neither header,
- * and a browser does either only together with `Sec-Fetch-Site`.
+ * Detects `fetch` in Node, which sends `Sec-Fetch-Mode`, and in Deno, which accepts Brotli. Web
+ * pages cannot set these headers, and browsers send them only together with `Sec-Fetch-Site`.
  */
 function isFetchOfProgram(headers: IncomingHttpHeaders): boolean {
   return headers['sec-fetch-mode'] !== undefined || /\bbr\b/.test(`${headers['accept-encoding']}`);

@@ -1,12 +1,12 @@
 /**
- * The receiving end of a fetch stream: one request for chosen slots or a snapshot, to which the peer
- * sends the response and then those to the requests that would follow it. The replica still takes
- * one response at a time, but does not wait a round trip for each.
+ * The receiving end of a fetch stream, which reads ahead during catch-up. After one request for
+ * chosen slots or a snapshot, the peer keeps sending consecutive responses. The replica still
+ * consumes one response at a time, but does not wait a round trip for each.
  *
- * Flow control is by credit. Each further line of the request is a number of bytes, and the peer
- * begins a frame only while it has sent less than that in total. The credit runs ahead by what the
- * replica takes in one keep-alive period. So it doubles with each round trip on a fast link, and
- * leaves no long queue in front of the heartbeats on a slow one.
+ * Flow control is credit-based. Each further request line sets a total byte limit, and the peer
+ * starts a frame only while it is below that limit. The window is the amount that the replica
+ * consumes in one keep-alive period. It therefore doubles with each round trip on a fast link, and
+ * does not delay heartbeats behind a long queue on a slow one.
  */
 import { Buffer } from 'node:buffer';
 import { Readable } from 'node:stream';
@@ -35,7 +35,7 @@ export class FetchStream<Frame> {
   readonly #silence: SilenceTimer;
   readonly #abort: () => void;
   #taker: { readonly done: Fetched<Frame>; readonly onProgress: OnProgress } | undefined;
-  /** Credit used by the frames that were taken: in total, in this period, and in the one before. */
+  /** Flow-control credit consumed: in total, in this keep-alive period, and in the previous one. */
   readonly #taken = { total: 0, period: 0, lastPeriod: 0 };
   #credit = 0;
   #isConnected = true;

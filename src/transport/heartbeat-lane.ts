@@ -1,8 +1,8 @@
 /**
- * A second stream to one peer, for heartbeats and their answers. In the first stream they wait for
- * everything that was sent before them: in the queue, in the socket's buffers, and until the peer
- * has parsed it. So while that stream may be backed up, a copy of each takes this one. The core
- * counts whichever arrives first, and the order of all other messages stays as it is.
+ * A second stream to a peer, which protects heartbeats and their replies from head-of-line blocking
+ * in the send queue, the socket buffers and the peer's parser. While the main stream may be backed
+ * up, they are sent on both streams, and the Paxos core uses whichever copy arrives first. The
+ * order of other messages is unaffected.
  */
 import type { Buffer } from 'node:buffer';
 import { bytesOfLine } from './line-splitter.ts';

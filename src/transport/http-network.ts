@@ -68,7 +68,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   /** Initial peers, possibly including this replica. After genesis the membership takes over. */
   readonly peers: readonly Peer[];
   readonly handlers: NetworkHandlers;
-  /** What this replica tells its peers about its etcd port; absent if it has none. */
+  /** Returns the etcd URL that this replica advertises to peers. Absent without an etcd port. */
   readonly etcdUrl?: (() => string) | undefined;
   readonly moveRoom?: () => MigrationCapacity;
   readonly report?: () => Report | undefined;
@@ -79,16 +79,16 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly onTlsFailure?: OnTlsFailure;
   readonly onLimit?: (limit: 'peerConnections' | 'tlsHandshakes') => void;
   readonly timers: Timers;
-  /** Returns a number from 0 up to, not including, 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly limits?: Partial<TransportLimits>;
   /** How much the adaptive leader timeout currently exceeds its minimum. */
   readonly extraMs?: () => number;
-  /** Replaces the usual name look-up. */
+  /** Replaces the usual name lookup. */
   readonly findAddresses?: FindAddresses;
 }
 
-/** Resolves when the peer port listens. The links to the peers open by themselves. */
+/** Opens the peer network. Resolves once the port is listening; peers connect in the background. */
 export async function openHttpNetwork(options: HttpNetworkOptions): Promise<HttpNetwork> {
   const { host, port } = options.listen;
   if (options.secret === undefined && !isLoopback(host)) {
@@ -127,13 +127,14 @@ export class HttpNetwork implements Network {
   #port = 0;
   #isClosed = false;
 
-  /** Use `openHttpNetwork`. */
+  /** Do not call this constructor directly: use `openHttpNetwork`. */
   constructor(options: HttpNetworkOptions) {
     this.#options = options;
     const limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#limits = {
       ...limits,
-      // Follow the adaptive timeout: ending the leader's stream sooner would start an election.
+      // Extend the idle timeout along with the adaptive leader timeout, because closing the
+      // leader's stream sooner would trigger an election.
       get silentPeriods() {
         return limits.silentPeriods + Math.floor((options.extraMs?.() ?? 0) / limits.keepAliveMs);
       },
@@ -201,7 +202,7 @@ export class HttpNetwork implements Network {
     this.#port = await this.#server.listen(host, port);
   }
 
-  /** The port that the peer port listens on. */
+  /** The port number that the peer server listens on. */
   get port(): number {
     return this.#port;
   }
@@ -222,7 +223,7 @@ export class HttpNetwork implements Network {
     return [text, ...this.#warnings.messages];
   }
 
-  /** Call it when the secret of the cluster changes. No link is interrupted. */
+  /** Applies changed cluster secrets without interrupting any link. */
   setSecrets(secrets: PeerSecrets): void {
     this.#keys.change(keysFor(secrets));
     for (const peer of this.#links.keys()) this.#showNewestSecret(peer);
@@ -240,13 +241,13 @@ export class HttpNetwork implements Network {
     return membership.members.map(({ id }) => id).filter((id) => id !== self.replicaId);
   }
 
-  /** Call it once the genesis is durable, and after each change of membership. */
+  /** Updates the peer links. Call it once the genesis is durable, and on each membership change. */
   setMembership(membership: Membership): void {
     this.#directory.setMembership(membership);
     this.#reconcileLinks();
   }
 
-  /** Call it before genesis, with the addresses from the configuration. */
+  /** Sets the peer addresses from the configuration, for use before genesis. */
   setPeers(peers: readonly Peer[]): void {
     this.#directory.setPeers(peers);
     this.#reconcileLinks();
@@ -461,8 +462,8 @@ export class HttpNetwork implements Network {
   }
 
   #onRefused(reason: RefusalReason, { address, id }: RefusedSender): void {
-    // Before genesis every cluster differs from ours, and a damaged message says nothing about its
-    // sender.
+    // Some refusals need no warning: a cluster id mismatch is normal before genesis, and a corrupt
+    // message does not mean that its sender is misconfigured.
     const isHarmless =
       reason === 'wrongCluster'
         ? this.#directory.membership === undefined

@@ -1,8 +1,8 @@
 /**
- * A stream that a peer opened to us. Its first line must be a valid frame, short and soon. That
- * frame fixes the sender for the whole stream and is answered with 200 at once. Invalid lines after
- * it are dropped and counted, since the core copes with lost messages anyway. The stream ends if
- * the peer goes silent.
+ * A stream that a peer opened to us. The first line must be a short, valid frame and arrive
+ * promptly. It identifies the sender for the whole stream and gets an immediate 200 response. Later
+ * invalid lines are dropped and counted, since the Paxos core tolerates lost messages. The stream
+ * is closed if the peer goes silent.
  */
 import type { Buffer } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -77,7 +77,7 @@ export class IncomingStream {
     return this.#sender;
   }
 
-  /** Whether a frame has begun to arrive, and is not handed on yet. */
+  /** Whether a frame has started to arrive but has not been delivered yet. */
   get isReceiving(): boolean {
     return this.#splitter.isMidLine || this.#held !== undefined;
   }
@@ -105,7 +105,7 @@ export class IncomingStream {
     else this.#planReport();
   }
 
-  /** Tells the peer soon when its frames begin to arrive slowly, and when they have all arrived. */
+  /** Schedules a notice to the peer when we start or stop waiting for the rest of a frame. */
   #planReport(): void {
     if (this.#ended || this.#sender === undefined) return;
     if (this.#splitter.isMidLine === this.#saidReceiving) {
@@ -191,9 +191,7 @@ export class IncomingStream {
     });
   }
 
-  /**
-   * The peer ended its stream properly, so we end ours. Closing the response then ends everything.
-   */
+  /** Ends our response when the peer ends its request cleanly. Cleanup follows when it closes. */
   #onRequestEnd(): void {
     if (this.#sender === undefined) this.#refuse('badFrame');
     else this.#options.response.end();

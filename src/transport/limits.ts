@@ -1,6 +1,6 @@
 /**
- * Every limit of the peer port, with its unit. A message over a limit is refused, never truncated.
- * Its sender hears of that, or sends it again as the core does anyway.
+ * The limits of the peer port. A message that exceeds a limit is rejected, never truncated. The
+ * sender is either notified or retransmits it, as the Paxos core does for any lost message.
  */
 export interface TransportLimits {
   /** Maximum line length in a stream or catch-up response. Fits `MAX_COMMAND_BYTES`. */
@@ -80,7 +80,7 @@ export const MAX_PROPOSALS = 65_536;
 export const MAX_REASON_CHARS = 256;
 /** Maximum warnings in the report of a membership change. */
 export const MAX_WARNINGS = 16;
-/** How long an operator may wait for a request: an hour. */
+/** Maximum timeout of a membership request: one hour. */
 export const MAX_MEMBERSHIP_REQUEST_MS = 3_600_000;
 export const MAX_VERSION_CHARS = 64;
 /** Maximum record bytes in one snapshot chunk. Large enough for the longest record. */
@@ -89,11 +89,11 @@ export const MAX_SNAPSHOT_KEY_BYTES = 4_096;
 /** Maximum remaining deadline of a forwarded request: one day. */
 export const MAX_REMAINING_MS = 86_400_000;
 
-/** A fetch stream runs ahead of its replica by at most this, plus one frame. */
+/** Maximum bytes that a fetch stream reads ahead. The last frame may exceed this limit. */
 export const MAX_READ_AHEAD_BYTES = 8 * MIB;
 export const MAX_READ_AHEAD_FRAMES = 256;
 
-/** The credit that a frame of a fetch stream uses. The minimum bounds the number of short frames. */
+/** A fetch stream frame's cost in flow-control credit. A minimum cost limits small frames. */
 export function creditFor(lineBytes: number): number {
   return Math.max(lineBytes, MAX_READ_AHEAD_BYTES / MAX_READ_AHEAD_FRAMES);
 }

@@ -14,7 +14,9 @@ export type RequestedChange =
     }
   | { readonly type: 'remove'; readonly id: ReplicaId }
   | { readonly type: 'promote'; readonly id: ReplicaId }
-  /** `by` may be the same id. A new data directory then replaces the old one. */
+  /**
+   * Replaces member `id` with member `by`. If the ids are equal, its data directory is replaced.
+   */
   | {
       readonly type: 'replace';
       readonly id: ReplicaId;
@@ -22,8 +24,9 @@ export type RequestedChange =
       readonly address: Address;
     }
   /**
-   * Sent by a suspect replica itself, not by an operator: it asks to rejoin under its id in another
-   * incarnation, as if it had an empty data directory. Only the replica knows that incarnation.
+   * Readmits a replica under the same id with a new incarnation, as if its data directory were
+   * empty. Sent by a replica whose data is suspect, not by an operator, because only the replica
+   * knows the new incarnation.
    */
   | {
       readonly type: 'readmit';
@@ -33,7 +36,7 @@ export type RequestedChange =
     }
   | { readonly type: 'move'; readonly id: ReplicaId; readonly address: Address }
   | { readonly type: 'quorums'; readonly quorums: QuorumSizes }
-  /** Ends an upgrade. The rules of this level apply from the next epoch on. */
+  /** Finishes an upgrade by raising the cluster level, effective from the next epoch. */
   | { readonly type: 'level'; readonly level: Level };
 
 /** A replica's response to a probe. */
@@ -52,7 +55,7 @@ export interface QuorumReport {
   readonly voters: readonly ReplicaId[];
   readonly nonVoting: readonly ReplicaId[];
   readonly quorums: QuorumSizes;
-  /** Voters that the leader hears now, including itself. */
+  /** Voters that the leader can currently reach, including itself. */
   readonly reachable: readonly ReplicaId[];
   /** How many voters may fail while the rest can still elect a leader and choose commands. */
   readonly tolerates: number;

@@ -97,8 +97,8 @@ export class MessageSigner {
   }
 
   /**
-   * `parse` must throw `Malformed` if the body is invalid. It is only called if the peer directory
-   * lets the sender send this type of message to us.
+   * Verifies a line and parses its body. `parse` must throw `Malformed` for an invalid body, and is
+   * called only if the peer directory allows this message type from the sender.
    */
   verifyAs<Body>(
     line: Buffer,

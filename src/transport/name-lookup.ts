@@ -1,12 +1,11 @@
 /**
- * Looks up the addresses of a name without blocking disk operations. The system's own look-up
- * (getaddrinfo) occupies one of the few worker threads that disk operations need too. If the name
- * server does not answer, it holds that thread for ten seconds or more. It cannot be cancelled, and
- * the process cannot exit before it ends. Names are therefore first looked up in /etc/hosts and by
- * DNS, which takes no thread. That covers plain machines, Docker and Kubernetes.
+ * Resolves host names without blocking disk I/O. getaddrinfo occupies one of the few worker threads
+ * that disk I/O also needs, for ten seconds or more if the DNS server is unresponsive. It cannot be
+ * cancelled, and delays process exit. So names are first resolved through /etc/hosts and direct DNS
+ * queries, which need no thread. That covers plain machines, Docker and Kubernetes.
  *
- * The system is only asked for names that neither knows, one at a time. It is not asked while the
- * name server is silent, because it would wait for the same server.
+ * getaddrinfo is the fallback for other names, one at a time. It is skipped while the DNS server is
+ * unresponsive, because it would wait for the same server.
  */
 import { type LookupAddress, lookup, promises } from 'node:dns';
 import { readFileSync } from 'node:fs';
@@ -66,10 +65,7 @@ export class NameLookup {
   }
 }
 
-/**
- * `host.local` belongs to multicast DNS, which only the system can ask. `a.svc.cluster.local` does
- * not.
- */
+/** Multicast DNS names such as `host.local` need getaddrinfo. `a.svc.cluster.local` is not one. */
 function isMulticast(name: string): boolean {
   return /^[^.]+\.local\.?$/i.test(name);
 }
@@ -88,8 +84,8 @@ const WAYS: Ways = {
 };
 
 /**
- * Never rejects. Asks for all names at once, and returns the addresses of the first one that has
- * any.
+ * Queries DNS for all names in parallel. Returns the addresses of the first name that resolves.
+ * Never rejects.
  */
 async function askNameServer(names: readonly string[]): Promise<DnsAnswer> {
   // A new resolver each time, because it reads the list of name servers when it is created.
@@ -113,7 +109,7 @@ export function withFamily(address: string): LookupAddress {
   return { address, family: isIP(address) };
 }
 
-/** `hosts` is the text of /etc/hosts. */
+/** Looks up a name in `hosts`, the contents of /etc/hosts. */
 export function addressesInHosts(hosts: string, name: string): readonly LookupAddress[] {
   return hosts.split('\n').flatMap((line) => {
     const [address = '', ...names] = line.replace(/#.*/, '').trim().toLowerCase().split(/\s+/);
@@ -121,10 +117,7 @@ export function addressesInHosts(hosts: string, name: string): readonly LookupAd
   });
 }
 
-/**
- * The full names to ask a name server for, in this order. `settings` is the text of
- * /etc/resolv.conf.
- */
+/** The fully qualified names to query, in order. `settings` is the text of /etc/resolv.conf. */
 export function fullNames(settings: string, name: string): readonly string[] {
   if (name.endsWith('.')) return [name];
   let domains: readonly string[] = [];

@@ -14,10 +14,7 @@ import type { MembershipOutcome, MembershipRequest, Probed } from './membership-
 export interface ChosenRequest {
   readonly epoch: Epoch;
   readonly from: Slot;
-  /**
-   * Limits the size of the commands. At least one proposal is returned if there is any, however
-   * long.
-   */
+  /** Maximum total size of the returned commands. The first is returned even if it is larger. */
   readonly maxBytes: number;
 }
 
@@ -41,7 +38,7 @@ export interface SnapshotRequest {
   /** Number of the chunk, from 0, and the last key of the previous chunk (empty for the first). */
   readonly index: number;
   readonly after: Uint8Array;
-  /** Limits the size of the records. At least one is returned, however long. */
+  /** Maximum total size of the returned records. The first is returned even if it is larger. */
   readonly maxBytes: number;
 }
 
@@ -64,17 +61,17 @@ export type SnapshotResponse =
   | SnapshotPart
   /** The sender no longer has this snapshot or this chunk. Start a new one. */
   | { readonly type: 'snapshotGone' }
-  /** The sender's state is not above the requested slot. */
+  /** The sender's state is no newer than the requested slot. */
   | { readonly type: 'snapshotBehind'; readonly appliedUpTo: Slot };
 
 /**
- * Sent with every message: how long the logs at both ends are known to be, counted in durable
- * writes. This is how a replica learns that it lost the end of its log.
+ * The number of durable writes in the sender's and the receiver's log, as far as the sender knows.
+ * Attached to every message, so that a replica can detect that it has lost the tail of its log.
  */
 export interface KnownWrites {
   /** Number of durable writes in the sender's log. 0 while it has none. */
   readonly sequence: number;
-  /** The highest such number that the sender has ever heard of the receiver's log. 0 if none. */
+  /** The highest durable write count that the sender has seen for the receiver's log, or 0. */
   readonly witnessed: number;
 }
 
@@ -83,14 +80,14 @@ export const NO_KNOWN_WRITES: KnownWrites = { sequence: 0, witnessed: 0 };
 /** Fetch callback. Gets `undefined` on failure. `hasNext`: the next response has arrived too. */
 export type Fetched<Response> = (response: Response | undefined, hasNext?: boolean) => void;
 
-/** A part of the response has arrived. Returning false aborts the fetch, without a call of `done`. */
+/** Called as parts of a response arrive. Return false to abort the fetch without calling `done`. */
 export type OnProgress = () => boolean;
 
 export interface Network {
   /**
-   * False: there is no link or the peer's queue is full, and nothing was sent. True: the message
-   * may have been sent, completely or in part, or may still be. If the same object is sent to
-   * several peers in a row, it is encoded once.
+   * Sends a message, best effort. Returns false, having sent nothing, if there is no link or the
+   * peer's queue is full. True does not guarantee delivery. An object that is sent to several peers
+   * in a row is encoded only once.
    */
   send(to: ReplicaId, message: PeerMessage): boolean;
   /**
@@ -132,15 +129,15 @@ export interface Addressed {
 
 export interface NetworkHandlers {
   /**
-   * The message's format, limits, MAC, sender and destination were verified. Whether it makes sense
-   * now is for the replica to decide.
+   * The message's format, limits, MAC, sender and destination were verified. The replica decides
+   * whether it is valid in the current state.
    */
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void;
   /** Returns the write counts to attach to a message. Called for each one sent to this peer. */
   knownWritesFor(peer: ReplicaId): KnownWrites;
   /**
-   * Whether no leader has been known for a long time, or the replica has lost its state. Replicas
-   * that are not members may then show us a later membership.
+   * Whether the replica has been without a leader for a long time, or has lost its state. If so, it
+   * accepts a newer membership even from non-members.
    */
   isLost(): boolean;
   /** The peer opened a stream to us. */

@@ -29,7 +29,7 @@ export interface OutgoingStreamOptions extends ConnectOptions {
   readonly onRefused: (reason: RefusalReason) => void;
   /** Reports a failure that needs an operator. `what` is appended to the peer's name. */
   readonly onTrouble: (what: string) => void;
-  /** Called once, after everything else, even after our own `close`. `why` is for the log. */
+  /** The stream's final callback. Called once, even after `close`. `why` is a reason to log. */
   readonly onEnd: (why: string) => void;
 }
 
@@ -143,15 +143,15 @@ export class OutgoingStream {
   }
 
   /**
-   * Silent periods are counted by our own timer, not by the clock. A process that was paused for a
-   * minute therefore counts one period, not a hundred, and still reads what has arrived meanwhile.
+   * Schedules the next keep-alive check. Silence is measured in timer ticks, not elapsed time, so a
+   * process that was paused for a minute counts one period and still reads what arrived meanwhile.
    */
   #planPeriod(): void {
     const { timers, limits } = this.#options;
     this.#cancelTimer = timers.after(limits.keepAliveMs, () => {
       this.#silentPeriods += 1;
       if (this.#silentPeriods > limits.silentPeriods) return this.#end('the peer is silent');
-      // Send a keep-alive only if the queue is empty: it may start in the middle of a line.
+      // Send a keep-alive only if the queue is empty, or it could land inside a partly sent line.
       const isIdle = !this.#hasWrittenThisPeriod && !this.#socketFull && this.#queue.length === 0;
       if (isIdle) this.#write(EMPTY_LINE);
       this.#hasWrittenThisPeriod = false;
@@ -175,7 +175,9 @@ export class OutgoingStream {
     if (this.#state === 'closing' && this.#queue.length === 0) this.#body.push(null);
   }
 
-  /** The next pieces as one buffer: up to `writeBytes`. A longer piece goes alone, uncopied. */
+  /**
+   * Dequeues up to `writeBytes` as one buffer. A larger piece is returned alone, without a copy.
+   */
   #takeChunk(): Buffer {
     const { writeBytes } = this.#options.limits;
     let bytes = 0;

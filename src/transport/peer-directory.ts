@@ -1,10 +1,9 @@
 /**
- * Knows the peers, and decides which messages may be exchanged with them.
+ * Tracks the peers, and decides which messages may be exchanged with them.
  *
- * Before genesis nobody's incarnation is known, and only bootstrap messages are allowed. They stay
- * allowed afterwards, whatever their cluster, so that a founder that lost its data can be told. All
- * other messages need the same cluster and, at both ends, the incarnation that the membership
- * names.
+ * Before genesis, no incarnations are known and only bootstrap messages are allowed. They remain
+ * allowed afterwards, from any cluster, so that a founder that lost its data can be notified. For
+ * all other messages, the cluster id and both incarnations must match the membership.
  */
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
@@ -33,14 +32,10 @@ export class PeerDirectory {
   readonly #isLost: () => boolean;
   #membership: Membership | undefined;
   #peers: ReadonlyMap<ReplicaId, Peer> = new Map();
-  /**
-   * Members of the previous membership that have left. They may still need to hear that its epoch
-   * has ended.
-   */
+  /** Members removed by the last membership change. They may not know that their epoch ended. */
   #former: readonly Member[] = [];
   /**
-   * The incarnation that last sent a message under each id. Answers to bootstrap messages go to
-   * that one.
+   * The last incarnation seen for each replica id. Replies to bootstrap messages are sent to it.
    */
   readonly #heardFrom = new Map<ReplicaId, Incarnation>();
 
@@ -96,9 +91,9 @@ export class PeerDirectory {
   }
 
   /**
-   * Whether the receiver of such a message can verify a body with a MAC of its own. Every member of a
-   * cluster at that level can, even one that has not heard of the level yet. A replica that has left,
-   * or that is only being introduced, may run an older version.
+   * Whether the receiver supports body MACs for this message type. From cluster level `BODY_MACS`
+   * on, every member does, even before it learns of that level. A replica that has left or is still
+   * being introduced may run an older version.
    */
   knowsBodyMacs(to: ReplicaId, type: string): boolean {
     const membership = this.#membership;
@@ -147,8 +142,8 @@ export class PeerDirectory {
   }
 
   /**
-   * A member of a later epoch may show its membership to a replica that was away when that epoch
-   * began, or that is in no cluster yet: the members that such a replica knows may all have left.
+   * Whether a non-member may send us its membership. A replica that missed an epoch change, or has
+   * not joined a cluster yet, needs this because all the members that it knows may have left.
    */
   #mayShowMembership({ cluster, from }: Envelope, type: string): boolean {
     const isShown = type === 'hello' || type === 'genesis';
@@ -157,13 +152,13 @@ export class PeerDirectory {
     return cluster === this.#membership.clusterId && this.#isLost();
   }
 
-  /** A probe may come from any replica. The response says who this one is. */
+  /** Accepts a probe from any replica, unless it is addressed to a different incarnation. */
   #judgeProbe({ toIncarnation }: Envelope): RefusalReason | undefined {
     const isExpected = toIncarnation === '' || toIncarnation === this.self.incarnation;
     return isExpected ? undefined : 'wrongIncarnation';
   }
 
-  /** Whether this incarnation is the member with this id. Before genesis any incarnation may be. */
+  /** Whether the membership lists this incarnation for this id. Always true before genesis. */
   isExpected(id: ReplicaId, incarnation: Incarnation): boolean {
     return this.#membership === undefined || this.#incarnationOf(id) === incarnation;
   }

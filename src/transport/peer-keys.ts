@@ -1,18 +1,17 @@
 /**
- * The keys with which messages between replicas are signed, and which of them each peer gets.
+ * Holds the keys that sign messages between replicas, and selects the key for each peer.
  *
- * While an operator changes the secret of the cluster, one replica after the other accepts the new
- * secret beside the previous one. Each peer gets messages that it can verify:
+ * During a secret rotation, the replicas start accepting the new secret one by one, alongside the
+ * previous one. Messages to each peer are signed with a secret that it can verify:
  *
- *   - A peer that has not been heard yet gets the previous secret, which all replicas know.
- *   - From then on it gets the newest secret that it has used itself.
- *   - On each new stream a replica also says `hello` with its newest secret, and on all of them when
- *     its secrets change. A peer that does not know this secret drops the line. One that does uses
- *     it from then on.
- *   - A peer that refuses a new stream because of the secret gets the newest one at the next
- *     attempt, and so on in turns.
+ * - Until the peer has sent a message, we use the previous secret, which all replicas have.
+ * - After that, we use the newest secret that the peer has used.
+ * - We also send a `hello` signed with our newest secret on each new stream, and on all streams
+ *   when our secrets change. The peer switches to that secret if it has it, or else drops the line.
+ * - If the peer rejects a new stream because of the secret, we try the newest one next, and keep
+ *   alternating.
  *
- * So two replicas use the new secret as soon as both know it, and the previous one is no longer
+ * So two replicas use the new secret as soon as both have it, and the previous one is no longer
  * used once every replica has the new one.
  */
 import type { Buffer } from 'node:buffer';
@@ -102,9 +101,8 @@ export class PeerKeys {
   }
 
   /**
-   * Whether to answer a `hello` of this peer with our own: the peer has just shown that it knows the
-   * newest secret, and two followers have nothing else to say to each other. True once after each
-   * change.
+   * Whether to reply to a peer's `hello` with our own, to confirm that we have the newest secret
+   * too. Two followers exchange no other messages. Returns true once per peer and rotation.
    */
   mustAnswer(peer: ReplicaId): boolean {
     if (!this.isChanging || !this.isUpToDate(peer)) return false;

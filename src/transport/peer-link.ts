@@ -11,9 +11,9 @@ export interface PeerLinkOptions extends Omit<
   OutgoingStreamOptions,
   'hello' | 'onLinked' | 'onEnd'
 > {
-  /** Makes the first line of each new stream. Its content changes with genesis. */
+  /** Builds the `hello` line for each new stream. Its content differs before and after genesis. */
   readonly makeHello: () => Buffer;
-  /** Returns a number from 0 up to, not including, 1. */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly onChange: (linked: boolean, why: string) => void;
 }

@@ -1,9 +1,9 @@
 /**
- * Every request to a peer, whether a single one or a stream: a POST through undici, on a connection
- * of its own. The bundle has only undici's `Client` and its `dispatch` (scripts/bundle.mjs).
+ * Sends a request or opens a stream to a peer, as a POST through undici on a dedicated connection.
+ * The bundle includes only undici's `Client` and its `dispatch` (scripts/bundle.mjs).
  *
- * The callers keep the time limits, on timers that tests control. The socket is opened here, since
- * undici can neither abort a connection that is being opened nor report the steps of opening it.
+ * Callers enforce timeouts, using timers that tests control. The socket is opened here, because
+ * undici can neither abort a connection attempt nor report its progress.
  */
 import type { Buffer } from 'node:buffer';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
@@ -27,7 +27,7 @@ export interface PeerRequest extends ConnectOptions {
   readonly onConnected?: () => void;
   readonly onStatus: (status: number) => void;
   readonly onData: (piece: Buffer) => void;
-  /** Called last, and without an error if the response is complete. */
+  /** The request's final callback. `error` is absent if the whole response was received. */
   readonly onEnd: (error?: NodeJS.ErrnoException) => void;
 }
 
@@ -47,7 +47,7 @@ export function postToPeer(url: URL, request: PeerRequest): () => void {
     void client.destroy();
     socket.destroy();
   };
-  // undici turns what a callback throws into a failed request, but our bugs must end the process.
+  // Run callbacks outside undici, which would catch exceptions: a bug must crash the process.
   const report = (callback: () => void): void =>
     process.nextTick(() => client.destroyed || callback());
   const end = (error?: Error): void =>

@@ -1,7 +1,7 @@
 /**
- * The peer port. It serves a few routes over HTTP/1.1, all with POST, and nothing else. A
- * connection counts as a stranger until it has sent a valid frame. The number of strangers is
- * limited, and a new one displaces the oldest, so idle connections can never keep a peer out.
+ * The peer port: an HTTP/1.1 server with a few POST routes. A connection is unauthenticated (a
+ * "stranger") until it sends a valid frame. Such connections are limited in number, and a new one
+ * evicts the oldest, so idle connections can never lock a peer out.
  */
 import {
   createServer,

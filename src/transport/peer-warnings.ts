@@ -1,7 +1,6 @@
 /**
- * Warnings for the operator about peers that cannot work with this replica: which one, why, and
- * what to do. Each is reported when it starts, from time to time while it lasts, and when it is
- * over.
+ * Warns the operator about incompatible peers, naming the peer, the cause and the fix. Each warning
+ * is reported when it first occurs, periodically while it persists, and when it clears.
  */
 import { REFUSAL_STATUS, type RefusalReason } from './refusal.ts';
 import type { Timers } from './timers.ts';
@@ -12,7 +11,7 @@ export interface PeerWarning {
   readonly isOver: boolean;
 }
 
-/** A warning is over after this time without a new occurrence. Peers try again every second. */
+/** A warning clears if its cause does not recur for this long. Peers retry every second. */
 export const QUIET_MS = 10_000;
 /** A persistent warning is repeated after this many `QUIET_MS` periods. */
 const AGAIN_AFTER = 90;

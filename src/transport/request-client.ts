@@ -41,7 +41,7 @@ export class RequestClient<Request, Response> {
   readonly #options: RequestClientOptions;
   /** One abort function for each request in progress. */
   readonly #inProgress = new Set<() => void>();
-  /** The stream that is reading ahead, and the encoded request whose response it has next. */
+  /** The open read-ahead stream, and the encoded request that its next frame responds to. */
   #ahead: { readonly stream: OpenStream; readonly request: string } | undefined;
 
   constructor(kind: RequestKind<Request, Response>, options: RequestClientOptions) {
@@ -49,7 +49,7 @@ export class RequestClient<Request, Response> {
     this.#options = options;
   }
 
-  /** Never calls `done` before it returns, nor for a request that `close` stops. */
+  /** Sends a request to a peer. Calls `done` asynchronously, unless `close` cancels the request. */
   fetch(peer: Peer, wanted: Request, done: Fetched<Response>, onProgress?: OnProgress): void {
     const { limits, timers, lookup, tls } = this.#options;
     const { path, stream } = this.#kind;

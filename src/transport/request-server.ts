@@ -1,6 +1,6 @@
 /**
- * Serves requests from peers. One frame comes in, and one is sent back, or on a fetch stream as many
- * as the peer gives credit for (fetch-stream.ts).
+ * Serves requests from peers. A request is one frame, and so is its response, except that a fetch
+ * stream sends as many frames as flow control allows (fetch-stream.ts).
  */
 import { Buffer } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -24,7 +24,7 @@ export interface RequestServerOptions<Request, Response> {
     request: Request,
     done: (result: Response | undefined) => void,
   ) => void;
-  /** The request contained a valid frame, so its connection no longer counts as a stranger. */
+  /** Called when a request contains a valid frame, which authenticates its connection. */
   readonly onKnown: (request: IncomingMessage) => void;
   /** The peer has shown that it is still reading its fetch stream. */
   readonly onCredit?: ((from: ReplicaId) => void) | undefined;

@@ -17,7 +17,7 @@ export const STREAM_TYPE = 'application/x-ndjson';
 export const PROBLEM_TYPE = 'application/problem+json';
 
 /**
- * Replaces the empty keep-alive line in the response to a stream while a frame has partly arrived.
- * Versions up to 0.4.0 take any bytes there for a keep-alive.
+ * The keep-alive line that tells a stream's sender that a frame is still being received. It is
+ * backward compatible: versions up to 0.4.0 treat any response bytes as a keep-alive.
  */
 export const RECEIVING_LINE = '1\n';

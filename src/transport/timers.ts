@@ -1,4 +1,4 @@
-/** Timers as a parameter, so that tests can control time. */
+/** Injectable timers, so that tests can control time. */
 export interface Timers {
   /**
    * Calls `action` once after `delayMs`. Call the returned function to cancel it; cancelling twice
@@ -29,7 +29,7 @@ export class SilenceTimer {
     this.#stop = this.#start?.();
   }
 
-  /** Ends the timer for good. */
+  /** Cancels the timer permanently. */
   cancel(): void {
     this.#start = undefined;
     this.#stop?.();

@@ -10,7 +10,7 @@ import type { Epoch } from '../paxos/membership.ts';
 export interface WriteTrace {
   readonly slot: Slot;
   readonly epoch: Epoch;
-  /** Names the leader that recorded the trace. */
+  /** The ballot of the leader that recorded the trace. */
   readonly ballot: Ballot;
   /** Number of commands in the slot. They share its synced write and its round trip. */
   readonly commands: number;

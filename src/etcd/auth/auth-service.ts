@@ -28,7 +28,7 @@ export function authService(): Handlers {
         authenticate(request, call, passwords),
       ),
     AuthEnable(_request, call) {
-      // Without an admin token, only root could manage the cluster afterwards.
+      // Without an admin token, only the root user can manage the cluster once auth is enabled.
       if (call.port.api.access.hasAdmin) changeAccess(call, { type: 'accessSwitch', isOn: true });
       else changeAccess(call, { type: 'usersChange', change: { type: 'enable' } });
     },
@@ -36,7 +36,10 @@ export function authService(): Handlers {
   };
 }
 
-/** While access control is off, only callers who need a token to manage it can get one. */
+/**
+ * Exchanges a user name and password for a token. While access control is off, tokens are issued
+ * only to callers who need one to manage access.
+ */
 function authenticate(
   { name, password: secret }: RequestOf<'Authenticate'>,
   call: CallOf<'Authenticate'>,

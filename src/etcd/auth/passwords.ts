@@ -22,10 +22,10 @@ const SALT_BYTES = 16;
 const TEXT_BYTES = 32;
 const WAITING_PER_ADDRESS = 1024;
 
-/** Marks a user who was added with `--no-password`. A user without any password may still get one. */
+/** Marks a user added with `--no-password`, as opposed to one whose password is not set yet. */
 export const LOCKED_RECIPE = 'locked';
 
-/** A password with a random hash. Nothing matches it, so no version lets the user sign in. */
+/** Returns a random hash that no password matches, so that sign-in fails on any Synod version. */
 export function lockedPassword(): Password {
   return { recipe: LOCKED_RECIPE, hash: randomBytes(TEXT_BYTES).toString('hex') };
 }

@@ -169,7 +169,10 @@ export function changeAccess(call: Changing, operation: AccessOperation): void {
   );
 }
 
-/** Catches up, then checks the caller: the state machine does not while access control is off. */
+/**
+ * Catches up with the leader, then calls `serve` if the caller may manage access. The state machine
+ * does not check this while access control is off.
+ */
 function asManager(call: Changing, serve: (revision: number) => void): void {
   const judge = (): void =>
     call.read({ consistency: 'linearizable' }, mayWriteAccess, (revision) => {

@@ -1,4 +1,4 @@
-/** etcd's Cluster service. Members are changed on the client port. */
+/** etcd's Cluster service. It is read-only: membership changes go through Synod's client port. */
 import { anyRules } from '../../api/caller.ts';
 import type { MemberStatus } from '../../replica/peers.ts';
 import type { Call } from '../call.ts';

@@ -1,6 +1,6 @@
 /**
- * gRPC's health service. The empty name stands for the process, as in etcd: a liveness probe must not
- * restart it for lack of a leader. The name of a service is healthy when `/health` is.
+ * The gRPC health service. As in etcd, an empty service name checks only the process, so that a
+ * liveness probe does not restart a leaderless replica. A named service mirrors `/health`.
  */
 import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
 import { CODE, Failure } from '../failures.ts';

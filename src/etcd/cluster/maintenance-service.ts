@@ -75,7 +75,8 @@ function alarm(request: RequestOf<'Alarm'>, call: CallOf<'Alarm'>): void {
     : [];
   const right = request.action === GET ? anyRules : mayWriteCluster;
   const respond = (): void => call.respond({ header: call.header(), alarms });
-  // `etcdctl endpoint health` reads this key first, and takes even a refusal for proof of a quorum.
+  // `etcdctl endpoint health` first reads the key `health`, and treats even "permission denied" as
+  // proof of a quorum. For callers who cannot read that key, check the quorum here.
   if (call.caller.has((rules) => mayReadKey(rules, 'health'))) call.withRight(right, respond);
   else call.read({ consistency: 'linearizable' }, right, respond);
 }

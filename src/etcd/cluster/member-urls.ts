@@ -1,6 +1,6 @@
 /**
- * The URL of each member's etcd port. It is a setting of that member and not a part of the membership, so
- * this replica asks for it on the peer port, and again whenever that member connects anew.
+ * Caches the URL of each member's etcd port. The URL is a local setting, not part of the
+ * membership, so it is fetched over the peer port, and again whenever the member reconnects.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
@@ -45,7 +45,7 @@ export class MemberUrls {
   /** Asks peers whose URL is unknown or stale, and waits at most `WAIT_MS` for them. */
   async refresh(): Promise<void> {
     const { level, members, replicaId } = this.#options.replica.status();
-    // Below this level a peer may have a version that does not know the request.
+    // At lower cluster levels, a peer may run a version that does not support this request.
     if (level < ETCD_OPERATIONS) return;
     const responses = members
       .filter(({ id, reachable }) => reachable && id !== replicaId && !this.#current.has(id))

@@ -1,4 +1,7 @@
-/** `/health`, `/livez` and `/readyz`, as etcd 3.5 has them. They need no token, so their reasons say little. */
+/**
+ * `/health`, `/livez` and `/readyz`, as in etcd 3.5. They need no token, so their errors omit
+ * details.
+ */
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import { notDone } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
@@ -39,7 +42,7 @@ export const PROBE_PATHS: ReadonlySet<string> = new Set([
   ]),
 ]);
 
-/** `path` is one of `PROBE_PATHS`. */
+/** Runs the health probe for `path`, which must be one of `PROBE_PATHS`. */
 export async function probe(
   port: PortContext,
   path: string,

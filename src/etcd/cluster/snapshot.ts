@@ -1,4 +1,4 @@
-/** `etcdctl snapshot save`: a backup of Synod, with the trailer that etcdctl checks for. */
+/** Serves `etcdctl snapshot save`: streams a Synod backup with the trailer that etcdctl expects. */
 import { streamBackup } from '../../api/backup-stream.ts';
 import { mayWriteCluster } from '../../kv/access/rules.ts';
 import { EtcdTrailer } from '../../storage/state/etcd-trailer.ts';

@@ -1,12 +1,12 @@
 /**
- * The server's end of one connection of HTTP/2. It has no clock and no timer, and knows nothing of
- * gRPC: its owner gives it the bytes that arrive, gets the streams, and calls `sweep`.
+ * The server side of an HTTP/2 connection. It has no clock or timers and is independent of gRPC:
+ * its owner feeds it incoming bytes, receives the streams, and calls `sweep` periodically.
  *
  *     frame-reader.ts -> this file -> head-reader.ts (hpack.ts, fields.ts) -> stream.ts -> the owner
  *     the owner -> stream.ts -> sender.ts -> frame-writer.ts
  *
- * Frames are handled as they are read, and none is queued. If they come too fast, or the client does
- * not read what they cause, the socket is not read.
+ * Frames are handled as they are read, never queued. Reading pauses if frames arrive too fast or
+ * the client does not read the replies.
  */
 import { ChurnMap } from '../../replica/churn-map.ts';
 import type { Head, Headers } from './fields.ts';
@@ -39,7 +39,7 @@ export interface ConnectionOptions {
     /** How long writes to the socket may stall. */
     readonly sendMs: number;
   };
-  /** Divides the reading of all connections over turns of the event loop. */
+  /** Scheduler that spreads the input processing of all connections across event loop turns. */
   readonly intake: {
     readonly hasTime: boolean;
     run(connection: object, step: () => void): void;
@@ -55,9 +55,12 @@ export interface ConnectionOptions {
   readonly explain: (refusal: Refusal, headers: Headers) => Uint8Array;
 }
 
-/** SETTINGS counts as this many idle frames, because it may affect every stream. */
+/** The flood guard counts one SETTINGS frame as this many, because it may affect every stream. */
 const SETTINGS_WEIGHT = 10;
-/** Sweeps before an ended socket is destroyed. Closing with unread bytes can lose the GOAWAY. */
+/**
+ * Number of `sweep` calls between ending a socket and destroying it. Destroying it immediately,
+ * with unread bytes, could keep the client from receiving the GOAWAY.
+ */
 const LINGER_SWEEPS = 3;
 
 const MAX_STREAM_ID = 2 ** 31 - 1;
@@ -85,20 +88,23 @@ export class Connection {
   #longLived = 0;
   /** The advertised stream limit. Never lowered, because calls in transit would be refused. */
   #maxStreams: number = HTTP2_LIMITS.streams;
-  /** Every stream up to this one is open or closed, and every other one is idle (5.1.1). */
+  /** The highest stream id that the client has used. All higher ids are idle (RFC 9113, 5.1.1). */
   #lastStreamId = 0;
-  /** The last stream that is served, once a GOAWAY has said so. */
+  /** The highest stream id that will be served. Set when the final GOAWAY is sent. */
   #finalStreamId: number | undefined;
   #onWarned: (() => void) | undefined;
   #hasSettings = false;
-  /** `#lastStreamId` at the last PING. */
+  /** The highest stream id in use when the client last sent a PING. */
   #pingedAfterId = 0;
   /** Bytes of the connection's receive window used since the last WINDOW_UPDATE. */
   #receivedBytes = 0;
-  /** Read state. `queued` waits for its time slice, `blocked` for the socket or next sweep. */
+  /**
+   * The state of input processing. `queued` means waiting for a time slice, and `blocked` means
+   * waiting for the socket to drain or for the next `sweep` call.
+   */
   #input: 'read' | 'queued' | 'blocked' | 'ended' = 'read';
   #isPaused = false;
-  /** When a sweep first saw an incomplete preface or header block, and a stalled write. */
+  /** Start times of two timeouts: for an incomplete preface or headers, and for a stalled write. */
   #incompleteSinceMs: number | undefined;
   #unreadSinceMs: number | undefined;
   #lingeredSweeps = 0;
@@ -139,8 +145,8 @@ export class Connection {
   }
 
   /**
-   * The first of the two GOAWAYs of a graceful stop (6.8): the client opens no more streams, and those
-   * that are on their way are still served. Resolves once a PING has shown that they have all arrived.
+   * Sends the first of the two GOAWAYs of a graceful shutdown (RFC 9113, 6.8). Streams already in
+   * transit are still served. Resolves once a PING round trip shows that all have arrived.
    */
   warnOfStop(why: string): Promise<void> {
     if (this.#input === 'ended' || this.#finalStreamId !== undefined) return Promise.resolve();
@@ -302,7 +308,7 @@ export class Connection {
     if (this.#finalStreamId !== undefined) return this.#guard.noteReset();
     if (this.#streams.size >= this.#maxStreams) {
       this.#options.onLimit?.('http2Streams');
-      // Send a bare REFUSED_STREAM, which tells the client that it may retry (8.7).
+      // Send a bare REFUSED_STREAM, which tells the client that it may retry (RFC 9113, 8.7).
       this.#writer.number(FRAME.reset, id, ERROR.refusedStream);
       return this.#guard.noteReset();
     }
@@ -351,8 +357,8 @@ export class Connection {
     this.#guard.noteIdle('PING');
     if (frame.has(FLAG.ack))
       return STOP_PING.equals(frame.payload()) ? this.#onWarned?.() : undefined;
-    // Go's client sends a PING after each response, to estimate the bandwidth, and then its next
-    // call. To answer that PING by itself would double the writes to the socket.
+    // Go's client sends a PING after each response to estimate bandwidth, followed by its next
+    // call. Acknowledging that PING separately would double the number of socket writes.
     if (this.#pingedAfterId < this.#lastStreamId) this.#writer.pongWithNext(frame.payload());
     else this.#writer.frame(FRAME.ping, FLAG.ack, 0, frame.payload());
     this.#pingedAfterId = this.#lastStreamId;
@@ -375,7 +381,9 @@ export class Connection {
     }
   }
 
-  /** The frame's stream, or `undefined` if closed: late frames for it are dropped (5.1). */
+  /**
+   * The frame's stream, or `undefined` if closed: late frames for it are dropped (RFC 9113, 5.1).
+   */
   #streamOf({ streamId }: FrameReader, name: string): Stream | undefined {
     if (streamId % 2 === 1 && streamId <= this.#lastStreamId) return this.#streams.get(streamId);
     throw new ConnectionError(
@@ -384,7 +392,10 @@ export class Connection {
     );
   }
 
-  /** RST_STREAM has no message, so the reason goes in a response, or in GOAWAY if one has begun. */
+  /**
+   * Resets a stream, first sending the reason as a response because RST_STREAM cannot carry one. If
+   * a response has already started, closes the connection with the reason in GOAWAY.
+   */
   #refuse(stream: Stream, refusal: Refusal | undefined): void {
     if (refusal === undefined) return;
     if (stream.hasResponded) throw new ConnectionError(refusal.error, refusal.why);
@@ -394,7 +405,9 @@ export class Connection {
     stream.lose();
   }
 
-  /** Long-lived calls raise the limit of streams, so that they never keep other calls waiting. */
+  /**
+   * Counts a long-lived call, raising the stream limit if needed so other calls are not blocked.
+   */
   #addLongLived(): void {
     this.#longLived += 1;
     if (this.#maxStreams - this.#longLived > HTTP2_LIMITS.streams / 2) return;

@@ -1,4 +1,6 @@
-/** Which header fields a request may have (8.2, 8.3), and what they mean together. */
+/**
+ * Validates a request's header fields and combines them into a header object (RFC 9113, 8.2, 8.3).
+ */
 import type { Refusal } from './frames.ts';
 
 export interface Field {

@@ -1,6 +1,7 @@
 /**
- * Limits frames that are cheap to send and advance no request (10.5). Clients send some with real
- * work, such as a PING and two WINDOW_UPDATEs per DATA frame, so real work raises the allowance.
+ * Limits frames that are cheap to send and advance no request (RFC 9113, 10.5). Clients send some
+ * with real work, such as a PING and two WINDOW_UPDATEs per DATA frame, so real work raises the
+ * allowance.
  *
  * A flood of resets looks like a client that cancels many calls, so it is throttled, not ended.
  */
@@ -13,12 +14,12 @@ export class FloodGuard {
   #idleFrames: number = HTTP2_LIMITS.idleFrames;
   #resets = 0;
 
-  /** Whether the connection must not be read until `renew`. */
+  /** Whether too many streams were reset, so that reading must pause until `renew` is called. */
   get mustWait(): boolean {
     return this.#resets >= HTTP2_LIMITS.resets;
   }
 
-  /** A stream was opened, or a frame of a response was sent. */
+  /** Raises the frame allowance after real work: opening a stream or sending a response frame. */
   noteWork(): void {
     this.#idleFrames += FRAMES_FOR_WORK;
   }

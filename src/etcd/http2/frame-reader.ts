@@ -11,7 +11,7 @@ import {
   PREFACE,
 } from './frames.ts';
 
-/** A payload is copied if it would keep a chunk alive that is this many times as long. */
+/** Chunk-to-payload size ratio at which a payload is copied, so that the chunk can be freed. */
 const SHARED_FACTOR = 8;
 
 export class FrameReader {
@@ -53,12 +53,12 @@ export class FrameReader {
     return (this.flags & flag) !== 0;
   }
 
-  /** Four bytes of the payload, without their reserved bit. */
+  /** Reads a 31-bit integer from the payload, ignoring the reserved top bit. */
   uint31At(at: number): number {
     return this.bytes.readInt32BE(this.start + at) & 0x7f_ff_ff_ff;
   }
 
-  /** Narrows the payload to what follows `skippedBytes` and is not padding (6.1, 6.2). */
+  /** Strips the padding and the first `skippedBytes` from the payload (RFC 9113, 6.1, 6.2). */
   unpad(skippedBytes: number): void {
     const isPadded = this.has(FLAG.padded);
     if (this.length < skippedBytes + Number(isPadded)) {

@@ -57,7 +57,7 @@ export class FrameWriter {
     this.#options.later(this.#endTurn);
   }
 
-  /** Answers a PING together with the next frame, or by itself if none comes soon. */
+  /** Buffers a PING reply to go out with the next frame, or alone after a short delay. */
   pongWithNext(payload: Uint8Array): void {
     this.#add(FRAME.ping, FLAG.ack, 0, payload);
     const flushes = this.#flushes;

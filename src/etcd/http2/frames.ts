@@ -3,11 +3,13 @@
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 export const NO_BYTES: Buffer = Buffer.alloc(0);
 
-/** Size of a frame header: length, type, flags and stream id (4.1). */
+/** Size of a frame header: length, type, flags and stream id (RFC 9113, 4.1). */
 export const FRAME_HEAD_BYTES = 9;
-/** Maximum frame payload that we send or accept. Every peer must support this size (4.2). */
+/**
+ * Maximum frame payload that we send or accept. Every peer must support this size (RFC 9113, 4.2).
+ */
 export const FRAME_BYTES = 16_384;
-/** The initial and the maximum size of a flow-control window (6.9). */
+/** The initial and the maximum size of a flow-control window (RFC 9113, 6.9). */
 export const FIRST_WINDOW_BYTES = 65_535;
 export const MAX_WINDOW_BYTES = 2 ** 31 - 1;
 
@@ -50,13 +52,16 @@ export const ERROR = {
 
 export type ErrorName = keyof typeof ERROR;
 
-/** Why one stream is ended. The connection continues (5.4.2). */
+/** Why one stream is ended. The connection continues (RFC 9113, 5.4.2). */
 export interface Refusal {
   readonly error: ErrorName;
   readonly why: string;
 }
 
-/** Thrown while a frame is read. It ends the connection, and its message is in the GOAWAY (5.4.1). */
+/**
+ * Thrown while a frame is read. It ends the connection, and its message is in the GOAWAY (RFC 9113,
+ * 5.4.1).
+ */
 export class ConnectionError extends Error {
   readonly error: ErrorName;
 

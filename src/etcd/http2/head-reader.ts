@@ -25,7 +25,10 @@ export class HeadReader {
     this.#maxBytes = maxBytes;
   }
 
-  /** Whether a header block is incomplete, so that every frame must be passed to `read` (4.3). */
+  /**
+   * Whether a header block is incomplete, so that every frame must be passed to `read` (RFC 9113,
+   * 4.3).
+   */
   get isInBlock(): boolean {
     return this.#fragments !== undefined;
   }

@@ -23,7 +23,7 @@ const STATIC_TABLE: readonly Field[] = (
   .map((entry) => entry.split('='))
   .map(([name = '', value = '']) => fieldOf(name, value));
 
-/** The first bits of each representation (6.1 to 6.3). A literal without any is not indexed. */
+/** Bit prefixes of field encodings (RFC 7541, 6.1 to 6.3). No prefix means an unindexed literal. */
 const INDEXED = 0x80;
 const ADDED = 0x40;
 const TABLE_SIZE = 0x20;
@@ -35,7 +35,7 @@ const INTEGER_BITS = 28;
 export const EMPTY_TABLE = Buffer.of(TABLE_SIZE);
 
 export class HpackDecoder {
-  /** Incremented when the table changes. At the same version, equal blocks decode alike. */
+  /** Incremented when the dynamic table changes, which invalidates cached header blocks. */
   version = 0;
   /** The dynamic table, newest entry first. */
   readonly #table: Field[] = [];

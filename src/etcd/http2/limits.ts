@@ -11,7 +11,7 @@ export const HTTP2_LIMITS = {
   blockBytes: 64 * 1024,
   blockFrames: 128,
   settingsInFrame: 32,
-  /** Allowances per sweep interval: frames that carry no request, and stream resets. */
+  /** Flood limits per half second: maximum frames that carry no request, and stream resets. */
   idleFrames: 10_000,
   resets: 5000,
   /** Backpressure thresholds in unsent bytes: the first stops DATA, the second stops reading. */

@@ -1,6 +1,6 @@
 /**
- * Decides which stream may send DATA: within the client's window for the connection (6.9), and while
- * the socket keeps up. Streams that wait take turns frame by frame, so a long response delays no other.
+ * Schedules DATA frames, subject to socket backpressure and the connection's flow-control window
+ * (RFC 9113, 6.9). Streams send frames round-robin, so a long response blocks no others.
  */
 import type { FrameWriter } from './frame-writer.ts';
 import {

@@ -1,4 +1,4 @@
-/** The payload of SETTINGS frames (6.5). */
+/** The payload of SETTINGS frames (RFC 9113, 6.5). */
 import type { FrameReader } from './frame-reader.ts';
 import { ConnectionError, FRAME_BYTES, MAX_WINDOW_BYTES, SETTING } from './frames.ts';
 import { HTTP2_LIMITS } from './limits.ts';

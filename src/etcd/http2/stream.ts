@@ -1,6 +1,6 @@
 /**
- * One request and its response. The request's bytes go to the reader as they arrive, and none are
- * kept here. The response's bytes wait here until the windows and the socket have room.
+ * An HTTP/2 stream: one request and its response. Request bytes are passed on without buffering.
+ * Response bytes are queued until the flow-control windows and the socket have room.
  */
 import type { Head, Headers } from './fields.ts';
 import type { FloodGuard } from './flood-guard.ts';
@@ -49,7 +49,10 @@ const WRONG_LENGTH: Refusal = {
 export class Stream implements Source {
   readonly id: number;
   readonly headers: Headers;
-  /** Called once, when all is written or the stream is lost; never within the owner's own call. */
+  /**
+   * Called once, when the response is fully written or the stream is aborted. Never called
+   * synchronously from a method that the stream's owner invoked.
+   */
   onClose: (() => void) | undefined;
   hasResponded = false;
   isLongLived = false;
@@ -61,7 +64,7 @@ export class Stream implements Source {
   #promisedBytes: number | undefined;
   /** Bytes of the stream's receive window used since the last WINDOW_UPDATE. */
   #receivedBytes = 0;
-  /** The send window minus the client's initial window size, which may change (6.9.2). */
+  /** The send window minus the client's initial window size, which may change (RFC 9113, 6.9.2). */
   #creditBytes = 0;
   #first: Piece | undefined;
   #last: Piece | undefined;
@@ -97,7 +100,7 @@ export class Stream implements Source {
     this.#context.onLongLived();
   }
 
-  /** Sends the response's header block. Like `write` and `end`, it does nothing after the end. */
+  /** Sends the response headers. Like `write` and `end`, a no-op once the stream has ended. */
   respond(block: Uint8Array): void {
     if (this.#state !== 'open') return;
     this.hasResponded = true;
@@ -130,8 +133,8 @@ export class Stream implements Source {
   }
 
   /**
-   * Closes the stream but defers `onClose`, so that the owner cannot respond on other streams being
-   * dropped with it. This method and those below are meant for the connection, not the owner.
+   * Closes the stream but defers `onClose`, so that the callback cannot respond on other streams
+   * that are being dropped too. Only the connection may call this method and those below.
    */
   drop(): void {
     this.#close();
@@ -159,7 +162,7 @@ export class Stream implements Source {
     return undefined;
   }
 
-  /** Announces a request with no body. The owner may end the response inside `announce`. */
+  /** Passes a request without a body to `announce`, which may finish the response synchronously. */
   announceWithoutBody(announce: (stream: Stream) => void): Refusal | undefined {
     if ((this.#promisedBytes ?? 0) > 0) return WRONG_LENGTH;
     this.#hasRequestEnded = true;
@@ -216,7 +219,7 @@ export class Stream implements Source {
     const { writer } = this.#context;
     if (this.#trailers === undefined) writer.frame(FRAME.data, FLAG.endStream, this.id, NO_BYTES);
     else writer.headers(this.id, this.#trailers, true);
-    // The response is complete, so the rest of the request is not needed (8.1).
+    // The response is complete, so the rest of the request is not needed (RFC 9113, 8.1).
     if (!this.#hasRequestEnded) writer.number(FRAME.reset, this.id, ERROR.none);
     this.#close();
     writer.afterFrame(() => this.onClose?.());

@@ -7,7 +7,7 @@ export function hasDuplicates({ failure, success }: Plan): boolean {
   return writtenBy(success) === undefined || writtenBy(failure) === undefined;
 }
 
-/** What a branch may write; `undefined` if it has duplicates. */
+/** Collects the keys that a transaction branch may write. Returns `undefined` on a duplicate. */
 function writtenBy(steps: readonly Step[]): Written | undefined {
   const written = new Written();
   for (const step of steps) {

@@ -8,7 +8,7 @@ import type { Incoming } from '../protocol/messages.ts';
 
 export interface RangeQuery {
   readonly range: KeyRange;
-  /** Present if the request names one key. */
+  /** The requested key, if the request is for a single key rather than a range. */
   readonly key: Key | undefined;
   /** Maximum keys to return: 0 only counts them, and `Infinity` returns all. */
   readonly limit: number;

@@ -1,6 +1,7 @@
 /**
- * `RangeStream`: the keys of a `Range` at one revision, a page for each message, as fast as the client
- * reads. Only the last message has the header and the count. It holds one page, so it has no limit of size.
+ * Serves `RangeStream`: streams a range at one revision, one page per message, with backpressure.
+ * Only the last message has the header and count. One page is in memory at a time, so the range may
+ * be of any size.
  */
 import { auditedRange } from '../../api/access/audited-names.ts';
 import { RangeScan, type ScanStop } from '../../api/range-scan.ts';

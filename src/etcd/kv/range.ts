@@ -1,4 +1,4 @@
-/** Reads a range without a slot in the log. */
+/** Reads a key range directly from the store, without going through the replicated log. */
 import type { Walk } from '../../api/range-scan.ts';
 import { mapInSteps } from '../../api/turns.ts';
 import { withoutValue } from '../../kv/item.ts';

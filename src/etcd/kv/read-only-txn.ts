@@ -1,4 +1,4 @@
-/** A `Txn` that cannot write. It is read at one revision, and needs no slot in the log. */
+/** Serves a read-only `Txn` at a single revision, without going through the replicated log. */
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { holds } from '../../kv/transactions/guards.ts';
 import type { Guard } from '../../kv/transactions/transaction.ts';
@@ -8,7 +8,7 @@ import { type RangeTools, readRange } from './range.ts';
 import type { Reading, Work } from './reading.ts';
 import type { Plan } from './txn-plan.ts';
 
-/** `header` goes on the transaction's response, and `tools.header` on its range responses. */
+/** Runs a read-only transaction. Its response gets `header`; its ranges get `tools.header`. */
 export function* readTxn(
   plan: Plan,
   header: Outgoing<'ResponseHeader'>,

@@ -40,8 +40,8 @@ interface ReadingWalk extends Omit<Walk, 'keptIn' | 'keysOnly' | 'afterPage'> {
 }
 
 /**
- * The budget of keys, for each millisecond of `requestMs`. No replica reads that fast, so this ends
- * only reads whose clients have allowed them more time.
+ * Maximum keys that a call may scan per millisecond of `requestMs`. No replica reads this fast, so
+ * the limit only affects clients that set a longer deadline.
  */
 const KEYS_PER_MS = 1000;
 /** Overhead that each response entry counts against `rangeBytes`, on top of its key and value. */
@@ -61,7 +61,7 @@ const TOO_MANY_KEYS = ofServer(
   'the request looks at too many keys: ask for fewer or smaller ranges',
 );
 
-/** The client's deadline. Without one it is `requestMs`, and a wait for memory may last `sendMs`. */
+/** The client's deadline for a read. Defaults to `requestMs`, or `sendMs` to wait for memory. */
 export function deadlineOf({ port, timeLeftMs }: Pick<Call, 'port' | 'timeLeftMs'>): Deadline {
   const { clock, limits } = port;
   if (timeLeftMs !== Infinity) return new Deadline(clock, timeLeftMs);
@@ -83,7 +83,10 @@ export function scanOf(call: Call<unknown>, deadline: Deadline = deadlineOf(call
   });
 }
 
-/** The error for a stopped scan at a revision that we chose, where compaction only means retry. */
+/**
+ * Maps an aborted scan to a client error. The server chose the scan's revision, so compaction is
+ * reported as a timeout, which the client can retry.
+ */
 export function failureOf({ type }: ScanStop): Failure {
   if (type === 'tooManyKeys') return TOO_MANY_KEYS;
   return type === 'unreadable' || type === 'ahead' ? FAILURES.unreadable : FAILURES.timedOut;
@@ -100,7 +103,7 @@ export function respondByReading<Response>(
     const reading = new Reading(call, revision, deadline);
     reading.run(request.work(reading), (result) => {
       const hasFailed = result instanceof Failure;
-      // The token may have been changed while the work waited.
+      // Recheck the caller's rights if the read had to wait: the token may have changed.
       if (!hasFailed && (reading.isAtGrant || call.allows(request.right))) call.respond(result);
       call.share.release();
       if (result === OVERTAKEN && attempt < ATTEMPTS)
@@ -119,7 +122,10 @@ function* failWith(failure: Failure): Work<never> {
 export class Reading {
   /** The revision at which the read was granted. */
   readonly revision: number;
-  /** True until the first wait: the store is still at `revision`, and damage triggers a repair. */
+  /**
+   * True until the read first yields. Until then the store is still at `revision`, and reading a
+   * corrupt item triggers a repair.
+   */
   isAtGrant = true;
   readonly #call: Call<unknown>;
   readonly #deadline: Deadline;
@@ -224,7 +230,10 @@ export class Reading {
     if (turns.isSpent()) yield (done) => turns.later(done);
   }
 
-  /** Not part of `item`, because a generator that waits for memory would keep the value alive. */
+  /**
+   * Fast path for an item that is in memory. It is separate from the `item` generator, which would
+   * keep the value from being garbage collected while it waits for memory.
+   */
   #itemInMemory(key: Key, revision: number, keeps: Keeping): Item | undefined | 'later' {
     const { port, replica, share } = this.#call;
     const { turns } = port.api.capacity;

@@ -34,7 +34,7 @@ interface RangeStep {
 type Leaf = RangeStep | PutAction | DeleteAction | DeleteKeys;
 export type Step = Leaf | Plan;
 
-/** Validates a transaction. Nested ones get what the outer one leaves of the `room` operations. */
+/** Validates and plans a transaction. `room` is the operation limit, less what its parents use. */
 export function* planOf(
   request: Incoming<'TxnRequest'>,
   limits: EtcdLimits,

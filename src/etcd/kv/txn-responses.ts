@@ -1,4 +1,4 @@
-/** The results of a transaction of the state machine, as etcd's responses. */
+/** Converts the state machine's transaction results to etcd responses. */
 import { mapInSteps, type Steps } from '../../api/turns.ts';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import { withoutValue } from '../../kv/item.ts';
@@ -15,7 +15,10 @@ type Header = Outgoing<'ResponseHeader'>;
 /** Response building yields after a nested transaction with more responses than this. */
 const MANY_RESPONSES = 32;
 
-/** Each response has the revision of the store after its operation: the new one from the first change on. */
+/**
+ * Builds the response to each operation of a transaction. Responses before the first change carry
+ * the old revision, and the rest carry the new one.
+ */
 export function responsesOf(
   plan: Plan,
   done: TransactionDone,

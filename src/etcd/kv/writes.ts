@@ -1,4 +1,4 @@
-/** `Put` and `DeleteRange` requests, as actions of the state machine. */
+/** Converts `Put` and `DeleteRange` requests to state machine actions. */
 import type { DeleteAction, DeleteKeys, PutAction } from '../../kv/transactions/transaction.ts';
 import { Failure, FAILURES } from '../failures.ts';
 import { checkedKeyOf, CONTENT_TYPE, keyOf, rangeOf } from '../keys.ts';

@@ -1,6 +1,6 @@
 /**
- * The leases that this port shows. The lease of one of Synod's own locks is not among them: a client
- * that renewed or revoked it would keep or release a lock that it does not hold.
+ * Looks up the leases visible to etcd clients. Leases behind Synod's native locks are hidden: by
+ * renewing or revoking one, a client could extend or release a lock that it does not hold.
  */
 import type { Right } from '../../api/caller.ts';
 import type { StoreReader } from '../../host/api.ts';
@@ -28,8 +28,8 @@ export function shownLease(store: StoreReader, id: LeaseId): Lease | undefined {
 }
 
 /**
- * Whether a write may name this lease; the write finds out if it has ended since. Only a lease that
- * this replica does not know costs a round to the leader. Fails the call if it cannot tell.
+ * Looks up a lease before a write uses it; the write itself detects later expiry. Contacts the
+ * leader only if the lease is not found locally. Fails the call if the lookup fails.
  */
 export function findLease(
   call: Call<unknown>,

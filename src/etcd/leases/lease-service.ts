@@ -1,4 +1,4 @@
-/** etcd's Lease service. Its leases are those of `/v1/leases`. */
+/** etcd's Lease service. It shares its leases with Synod's `/v1/leases` API. */
 import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
 import type { Walk } from '../../api/range-scan.ts';
 import { mapInSteps } from '../../api/turns.ts';
@@ -31,7 +31,7 @@ import { KeepAliveStream } from './keep-alive.ts';
 
 /** Minimum lease TTL. Shorter ones are raised to it, as in etcd. */
 const MIN_TTL_MS = 2_000;
-/** The time to live of a lease that is gone. */
+/** The TTL reported for a lease that does not exist or has expired. */
 const GONE = -1;
 const INVALID_LEASE_ID = ofServer('invalidArgument', 'a lease ID must be from 1 to 2^53 - 1');
 

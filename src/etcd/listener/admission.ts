@@ -127,12 +127,12 @@ function isHealthCheck(method: MethodName): boolean {
   return method === 'Check' || method === 'HealthWatch';
 }
 
-/** Whether this replica must catch up before `admit` refuses the call. */
+/** Whether a refusal could be due to stale access rules, so the replica must catch up first. */
 export function isInDoubt({ caller, method }: CallHead): boolean {
   return !PUBLIC.has(method) && caller.isInDoubt(NEEDS[method] ?? anyRules);
 }
 
-/** Admits or refuses a call. The token is checked first, so that strangers learn nothing. */
+/** Admits or refuses a call. The token is checked first, so anonymous callers learn nothing. */
 export function admit(
   port: PortContext,
   wire: Wire<Message>,

@@ -28,7 +28,7 @@ export class ArrivedBytes {
     this.#expectedBytes = bytes;
   }
 
-  /** `at` must be below `length`. */
+  /** Returns the byte at offset `at`, which must be less than `length`. */
   byteAt(at: number): number {
     return this.#buffer[this.#start + at] ?? 0;
   }

@@ -31,7 +31,7 @@ export interface ExchangeContext {
   readonly load: Load;
 }
 
-/** The calls that count in `GET /v1/traffic`. */
+/** The etcd methods counted by `GET /v1/traffic`, each classified as a read or a write. */
 const TRAFFIC: Partial<Record<Route['name'], TrafficKind>> = {
   Range: 'reads',
   Put: 'writes',
@@ -41,7 +41,7 @@ const TRAFFIC: Partial<Record<Route['name'], TrafficKind>> = {
 
 /** Backpressure limit: a stream is full at this many unsent bytes. */
 const FULL_BYTES = 256 * 1024;
-/** How long a client may keep sending after the end. An earlier reset could lose the response. */
+/** How long a client may keep sending after its call ends. An early reset can lose the response. */
 const LINGER_MS = 1000;
 
 const CUT_OFF = ofServer('invalidArgument', 'the request is incomplete');
@@ -103,9 +103,12 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     load.begun.set(route.name, (load.begun.get(route.name) ?? 0) + 1);
   }
 
-  /** Takes the next request from `arrived`, if it is complete, or gives `Unfinished`. `isLast`: no more bytes will come. */
+  /**
+   * Consumes the next request from the receive buffer, if it has fully arrived. Returns
+   * `Unfinished` if decoding needs more steps. `isLast` means that no more bytes will arrive.
+   */
   protected abstract nextRequest(maxBytes: number, isLast: boolean): Message | Failure | undefined;
-  /** Writes the only response and ends, or writes one message of a stream. */
+  /** `writeResponse` completes a unary call, and `writeMessage` sends one message of a stream. */
   protected abstract writeResponse(response: Message): void;
   protected abstract writeMessage(response: Message): void;
   /** Encodes a response or stream message in chunks for `writePiece`. Does not end the call. */
@@ -116,8 +119,8 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   protected abstract cut(): void;
 
   /**
-   * A call waits for a replica that is starting, as it waits for a leader. gRPC's clients use a connection
-   * as soon as it is open, and do not retry a write that is refused.
+   * Starts the call, first waiting for the replica if it is still starting up. gRPC clients use a
+   * connection as soon as it opens, and would not retry a rejected write.
    */
   begin(request: Pick<HttpRequest, 'headers' | 'socket'>): void {
     const { port, route } = this;
@@ -249,14 +252,14 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     return () => this.#onSent(bytes);
   }
 
-  /** Calls `serve` when no earlier response of the connection must be sent before this one. */
+  /** Calls `serve` once all earlier pipelined responses on the connection have been sent. */
   protected whenFirst(serve: () => void): void {
     serve();
   }
 
-  /** Counts memory that a request takes, until the call ends. Fails if there is no room. */
+  /** Reserves request memory until the call ends. Returns a failure if the budget is exhausted. */
   protected holdMore(bytes: number): Failure | undefined {
-    // Callers who may be refused once the replica has caught up must leave room for the others.
+    // Calls whose admission is still pending may fill only a quarter of the memory budget.
     const isDoubted = this.#head !== undefined && this.#call === undefined;
     const roomBytes = this.port.limits.heldBodyBytes / (isDoubted ? 4 : 1);
     if (this.#load.heldBytes + bytes > roomBytes) {
@@ -328,7 +331,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     this.#receivingSinceMs = Math.min(this.#receivingSinceMs, this.port.clock.nowMs());
   }
 
-  /** Builds one request, or ends the input. Returns whether there may be more to do now. */
+  /** Decodes one request or handles the end of input. Returns whether to run another step now. */
   #step(call: Call<Message>): boolean {
     if (this.#input === 'delivered') return false;
     const rest = this.#rest;

@@ -1,4 +1,4 @@
-/** A call in gRPC: one stream of HTTP/2 with prefixed messages, and the status in its trailers. */
+/** A gRPC call: an HTTP/2 stream of length-prefixed messages, with the status in its trailers. */
 import { gunzipSync } from 'node:zlib';
 import type { Steps } from '../../api/turns.ts';
 import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
@@ -56,7 +56,7 @@ export class GrpcExchange extends Exchange {
     return this.#readOn(this.#read(bytes, isCompressed ? maxBytes : undefined));
   }
 
-  /** `maxUnpacked` is set if the bytes are compressed. */
+  /** Decodes a request incrementally. `maxUnpacked` is set for gzip, and caps the unzipped size. */
   *#read(bytes: Buffer, maxUnpacked: number | undefined): Steps<Message | Failure> {
     const { decode, method } = this.route;
     const isPlain = maxUnpacked === undefined;

@@ -71,7 +71,7 @@ export class JsonExchange extends Exchange {
     this.#response.write(piece, done);
   }
 
-  /** Serves pipelined calls in order, or later responses could take the memory the first needs. */
+  /** Serves pipelined calls in order, so that later responses cannot starve the first of memory. */
   protected override whenFirst(serve: () => void): void {
     if (this.#response.socket === null) this.#response.on('socket', () => setImmediate(serve));
     else serve();
@@ -133,7 +133,10 @@ export class JsonExchange extends Exchange {
   }
 }
 
-/** Joins a line into one chunk. Some clients parse each chunk; APISIX needs a final line feed. */
+/**
+ * Formats a stream message as one JSON line, in a single HTTP chunk if it fits. Some clients parse
+ * each chunk separately, and APISIX needs the trailing line feed.
+ */
 function* lineOf(pieces: Pieces): Pieces {
   const chunk = [Buffer.from('{"result":')];
   let bytes = 0;

@@ -14,7 +14,7 @@ export class JsonSeries {
   #depth = 0;
   #isInString = false;
 
-  /** Takes the next object, or a byte that cannot begin one. Looks at each byte once. */
+  /** Consumes the next complete JSON object, or one invalid byte. Scans each byte only once. */
   next(arrived: ArrivedBytes): Buffer | undefined {
     if (this.#at === 0) skipBlanks(arrived);
     while (this.#at < arrived.length) {

@@ -1,6 +1,6 @@
 /**
- * Serves HTTP/2 and HTTP/1.1 on one port. Without TLS, the first bytes of a connection tell which it
- * is: HTTP/2 begins with `PRI`, which is not a method of HTTP/1.1. With TLS, the handshake tells.
+ * Serves HTTP/2 and HTTP/1.1 on one port. With TLS, the handshake negotiates the protocol. Without
+ * TLS, HTTP/2 is detected by its first bytes, `PRI`, which are not an HTTP/1.1 method.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -81,7 +81,7 @@ export class Listener {
     return sum;
   }
 
-  /** Resolves to the port that it listens on; port 0 picks a free one. */
+  /** Starts listening and resolves to the port number. Port 0 picks a free one. */
   async listen({ host, port }: { readonly host: string; readonly port: number }): Promise<number> {
     await once(this.#server.listen(port, host), 'listening');
     const bound = this.#server.address();
@@ -95,8 +95,8 @@ export class Listener {
   }
 
   /**
-   * Calls `onQuiet` when gRPC clients have stopped sending calls, and lets those in flight finish, for
-   * at most `drainMs` in all. Then it closes all connections.
+   * Shuts down gracefully. Calls `onQuiet` once gRPC clients have stopped sending calls, waits for
+   * in-flight calls, then closes all connections. The total wait is at most `drainMs`.
    */
   async close(onQuiet: () => void): Promise<void> {
     const { load, port } = this.#context;
@@ -162,7 +162,7 @@ export class Listener {
     const { api, limits } = this.#context.port;
     const options = {
       headersTimeout: limits.headersMs,
-      // The body of a stream may never end. Each request in it has `receiveMs` (exchange.ts).
+      // A streaming body may never end, so exchange.ts applies `receiveMs` per message instead.
       requestTimeout: 0,
       keepAliveTimeout: limits.keepAliveMs,
       connectionsCheckingInterval: CONNECTIONS_CHECK_MS,

@@ -13,7 +13,7 @@ export interface Open {
 
 export class Load {
   readonly open = new ChurnSet<Open>();
-  /** Poll callbacks of calls that wait for startup. Each proceeds once started or timed out. */
+  /** One callback per call that is waiting for the replica to start. They are polled on a timer. */
   readonly awaitingStart = new Set<() => void>();
   /** How many calls have begun, by method. */
   readonly begun = new Map<MethodName, number>();

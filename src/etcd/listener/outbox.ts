@@ -1,6 +1,6 @@
 /**
- * What one call has to send, in order. A small message is written at once. A large one is encoded
- * piece by piece, as fast as the client reads, and counts against the budget until all of it is read.
+ * The send queue of one call. Small messages are written immediately. Large ones are encoded
+ * incrementally as the client reads, and count against the memory budget until fully read.
  */
 import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
 import type { Turns } from '../../api/turns.ts';

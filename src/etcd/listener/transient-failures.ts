@@ -1,6 +1,6 @@
 /**
- * etcd's Go client opens a watch again only after `Unavailable` or `Internal`, and never after the text
- * "no leader" (watch.go). So a transient failure must not reach it under another code.
+ * Maps transient failures to errors that clients retry. etcd's Go client reopens a watch only after
+ * `Unavailable` or `Internal`, and never after the message "no leader" (watch.go).
  */
 import type { CallHead } from '../call.ts';
 import { type Failure, FAILURES } from '../failures.ts';
@@ -20,13 +20,13 @@ export function toldFailure(port: PortContext, head: CallHead, failure: Failure)
   if (!REOPENED.has(head.method)) return failure;
   if (failure === FAILURES.tooManyRequests) return FAILURES.busy;
   if (failure === FAILURES.invalidToken) {
-    // A client that has a password signs in when it opens the stream again.
+    // A client that has a password will authenticate when it reopens the stream.
     if (!head.caller.hasSentSecret && head.caller.token === undefined) return FAILURES.authEnabled;
     return head.caller.sentToken === undefined ? failure : FAILURES.rulesChanged;
   }
   const endsAtNoLeader = head.method === 'Watch' || head.method === 'LeaseKeepAlive';
   if (failure !== FAILURES.noLeader || !endsAtNoLeader) return failure;
-  // etcd does not listen before it has joined its cluster, so there a restart ends no watch.
+  // Watches must survive a restart, as they do in etcd, which listens only once it has joined.
   if (!port.hasSeenLeader || port.replica.briefStatus() === undefined) return FAILURES.starting;
   return head.needsLeader && port.isLongLeaderless ? failure : FAILURES.timedOut;
 }

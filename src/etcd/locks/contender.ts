@@ -1,11 +1,11 @@
 /**
- * A call that waits for a lock or for leadership. It joins the queue (queue-keys.ts), and watches only
- * the key before its own, so a release wakes one contender. If the call ends in any other way than by
- * winning, it leaves the queue.
+ * A call that waits for a lock or for leadership. It joins the queue (queue-keys.ts) and watches
+ * only the preceding key, so a release wakes just one contender. It leaves the queue if it ends
+ * without winning.
  *
- * A client that has lost its connection calls again with the same lease, perhaps at another member, and
- * keeps its place. The first call must not delete the key then, or two clients would hold the lock. So
- * every call writes the key, and deletes it only if nobody has written it since.
+ * A disconnected client calls again with the same lease, possibly on another member, and keeps its
+ * position. If the first call then deleted the key, two clients could hold the lock. So every call
+ * rewrites the key, and deletes it only if it has not been written since.
  */
 import { auditedName } from '../../api/access/audited-names.ts';
 import { mayUseLeases, mayWriteKey, type Rules } from '../../kv/access/rules.ts';
@@ -32,7 +32,7 @@ interface ContendRequest {
   readonly value?: Uint8Array;
 }
 
-/** A won lock or election: the key was first in the queue at `revision`. */
+/** An acquired lock or leadership: the caller's key was first in the queue at `revision`. */
 export interface Victory extends Position {
   readonly lease: LeaseId;
   readonly revision: number;
@@ -136,7 +136,7 @@ class Contender {
     );
   }
 
-  /** Submits this cleanup operation if the call ends without winning. */
+  /** Submits this cleanup operation if the call ends without acquiring the lock or leadership. */
   #unlessWon(operation: Operation): void {
     const call = this.#call;
     call.onEnd(() => {
@@ -164,7 +164,10 @@ function createRevisionIn(answer: CommandAnswer): number {
   return result.prev?.createRevision ?? answer.revision;
 }
 
-/** Leaves the queue, but keeps an earlier call's key if it is first: that call may have won. */
+/**
+ * Builds the transaction that removes a contender from the queue. It keeps the key if an earlier
+ * call created it and it is first in the queue, because that call may have acquired the lock.
+ */
 function leaving(prefix: Key, { createRevision, key, written }: Joined): Transaction {
   const isUntouched: Guard = { type: 'revision', key, comparison: '=', operand: written };
   const remove: Transaction = {

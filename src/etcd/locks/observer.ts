@@ -1,6 +1,6 @@
 /**
- * Tells a client who leads an election, and every value that this leader proclaims. As in etcd, a
- * leader that comes and goes before the observer has looked again may be left out.
+ * Streams an election's leader, and every value that it proclaims, to a client. As in etcd, a
+ * short-lived leader may be missed if it comes and goes between two reads of the queue.
  */
 import type { Key } from '../../kv/key.ts';
 import type { PageEntry } from '../../storage/state/state.ts';
@@ -29,7 +29,10 @@ export class Observer {
     });
   }
 
-  /** Waits for a candidate. The queue was empty at `after`, so the first key put is the leader. */
+  /**
+   * Waits for a candidate to join an election that had none at revision `after`. The first
+   * candidate to write its key becomes the leader.
+   */
   #awaitCandidate(after: number): void {
     const watched = [{ type: 'prefix', prefix: this.#prefix }] as const;
     awaitChange(this.#call, { after, watched }, (result) => {

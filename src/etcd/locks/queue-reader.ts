@@ -90,7 +90,7 @@ export function readQueueWhenReady(
   });
 }
 
-/** Calls `done` once, with the next changes of any of `watched`, unless the call ends first. */
+/** Calls `done` once, when any watched key or prefix changes, unless the call ends first. */
 export function awaitChange(
   call: Call<unknown>,
   { after, watched }: { readonly after: number; readonly watched: readonly Watched[] },

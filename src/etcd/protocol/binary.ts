@@ -1,4 +1,4 @@
-/** The messages in the binary format of Protocol Buffers, which gRPC carries. */
+/** Encodes and decodes etcd messages in the protobuf binary format, for gRPC. */
 import protobuf from 'protobufjs/light.js';
 import type { Steps } from '../../api/turns.ts';
 import {

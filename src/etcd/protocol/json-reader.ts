@@ -1,7 +1,7 @@
 /**
- * Reads a request in JSON, as etcd's gateway does. It follows the table of messages, counts the
- * parts as it goes, and builds nothing of unknown fields. `JSON.parse` would build them all, and
- * takes half a second for as many names as a valid transaction can have, if they all differ.
+ * Parses a JSON request as etcd's gateway does. It follows the message schema, counts messages and
+ * fields as it goes, and skips unknown fields. `JSON.parse` would allocate them all, which takes
+ * half a second for a request with the maximum number of fields and no repeated names.
  */
 import type { Steps } from '../../api/turns.ts';
 import { JsonTokens, STEP_CHARS } from './json-tokens.ts';
@@ -43,7 +43,7 @@ function absentOf({ rule, type }: NamedField): unknown {
   return type === 'bool' ? false : 0;
 }
 
-/** An empty body is an empty message. Throws `BadRequest`, which names a field that is wrong. */
+/** Parses a JSON request; an empty body means `{}`. Throws `BadRequest` naming an invalid field. */
 export function fromJson<Name extends MessageName>(
   name: Name,
   bytes: Buffer,

@@ -15,7 +15,7 @@ const SPACES = /[ \t\n\r]*/y;
 /** Matches a run of ASCII string characters that need no unescaping. */
 const PLAIN = /[\x20\x21\x23-\x5b\x5d-\x7f]*/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-/** A string with escapes costs about as much as this many fields. */
+/** A string with escapes is slow to parse, so it counts as this many fields towards the limit. */
 const FIELDS_OF_ESCAPED = 4;
 /** A string with escapes costs about as much as reading this many characters. */
 const CHARS_OF_ESCAPED = 64;
@@ -25,7 +25,7 @@ const CHARS_OF_MEMBER = 32;
 type Clean = (piece: string) => string;
 
 export class JsonTokens {
-  /** The last number, as it was written. */
+  /** The source text of the most recently parsed number, before any rounding. */
   lastNumber = '';
   /** Counts each field and element. */
   readonly count: PartCount;
@@ -46,7 +46,7 @@ export class JsonTokens {
     return this.#at === this.#text.length;
   }
 
-  /** True once for every `STEP_CHARS` that were read, or sooner after many members or escapes. */
+  /** Whether the parser should yield: every `STEP_CHARS` characters, or sooner for costly input. */
   isPauseDue(): boolean {
     if (this.#at < this.#pauseAt) return false;
     this.#pauseAt = this.#at + STEP_CHARS;
@@ -80,8 +80,8 @@ export class JsonTokens {
   }
 
   /**
-   * Takes any value. An object or a list is skipped, and gives `undefined`. `clean` gets each piece
-   * of a string that is not plain ASCII.
+   * Consumes a JSON value. Objects and arrays are skipped and return `undefined`. For a string that
+   * is not plain ASCII, `clean` is applied to each piece.
    */
   *scalar(depth: number, clean?: Clean): Steps<unknown> {
     if (this.takes('"')) return this.#plainString() ?? (yield* this.#anyString(clean));

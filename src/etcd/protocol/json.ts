@@ -1,4 +1,4 @@
-/** Writes the messages in JSON, as etcd's gateway does. json-reader.ts reads them. */
+/** Encodes etcd messages as JSON, as etcd's gateway does. json-reader.ts decodes them. */
 import { isObject } from '../../config/unknown-values.ts';
 import { ENUMS, type Field, MESSAGES, type MessageName, type Outgoing } from './messages.ts';
 import { WideId } from './wide-id.ts';

@@ -31,9 +31,9 @@ export const MAX_DEPTH = 300;
 const header = [1, 'ResponseHeader'] as const;
 
 export const MESSAGES = {
-  /** Stands for every message without fields, and for those whose fields this port never reads. */
+  /** Shared schema for messages that have no fields, or whose fields the etcd port never reads. */
   Empty: {},
-  /** Stands for every response that has only a header. */
+  /** Shared schema for responses that contain only a header. */
   HeaderResponse: { header },
   ResponseHeader: {
     cluster_id: [1, 'uint64'],
@@ -249,7 +249,7 @@ export type Incoming<Name extends MessageName> = {
   readonly [Key in keyof Messages[Name]]: IncomingField<Messages[Name][Key]>;
 };
 
-/** A message to send. What is absent, 0, false or empty is left out. */
+/** An outgoing message. Fields that are absent, 0, false or empty are not encoded. */
 export type Outgoing<Name extends MessageName> = {
   readonly [Key in keyof Messages[Name]]?: OutgoingField<Messages[Name][Key]> | undefined;
 };

@@ -6,7 +6,7 @@ export interface Method {
   readonly service: string;
   readonly request: MessageName;
   readonly response: MessageName;
-  /** The paths for JSON, after `/v3`. */
+  /** The method's paths in the JSON gateway, without the `/v3` prefix. */
   readonly paths: readonly string[];
   /** Which sides may send more than one message. */
   readonly streams?: 'both' | 'responses';
@@ -29,7 +29,7 @@ function unary<Request extends MessageName, Response extends MessageName>(
   return { service, request, response, paths };
 }
 
-/** A method that is only ever refused, so its messages do not matter. */
+/** Declares a method that is always rejected, and so needs no message schemas. */
 function refused(service: string, path: string) {
   return unary(service, ['Empty', 'Empty'], path);
 }

@@ -1,6 +1,6 @@
 /**
- * Counts the parts of a request before they are built. Its size says little about its cost: two
- * bytes can be a message.
+ * Counts a request's messages and fields before they are decoded. Size alone is a poor measure of
+ * decoding cost, because a nested message can be as small as two bytes.
  */
 import { MAX_TRANSACTION_PARTS } from '../../kv/transactions/transaction.ts';
 import { MAX_DEPTH } from './messages.ts';
@@ -13,7 +13,7 @@ export const MAX_FIELDS = 10 * MAX_TRANSACTION_PARTS;
 /** Approximate memory of a decoded message, excluding its keys and values. */
 const MESSAGE_BYTES = 256;
 
-/** A request that is refused. The text is for the client, and says what is wrong. */
+/** Thrown for an invalid request. The error message is sent to the client. */
 export class BadRequest extends Error {}
 
 /** Counts a request's messages and fields, and throws `BadRequest` when a limit is exceeded. */
@@ -21,7 +21,7 @@ export class PartCount {
   #messages = 0;
   #fields = 0;
 
-  /** The memory that the built request takes in addition to its bytes. */
+  /** Estimated memory of the decoded request, on top of its raw bytes. */
   get builtBytes(): number {
     return Math.max(0, this.#messages - 1) * MESSAGE_BYTES;
   }

@@ -1,6 +1,6 @@
 /**
- * Encodes a large message piece by piece, so that neither the time nor the memory for all of it is
- * needed at once. The pieces together are what binary.ts and json.ts make of the whole.
+ * Encodes a large message incrementally, to limit memory use and avoid blocking the event loop. The
+ * concatenated pieces equal the output of binary.ts or json.ts for the whole message.
  */
 import { ENTRY_BYTES } from '../../api/memory-budget.ts';
 import type { Steps } from '../../api/turns.ts';
@@ -21,12 +21,12 @@ type Part =
   /** A nested message that is itself too large for one piece. */
   | { readonly type: 'inner'; readonly name: MessageName; readonly message: Fields };
 
-/** Maximum piece size, per `memoryOfMessage`. In protobuf, one large value may exceed it. */
+/** Maximum estimated memory of one piece of a message. In protobuf, a large value may exceed it. */
 export const PIECE_BYTES = 128 * 1024;
 /** The size of a long list is estimated from a sample of this many elements. */
 const WEIGHED_ELEMENTS = 4096;
 const LENGTH_DELIMITED = 2;
-/** A multiple of 3, so that the slices need no padding. */
+/** Bytes to base64-encode at a time. A multiple of 3, so that the slices need no padding. */
 const BASE64_SLICE_BYTES = 96 * 1024;
 
 /** Estimates the memory that a message uses. Stops counting beyond `enoughBytes`. */
@@ -59,7 +59,7 @@ export function binaryLength(name: MessageName, message: object): Steps<number> 
   return measure(name, { ...message }, []);
 }
 
-/** Returns the length of the message, and adds a function for each of its pieces. */
+/** Computes a message's encoded length, and appends an encoder for each piece to `makers`. */
 function* measure(
   name: MessageName,
   message: Fields,

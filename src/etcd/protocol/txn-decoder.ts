@@ -1,6 +1,6 @@
 /**
- * Decodes a transaction in short steps. No other request can have many parts. All fields of a
- * transaction are lists, so each run of them is a transaction too, and can be decoded alone.
+ * Decodes a transaction incrementally; no other request can hold many messages. All its fields are
+ * repeated, so any run of consecutive fields can be decoded as a transaction of its own.
  */
 import protobuf from 'protobufjs/light.js';
 import type { Steps } from '../../api/turns.ts';
@@ -42,7 +42,9 @@ export function* decodeTxn(bytes: Uint8Array): Steps<Txn> {
   };
 }
 
-/** The bytes of the transaction, if this operation holds a large one and nothing else. */
+/**
+ * If an operation consists only of a large nested transaction, returns that transaction's bytes.
+ */
 function largeTxnIn(operation: Uint8Array | undefined): Uint8Array | undefined {
   if (operation === undefined || operation.length < STEP_BYTES) return undefined;
   const reader = protobuf.Reader.create(operation);

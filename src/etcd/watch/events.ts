@@ -32,7 +32,7 @@ export function batchesOf(
 ): readonly (readonly Outgoing<'Event'>[])[] {
   if (events[0]?.kv?.mod_revision === events.at(-1)?.kv?.mod_revision) return [events];
   const batches: Outgoing<'Event'>[][] = [];
-  // The first event of the open batch and of the current revision, and the bytes before each.
+  // Where the current batch and the current revision start, as an event index and a byte offset.
   let batch = { at: 0, bytes: 0 };
   let revision = batch;
   let bytes = 0;

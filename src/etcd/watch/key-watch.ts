@@ -14,8 +14,9 @@ import type { PortContext } from '../port-context.ts';
 type Start = Pick<WatchOptions, 'after' | 'withBefore'>;
 
 /**
- * Whether a key that has this item needs no history for its changes since `after`. A Go client
- * resumes with the revision of the last header, not after it, and that may be the item's.
+ * Whether a single-key watch can resume after revision `after` from the current item alone, without
+ * history. The item may be at `after + 1`, because a Go client resumes at the last header's
+ * revision rather than after it.
  */
 export function needsNoHistory(item: Item | undefined, { after, withBefore }: Start): item is Item {
   return item !== undefined && item.revision <= (withBefore ? after : after + 1);
@@ -71,7 +72,7 @@ export class KeyWatch implements Watch {
     scan.walk({ start: key, end: keyAfter(key), revision, pageLimit: () => 1, take }, (stop) => {
       if (this.#isClosed) return;
       if (stop?.type === 'unreadable') return done(stop.error, compacted);
-      // More history was deleted meanwhile.
+      // More history was pruned during the scan, so retry from the new oldest revision.
       if (stop !== undefined) return this.#bridge(compacted, done);
       const start = { after, withBefore: this.#withBefore };
       if (!needsNoHistory(item, start)) return done(undefined, compacted);

@@ -1,7 +1,7 @@
 /**
- * Responses without events. The revision in their header promises that every event up to it has been
- * sent, and clients continue from there. So such a response waits until the promise is true for a revision
- * that is not below the last header of the stream.
+ * Sends progress notifications: watch responses without events. Clients resume from the revision in
+ * the header, so every event up to it must have been sent. A notification is delayed until that
+ * holds for a revision at least as high as the one in the stream's last header.
  */
 import type { StreamWatch } from './stream-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
@@ -16,7 +16,7 @@ const OWED_RESPONSES = 16;
 export class WatchProgress {
   readonly #output: WatchOutput;
   readonly #watches: ReadonlyMap<number, StreamWatch>;
-  /** Watches that owe their client a notification. */
+  /** Watches that are due to send a progress notification. */
   readonly #silent = new Set<StreamWatch>();
   /** The minimum revision that satisfies each pending progress request, in ascending order. */
   readonly #requests: number[] = [];
@@ -30,7 +30,7 @@ export class WatchProgress {
     output.call.onEnd(() => clearTimeout(this.#timer));
   }
 
-  /** The client asks for the progress of all watches, up to this revision at least. */
+  /** Queues a client's progress request for all watches. The reply reports at least `revision`. */
   request(revision: number): void {
     if (this.#requests.length === OWED_RESPONSES) this.#requests.pop();
     this.#requests.push(revision);
@@ -89,8 +89,8 @@ export class WatchProgress {
   }
 
   /**
-   * The highest revision that can be promised for these watches now. There is none while one of them
-   * starts in the future: its client would continue from the promise, and get events from before its start.
+   * The highest revision that can be reported as progress for these watches. `undefined` while one
+   * starts at a future revision: its client would resume too early and get unwanted events.
    */
   #promiseFor(watches: readonly StreamWatch[]): number | undefined {
     let revision = this.#output.currentRevision;

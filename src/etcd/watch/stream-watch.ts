@@ -1,6 +1,6 @@
 /**
- * One watch of a stream. It asks for further changes only when it has sent the last ones. If its client
- * is so far behind that they cannot be held, it forgets them and reads them again when its turn comes.
+ * A single watch within a watch stream. It pulls more changes only after sending the previous ones.
+ * If a slow client leaves no room to buffer them, they are dropped and read again later.
  */
 import { mapInSteps } from '../../api/turns.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
@@ -41,7 +41,10 @@ export class StreamWatch implements Resumable {
   #stoppedAt: number | undefined;
   /** The revision of the last event or header that tells the client where to resume. */
   #known: number;
-  /** `#known`, or one less: a Go client resumes at a header's revision, not after it. */
+  /**
+   * The revision after which the client would resume. It can be one less than `#known`, because a
+   * Go client resumes at a header's revision, not after it.
+   */
   #resumesAfter: number;
   /** Up to this revision, the client can resume without any history (key-watch.ts). */
   #unchangedUpTo = 0;
@@ -125,7 +128,7 @@ export class StreamWatch implements Resumable {
   #pull(done: (result: WatchResult) => void): void {
     const { call } = this.#options.output;
     this.#source.pull((error, result) => {
-      // The watches of a stream that has ended are closed over several turns.
+      // The stream may have ended already: closing its watches takes several event loop turns.
       if (call.isOver) return;
       // After a read error, the client resumes its watches on another member.
       if (error !== undefined) call.fail(FAILURES.unreadable);
@@ -214,9 +217,9 @@ export class StreamWatch implements Resumable {
   }
 
   /**
-   * Sends a revision that is too large for one message as fragments, even to a client that has not
-   * asked for them. Nothing may come between them. The `unsent` events wait for later ones, so that
-   * the last response has some although filters have emptied the last piece.
+   * Sends an oversized revision as consecutive fragments, even if the client did not ask for
+   * fragments. The `unsent` events were held back from the previous piece, so that the final
+   * response is not empty even if filters remove all remaining events.
    */
   #sendPieces({ changes, isPartial }: WatchedChanges, unsent: Events, finish: () => void): void {
     const { output } = this.#options;

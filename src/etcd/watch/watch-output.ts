@@ -1,4 +1,4 @@
-/** The sending side of a stream of watches, which all of its watches share. */
+/** The output side of a watch stream, shared by all watches on that stream. */
 import type { Share } from '../../api/memory-budget.ts';
 import type { CallOf } from '../handlers.ts';
 import type { Outgoing } from '../protocol/messages.ts';
@@ -11,7 +11,7 @@ export interface WatchTotals {
 
 /** Maximum bytes of events that one stream buffers for a slow client. */
 const HELD_BYTES = 4 * 1024 * 1024;
-/** Steps per event loop turn, a few milliseconds' worth. A slow client may have thousands. */
+/** Maximum send steps per event loop turn (a few ms). Thousands may queue up for a slow client. */
 const STEPS_AT_ONCE = 128;
 
 export class WatchOutput {
@@ -24,7 +24,7 @@ export class WatchOutput {
   constructor(call: CallOf<'Watch'>) {
     this.call = call;
     this.queue = new SendQueue(call);
-    // This share never has unsent bytes, so the budget never disconnects it.
+    // No disconnect callback is needed: this share of the memory budget never has unsent bytes.
     this.#held = call.port.api.capacity.memory.open(this, () => {});
     call.onEnd(() => this.#held.close());
   }
@@ -58,7 +58,7 @@ export class WatchOutput {
   }
 }
 
-/** A step may send several messages. Nothing comes between them. */
+/** A task in the send queue. Its messages are never interleaved with those of other steps. */
 type Step = () => void;
 
 /** Runs a stream's send steps one at a time, and pauses under backpressure. */
@@ -99,13 +99,13 @@ class SendQueue<Response> {
     if (!this.#call.send(response)) this.#isFull = true;
   }
 
-  /** For a step that holds the queue: calls `resume` once the client has read what was sent. */
+  /** Calls `resume` once backpressure clears. Only the step that holds the queue may call this. */
   whenRoom(resume: () => void): void {
     if (this.#isFull) this.#onRoom = resume;
     else resume();
   }
 
-  /** Makes the running step last until the returned function is called. */
+  /** Keeps the send queue from starting its next step until the returned function is called. */
   hold(): () => void {
     this.#holds += 1;
     return () => {

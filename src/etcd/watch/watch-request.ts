@@ -25,7 +25,10 @@ type CreateRequest = Incoming<'WatchCreateRequest'>;
 
 const ZERO_BYTE = Uint8Array.of(0);
 
-/** Returns the `cancel_reason` if there can be no such watch. Keeps no part of the request. */
+/**
+ * Parses a watch request, or returns the `cancel_reason` if it is invalid. The result holds no
+ * reference to the request's buffers.
+ */
 export function watchRequestOf(request: CreateRequest): WatchRequest | string {
   const { filters, range_end: end, start_revision: start, watch_id: id } = request;
   const key = request.key.length === 0 ? ZERO_BYTE : request.key;

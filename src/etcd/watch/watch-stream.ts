@@ -1,9 +1,9 @@
 /**
- * A stream of watches: takes the client's requests, and carries them out in their order.
+ * Serves a watch stream, processing the client's requests in order.
  *
- * Before it creates a watch or tells progress, the replica catches up with the leader. So the watch
- * knows of every write and compaction that any member has acknowledged. Without a leader it continues
- * from what the replica has, as etcd does; a client that does not want this sends `hasleader`.
+ * The replica catches up with the leader before it creates a watch or reports progress, so the
+ * watch reflects every write and compaction that any member has acknowledged. Without a leader it
+ * uses the local state, as etcd does. Clients can opt out of that by sending `hasleader`.
  */
 import { auditedRange } from '../../api/access/audited-names.ts';
 import type { Right } from '../../api/caller.ts';
@@ -103,7 +103,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     });
   }
 
-  /** `known`: a revision that the replica has reached since the request arrived. */
+  /** Executes a request. `known` is a revision that the replica has reached since it arrived. */
   #carryOut(request: Request, known: number): void {
     const revision = Math.max(known, this.#output.currentRevision);
     switch (request.type) {
@@ -127,7 +127,8 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     if (this.#totals.watches >= watches) {
       this.#call.port.api.onLimit('watches', 'etcd');
       const full = `${FAILURES.tooManyRequests.text}: this member has ${watches} watches open, its limit`;
-      // A refused watch is never retried. Failing an empty stream lets it try another member.
+      // Clients never retry a rejected watch. If the stream has no other watches, fail the whole
+      // stream instead, so that the client can try another member.
       if (this.#watches.size > 0) return this.#refuse(full, revision);
       return this.#call.fail(new Failure(CODE.unavailable, full));
     }

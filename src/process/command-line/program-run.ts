@@ -1,4 +1,4 @@
-/** How the CLI and every script read their command line, report a failure, and end. */
+/** Argument parsing, error reporting and exit handling, shared by the CLI and the scripts. */
 import { CommanderError } from 'commander';
 import { messageOf } from '../../config/unknown-values.ts';
 import { keepDebuggerClosed } from '../debugger-signal.ts';
@@ -18,7 +18,10 @@ export function scriptCommand(typed: string, description: string, epilogue: stri
   return command.description(description).addHelpText('after', `\n${epilogue}`);
 }
 
-/** Parses arguments or throws `UsageError`. For `--help`, prints it and throws to `runProgram`. */
+/**
+ * Parses the arguments, or throws `UsageError`. For `--help`, prints the help and throws an error
+ * that `runProgram` handles.
+ */
 export function parseCommandLine(script: StrictCommand, words: readonly string[]): StrictCommand {
   const line = readCommandLine(script, words);
   if (line.wantsHelp) line.command.help();
@@ -38,7 +41,7 @@ export async function runProgram(
     const status = await work();
     if (typeof status === 'number') process.exitCode = status;
   } catch (error) {
-    // commander has printed help: because that was asked for, or because a command is missing.
+    // commander has already printed the help, either on request or because a command is missing.
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
       return;

@@ -1,16 +1,16 @@
-/** commander's commands and options, with what `word-reader.ts` needs to know beyond them. */
+/** Extends commander's commands and options with the metadata that `word-reader.ts` needs. */
 import { Command, type Help, Option } from 'commander';
 import type { ConfigSources } from '../../config/setting-sources.ts';
 import { UsageError } from '../exit-status.ts';
 
-/** The words of a command line, sorted by their meaning. */
+/** A command line, split into options, arguments, a program to run, and replica settings. */
 export interface Words {
   /** The options, each normalized to one word such as `--ttl=30s`. */
   readonly options: readonly string[];
   readonly args: readonly string[];
-  /** What `lock`, `elect` or `watch` should run; otherwise empty. */
+  /** The program and arguments that `lock`, `elect` or `watch` runs. Empty for other commands. */
   readonly program: readonly string[];
-  /** Replica settings, one word each like the options. Empty unless the command takes settings. */
+  /** Replica settings, each normalized to one word. Empty unless the command takes settings. */
   readonly settings: readonly string[];
 }
 
@@ -44,7 +44,7 @@ export class StrictCommand extends Command {
   readonly advice = new Map<string, string>();
   /** Example lines at the end of the command's help. */
   examples: readonly string[] = [];
-  /** Lazily loads slow details that only help and completion need. */
+  /** Loads command details on demand. They are slow to load, and only for help and completion. */
   loadDetails: (() => Promise<void>) | undefined;
 
   constructor(name?: string) {

@@ -1,7 +1,7 @@
 /**
- * Gives every word of a command line its meaning, or refuses it. commander alone would let the last
- * of two options win, take `-Vx7q` for `-V`, and take the options of a program for those of `synod`.
- * So it gets the words in a form that has only one reading.
+ * Parses a command line strictly, and passes it to commander in an unambiguous form. On its own,
+ * commander would silently accept a repeated option, read `-Vx7q` as `-V`, and mistake a child
+ * program's options for options of `synod`.
  */
 import { nearestOf } from '../../config/nearest-name.ts';
 import type { StrictCommand, StrictOption, Words } from './strict-command.ts';
@@ -54,7 +54,7 @@ class WordReader {
     const options = [...this.#given].flatMap(([{ long = '', required }, values]) =>
       required ? values.map((value) => `${long}=${value}`) : [long],
     );
-    // Fail if `-h` may be meant as a value: status 0 would tell a script that it was written.
+    // Fail if `-h` might be a value to write: exit status 0 would look like a successful write.
     const mayBeValue = args.length > 0 && !command.scope.isStandalone;
     if (mayBeValue && (this.#wantsHelp || options.includes('--version'))) {
       if (this.#wantsHelp) command.outputHelp();
@@ -184,7 +184,7 @@ class WordReader {
       }
     }
     if (this.#args.length < this.#mostArguments) return void this.#args.push(word);
-    // After an optional KEY, a word may as well be meant as the end of a range, as in etcdctl.
+    // After an optional KEY, the next word could be a program or, as in etcdctl, a range end.
     const hasName = this.#command.registeredArguments[0]?.required === true;
     if (this.#runsProgram && hasName) return this.#readProgram(word);
     const usage = `usage: ${this.#command.fullName} ${this.#command.usage()}`;
@@ -201,7 +201,10 @@ class WordReader {
     this.#command = inner;
   }
 
-  /** Reads a program without `--`. Later flags are ambiguous: etcdctl keeps them, unlike Consul. */
+  /**
+   * Reads a child program given without `--`. A `synod` option after it is rejected as ambiguous:
+   * etcdctl would treat it as its own, while Consul would pass it to the program.
+   */
   #readProgram(first: string): void {
     if (first === '--') return this.#readDashes();
     const rest = this.#left.splice(0);

@@ -1,4 +1,4 @@
-/** Answers about leases and locks, as JSON between replicas. */
+/** JSON encoding of lease and lock results, for messages between replicas. */
 import type { LeaseAnswer } from '../../kv/answer.ts';
 import { isCommandId } from '../../kv/command-id.ts';
 import { LEASE_ANSWERS, type LeaseAnswerType } from '../../kv/leases/lease-codec.ts';

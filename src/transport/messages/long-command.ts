@@ -1,8 +1,7 @@
 /**
- * Reads a frame with a long `accept`, `forward` or catch-up response. Nearly all bytes between
- * replicas are the commands of such messages. So they are decoded straight from the frame, and only
- * the text around them is parsed. The result is the same as that of `JSON.parse`, except that the
- * bytes are decoded already.
+ * Fast path for parsing a large `accept`, `forward` or catch-up response. Their commands make up
+ * nearly all peer traffic, so they are base64-decoded straight from the frame, and only the
+ * surrounding JSON is parsed. The result matches `JSON.parse`, except for the decoded commands.
  */
 import { Buffer } from 'node:buffer';
 import { BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';

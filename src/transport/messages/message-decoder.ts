@@ -1,8 +1,7 @@
 /**
- * Parses the body of a frame. Whether a message makes sense now is for the replica to decide.
- *
- * The five messages that carry the writes are checked by hand, which is quicker. All others have a
- * zod schema in message-schemas.ts.
+ * Parses the body of a frame. The replica decides whether the message is valid in its current
+ * state. The five messages that carry the writes are checked by hand, which is quicker. All others
+ * have a zod schema in message-schemas.ts.
  */
 import { isCommandId } from '../../kv/command-id.ts';
 import type { Accept, Accepted, Freshness, Heartbeat } from '../../paxos/messages.ts';

@@ -28,7 +28,7 @@ import type { WriteTrace } from '../write-trace.ts';
 export interface Forward {
   readonly type: 'forward';
   readonly id: CommandId;
-  /** The intended leader's ballot. Any other leader, or that one in another ballot, refuses. */
+  /** The intended leader's ballot. A leader with any other ballot rejects the command. */
   readonly ballot: Ballot;
   /** The epoch of `ballot`. Sent from cluster level 4 on. */
   readonly epoch?: Epoch;
@@ -54,7 +54,10 @@ export interface Forwarded {
   readonly trace?: WriteTrace;
 }
 
-/** Asks acceptors to time a slot. Neither it nor its reply is resent, so a loss leaves a gap. */
+/**
+ * Asks acceptors to report how long they take to accept a slot. The request and its reply are never
+ * retransmitted, so a lost message leaves a gap in the trace.
+ */
 export interface Trace {
   readonly type: 'trace';
   readonly ballot: Ballot;
@@ -126,8 +129,8 @@ export function isBootstrap(message: PeerMessage): message is BootstrapMessage {
 }
 
 /**
- * Message types that need not name the receiver's incarnation. Membership requests are included: a
- * suspect may know only an old membership whose members have since rejoined as new incarnations.
+ * Message types that may omit the receiver's incarnation. Membership requests are included, because
+ * a replica whose data is suspect may know only outdated incarnations of the members.
  */
 const FOR_ANY_INCARNATION: ReadonlySet<string> = new Set(['hello', 'introduce', 'probe', 'order']);
 

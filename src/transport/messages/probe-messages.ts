@@ -16,7 +16,7 @@ import {
 } from './value-schemas.ts';
 
 export interface EtcdUrl {
-  /** `null` if the member has no etcd port. */
+  /** The member's etcd URL, or `null` if it has no etcd port. */
   readonly url: string | null;
 }
 
@@ -24,7 +24,7 @@ const ROOM = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
 
 export interface MigrationCapacity {
   readonly room: z.infer<typeof ROOM>;
-  /** What the migration needs. `null` if the keys are not counted yet, or it is already done. */
+  /** Disk and memory needed to migrate. `null` until the keys are counted, and once migrated. */
   readonly needs: z.infer<typeof ROOM> | null;
   /** Size of the member's state on disk when it started. */
   readonly stateBytes: number;
@@ -52,7 +52,10 @@ export const ETCD_URL = question<EtcdUrl>(
   variant('etcdUrl', { url: CLIENT_URL.nullable() }).transform(withoutType),
 );
 
-/** Asks if a member has capacity to migrate to the engine. Versions before level 4 lack it. */
+/**
+ * Asks if a member has the capacity to migrate to the state engine. Versions before cluster level 4
+ * lack this route.
+ */
 export const MIGRATION_CAPACITY = question<MigrationCapacity>(
   MIGRATION_CAPACITY_PATH,
   'moveRoom',

@@ -95,7 +95,7 @@ export function parseCommand(value: unknown): Command {
   return { type, timeMs: integer(fields.timeMs, 0), ballot: parseUsedBallot(fields.ballot) };
 }
 
-/** A stop must carry the membership of the next epoch. */
+/** Whether a command is valid in this epoch: a `stop` must carry the next epoch's membership. */
 export function belongsTo(epoch: Epoch, command: Command): boolean {
   return command.type !== 'stop' || command.membership.epoch === epoch + 1;
 }

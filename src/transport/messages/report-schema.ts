@@ -1,6 +1,6 @@
 /**
- * What a replica reports about itself: to a peer that asks, and through it to a client. Unknown
- * fields are dropped and not refused, so that a later version may report more.
+ * Schema of the report that a replica sends to a peer, which relays it to a client. Unknown fields
+ * are dropped rather than rejected, so that later versions can add fields.
  */
 import { z } from 'zod';
 

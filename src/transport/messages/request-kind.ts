@@ -1,4 +1,4 @@
-/** What all single requests to a peer have in common: one frame is sent and one comes back. */
+/** Common interface of peer requests that send one frame and receive one frame in response. */
 import type { Buffer } from 'node:buffer';
 import type { z } from 'zod';
 import { isObject } from '../../config/unknown-values.ts';
@@ -9,7 +9,7 @@ export interface RequestKind<Request, Response> {
   readonly path: string;
   /** Type of the request's body. */
   readonly type: string;
-  /** The response must carry the same nonce, so that it only counts for this request. */
+  /** Encodes a request. The response must echo the nonce, which ties it to this request. */
   encodeRequest(nonce: string, request: Request): string;
   /** Throws `Malformed` if the request is invalid, as `parseResponse` does for a response. */
   parseRequest(value: unknown): { readonly nonce: string; readonly request: Request };
@@ -24,7 +24,7 @@ export interface RequestKind<Request, Response> {
   };
 }
 
-/** `schema` describes the body without its type and its nonce. */
+/** Builds a request parser. `schema` describes the body, excluding `type` and `nonce`. */
 export function requestParser<Request>(expectedType: string, schema: z.ZodType<Request>) {
   return (value: unknown): { readonly nonce: string; readonly request: Request } => {
     const { type, nonce, ...fields } = isObject(value) ? value : refuse('not an object');
@@ -33,7 +33,7 @@ export function requestParser<Request>(expectedType: string, schema: z.ZodType<R
   };
 }
 
-/** `schema` describes the body without its nonce. */
+/** Builds a response parser. `schema` describes the body, excluding `nonce`. */
 export function responseParser<Response>(schema: z.ZodType<Response>) {
   return (value: unknown, expectedNonce: string): Response => {
     const { nonce, ...fields } = isObject(value) ? value : refuse('not an object');

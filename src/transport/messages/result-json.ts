@@ -1,4 +1,4 @@
-/** The results of a transaction's actions, as JSON between replicas. */
+/** JSON encoding of transaction results, for messages between replicas. */
 import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import type { Item } from '../../kv/item.ts';
 import {

@@ -1,6 +1,6 @@
 /**
- * The parts that the zod schemas of messages are built from. They are as exact as the checks in
- * json-checks.ts, which the messages of every write use instead.
+ * Building blocks for the zod schemas of peer messages. They are as strict as the hand-written
+ * checks in json-checks.ts, which messages on the write path use instead.
  */
 import { z } from 'zod';
 import { isClientUrl, isPeerUrl, MAX_URL_CHARS } from '../../config/member-url.ts';
