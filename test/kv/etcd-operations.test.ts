@@ -39,8 +39,9 @@ describe('an operation is extended', () => {
     fc.assert(
       fc.property(anyCommand, ({ operation }) => {
         const isUnknown = unknownIn('operation', operation, '0.2.0') !== undefined;
-        // Users need an even higher level.
-        expect(isEtcdOperation(operation) || operation.type === 'usersChange').toBe(isUnknown);
+        // Users and lock tickets need an even higher level.
+        const isLater = operation.type === 'usersChange' || 'ticket' in operation;
+        expect(isEtcdOperation(operation) || isLater).toBe(isUnknown);
         if (operation.type === 'transaction') seen.add(isUnknown);
       }),
       { numRuns: 3000 },
