@@ -152,6 +152,9 @@ test('the guides lead from bare machines to a secured cluster, and through its r
     `ssh 10.0.0.5 "sed -i '0,/.caFile/s//\\"requireCertificate\\": true, &/' 10.0.0.5/config.json"`,
     'ssh 10.0.0.5 sudo sh 10.0.0.5/install.sh',
     'synod put a b --endpoints 10.0.0.5 2>&1 | grep "needs a certificate"',
+    // That replica is the only one left to ask for the members.
+    'rm -r synod-cluster/10.0.0.[12]',
+    'synod init --renew certificates > renewal.log 2>&1; if grep Warning renewal.log; then exit 1; fi',
     // A restart would cut off a replica whose secret is new, so that is left for a second run.
     `ssh 10.0.0.5 'cd 10.0.0.5; echo >> config.json; sed -i s/^/0/ secret'`,
     'ssh 10.0.0.5 sudo sh 10.0.0.5/install.sh 2>&1 | grep "need a restart"',

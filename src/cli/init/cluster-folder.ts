@@ -17,6 +17,7 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { makeCertificates } from '../../certificates/certificate-issuing.ts';
+import type { ConnectOptions } from '../../client/client.ts';
 import { loadConfig } from '../../config/config.ts';
 import type { Config } from '../../config/settings-schema.ts';
 import { UsageError } from '../../process/exit-status.ts';
@@ -40,6 +41,15 @@ export class ClusterFolder {
 
   operatorFile(name: 'admin-token' | 'ca.crt' | 'ca.key' | 'secret'): string {
     return path.resolve(this.path, 'operator', name);
+  }
+
+  /** The operator's credentials. The client certificate is for replicas that require one. */
+  credentials(): ConnectOptions {
+    const file = (name: string): string => path.join(this.path, 'operator', name);
+    const read = (name: string): string => readFileSync(file(name), 'utf8');
+    const hasCertificate = existsSync(file('client.crt')) && existsSync(file('client.key'));
+    const own = hasCertificate && { cert: read('client.crt'), key: read('client.key') };
+    return { token: read('admin-token'), ca: read('ca.crt'), ...own };
   }
 
   pathOf(machine: Machine): string {

@@ -1,5 +1,5 @@
 /** `synod init`: writes the files of a secured cluster, adds a machine to them, or renews them. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { connect } from '../../client/client.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
@@ -124,13 +124,11 @@ async function askCluster(
   const machines = [...configs]
     .flatMap(([, { members, replicaId }]) => members.filter(({ id }) => id === replicaId))
     .toSorted((a, b) => b.id - a.id);
-  const token = readFileSync(folder.operatorFile('admin-token'), 'utf8');
-  const ca = readFileSync(folder.operatorFile('ca.crt'), 'utf8');
   let failure: unknown = new CommandError(EXIT.notDone, 'no replica is ready', [
     'see why:  synod health',
   ]);
   for (const { clientUrl } of machines) {
-    const client = connect(clientUrl, { token, ca, timeoutMs: ASK_MS });
+    const client = connect(clientUrl, { timeoutMs: ASK_MS, ...folder.credentials() });
     try {
       const status = await client.cluster.status();
       if (status.ready) return status;
