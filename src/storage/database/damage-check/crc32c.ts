@@ -1,9 +1,7 @@
 /**
  * CRC-32C (Castagnoli), the checksum in LevelDB's files. A replica computes it over its tables at
- * every start. It looks up sixteen bytes at a time in a table, and shortens long input first.
+ * every start. It looks up sixteen bytes at a time in a table.
  */
-import { fold, MAX_FOLD_BYTES, MIN_FOLD_BYTES } from './crc32c-fold.ts';
-
 const POLYNOMIAL = 0x82_f6_3b_78;
 const BYTE_VALUES = 256;
 const BITS = 8;
@@ -44,21 +42,8 @@ export function maskedCrc32c(bytes: Buffer, start: number, end: number): number 
 }
 
 export function crc32c(bytes: Buffer, start: number, end: number): number {
-  let sum = ~0;
-  let at = start;
-  while (end - at >= MIN_FOLD_BYTES) {
-    const pieceEnd = Math.min(end, at + MAX_FOLD_BYTES);
-    const folded = fold(sum, bytes.subarray(at, pieceEnd));
-    sum = addBytes(0, folded, 0, folded.length);
-    at = pieceEnd;
-  }
-  return ~addBytes(sum, bytes, at, end) >>> 0;
-}
-
-/** Adds bytes to a running CRC, without the final bit inversion. */
-function addBytes(before: number, bytes: Buffer, start: number, end: number): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  let sum = before;
+  let sum = ~0;
   let at = start;
   for (; at + STEP_BYTES <= end; at += STEP_BYTES) {
     sum =
@@ -70,7 +55,7 @@ function addBytes(before: number, bytes: Buffer, start: number, end: number): nu
   for (; at < end; at += 1) {
     sum = (TABLE[(sum ^ view.getUint8(at)) & 0xff] ?? 0) ^ (sum >>> BITS);
   }
-  return sum;
+  return ~sum >>> 0;
 }
 
 /** The CRC contribution of a 4-byte word followed by `after` more bytes of a 16-byte step. */

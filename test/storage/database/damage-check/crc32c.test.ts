@@ -1,10 +1,6 @@
 /** Compares CRC-32C with published values, and long input with the definition of the checksum. */
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import {
-  MAX_FOLD_BYTES,
-  MIN_FOLD_BYTES,
-} from '../../../../src/storage/database/damage-check/crc32c-fold.ts';
 import { crc32c } from '../../../../src/storage/database/damage-check/crc32c.ts';
 
 function bitByBit(bytes: Buffer): number {
@@ -25,16 +21,13 @@ test('CRC-32C matches the standard', () => {
   expect(crc32c(Buffer.concat([zeros, rising, zeros]), 32, 64)).toBe(0x46_dd_79_4e);
 });
 
-test.each([
-  3 * MAX_FOLD_BYTES,
-  MAX_FOLD_BYTES + MIN_FOLD_BYTES,
-  MAX_FOLD_BYTES,
-  32 * 1024,
-  MIN_FOLD_BYTES,
-])('about %i bytes have the checksum that its definition gives, at any alignment', (about) => {
-  const bytes = randomBytes(about + 32);
-  for (let start = 0; start <= 18; start += 1) {
-    const end = about + 9;
-    expect(crc32c(bytes, start, end)).toBe(bitByBit(bytes.subarray(start, end)));
-  }
-});
+test.each([16, 32 * 1024])(
+  'about %i bytes have the checksum that its definition gives, at any alignment',
+  (about) => {
+    const bytes = randomBytes(about + 32);
+    for (let start = 0; start <= 18; start += 1) {
+      const end = about + 9;
+      expect(crc32c(bytes, start, end)).toBe(bitByBit(bytes.subarray(start, end)));
+    }
+  },
+);
