@@ -25,7 +25,7 @@ import { type Log, openLog } from './process/log.ts';
 import { guardOutput } from './process/lost-output.ts';
 import { withUsableHosts } from './process/dual-stack.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
-import { mostConnectionsOf } from './config/connection-limit.ts';
+import { maxConnectionsOf } from './config/connection-limit.ts';
 import { memoryWarningsAtStart } from './config/memory-warnings.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
@@ -128,10 +128,10 @@ async function run(
   if (secrets.secret === undefined)
     logger.warn('no secret is set: any process on this machine can pose as a peer');
   for (const text of memoryWarningsAtStart(config.limits)) logger.warn(text);
-  const mostConnections = mostConnectionsOf(config);
-  if (config.limits.clientConnections > mostConnections)
+  const maxConnections = maxConnectionsOf(config);
+  if (config.limits.clientConnections > maxConnections)
     logger.warn(
-      `the process may open only few files: accepting at most ${mostConnections} client connections`,
+      `the process may open only few files: accepting at most ${maxConnections} client connections`,
     );
   const droppedLines = (): number => log.droppedLines();
   const options = {

@@ -26,7 +26,7 @@ import type { StorageOpened } from './host/host-options.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from './replica/limits.ts';
 import { usableBytesOf } from './replica/memory-shares.ts';
 import type { Clock, Scheduler } from './replica/ports.ts';
-import { mostConnectionsOf } from './config/connection-limit.ts';
+import { maxConnectionsOf } from './config/connection-limit.ts';
 import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
 import { memoryWarnings } from './config/memory-warnings.ts';
 import type { Credentials } from './process/credentials.ts';
@@ -290,7 +290,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
       },
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => ownEtcdUrl(parts),
-    moveRoom: () => migrationCapacityOf(parts),
+    migrationCapacity: () => migrationCapacityOf(parts),
     report: () => parts.api?.reports.own(),
     onLinkChange: (change) => {
       const { fields, text } = linkLine(change);
@@ -528,7 +528,7 @@ function httpLimits(config: Config): HttpLimits {
     valueBytes: limits.valueBytes,
     listItems: limits.listItems,
     listItemsByDefault: Math.min(DEFAULT_HTTP_LIMITS.listItemsByDefault, limits.listItems),
-    connections: Math.min(limits.clientConnections, mostConnectionsOf(config)),
+    connections: Math.min(limits.clientConnections, maxConnectionsOf(config)),
     requestMs: timing.requestMs,
     drainMs: DRAIN_SHARE * timing.closeMs,
   };

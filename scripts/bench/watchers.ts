@@ -28,7 +28,7 @@ export interface Streamed {
   readonly mibPerSecond: number;
   readonly beforeMiB: number;
   /** The highest value during the stream. */
-  readonly mostMiB: number;
+  readonly peakMiB: number;
   /** The most memory in mapped files, which the system takes back when it needs it. */
   readonly mappedMiB: number;
 }
@@ -140,10 +140,10 @@ export async function measureStream(system: SynodSystem, plan: StreamPlan): Prom
   await fill(leader.etcdUrl, { keys, valueBytes, keyShape: 'short' });
   const at = followerOf(system, leader, 0);
   const beforeMiB = anonymousMiB(at.child.pid);
-  let [mostMiB, mappedMiB] = [beforeMiB, 0];
+  let [peakMiB, mappedMiB] = [beforeMiB, 0];
   const sampling = setInterval(() => {
     const own = anonymousMiB(at.child.pid);
-    mostMiB = Math.max(mostMiB, own);
+    peakMiB = Math.max(peakMiB, own);
     mappedMiB = Math.max(mappedMiB, residentMiB(at.child.pid) - own);
   }, SAMPLE_MS);
   const started = performance.now();
@@ -159,7 +159,7 @@ export async function measureStream(system: SynodSystem, plan: StreamPlan): Prom
   if (lines < keys) throw new Error(`${lines} lines of ${keys}`);
   const seconds = (performance.now() - started) / 1000;
   const mibPerSecond = bytes / MIB / seconds;
-  return { keys: lines, valueBytes, seconds, mibPerSecond, beforeMiB, mostMiB, mappedMiB };
+  return { keys: lines, valueBytes, seconds, mibPerSecond, beforeMiB, peakMiB, mappedMiB };
 }
 
 function followerOf(system: SynodSystem, leader: SystemReplica, nth: number): SystemReplica {
@@ -185,7 +185,7 @@ export function watchersText(
     lines.push(
       `${streamed.keys} keys of ${streamed.valueBytes} B as lines in ${streamed.seconds.toFixed(1)} s ` +
         `(${streamed.mibPerSecond.toFixed(1)} MiB/s): ${Math.round(streamed.beforeMiB)} MiB before, ` +
-        `up to ${Math.round(streamed.mostMiB)} MiB during the stream, and ` +
+        `up to ${Math.round(streamed.peakMiB)} MiB during the stream, and ` +
         `${Math.round(streamed.mappedMiB)} MiB in mapped files`,
     );
   }

@@ -85,8 +85,8 @@ export class Renewal {
   }
 }
 
-function clamp(ms: number, mostMs: number): number {
-  return Math.max(1, Math.min(ms, mostMs));
+function clamp(ms: number, maxMs: number): number {
+  return Math.max(1, Math.min(ms, maxMs));
 }
 
 function leaseLost(cause: unknown): LeaseLost {

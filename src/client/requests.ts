@@ -354,8 +354,8 @@ function attemptMs(request: Request, tries: number): number {
 /** Exponential backoff with jitter, or the server's `Retry-After` for a 429. */
 function pauseAfter({ retryAfterMs, status }: Failed, tries: number): number {
   if (status === 429) return retryAfterMs;
-  const mostMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
-  return mostMs * (0.5 + Math.random() / 2);
+  const maxMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
+  return maxMs * (0.5 + Math.random() / 2);
 }
 
 function outcomeOfAll({ outcome, problem, status }: Failed, before: Outcome): Outcome {

@@ -19,7 +19,7 @@ const reportSchema = z.object({
 export const MAX_CONNECTIONS = connectionsOf(openFilesLimit());
 
 /** Maximum connections per client port. If the etcd port is on, each port gets half. */
-export function mostConnectionsOf({ listen }: Config): number {
+export function maxConnectionsOf({ listen }: Config): number {
   return listen.etcd.port === undefined ? MAX_CONNECTIONS : Math.floor(MAX_CONNECTIONS / 2);
 }
 

@@ -9,7 +9,11 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import { STATE_ENGINE, levelOf } from '../paxos/cluster-level.ts';
 import { levelProblem } from '../replica/membership/change-report.ts';
 import type { Replica } from '../replica/replica.ts';
-import { fits, needsText, roomText } from '../storage/legacy-store/migration/migration-needs.ts';
+import {
+  fits,
+  needsText,
+  capacityText,
+} from '../storage/legacy-store/migration/migration-needs.ts';
 import type { Capacity } from '../storage/state/state.ts';
 import type { MembershipOutcome, MembershipRequest } from '../transport/membership-request.ts';
 import type { MigrationCapacity } from '../transport/messages/probe-messages.ts';
@@ -77,7 +81,7 @@ export function judgeRoom(answers: Answers): readonly string[] | string {
   const needs = largestOf(known);
   const moves = `each replica moves its state to a new format, which needs ${needsText(needs)}`;
   const short = rooms.filter(({ room }) => !fits(needs, room));
-  const has = short.map(({ id, room }) => `replica ${id} has ${roomText(room)}`);
+  const has = short.map(({ id, room }) => `replica ${id} has ${capacityText(room)}`);
   if (short.some(({ room }) => room.memoryBytes < needs.memoryBytes)) {
     const advice = 'give it more memory (limits.memoryBytes), or delete keys';
     return `at level ${STATE_ENGINE} ${moves}, but ${has.join(', and ')}; ${advice}`;

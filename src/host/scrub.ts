@@ -155,8 +155,8 @@ export class Scrub {
     const tookMs = nowMs - (this.#pass?.beganAtMs ?? nowMs);
     this.#closePass();
     onWhole();
-    const pauseMs = Math.max(limits.leastPauseMs, PAUSE_SHARE * tookMs);
-    this.#nextAtMs = nowMs + Math.min(limits.mostPauseMs, pauseMs);
+    const pauseMs = Math.max(limits.minPauseMs, PAUSE_SHARE * tookMs);
+    this.#nextAtMs = nowMs + Math.min(limits.maxPauseMs, pauseMs);
     this.#tickEvery(PAUSE_TICK_MS);
     this.#serve();
   }

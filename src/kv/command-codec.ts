@@ -46,11 +46,7 @@ import type {
   Revisions,
 } from './operation.ts';
 import type { Transaction } from './transactions/transaction.ts';
-import {
-  mostBytesOf,
-  readTransaction,
-  writeTransaction,
-} from './transactions/transaction-codec.ts';
+import { maxBytesOf, readTransaction, writeTransaction } from './transactions/transaction-codec.ts';
 import { unreachable } from './unreachable.ts';
 
 const FORMAT = 1;
@@ -93,7 +89,7 @@ const NO_PARTS: Transaction = { type: 'transaction', guards: [], whenMet: [] };
  */
 function encodeTransaction(command: ClientCommand, transaction: Transaction): Uint8Array {
   const headBytes = lengthOf({ ...command, operation: NO_PARTS });
-  const writer = new ByteWriter(headBytes + mostBytesOf(transaction));
+  const writer = new ByteWriter(headBytes + maxBytesOf(transaction));
   writeCommand(writer, command);
   return writer.finishEarly();
 }

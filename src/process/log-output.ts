@@ -42,7 +42,7 @@ interface Batch {
 export class LogOutput {
   readonly #target: LogTarget;
   readonly #report: (dropped: number) => string;
-  readonly #mostBytes: number;
+  readonly #maxBytes: number;
   readonly #waiting: Batch[] = [];
   #waitingBytes = 0;
   /** How much of the first waiting batch was written. */
@@ -62,11 +62,11 @@ export class LogOutput {
   constructor(
     target: LogTarget,
     report: (dropped: number) => string,
-    mostWaitingBytes = MAX_WAITING_BYTES,
+    maxWaitingBytes = MAX_WAITING_BYTES,
   ) {
     this.#target = target;
     this.#report = report;
-    this.#mostBytes = mostWaitingBytes;
+    this.#maxBytes = maxWaitingBytes;
   }
 
   /** How many lines were dropped since the start. */
@@ -84,7 +84,7 @@ export class LogOutput {
 
   write(text: string): void {
     const bytes = Buffer.byteLength(text);
-    if (this.#waitingBytes + bytes > this.#mostBytes) {
+    if (this.#waitingBytes + bytes > this.#maxBytes) {
       this.#dropped += 1;
       this.#unreported += 1;
       return;

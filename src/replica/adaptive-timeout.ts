@@ -53,7 +53,7 @@ interface Delay {
 
 export class AdaptiveTimeout {
   readonly #limits: ReplicaLimits;
-  readonly #leastMs: number;
+  readonly #minMs: number;
   /** Observed delays. Each is newer and shorter than the one before it. */
   #delays: Delay[] = [];
   #recentFromMs = Number.NEGATIVE_INFINITY;
@@ -66,7 +66,7 @@ export class AdaptiveTimeout {
 
   constructor(limits: ReplicaLimits) {
     this.#limits = limits;
-    this.#leastMs = limits.core.leaderTimeoutTicks * limits.tickMs;
+    this.#minMs = limits.core.leaderTimeoutTicks * limits.tickMs;
   }
 
   /** Ticks added to the minimum election timeout. */
@@ -81,7 +81,7 @@ export class AdaptiveTimeout {
 
   /** The current election timeout. */
   get timeoutMs(): number {
-    return this.#leastMs + this.extraMs;
+    return this.#minMs + this.extraMs;
   }
 
   /** Why the election timeout is above its minimum; `undefined` if it is not. */
@@ -178,10 +178,10 @@ export class AdaptiveTimeout {
 
   #note(cause: Slowness, delayMs: number, nowMs: number): void {
     const { maxTimeoutFactor, tickMs } = this.#limits;
-    const mostMs = maxTimeoutFactor * this.#leastMs;
-    const wantedMs = Math.min(mostMs, MARGINS[cause] * delayMs);
-    const wantedTicks = Math.floor((wantedMs - this.#leastMs) / tickMs);
-    if (wantedTicks > 0 && delayMs <= mostMs) this.#add(cause, wantedTicks, nowMs);
+    const maxMs = maxTimeoutFactor * this.#minMs;
+    const wantedMs = Math.min(maxMs, MARGINS[cause] * delayMs);
+    const wantedTicks = Math.floor((wantedMs - this.#minMs) / tickMs);
+    if (wantedTicks > 0 && delayMs <= maxMs) this.#add(cause, wantedTicks, nowMs);
   }
 
   #add(cause: Slowness, wantedTicks: number, nowMs: number): void {
@@ -193,7 +193,7 @@ export class AdaptiveTimeout {
 
   /** Reduces the weight of the delays that a leader observed just before it was deposed. */
   #discountAbsence(nowMs: number): void {
-    const absence = this.#delays.find(({ atMs }) => atMs > nowMs - this.#leastMs);
+    const absence = this.#delays.find(({ atMs }) => atMs > nowMs - this.#minMs);
     if (absence === undefined) return;
     this.#delays = this.#delays.slice(0, this.#delays.indexOf(absence));
     this.#add(DEPOSED, absence.extraTicks, nowMs);
@@ -206,8 +206,8 @@ export class AdaptiveTimeout {
 
   #forget(nowMs: number): void {
     if (this.#delays.length === 0) return;
-    this.#recentFromMs = nowMs - RECENT_TIMEOUTS * this.#leastMs;
-    const keptFromMs = nowMs - KEPT_TIMEOUTS * this.#leastMs;
+    this.#recentFromMs = nowMs - RECENT_TIMEOUTS * this.#minMs;
+    const keptFromMs = nowMs - KEPT_TIMEOUTS * this.#minMs;
     const isCalm = this.#delays.every(({ atMs }) => atMs < this.#recentFromMs);
     this.#delays = isCalm ? [] : this.#delays.filter(({ atMs }) => atMs >= keptFromMs);
   }

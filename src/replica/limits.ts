@@ -25,8 +25,8 @@ export interface ScrubLimits {
   /** At start, the replica waits at most this long for the scrub before it serves requests. */
   readonly waitMs: number;
   /** The pause between two scrubs is 99 times the duration of the last one, within these bounds. */
-  readonly leastPauseMs: number;
-  readonly mostPauseMs: number;
+  readonly minPauseMs: number;
+  readonly maxPauseMs: number;
   /** Bytes that the scrub reads per tick while the replica serves requests. */
   readonly pieceBytes: number;
 }
@@ -118,8 +118,8 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   logMargins: DEFAULT_LOG_MARGINS,
   scrub: {
     waitMs: 500,
-    leastPauseMs: 60_000,
-    mostPauseMs: 60 * 60_000,
+    minPauseMs: 60_000,
+    maxPauseMs: 60 * 60_000,
     pieceBytes: 64 * 1024,
   },
   snapshots: {

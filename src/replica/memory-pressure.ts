@@ -23,7 +23,7 @@ import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
 import type { CapacityLevel } from '../paxos/messages.ts';
 import { COMPACTED_MS } from '../storage/state/state-options.ts';
 import type { State } from '../storage/state/state.ts';
-import { roomLevelOf } from '../storage/watermarks.ts';
+import { capacityLevelOf } from '../storage/watermarks.ts';
 import type { Loop } from './loop.ts';
 import { HARD_SHARE, type MemoryShares, memorySharesOf, SOFT_SHARE } from './memory-shares.ts';
 import type { NotDoneReason, WriteOptions } from './outcomes.ts';
@@ -157,7 +157,7 @@ export class MemoryPressure {
   #measureKeys({ chargedBytes }: MemoryShares): void {
     const { limitBytes } = this;
     const marks = { softBytes: SOFT_SHARE * limitBytes, hardBytes: HARD_SHARE * limitBytes };
-    const level = roomLevelOf(limitBytes - chargedBytes, this.#level, marks);
+    const level = capacityLevelOf(limitBytes - chargedBytes, this.#level, marks);
     if (level === this.#level) return;
     this.#level = level;
     this.#options.observe({ type: 'memory', level });
@@ -165,7 +165,7 @@ export class MemoryPressure {
 
   #measureResponses({ generationBytes, maxResponseBytes, responseLimitBytes }: MemoryShares): void {
     const marks = { softBytes: maxResponseBytes - responseLimitBytes, hardBytes: 0 };
-    const level = roomLevelOf(maxResponseBytes - generationBytes, this.#responseLevel, marks);
+    const level = capacityLevelOf(maxResponseBytes - generationBytes, this.#responseLevel, marks);
     if (level === this.#responseLevel) return;
     this.#responseLevel = level;
     this.#options.observe({ type: 'responseMemory', level });

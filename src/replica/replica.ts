@@ -121,7 +121,7 @@ export class Replica {
       ...options,
       loop: this.#loop,
       writes: this.#writes,
-      roomRefusal: (command) => this.#roomRefusal(command.operation, command),
+      capacityRefusal: (command) => this.#capacityRefusal(command.operation, command),
     });
     this.#appliedAtMs = clock.nowMs();
     this.#reads = new PendingReads({
@@ -232,7 +232,7 @@ export class Replica {
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
     const reason =
       this.#refusal(options) ??
-      this.#roomRefusal(operation, options) ??
+      this.#capacityRefusal(operation, options) ??
       this.#levelRefusal(operation);
     if (reason !== undefined) return done({ type: 'notApplied', reason });
     this.#proposer.add(operation, options, done);
@@ -471,7 +471,7 @@ export class Replica {
     this.#housekeeping.onTurnEnd();
   }
 
-  #roomRefusal(
+  #capacityRefusal(
     operation: Operation,
     { idempotency }: Pick<WriteOptions, 'idempotency'>,
   ): NotDoneReason | undefined {

@@ -11,16 +11,18 @@ export interface Watermarks {
 }
 
 /** The capacity level for this many free bytes, given the previous level. */
-export function roomLevelOf(
-  roomBytes: number,
+export function capacityLevelOf(
+  capacityBytes: number,
   before: CapacityLevel,
   marks: Watermarks,
 ): CapacityLevel {
   const { hardBytes, softBytes } = marks;
-  if (isBelow(roomBytes, hardBytes, before === 'full')) return 'full';
-  return isBelow(roomBytes, softBytes, before !== 'ok') ? 'low' : 'ok';
+  if (isBelow(capacityBytes, hardBytes, before === 'full')) return 'full';
+  return isBelow(capacityBytes, softBytes, before !== 'ok') ? 'low' : 'ok';
 }
 
-function isBelow(roomBytes: number, watermarkBytes: number, wasBelow: boolean): boolean {
-  return roomBytes < (wasBelow ? watermarkBytes + Math.floor(watermarkBytes / 8) : watermarkBytes);
+function isBelow(capacityBytes: number, watermarkBytes: number, wasBelow: boolean): boolean {
+  return (
+    capacityBytes < (wasBelow ? watermarkBytes + Math.floor(watermarkBytes / 8) : watermarkBytes)
+  );
 }

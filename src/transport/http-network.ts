@@ -70,7 +70,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly handlers: NetworkHandlers;
   /** Returns the etcd URL that this replica advertises to peers. Absent without an etcd port. */
   readonly etcdUrl?: (() => string) | undefined;
-  readonly moveRoom?: () => MigrationCapacity;
+  readonly migrationCapacity?: () => MigrationCapacity;
   readonly report?: () => Report | undefined;
   readonly onLinkChange: (change: LinkChange) => void;
   /** Called when a warning about an incompatible peer starts, repeats or clears. */
@@ -189,7 +189,7 @@ export class HttpNetwork implements Network {
       keepSnapshot: (from) => this.#isClosed || options.handlers.keepSnapshot?.(from),
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
       serveEtcdUrl: () => ({ url: options.etcdUrl?.() ?? null }),
-      serveMigrationCapacity: () => options.moveRoom?.(),
+      serveMigrationCapacity: () => options.migrationCapacity?.(),
       serveReport: () => options.report?.(),
       serveMembershipRequest: (request, done) =>
         this.#isClosed

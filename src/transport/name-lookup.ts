@@ -121,21 +121,21 @@ export function addressesInHosts(hosts: string, name: string): readonly LookupAd
 export function fullNames(settings: string, name: string): readonly string[] {
   if (name.endsWith('.')) return [name];
   let domains: readonly string[] = [];
-  let leastDots = 1;
+  let minDots = 1;
   for (const line of settings.split('\n')) {
     const [keyword, ...values] = line.trim().split(/\s+/);
     if (keyword === 'search' || keyword === 'domain') domains = values;
     if (keyword !== 'options') continue;
     for (const value of values) {
       const dots = /^ndots:(\d+)$/.exec(value)?.[1];
-      if (dots !== undefined) leastDots = Number(dots);
+      if (dots !== undefined) minDots = Number(dots);
     }
   }
   const searched = domains
     .filter((domain) => domain !== '.')
     .slice(0, MAX_SEARCH_DOMAINS)
     .map((domain) => `${name}.${domain}`);
-  const isFull = name.split('.').length - 1 >= leastDots;
+  const isFull = name.split('.').length - 1 >= minDots;
   return isFull ? [name, ...searched] : [...searched, name];
 }
 

@@ -1,6 +1,6 @@
 /** Both ports of a replica on the engine, while its disk answers no read. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { MemoryFiles } from '../../src/storage/database/memory-files.ts';
+import { MemoryFiles } from '../harness/memory-storage/memory-files.ts';
 import { RecordCache } from '../../src/storage/engine/record-cache.ts';
 import { bytes, servePort, text } from '../etcd/served-port.ts';
 import { startHttp } from '../http/http-fixture.ts';

@@ -7,7 +7,7 @@ import { EMPTY_META, writeMeta } from '../../src/storage/state/state-meta.ts';
 import { currentKey, sealItem } from '../../src/storage/legacy-store/state-records.ts';
 import { ContentSum } from '../../src/storage/state/content-sum.ts';
 
-const LIMITS = { waitMs: 0, leastPauseMs: 60_000, mostPauseMs: 3_600_000, pieceBytes: 1 };
+const LIMITS = { waitMs: 0, minPauseMs: 60_000, maxPauseMs: 3_600_000, pieceBytes: 1 };
 const IDENTITY = { clusterId: 'cluster', replicaId: 1, incarnation: 'first' };
 const HOUR_MS = 3_600_000;
 const TICK_MS = 10;

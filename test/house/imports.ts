@@ -24,6 +24,7 @@ export const ORDER = [
   'src/cli',
   'src/ui',
   'src',
+  'test/harness/memory-storage',
   'test/harness/checkers',
   'test/harness/explorer',
   'test/harness/simulator',

@@ -307,14 +307,14 @@ test('the memory for unread responses is limited: clients that do not read make 
     socket.pause();
   }
   const { memory } = http.api.capacity;
-  let mostBytes = 0;
-  const look = setInterval(() => (mostBytes = Math.max(mostBytes, memory.bytes)), 1);
+  let maxBytes = 0;
+  const look = setInterval(() => (maxBytes = Math.max(maxBytes, memory.bytes)), 1);
   onTestFinished(() => clearInterval(look));
   await until(() => http.server.load().unsentBytes > 4_000_000);
   expect(await isServed()).toBe(true);
   expect((await call(http.port, 'GET', '/v1/kv/big')).status).toBe(200);
   // One response may overdraw the budget.
-  expect(mostBytes).toBeLessThan(4_000_000 + 1_048_576);
+  expect(maxBytes).toBeLessThan(4_000_000 + 1_048_576);
   for (const socket of sockets) socket.resume();
   await until(() => sockets.some(({ destroyed }) => destroyed));
   expect(http.reached).toContain('unsentBytes');

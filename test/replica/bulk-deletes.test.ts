@@ -12,7 +12,7 @@ import type { Action, Transaction } from '../../src/kv/transactions/transaction.
 import { Applier } from '../../src/replica/applier.ts';
 import { outgrowsDisk } from '../../src/replica/delete-capacity.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
-import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import type { Changes } from '../../src/storage/state/state.ts';
 import { flush } from '../storage/calls.ts';
 import { called, open, settle, write } from '../storage/engine/engines.ts';

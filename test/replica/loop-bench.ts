@@ -13,7 +13,7 @@ import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';
 import { type ChosenReads, serveChosen } from '../../src/replica/serve-chosen.ts';
 import type { AcceptorLog } from '../../src/storage/log/acceptor-log.ts';
 import { openAcceptorLog } from '../../src/storage/log/log-recovery.ts';
-import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 import type { ChosenResponse } from '../../src/transport/network.ts';
 import { Cores } from '../paxos/cores.ts';

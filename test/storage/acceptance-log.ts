@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LogRecord } from '../../src/paxos/effects.ts';
 import type { Database } from '../../src/storage/database/database.ts';
 import { baseKey, chainKey, promiseKey, slotKey } from '../../src/storage/log/log-records.ts';
-import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import { BrokenChainError } from '../../src/storage/database/storage-error.ts';
 import { append, noteBase, openLog, readLog, write } from './calls.ts';
 import { type Disk, UnsyncedDatabase } from './disks.ts';

@@ -17,7 +17,7 @@ import {
   type LevelDatabase,
   openLevelDatabase,
 } from '../../src/storage/database/level-database.ts';
-import { MemoryDatabase } from '../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import {
   copyAtOneMoment,
   cutPower,

@@ -29,11 +29,11 @@ export type Cause = 'disk' | 'processor' | 'noLeader' | 'peer' | 'request';
  */
 export function causeOf(holdups: Holdups, { hasPeers, isLeaderNew }: ClusterFacts): Cause {
   const { busyMs, clusterMs, diskMs, leaderlessMs, stalledMs, tookMs } = holdups;
-  const mostMs = Math.max(diskMs, leaderlessMs, tookMs / 3);
+  const maxMs = Math.max(diskMs, leaderlessMs, tookMs / 3);
   // A busy machine also stalls during other waits, so blaming the CPU has a higher threshold.
-  if (stalledMs > Math.max(mostMs, tookMs / 2)) return 'processor';
-  if (diskMs === mostMs) return 'disk';
-  if (leaderlessMs === mostMs) return 'noLeader';
+  if (stalledMs > Math.max(maxMs, tookMs / 2)) return 'processor';
+  if (diskMs === maxMs) return 'disk';
+  if (leaderlessMs === maxMs) return 'noLeader';
   if (busyMs >= tookMs / 2) return 'processor';
   if (clusterMs < tookMs / 2 || !hasPeers) return 'request';
   // If the leader has changed, the request was waiting for a failed leader to time out.

@@ -73,7 +73,7 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
     }
     // A dry run contacts the cluster only if a value exceeds the default size limit.
     const asks = !session.isCurl && (!isDry || largest.bytes > USUAL_VALUE_BYTES);
-    const most = asks ? await mostValueBytes(session) : Infinity;
+    const most = asks ? await maxValueBytes(session) : Infinity;
     if (largest.key !== undefined && largest.bytes > most) {
       const problem = `the value has ${largest.bytes} bytes; at most ${most} are allowed`;
       throw refusal(largest.key.place, problem, ['remove the key, or raise limits.valueBytes']);
@@ -89,7 +89,7 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
 }
 
 /** Fetches the maximum value size, or `Infinity` if the token may not read the limits. */
-async function mostValueBytes(session: Session): Promise<number> {
+async function maxValueBytes(session: Session): Promise<number> {
   try {
     return numberIn(
       await session.read(({ maintenance }, call) => maintenance.limits(call)),

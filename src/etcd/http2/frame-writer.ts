@@ -25,7 +25,7 @@ export interface WriterOptions {
 
 /** Once this many bytes are buffered, they are flushed before the event loop turn ends. */
 const WRITE_BYTES = 64 * 1024;
-const FIRST_ROOM_BYTES = 256;
+const INITIAL_CAPACITY_BYTES = 256;
 
 export class FrameWriter {
   /** The client set its HPACK table size, so our next header block must carry a size update. */
@@ -35,7 +35,7 @@ export class FrameWriter {
   #buffer = NO_BYTES;
   #length = 0;
   /** Initial size of the next buffer, estimated from the last write. */
-  #roomBytes = FIRST_ROOM_BYTES;
+  #capacityBytes = INITIAL_CAPACITY_BYTES;
   #callbacks: (() => void)[] = [];
   #isScheduled = false;
   #writes = 0;
@@ -102,7 +102,7 @@ export class FrameWriter {
     if (this.#length === 0) return;
     const bytes = this.#buffer.subarray(0, this.#length);
     const callbacks = this.#callbacks;
-    this.#roomBytes = bytes.length + FIRST_ROOM_BYTES;
+    this.#capacityBytes = bytes.length + INITIAL_CAPACITY_BYTES;
     this.#buffer = NO_BYTES;
     this.#length = 0;
     this.#callbacks = [];
@@ -123,9 +123,12 @@ export class FrameWriter {
   };
 
   #grow(usedBytes: number): void {
-    const mostBytes = WRITE_BYTES + FRAME_HEAD_BYTES + FRAME_BYTES;
-    const wantedBytes = Math.max(this.#roomBytes, this.#length + 3 * usedBytes + FIRST_ROOM_BYTES);
-    const larger = Buffer.allocUnsafe(Math.min(mostBytes, wantedBytes));
+    const maxBytes = WRITE_BYTES + FRAME_HEAD_BYTES + FRAME_BYTES;
+    const wantedBytes = Math.max(
+      this.#capacityBytes,
+      this.#length + 3 * usedBytes + INITIAL_CAPACITY_BYTES,
+    );
+    const larger = Buffer.allocUnsafe(Math.min(maxBytes, wantedBytes));
     if (usedBytes > 0) this.#buffer.copy(larger, 0, 0, usedBytes);
     this.#buffer = larger;
   }

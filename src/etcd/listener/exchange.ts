@@ -261,8 +261,8 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   protected holdMore(bytes: number): Failure | undefined {
     // Calls whose admission is still pending may fill only a quarter of the memory budget.
     const isDoubted = this.#head !== undefined && this.#call === undefined;
-    const roomBytes = this.port.limits.heldBodyBytes / (isDoubted ? 4 : 1);
-    if (this.#load.heldBytes + bytes > roomBytes) {
+    const capacityBytes = this.port.limits.heldBodyBytes / (isDoubted ? 4 : 1);
+    if (this.#load.heldBytes + bytes > capacityBytes) {
       this.port.api.onLimit('heldBodyBytes', 'etcd');
       return FAILURES.tooManyRequests;
     }

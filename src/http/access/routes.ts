@@ -41,7 +41,7 @@ import {
   selfSchema,
   switchAccessSchema,
 } from './schemas.ts';
-import { respondInPieces, whenRoom } from '../response/room.ts';
+import { respondInPieces, whenRoom } from '../response/backpressure.ts';
 import {
   CONSISTENCY_HEADERS,
   JSON_TYPE,

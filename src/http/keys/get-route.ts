@@ -32,7 +32,7 @@ import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { waitForChange } from '../request/waiting.ts';
 import { itemSchema } from './schemas.ts';
 import { itemTexts } from './item-json.ts';
-import { respondInPieces, whenRoom } from '../response/room.ts';
+import { respondInPieces, whenRoom } from '../response/backpressure.ts';
 import {
   CONSISTENCY_HEADERS,
   CONDITION_PROBLEMS,

@@ -24,7 +24,7 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, LIMIT, parseQuery, READ_PARAMETERS } from '../request/query.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { historyPageSchema } from './schemas.ts';
-import { respondInPieces, readPageWhenRoom } from '../response/room.ts';
+import { respondInPieces, readPageWhenRoom } from '../response/backpressure.ts';
 import { itemTexts } from './item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import {

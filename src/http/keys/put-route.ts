@@ -15,7 +15,7 @@ import { wrongHeader } from '../request/quoting.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { putResponseSchema } from './schemas.ts';
-import { respondInPieces, writeWhenRoom } from '../response/room.ts';
+import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { jsonPrevField } from './item-json.ts';
 import {
   KEY_WRITE_HEADERS,

@@ -8,7 +8,7 @@ import { invalid, MAX_WHOLE, parseQuery, PREV, WRITE_PARAMETERS } from '../reque
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
 import { deleteResponseSchema } from './schemas.ts';
-import { respondInPieces, writeWhenRoom } from '../response/room.ts';
+import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { jsonPrevField } from './item-json.ts';
 import {
   KEY_WRITE_HEADERS,

@@ -54,7 +54,7 @@ import {
   leaseRevokedSchema,
   leaseSchema,
 } from './schemas.ts';
-import { respondInPieces } from '../response/room.ts';
+import { respondInPieces } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { readRange } from '../lists/range-reads.ts';
 import { route } from '../router.ts';

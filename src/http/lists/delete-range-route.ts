@@ -15,7 +15,7 @@ import {
 } from '../request/range.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { deleteRangeResponseSchema } from './schemas.ts';
-import { respondInPieces, writeWhenRoom } from '../response/room.ts';
+import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { jsonListed } from '../keys/item-json.ts';
 import { NO_BODY_PROBLEMS, WRITE_PROBLEMS, type RouteSpec, WRITE_HEADERS } from '../route-spec.ts';
 

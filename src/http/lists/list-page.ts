@@ -19,7 +19,7 @@ import { type Cursor, formatCursor } from '../request/cursor.ts';
 import { jsonKey } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { jsonItem } from '../keys/item-json.ts';
-import { respondInPieces } from '../response/room.ts';
+import { respondInPieces } from '../response/backpressure.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import { SortedPage } from './sorted-page.ts';
 import { problemOf, type RangeRead, readRange, scanOf } from './range-reads.ts';

@@ -28,7 +28,7 @@ import { formatDuration } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS } from '../request/query.ts';
 import { withCommas } from '../response/json-pieces.ts';
-import { respondInPieces } from '../response/room.ts';
+import { respondInPieces } from '../response/backpressure.ts';
 import { READ_PROBLEMS, READ_HEADERS, type RouteSpec } from '../route-spec.ts';
 import { lockPageSchema } from './schemas.ts';
 

@@ -10,7 +10,7 @@ import { parseWhole } from '../request/numbers-and-durations.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 import { logEntrySchema, logPageSchema } from './schemas.ts';
-import { respondInPieces, readPageWhenRoom } from '../response/room.ts';
+import { respondInPieces, readPageWhenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { jsonLogEntry } from './log-json.ts';
 import { LOCAL_READ_PROBLEMS, type PathParameter, type RouteSpec } from '../route-spec.ts';

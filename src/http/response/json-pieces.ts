@@ -1,4 +1,4 @@
-/** Builds large JSON responses in chunks, which room.ts sends. */
+/** Builds large JSON responses in chunks, which backpressure.ts sends. */
 import type { Steps } from '../../api/turns.ts';
 
 /** Nested strings to concatenate. Generators among them are evaluated lazily. */

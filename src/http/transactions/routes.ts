@@ -12,7 +12,7 @@ import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseTransaction } from './transaction-body.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { transactionResponseSchema, type TransactionJson, transactionSchema } from './schemas.ts';
-import { respondInPieces, writeWhenRoom } from '../response/room.ts';
+import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { itemTexts, jsonListed, jsonPrevField } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import {

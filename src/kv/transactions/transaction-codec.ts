@@ -56,18 +56,18 @@ const SOME = 1;
 const PART_BYTES = 64;
 
 /** An upper bound for what `writeTransaction` writes. */
-export function mostBytesOf({ guards, otherwise = [], whenMet }: Transaction): number {
+export function maxBytesOf({ guards, otherwise = [], whenMet }: Transaction): number {
   let bytes = PART_BYTES;
   for (const { end = '', key, operand } of guards) {
     bytes += PART_BYTES + key.length + end.length;
     if (typeof operand === 'object') bytes += operand.length;
   }
-  for (const action of whenMet) bytes += mostBytesOfAction(action);
-  for (const action of otherwise) bytes += mostBytesOfAction(action);
+  for (const action of whenMet) bytes += maxBytesOfAction(action);
+  for (const action of otherwise) bytes += maxBytesOfAction(action);
   return bytes;
 }
 
-function mostBytesOfAction(action: Action): number {
+function maxBytesOfAction(action: Action): number {
   switch (action.type) {
     case 'put':
       return PART_BYTES + action.key.length + action.contentType.length + action.value.length;
@@ -81,7 +81,7 @@ function mostBytesOfAction(action: Action): number {
     case 'list':
       return PART_BYTES + action.start.length + (action.end?.length ?? 0);
     case 'transaction':
-      return mostBytesOf(action);
+      return maxBytesOf(action);
     default:
       return unreachable(action);
   }

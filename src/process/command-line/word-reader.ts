@@ -79,7 +79,7 @@ class WordReader {
   }
 
   /** Maximum positional arguments, not counting the program to run. */
-  get #mostArguments(): number {
+  get #maxArguments(): number {
     const { registeredArguments: all } = this.#command;
     if (this.#runsProgram) return all.length - 1;
     return all.at(-1)?.variadic === true ? Infinity : all.length;
@@ -175,7 +175,7 @@ class WordReader {
     if (commands.length > 0 && this.#args.length === 0) {
       const inner = commands.find((one) => one.name() === word || one.aliases().includes(word));
       if (inner !== undefined) return this.#enter(inner);
-      if (this.#mostArguments === 0) {
+      if (this.#maxArguments === 0) {
         if (word === 'help') return void (this.#wantsHelp = true);
         const names = commands.map((one) => one.name());
         const habit = this.#command.advice.get(word);
@@ -183,7 +183,7 @@ class WordReader {
         this.#refuse(`unknown command '${word}'${nearest}`, habit);
       }
     }
-    if (this.#args.length < this.#mostArguments) return void this.#args.push(word);
+    if (this.#args.length < this.#maxArguments) return void this.#args.push(word);
     // After an optional KEY, the next word could be a program or, as in etcdctl, a range end.
     const hasName = this.#command.registeredArguments[0]?.required === true;
     if (this.#runsProgram && hasName) return this.#readProgram(word);
@@ -223,7 +223,7 @@ class WordReader {
 
   #dashAdvice(): string | undefined {
     if (this.#runsProgram) return 'the COMMAND and its options go after --';
-    if (this.#mostArguments === 0) return undefined;
+    if (this.#maxArguments === 0) return undefined;
     const { fullName } = this.#command;
     return `an argument that begins with a dash goes after --:  ${fullName} [OPTIONS] -- ARGUMENTS`;
   }

@@ -27,7 +27,7 @@ export class ReadLease {
   readonly #options: ReadLeaseOptions;
   readonly #isOn: boolean;
   /** The minimum of wall clock time minus monotonic time since the machine was last suspended. */
-  #leastAheadMs = Number.POSITIVE_INFINITY;
+  #minAheadMs = Number.POSITIVE_INFINITY;
 
   constructor(options: ReadLeaseOptions) {
     this.#options = options;
@@ -61,7 +61,7 @@ export class ReadLease {
     if (!this.#isOn) return;
     const aheadMs = this.#aheadMs();
     const wasSuspended = this.#wasSuspended(aheadMs);
-    this.#leastAheadMs = wasSuspended ? aheadMs : Math.min(aheadMs, this.#leastAheadMs);
+    this.#minAheadMs = wasSuspended ? aheadMs : Math.min(aheadMs, this.#minAheadMs);
     if (wasSuspended) this.#options.loop.input({ type: 'machinePaused' });
   }
 
@@ -72,6 +72,6 @@ export class ReadLease {
   }
 
   #wasSuspended(aheadMs: number): boolean {
-    return aheadMs - this.#leastAheadMs > maxUnnoticedPauseMs(this.#options.limits.core);
+    return aheadMs - this.#minAheadMs > maxUnnoticedPauseMs(this.#options.limits.core);
   }
 }

@@ -43,7 +43,7 @@ export interface ForwardingOptions {
   readonly traces: WriteTraces;
   readonly limits: { readonly tickMs: number; readonly requestSweepMs: number };
   /** Why the leader refuses an operation for lack of disk space or memory; `undefined` if not. */
-  readonly roomRefusal: (command: ClientCommand) => NotDoneReason | undefined;
+  readonly capacityRefusal: (command: ClientCommand) => NotDoneReason | undefined;
 }
 
 export class Forwarding {
@@ -130,7 +130,7 @@ export class Forwarding {
    * notices the leader change anyway.
    */
   receiveForward(from: ReplicaId, message: Forward, nowMs: number): void {
-    const { loop, roomRefusal, traces, writes } = this.#options;
+    const { loop, capacityRefusal, traces, writes } = this.#options;
     const { membership, role } = loop.core;
     if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
     const stamp = stampOf(membership, role.ballot);
@@ -145,7 +145,7 @@ export class Forwarding {
       const reason = this.#filter.refusalOf(id);
       return reason === undefined ? undefined : answer({ type: 'notApplied', reason });
     }
-    const noRoom = roomRefusal(command);
+    const noRoom = capacityRefusal(command);
     if (noRoom !== undefined) return answer({ type: 'notApplied', reason: noRoom });
     const trace = message.trace === true ? traces.begin() : undefined;
     writes.add({

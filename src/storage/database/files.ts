@@ -1,6 +1,6 @@
 /**
  * Plain files beside the records of a database. There are two implementations: disk-files.ts and
- * memory-files.ts.
+ * test/harness/memory-storage.
  *
  * A crash may do anything to bytes that were not synced: they may be missing, partly there, zeros
  * or garbage, and a file that was never synced may be gone. Operations that are in progress at the

@@ -85,12 +85,12 @@ const THREADED_BYTES = 8 * MIB;
 const LOST_FILE = /^IO error: .+: (?:No such file or directory|Invalid argument)$/s;
 
 /**
- * Picks a random write buffer size between 75% and 100% of `mostBytes`. Replicas get the same
+ * Picks a random write buffer size between 75% and 100% of `maxBytes`. Replicas get the same
  * writes, so without this jitter they would all flush a table at the same moment, and every quorum
  * would be slow.
  */
-export function staggeredBufferBytes(mostBytes: number): number {
-  return mostBytes - randomInt(mostBytes / 4);
+export function staggeredBufferBytes(maxBytes: number): number {
+  return maxBytes - randomInt(maxBytes / 4);
 }
 
 type ByteLevel = Level<Uint8Array, Uint8Array>;

@@ -9,7 +9,7 @@
  */
 import { toError } from '../../config/unknown-values.ts';
 import type { CapacityLevel } from '../../paxos/messages.ts';
-import { roomLevelOf, type Watermarks } from '../watermarks.ts';
+import { capacityLevelOf, type Watermarks } from '../watermarks.ts';
 import { freeSpaceOf } from './free-space.ts';
 import { DELETE_RESERVE, ReserveFile, START_RESERVE } from './reserve-file.ts';
 
@@ -55,7 +55,7 @@ export class DiskMonitor {
   readonly #deleteReserve: ReserveFile;
   readonly #startReserve: ReserveFile;
   #level: CapacityLevel = 'ok';
-  #roomBytes = Number.MAX_SAFE_INTEGER;
+  #capacityBytes = Number.MAX_SAFE_INTEGER;
   #timer: NodeJS.Timeout | undefined;
   #polling: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -75,7 +75,7 @@ export class DiskMonitor {
   /** Bytes that can be written before free space nears the hard watermark. */
   get spareBytes(): number {
     const { hardBytes } = this.#options.marks;
-    return Math.max(0, this.#roomBytes - hardBytes - Math.floor(hardBytes / 8));
+    return Math.max(0, this.#capacityBytes - hardBytes - Math.floor(hardBytes / 8));
   }
 
   get freeBytes(): number {
@@ -120,13 +120,13 @@ export class DiskMonitor {
     try {
       const measuredBytes = await this.#freeBytes();
       const startBytes = START_RESERVE_FACTOR * marks.reserveBytes;
-      const roomBytes = measuredBytes + this.#deleteReserve.bytes - this.neededBytes();
-      const isLow = roomLevelOf(Math.max(0, roomBytes), this.#level, marks) !== 'ok';
+      const capacityBytes = measuredBytes + this.#deleteReserve.bytes - this.neededBytes();
+      const isLow = capacityLevelOf(Math.max(0, capacityBytes), this.#level, marks) !== 'ok';
       const takes = isLow && measuredBytes >= Math.max(marks.hardBytes, 2 * startBytes);
       const takenBytes = takes ? Math.max(0, startBytes - this.#startReserve.bytes) : 0;
       this.measuredBytes = measuredBytes - takenBytes;
-      this.#roomBytes = Math.max(0, roomBytes - takenBytes);
-      this.#level = roomLevelOf(this.#roomBytes, this.#level, marks);
+      this.#capacityBytes = Math.max(0, capacityBytes - takenBytes);
+      this.#level = capacityLevelOf(this.#capacityBytes, this.#level, marks);
       if (this.#level === 'full') await this.#deleteReserve.release();
       else await this.#deleteReserve.take(marks.reserveBytes, isClosed);
       if (!isLow || startBytes === 0) await this.#startReserve.release();

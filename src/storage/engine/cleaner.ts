@@ -105,7 +105,7 @@ export class Cleaner {
     let bytes = 0;
     for (const segment of segments.all) {
       const { length, liveBytes } = segment;
-      const isWorthIt = segment === segments.open ? length >= segments.leastBytes : liveBytes > 0;
+      const isWorthIt = segment === segments.open ? length >= segments.minBytes : liveBytes > 0;
       const isSparse = liveBytes / length < MAX_LIVE_SHARE || this.targets?.has(segment) === true;
       if (!isWorthIt || !isSparse || !this.#isOld(segment) || !fits(segment)) continue;
       bytes += length;

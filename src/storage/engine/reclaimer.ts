@@ -69,7 +69,7 @@ export class Reclaimer implements SpaceReclaimer {
 
   /** Minimum garbage that justifies discarding history or sealing a segment: 1 MiB by default. */
   get #minGarbageBytes(): number {
-    return this.#contents.segments.leastBytes / 4;
+    return this.#contents.segments.minBytes / 4;
   }
 
   watchDisk(disk: DiskCapacity): void {

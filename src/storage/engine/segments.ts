@@ -107,7 +107,7 @@ export class Segments {
   }
 
   /** Lower bound on the size at which a segment counts as full. */
-  get leastBytes(): number {
+  get minBytes(): number {
     return this.maxBytes / SEGMENT_SHARE;
   }
 
@@ -148,7 +148,7 @@ export class Segments {
   #appendTo(segment: Segment): void {
     const share = this.#all.reduce((bytes, { length }) => bytes + length, 0) / SEGMENT_SHARE;
     this.#open = segment;
-    this.#openUpTo = Math.min(this.maxBytes, Math.max(this.leastBytes, share));
+    this.#openUpTo = Math.min(this.maxBytes, Math.max(this.minBytes, share));
   }
 
   /** The segment that contains this offset. Throws a `DamagedStateError` if there is none. */

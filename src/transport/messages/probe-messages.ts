@@ -20,12 +20,12 @@ export interface EtcdUrl {
   readonly url: string | null;
 }
 
-const ROOM = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
+const CAPACITY = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
 
 export interface MigrationCapacity {
-  readonly room: z.infer<typeof ROOM>;
+  readonly room: z.infer<typeof CAPACITY>;
   /** Disk and memory needed to migrate. `null` until the keys are counted, and once migrated. */
-  readonly needs: z.infer<typeof ROOM> | null;
+  readonly needs: z.infer<typeof CAPACITY> | null;
   /** Size of the member's state on disk when it started. */
   readonly stateBytes: number;
 }
@@ -59,7 +59,7 @@ export const ETCD_URL = question<EtcdUrl>(
 export const MIGRATION_CAPACITY = question<MigrationCapacity>(
   MIGRATION_CAPACITY_PATH,
   'moveRoom',
-  variant('moveRoom', { room: ROOM, needs: ROOM.nullable(), stateBytes: COUNT }).transform(
+  variant('moveRoom', { room: CAPACITY, needs: CAPACITY.nullable(), stateBytes: COUNT }).transform(
     withoutType,
   ),
 );

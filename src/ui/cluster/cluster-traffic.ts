@@ -17,8 +17,8 @@ const SHORTEST_MS = 1_000;
 /** Aligns all replicas' spans to those of the longest-running replica, oldest first. */
 export function momentsOf(traffics: readonly Traffic[]): readonly Moment[] {
   const all = traffics.map(({ spans }) => spans.filter(({ lengthMs }) => lengthMs >= SHORTEST_MS));
-  const mostSpans = Math.max(...traffics.map(({ spans }) => spans.length));
-  const longest = all[traffics.findIndex(({ spans }) => spans.length === mostSpans)] ?? [];
+  const maxSpans = Math.max(...traffics.map(({ spans }) => spans.length));
+  const longest = all[traffics.findIndex(({ spans }) => spans.length === maxSpans)] ?? [];
   return longest.map(({ agoMs, lengthMs }) => {
     const middleMs = agoMs + lengthMs / 2;
     const covers = (span: Span): boolean => middleMs < span.agoMs + span.lengthMs;

@@ -50,13 +50,13 @@ function clientOf({ url }: ServedPort) {
 
 /** The most memory that the budget has counted since. */
 function peakOf({ capacity: { memory } }: ServedPort): () => number {
-  let mostBytes = 0;
+  let maxBytes = 0;
   const count = memory.count.bind(memory);
   vi.spyOn(memory, 'count').mockImplementation((...change) => {
     count(...change);
-    mostBytes = Math.max(mostBytes, memory.bytes);
+    maxBytes = Math.max(maxBytes, memory.bytes);
   });
-  return () => mostBytes;
+  return () => maxBytes;
 }
 
 function untilFree({ capacity }: ServedPort): Promise<boolean> {

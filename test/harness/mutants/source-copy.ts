@@ -12,6 +12,7 @@ import { basename, dirname, join, relative } from 'node:path';
 const COPIED = [
   'src',
   'test/harness/checkers',
+  'test/harness/memory-storage',
   'test/harness/simulator',
   'test/harness/mutants',
   'scripts/mutants.ts',

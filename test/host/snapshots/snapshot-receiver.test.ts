@@ -8,7 +8,7 @@ import {
   SnapshotReceiver,
   type StagingArea,
 } from '../../../src/host/snapshots/snapshot-receiver.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { StagingLock } from '../../../src/storage/state/staged-state.ts';
 import type { Network } from '../../../src/transport/network.ts';
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DEFAULT_REPLICA_LIMITS } from '../../../src/replica/limits.ts';
 import { SnapshotSender } from '../../../src/host/snapshots/snapshot-sender.ts';
 import { VirtualTime } from '../../harness/simulator/time/virtual-time.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { WatchScan } from '../../../src/storage/database/scans.ts';
 import type { SnapshotResponse } from '../../../src/transport/network.ts';
 import { flush, openState } from '../../storage/calls.ts';

@@ -6,7 +6,7 @@ import { deflateSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
 import { openDiskMonitor, type DiskMonitor } from '../../../src/storage/directory/disk-monitor.ts';
-import { roomLevelOf } from '../../../src/storage/watermarks.ts';
+import { capacityLevelOf } from '../../../src/storage/watermarks.ts';
 
 const MARKS = { softBytes: 4_000, hardBytes: 800, reserveBytes: 500 };
 const LIMIT_MS = 20_000;
@@ -24,11 +24,11 @@ describe('levels', () => {
     [4_499, 'full', 'low'],
     [4_500, 'full', 'ok'],
   ] as const)('%i bytes after %s: %s', (room, before, after) => {
-    expect(roomLevelOf(room, before, MARKS)).toBe(after);
+    expect(capacityLevelOf(room, before, MARKS)).toBe(after);
   });
 
   test('watermarks of 0 are never reached', () => {
-    expect(roomLevelOf(0, 'ok', { softBytes: 0, hardBytes: 0 })).toBe('ok');
+    expect(capacityLevelOf(0, 'ok', { softBytes: 0, hardBytes: 0 })).toBe('ok');
   });
 });
 

@@ -14,7 +14,7 @@ import {
   sealItem,
   supersededKey,
 } from '../../../src/storage/legacy-store/state-records.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { engineStatus } from '../../../src/storage/engine/open-engine.ts';
 import { folder, withDirectory } from '../../recovery/directories.ts';
 import { flush, openState } from '../calls.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { isInRange, keyAfter, type KeyRange, rangeOfPrefix } from '../../../src/kv/key-range.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { ChangedItem, Changes, State } from '../../../src/storage/state/state.ts';
 import { flush } from '../calls.ts';
 import { called, open, settle, write } from './engines.ts';

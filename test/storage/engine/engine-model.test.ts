@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Entry } from '../../../src/storage/database/database.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { importEntry } from '../../../src/storage/engine/engine-stream.ts';
 import { readManifest } from '../../../src/storage/engine/manifest.ts';
 import { openEngine } from '../../../src/storage/engine/open-engine.ts';

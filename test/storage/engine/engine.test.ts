@@ -1,5 +1,5 @@
 import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 import { Contents } from '../../../src/storage/engine/contents.ts';
 import { MANIFEST_KEY } from '../../../src/storage/engine/manifest.ts';

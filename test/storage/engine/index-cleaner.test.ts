@@ -6,7 +6,7 @@ import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../src/kv/idempotency.ts';
 import { candidateRecords } from '../../../src/kv/responses/generations.ts';
 import { memorySharesOf } from '../../../src/replica/memory-shares.ts';
 import type { Entry } from '../../../src/storage/database/database.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { importEntry } from '../../../src/storage/engine/engine-stream.ts';
 import type { StateView } from '../../../src/storage/state/state-view.ts';
 import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { Readers } from '../../../src/storage/engine/readers.ts';
 import type { Task } from '../../../src/storage/engine/task.ts';
 

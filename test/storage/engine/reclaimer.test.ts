@@ -1,6 +1,6 @@
 /** What the engine frees under pressure and on request, and how much space it takes to do so. */
 import { describe, expect, it, vi } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { Engine } from '../../../src/storage/engine/engine.ts';
 import type {
   DefragmentDone,

@@ -5,7 +5,7 @@ import { readManifest } from '../../../src/storage/engine/manifest.ts';
 import type { EngineOptions } from '../../../src/storage/engine/open-engine.ts';
 import { salvageEngine } from '../../../src/storage/engine/salvage.ts';
 import { segmentName } from '../../../src/storage/engine/segments.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { flush } from '../calls.ts';
 import { IDENTITY, put, textOf } from '../records.ts';
 import { flipIn, openKind } from '../state-kinds.ts';

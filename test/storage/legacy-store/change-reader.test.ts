@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { rangeOfPrefix } from '../../../src/kv/key-range.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
 import type { ScanDone, ScanRange } from '../../../src/storage/database/database.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { flush, openState } from '../calls.ts';
 import { IDENTITY, put, textOf } from '../records.ts';
 

@@ -1,7 +1,7 @@
 /** A compaction hides the history below it at once. Later flushes delete it. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { applyCompact } from '../../../src/kv/revisions.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { State } from '../../../src/storage/state/state.ts';
 import { flush, openState, page, scan } from '../calls.ts';
 import { IDENTITY, put } from '../records.ts';

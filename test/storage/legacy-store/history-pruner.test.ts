@@ -1,6 +1,6 @@
 /** Limits of the history: revisions, bytes and age. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { StateOptions } from '../../../src/storage/state/state-options.ts';
 import type { State } from '../../../src/storage/state/state.ts';
 import { flush, openState, page, scan } from '../calls.ts';

@@ -6,7 +6,7 @@ import type {
   WriteDone,
   WriteOptions,
 } from '../../../src/storage/database/database.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 import { LONG_ITEM_RANGE } from '../../../src/storage/legacy-store/long-items.ts';
 import { currentKey } from '../../../src/storage/legacy-store/state-records.ts';

@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Write } from '../../../src/kv/apply-context.ts';
 import { runToEnd } from '../../../src/kv/pausable.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { flush, keys, openState, page } from '../calls.ts';
 import { IDENTITY, put, textOf } from '../records.ts';
 import { seededRandom } from '../random.ts';

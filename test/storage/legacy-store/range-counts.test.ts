@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isInRange, type KeyRange } from '../../../src/kv/key-range.ts';
 import { systemKey } from '../../../src/kv/system-records.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { openLegacyStore } from '../../../src/storage/legacy-store/open-legacy-store.ts';
 import type { LegacyStore } from '../../../src/storage/legacy-store/legacy-store.ts';
 import { IDENTITY } from '../records.ts';

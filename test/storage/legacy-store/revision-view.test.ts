@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Entry } from '../../../src/storage/database/database.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { StateView } from '../../../src/storage/state/state-view.ts';
 import { flush, openState } from '../calls.ts';
 import { IDENTITY, put } from '../records.ts';

@@ -6,8 +6,8 @@ import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import { MemoryWitness } from '../../../src/storage/log/memory-witness.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
+import { MemoryWitness } from '../../harness/memory-storage/memory-witness.ts';
 import { openLevelDatabase } from '../../../src/storage/database/level-database.ts';
 import { asWriteError, DiskFullError } from '../../../src/storage/database/storage-error.ts';
 import { append, openLog } from '../calls.ts';

@@ -1,6 +1,6 @@
 /** Two replicas with different marks would apply different batches, so their hashes must differ. */
 import { expect, test } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type * as Recovery from '../../../src/storage/state/state-recovery.ts';
 import { openStateStore } from '../../../src/storage/state/state-recovery.ts';
 import { importMutant } from '../../support/mutant.ts';

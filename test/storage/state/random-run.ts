@@ -1,7 +1,7 @@
 /** Runs a state store through random steps and compares it with a plain model. */
 import assert from 'node:assert/strict';
 import type { Item } from '../../../src/kv/item.ts';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { Page, State } from '../../../src/storage/state/state.ts';
 import type { Pausable } from '../../../src/kv/pausable.ts';
 import { isSystemKey, systemKey } from '../../../src/kv/system-records.ts';

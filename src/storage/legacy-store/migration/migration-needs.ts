@@ -39,7 +39,7 @@ export function needsText({ diskBytes, memoryBytes }: Capacity): string {
   return `about ${disk} MiB of disk space and ${memory} MiB of memory`;
 }
 
-export function roomText({ diskBytes, memoryBytes }: Capacity): string {
+export function capacityText({ diskBytes, memoryBytes }: Capacity): string {
   const [disk, memory] = [diskBytes, memoryBytes].map((bytes) => Math.floor(bytes / MIB));
   return `${disk} MiB of disk space to spare and ${memory} MiB of memory for keys`;
 }

@@ -14,7 +14,7 @@ import type { StateIdentity, StateMeta } from '../../state/state-meta.ts';
 import type { StateOptions } from '../../state/state-options.ts';
 import type { Capacity } from '../../state/state.ts';
 import type { LegacyStore } from '../legacy-store.ts';
-import { fits, MARGIN, needsOf, needsText, roomText, times } from './migration-needs.ts';
+import { fits, MARGIN, needsOf, needsText, capacityText, times } from './migration-needs.ts';
 import { firstProgress, progressOf, StateCopy } from './state-copy.ts';
 
 export interface MigrationOptions {
@@ -104,7 +104,7 @@ export class Migration {
     const what = this.isAllowed ? MIGRATION : `at level ${STATE_ENGINE}, ${MIGRATION}`;
     if (needs === undefined) return `${what} begins when the keys have been counted`;
     const room = this.#parts.migration.room();
-    const figures = `${what} needs ${needsText(needs)}; this replica has ${roomText(room)}`;
+    const figures = `${what} needs ${needsText(needs)}; this replica has ${capacityText(room)}`;
     return fits(needs, room) ? figures : `${figures}. The move waits until there is enough`;
   }
 
@@ -121,7 +121,7 @@ export class Migration {
     const { log, room, stepBytes = STEP_BYTES } = this.#parts.migration;
     if (!fits({ diskBytes: 0, memoryBytes: copy.engine.memoryBytes }, room())) {
       this.#margin *= MARGIN;
-      return this.#giveUp(`this replica has only ${roomText(room())}`, done);
+      return this.#giveUp(`this replica has only ${capacityText(room())}`, done);
     }
     this.#isStepping = true;
     copy.run(Math.max(stepBytes, Math.ceil(GAIN * writtenBytes)), (error, isAtEnd) => {

@@ -125,7 +125,7 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/reads/read-lease.ts',
-        find: '    return aheadMs - this.#leastAheadMs > maxUnnoticedPauseMs(this.#options.limits.core);',
+        find: '    return aheadMs - this.#minAheadMs > maxUnnoticedPauseMs(this.#options.limits.core);',
         replace: '    return false;',
       },
     ],

@@ -4,7 +4,7 @@
  */
 import type { CapacityLevel } from '../../../../src/paxos/messages.ts';
 import type { DiskSpace } from '../../../../src/replica/ports.ts';
-import { roomLevelOf, type Watermarks } from '../../../../src/storage/watermarks.ts';
+import { capacityLevelOf, type Watermarks } from '../../../../src/storage/watermarks.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 
@@ -23,7 +23,7 @@ export class SimulatedDiskSpace implements DiskSpace {
   }
 
   get level(): CapacityLevel {
-    this.#level = roomLevelOf(this.freeBytes, this.#level, this.#marks);
+    this.#level = capacityLevelOf(this.freeBytes, this.#level, this.#marks);
     return this.#isFilled ? 'full' : this.#level;
   }
 

@@ -1,6 +1,6 @@
 /** What a bad disk does to the files of a state. */
 import { unreachable } from '../../../../src/paxos/assert.ts';
-import type { MemoryFiles } from '../../../../src/storage/database/memory-files.ts';
+import type { MemoryFiles } from '../../memory-storage/memory-files.ts';
 import { HEADER_BYTES } from '../../../../src/storage/engine/record.ts';
 import { isSameBytes } from '../ghost/proposals.ts';
 import type { Random } from '../random.ts';

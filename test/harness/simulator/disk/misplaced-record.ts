@@ -5,7 +5,7 @@
  */
 import type { Entry } from '../../../../src/storage/database/database.ts';
 import { asBuffer } from '../../../../src/storage/database/bytes.ts';
-import type { SortedByteMap } from '../../../../src/storage/database/sorted-byte-map.ts';
+import type { SortedByteMap } from '../../memory-storage/sorted-byte-map.ts';
 import type { Random } from '../random.ts';
 
 /** Half of the misplaced records hit one of the last ones, which a restart needs. */

@@ -14,19 +14,15 @@ import type {
 import {
   MemoryDatabase,
   type MemoryDatabaseOptions,
-} from '../../../../src/storage/database/memory-database.ts';
-import type {
-  FileContents,
-  FileOperation,
-  Operation,
-} from '../../../../src/storage/database/memory-files.ts';
-import type { SortedByteMap } from '../../../../src/storage/database/sorted-byte-map.ts';
+} from '../../memory-storage/memory-database.ts';
+import type { FileContents, FileOperation, Operation } from '../../memory-storage/memory-files.ts';
+import type { SortedByteMap } from '../../memory-storage/sorted-byte-map.ts';
 import {
   DamagedStateError,
   DiskFullError,
 } from '../../../../src/storage/database/storage-error.ts';
 import { MAX_EPOCH, slotKey, slotOfKey } from '../../../../src/storage/log/log-records.ts';
-import { MemoryWitness } from '../../../../src/storage/log/memory-witness.ts';
+import { MemoryWitness } from '../../memory-storage/memory-witness.ts';
 import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { Choices } from '../choices.ts';
 import { check } from '../ghost/invariant.ts';

@@ -2,7 +2,7 @@
  * Follows the operations of one disk on the files and the head of its state. It lets some of them
  * be passed by later ones, as libuv's threads do, and finds the moment for a crash in the middle of one.
  */
-import type { FileOperation } from '../../../../src/storage/database/memory-files.ts';
+import type { FileOperation } from '../../memory-storage/memory-files.ts';
 import type { Choices } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ProbeName, Probes } from '../probes/probes.ts';

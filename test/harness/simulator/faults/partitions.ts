@@ -93,18 +93,18 @@ export class Partitions {
    * For a while, some peers do not receive what this replica sends. With `closes`, their
    * connections to it close too.
    */
-  drawSilence(random: Random, id: ReplicaId, mostMs: number, closes: boolean): () => void {
+  drawSilence(random: Random, id: ReplicaId, maxMs: number, closes: boolean): () => void {
     const { ids, network } = this.#options;
     const share = random.pick([0.5, 1]);
     const silences = ids.map((peer) => ({
       link: [id, peer] satisfies Link,
       isMeant: random.chance(share) && peer !== id,
-      forMs: random.next() * mostMs,
+      forMs: random.next() * maxMs,
     }));
     const made = silences.filter(({ isMeant }) => isMeant);
     return () => {
       const links = made.map(({ link }) => link);
-      this.#record(`these links lose everything for up to ${Math.round(mostMs)} ms`, links);
+      this.#record(`these links lose everything for up to ${Math.round(maxMs)} ms`, links);
       for (const { forMs, link } of made) this.#block(link, 0, forMs);
       if (closes) for (const [, peer] of links) network.closeLink(peer, id);
     };

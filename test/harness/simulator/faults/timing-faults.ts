@@ -41,8 +41,8 @@ function drawStandstill(plan: Plan, random: Random, replica: SimulatedReplica): 
 
 /** Forward or back, by up to many times the length of a lease. */
 function drawWallStep(plan: Plan, random: Random, replica: SimulatedReplica): () => void {
-  const mostMs = random.pick([1, 5, 50]) * plan.limits.core.leaseGrantMs;
-  const byMs = (2 * random.next() - 1) * mostMs;
+  const maxMs = random.pick([1, 5, 50]) * plan.limits.core.leaseGrantMs;
+  const byMs = (2 * random.next() - 1) * maxMs;
   return () => replica.clock.setWall(byMs);
 }
 
@@ -66,23 +66,22 @@ export function leaseFaults(
   options: LeaseFaultsOptions,
 ): readonly (readonly [ChoiceKind, number, DrawFault])[] {
   const { partitions, plan } = options;
-  const mostMs = SILENT_LEASES * plan.limits.core.leaseGrantMs;
-  const drawClosed: DrawFault = (random, { id }) =>
-    partitions.drawSilence(random, id, mostMs, true);
+  const maxMs = SILENT_LEASES * plan.limits.core.leaseGrantMs;
+  const drawClosed: DrawFault = (random, { id }) => partitions.drawSilence(random, id, maxMs, true);
   return [
     ['closedLinks', plan.closedLinksEveryMs, drawClosed],
-    ['lateHandOver', plan.lateHandOverEveryMs, (random) => drawHandOver(options, random, mostMs)],
+    ['lateHandOver', plan.lateHandOverEveryMs, (random) => drawHandOver(options, random, maxMs)],
   ];
 }
 
-function drawHandOver(options: LeaseFaultsOptions, random: Random, mostMs: number): () => void {
+function drawHandOver(options: LeaseFaultsOptions, random: Random, maxMs: number): () => void {
   const { partitions, plan, replicas } = options;
   const picked = random.pick(replicas).id;
   // A replica with leases disabled holds none, whatever the leader that calls it believes.
   const id = random.chance(0.7) && plan.leaseless > 0 ? plan.replicas : picked;
-  const silence = partitions.drawSilence(random, id, mostMs, false);
+  const silence = partitions.drawSilence(random, id, maxMs, false);
   const isDeaf = random.chance(0.7);
-  const deafMs = random.next() * mostMs;
+  const deafMs = random.next() * maxMs;
   const afterMs = random.next() * DEAF_AFTER_MS;
   return () => {
     const leader = replicas.find(({ host }) => host?.status().role === 'leader');

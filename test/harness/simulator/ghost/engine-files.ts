@@ -4,7 +4,7 @@
  * files, and their size depends on the items and the history, not on how much was ever written (I25).
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import type { MemoryDatabase } from '../../../../src/storage/database/memory-database.ts';
+import type { MemoryDatabase } from '../../memory-storage/memory-database.ts';
 import { checkpointName } from '../../../../src/storage/engine/checkpoint.ts';
 import type { Manifest } from '../../../../src/storage/engine/manifest.ts';
 import { segmentName } from '../../../../src/storage/engine/segments.ts';
@@ -110,7 +110,7 @@ export class EngineFiles {
     const left = [...files.keys()].filter((name) => !named.has(name));
     check(left.length === 0, 'I25: the engine removes its old files', `${left.join()}, ${text}`);
     const bytes = segments.reduce((total, { length }) => total + length, 0);
-    const most = this.#mostBytes(manifest, sum, store.memoryBytes);
+    const most = this.#maxBytes(manifest, sum, store.memoryBytes);
     check(bytes <= most, "I25: the engine's disk is bounded", `${bytes} of ${most} bytes, ${text}`);
   }
 
@@ -118,7 +118,7 @@ export class EngineFiles {
    * A segment is at least half alive, or is needed for a change of the history or for what that
    * replaced, or takes new records, or would be replayed at a start.
    */
-  #mostBytes({ meta, segments, source }: Manifest, sum: RecordSum, indexBytes: number): number {
+  #maxBytes({ meta, segments, source }: Manifest, sum: RecordSum, indexBytes: number): number {
     const { checkpointBytes, segmentBytes } = this.#limits;
     const changes = this.sums.writesBetween(meta.oldestRevision, meta.revision);
     const segment = segmentBytes + sum.longestBytes + HEADER_BYTES;

@@ -13,7 +13,7 @@ import type { Message } from '../../../../src/paxos/messages.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { Clock, ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
-import type { MemoryDatabase } from '../../../../src/storage/database/memory-database.ts';
+import type { MemoryDatabase } from '../../memory-storage/memory-database.ts';
 import { caught, DamagedStateError } from '../../../../src/storage/database/storage-error.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';

@@ -3,7 +3,7 @@
  * one, whether it is current or history, and there is none without a head.
  */
 import { asBuffer } from '../../../../src/storage/database/bytes.ts';
-import type { SortedByteMap } from '../../../../src/storage/database/sorted-byte-map.ts';
+import type { SortedByteMap } from '../../memory-storage/sorted-byte-map.ts';
 import {
   isWholeOf,
   LONG_ITEM_RANGE,

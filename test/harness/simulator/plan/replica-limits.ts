@@ -167,5 +167,5 @@ function drawScrub(random: Random, pace: number): ReplicaLimits['scrub'] {
   const waitMs = random.pick([0, 50, 500]) * pace;
   const pauseMs = random.pick([500 * pace, UNBOUNDED]);
   const pieceBytes = random.pick([1, 1_000, 256 * 1024]);
-  return { waitMs, leastPauseMs: pauseMs, mostPauseMs: pauseMs, pieceBytes };
+  return { waitMs, minPauseMs: pauseMs, maxPauseMs: pauseMs, pieceBytes };
 }

@@ -18,8 +18,8 @@ export function drawPeriodMs(random: Random): number {
 }
 
 /** Drawn on a logarithmic scale, so that short times are not rare. */
-export function drawScaledMs(random: Random, leastMs: number, mostMs: number): number {
-  return Math.round(leastMs * (mostMs / leastMs) ** random.next());
+export function drawScaledMs(random: Random, minMs: number, maxMs: number): number {
+  return Math.round(minMs * (maxMs / minMs) ** random.next());
 }
 
 /** Starts and resumes those that are still members, since another fault may have removed one. */

@@ -3,7 +3,7 @@ import type { Write } from '../../../../src/kv/apply-context.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import type { Pausable } from '../../../../src/kv/pausable.ts';
 import { systemKey } from '../../../../src/kv/system-records.ts';
-import { MemoryDatabase } from '../../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../../harness/memory-storage/memory-database.ts';
 import {
   type OpeningOptions,
   openStateStore,

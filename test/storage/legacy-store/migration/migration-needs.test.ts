@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { queuedRecordKey } from '../../../../src/kv/responses/expiry-queue.ts';
-import { MemoryDatabase } from '../../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../../harness/memory-storage/memory-database.ts';
 import { open, write } from '../../engine/engines.ts';
 import { MigrationBench } from './migration-bench.ts';
 

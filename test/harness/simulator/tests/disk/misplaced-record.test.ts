@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { misplaceRecord } from '../../disk/misplaced-record.ts';
 import { Random } from '../../random.ts';
 import { promiseKey, slotKey } from '../../../../../src/storage/log/log-records.ts';
-import { SortedByteMap } from '../../../../../src/storage/database/sorted-byte-map.ts';
+import { SortedByteMap } from '../../../memory-storage/sorted-byte-map.ts';
 
 function logOf(name: string): SortedByteMap {
   const log = new SortedByteMap();

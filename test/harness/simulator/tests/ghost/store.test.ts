@@ -7,7 +7,7 @@ import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../../../src/kv/idempotency.ts
 import { describe, expect, test } from 'vitest';
 import type { Operation } from '../../../../../src/kv/operation.ts';
 import type { AcceptorLog } from '../../../../../src/storage/log/acceptor-log.ts';
-import { MemoryDatabase } from '../../../../../src/storage/database/memory-database.ts';
+import { MemoryDatabase } from '../../../memory-storage/memory-database.ts';
 import { openStateStore } from '../../../../../src/storage/state/state-recovery.ts';
 import type { State, StateChange } from '../../../../../src/storage/state/state.ts';
 import { ChosenLog } from '../../ghost/chosen-log.ts';

@@ -19,6 +19,7 @@ const FOLDERS = [
   'host',
   '../test/harness/simulator',
   '../test/harness/checkers',
+  '../test/harness/memory-storage',
 ];
 /** An acceptor accepts proposals below its promise. */
 const ACCEPTS_ALL: Mutation = {

@@ -19,8 +19,8 @@ import {
   type ScanRange,
   type WriteDone,
   type WriteOptions,
-} from './database.ts';
-import { asBuffer } from './bytes.ts';
+} from '../../../src/storage/database/database.ts';
+import { asBuffer } from '../../../src/storage/database/bytes.ts';
 import {
   type FileContents,
   type FileOperation,

@@ -1,9 +1,9 @@
 /** The files in memory are as bad as a real disk may be. */
 import { describe, expect, it } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import { change, list, whole } from '../file-calls.ts';
-import { seededRandom } from '../random.ts';
-import { bytes } from '../records.ts';
+import { MemoryDatabase } from '../memory-database.ts';
+import { change, list, whole } from '../../../storage/file-calls.ts';
+import { seededRandom } from '../../../storage/random.ts';
+import { bytes } from '../../../storage/records.ts';
 
 const SEEDS = 300;
 

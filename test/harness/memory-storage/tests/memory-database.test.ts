@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { MemoryDatabase } from '../../../src/storage/database/memory-database.ts';
-import { append, openLog } from '../calls.ts';
-import { accepted, bytes, IDENTITY, textOf } from '../records.ts';
+import { MemoryDatabase } from '../memory-database.ts';
+import { append, openLog } from '../../../storage/calls.ts';
+import { accepted, bytes, IDENTITY, textOf } from '../../../storage/records.ts';
 
 const sync = { sync: true };
 

@@ -1,6 +1,6 @@
 /** A map from bytes to bytes, sorted by key. */
-import { asBuffer } from './bytes.ts';
-import type { DatabaseWrite, Entry } from './database.ts';
+import { asBuffer } from '../../../src/storage/database/bytes.ts';
+import type { DatabaseWrite, Entry } from '../../../src/storage/database/database.ts';
 
 export class SortedByteMap {
   /** Keys are strings with one character for each byte, so they sort in byte order. */

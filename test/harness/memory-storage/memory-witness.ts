@@ -1,5 +1,5 @@
 /** An in-memory log witness for simulations and tests. A crash may lose its latest updates. */
-import type { Witness } from './witness.ts';
+import type { Witness } from '../../../src/storage/log/witness.ts';
 
 /** Maximum number of recent sequence numbers that a crash may lose. */
 const MAX_UNSYNCED = 16;

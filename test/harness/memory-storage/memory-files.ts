@@ -2,8 +2,14 @@
  * The files of a database in memory. They behave as badly as files.ts allows. Like the database,
  * they have no clock and no randomness of their own.
  */
-import type { FileDone, FileRange, Files, ListDone, ReadDone } from './files.ts';
-import { DamagedStateError } from './storage-error.ts';
+import type {
+  FileDone,
+  FileRange,
+  Files,
+  ListDone,
+  ReadDone,
+} from '../../../src/storage/database/files.ts';
+import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 
 /** Operation kinds for fault injection: a write or sync, a blocking read, or an async read. */
 export type Operation = 'write' | 'get' | 'scan';
