@@ -1,6 +1,6 @@
 /**
  * The longest turn of the replicas' event loops, for every kind of request at its limit. A replica
- * sends no heartbeats during a turn. Measured in processor time (turn-probe.ts).
+ * sends no heartbeats during a turn. Measured in CPU time (turn-probe.ts).
  */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -30,7 +30,8 @@ export interface TurnsPlan {
   readonly rows: RegExp | undefined;
 }
 
-const GOAL_MS = 50;
+/** With the default timing, followers may start an election if their leader is silent any longer. */
+const MAX_TURN_MS = 300;
 /** On a busy machine, neither a deadline nor an election should end the measurement. */
 const TIMING = { requestMs: 120_000, leaderTimeoutMs: 4_000 };
 const WAIT = { limitMs: 120_000, everyMs: 20 };
@@ -147,9 +148,9 @@ function verdictOf(turns: readonly LongTurn[]): string {
   const failed = turns.filter(hasFailed);
   if (failed.length > 0) return `Not executed as expected: ${namesOf(failed)}.`;
   if (turns.length === 0) return 'No row matches.';
-  const over = turns.filter((turn) => longestOf([turn]) > GOAL_MS);
-  if (over.length > 0) return `Above ${GOAL_MS} ms: ${namesOf(over)}.`;
-  return `All ${turns.length} are within ${GOAL_MS} ms; the longest took ${longestOf(turns)} ms.`;
+  const over = turns.filter((turn) => longestOf([turn]) > MAX_TURN_MS);
+  if (over.length > 0) return `Long enough to cause an election: ${namesOf(over)}.`;
+  return `The longest turn in ${turns.length} rows took ${longestOf(turns)} ms.`;
 }
 
 function namesOf(turns: readonly LongTurn[]): string {

@@ -86,13 +86,11 @@ function pipelinedRows(api: Kind['api'], line: string, body = ''): readonly Kind
     {
       what: `${PIPELINED.toLocaleString('en')} pipelined requests`,
       api,
-      covers: [],
       run: async (site) => expectThat(await send(site, PIPELINED), PIPELINED, 'responses'),
     },
     {
       what: 'refused: 20,000 pipelined requests',
       api,
-      covers: [],
       run: async (site) => expectThat((await send(site, FLOOD)) < FLOOD, true, 'cut off'),
     },
   ];
@@ -102,13 +100,11 @@ export const FLOOD_KINDS: readonly Kind[] = [
   {
     what: '20,000 calls at once on one connection',
     api: 'gRPC',
-    covers: [],
     run: (site) => many(FLOOD, FLOOD, () => site.etcd('gRPC').ask('Range', RANGE)),
   },
   {
     what: 'refused: 20,000 new streams in one write',
     api: 'gRPC',
-    covers: [],
     run: async (site) => {
       const response = await flood(site.replicas[0]?.etcdUrl, streamsOf(site), (all) =>
         all.includes(LAST_PING),

@@ -62,49 +62,45 @@ async function expectEvents(responses: AsyncGenerator, wanted: number): Promise<
 }
 
 const ONE_KEY: readonly Kind[] = [
-  v1Row('put and get the largest value', ['PUT /v1/kv/{key}', 'GET /v1/kv/{key}'], async (v1) => {
+  v1Row('put and get the largest value', async (v1) => {
     const headers = { 'idempotency-key': 'largest' };
     await v1.json('PUT /v1/kv/one', { body: LARGEST_VALUE, headers });
     await v1.json('PUT /v1/kv/one?prev', { body: LARGEST_VALUE });
     expectThat(LARGEST_VALUE.equals(await v1.bytes('GET /v1/kv/one')), true, 'the same value');
     expectAt(await v1.json('GET /v1/kv/one?meta'), 'key', 'one');
   }),
-  ...etcdRows('put and get the largest value', ['Put'], async (client) => {
+  ...etcdRows('put and get the largest value', async (client) => {
     const put = { key: Buffer.from('one'), value: LARGEST_VALUE, prev_kv: true };
     await many(2, 1, () => client.ask('Put', put));
     expectAt(await client.ask('Range', { key: put.key }), 'kvs.length', 1);
   }),
-  v1Row('the history of the largest value', ['GET /v1/history/{key}'], async (v1) => {
+  v1Row('the history of the largest value', async (v1) => {
     await many(8, 1, () => v1.json('PUT /v1/kv/old', { body: LARGEST_VALUE }));
     expectAt(await v1.json(`GET /v1/history/old?limit=${listItems}`), 'items.0.version', 8);
   }),
-  v1Row(
-    'add to a number, delete the largest value',
-    ['POST /v1/kv/{key}', 'DELETE /v1/kv/{key}'],
-    async (v1) => {
-      expectThat(await v1.json('POST /v1/kv/number?incr=3'), 3, 'the sum');
-      await v1.json('PUT /v1/kv/gone', { body: Buffer.alloc(LARGEST_VALUE.length, 1) });
-      expectAt(await v1.json('DELETE /v1/kv/gone?prev'), 'deleted', 1);
-    },
-  ),
-  v1Row('get the largest values, 40 at once', [], LARGE_KEYS, (v1) =>
+  v1Row('add to a number, delete the largest value', async (v1) => {
+    expectThat(await v1.json('POST /v1/kv/number?incr=3'), 3, 'the sum');
+    await v1.json('PUT /v1/kv/gone', { body: Buffer.alloc(LARGEST_VALUE.length, 1) });
+    expectAt(await v1.json('DELETE /v1/kv/gone?prev'), 'deleted', 1);
+  }),
+  v1Row('get the largest values, 40 at once', LARGE_KEYS, (v1) =>
     many(LARGE_VALUES, LARGE_VALUES, (n) => v1.bytes(`GET /v1/kv/large/${n}?meta`)),
   ),
-  ...etcdRows('get the largest values, 40 at once', [], LARGE_KEYS, (client) =>
+  ...etcdRows('get the largest values, 40 at once', LARGE_KEYS, (client) =>
     many(LARGE_VALUES, LARGE_VALUES, async (n) => {
       expectAt(await client.ask('Range', { key: Buffer.from(`large/${n}`) }), 'kvs.length', 1);
     }),
   ),
-  v1Row('read a range of the largest values', [], LARGE_KEYS, (v1) =>
+  v1Row('read a range of the largest values', LARGE_KEYS, (v1) =>
     expectLines(v1, 'GET /v1/kv?prefix=large/', LARGE_VALUES),
   ),
-  ...etcdRows('read a range of the largest values', [], LARGE_KEYS, async (client) => {
+  ...etcdRows('read a range of the largest values', LARGE_KEYS, async (client) => {
     expectAt(await client.ask('Range', rangeOf('large')), 'kvs.length', LARGE_VALUES);
   }),
 ];
 
 const TRANSACTIONS: readonly Kind[] = [
-  v1Row('the largest transaction that writes', ['POST /v1/txn'], TOKENS, async (_, site) => {
+  v1Row('the largest transaction that writes', TOKENS, async (_, site) => {
     const v1 = site.v1As(site.note('ruled'));
     const puts = times(PARTS, (n) => ({
       op: 'put',
@@ -116,11 +112,11 @@ const TRANSACTIONS: readonly Kind[] = [
       expectAt(await v1.json('POST /v1/txn', { body: { then: puts } }), 'results.length', PARTS);
     });
   }),
-  ...etcdRows('the largest transaction that writes', ['Txn'], TOKENS, async (_, site, api) => {
+  ...etcdRows('the largest transaction that writes', TOKENS, async (_, site, api) => {
     const client = site.etcd(api, site.note('ruled'));
     await many(2, 1, async () => expectLargestTxn(await client.ask('Txn', largestTxn(putOf))));
   }),
-  v1Row('a transaction with the most ranges', [], TOKENS, async (_, site) => {
+  v1Row('a transaction with the most ranges', TOKENS, async (_, site) => {
     const then = times(transactionRanges, (n) => ({
       op: 'list',
       prefix: `ruled/198/${n}`,
@@ -129,46 +125,45 @@ const TRANSACTIONS: readonly Kind[] = [
     const json = await site.v1As(site.note('ruled')).json('POST /v1/txn', { body: { then } });
     expectAt(json, 'results.length', transactionRanges);
   }),
-  ...etcdRows('a transaction with the most ranges', [], TOKENS, async (_, site, api) => {
+  ...etcdRows('a transaction with the most ranges', TOKENS, async (_, site, api) => {
     const request = largestTxn((key) => ({ request_range: rangeOf(key) }));
     expectLargestTxn(await site.etcd(api, site.note('ruled')).ask('Txn', request));
   }),
 ];
 
 const RANGES: readonly Kind[] = [
-  v1Row('read many keys of 600 bytes', ['GET /v1/kv'], MANY_KEYS, (v1, { keys }) =>
+  v1Row('read many keys of 600 bytes', MANY_KEYS, (v1, { keys }) =>
     expectLines(v1, 'GET /v1/kv?prefix=many/', keys),
   ),
-  ...etcdRows('read many keys of 600 bytes', ['Range'], MANY_KEYS, async (client, { keys }) => {
+  ...etcdRows('read many keys of 600 bytes', MANY_KEYS, async (client, { keys }) => {
     expectAt(await client.ask('Range', rangeOf('many')), 'kvs.length', keys);
   }),
-  v1Row('the largest page, of items and of keys', [], MANY_KEYS, async (v1, { keys }) => {
+  v1Row('the largest page, of items and of keys', MANY_KEYS, async (v1, { keys }) => {
     const page = `GET /v1/kv?prefix=many/&limit=${listItems}`;
     expectAt(await v1.json(`${page}&withCount`), 'count', keys);
     expectAt(await v1.json(`${page}&keys`), 'items.length', Math.min(keys, listItems));
   }),
-  v1Row('sort many keys by value', [], MANY_KEYS, async (v1, { keys }) => {
+  v1Row('sort many keys by value', MANY_KEYS, async (v1, { keys }) => {
     expectAt(
       await v1.json(`GET /v1/kv?prefix=many/&limit=${listItems}&order=value&withCount`),
       'count',
       keys,
     );
   }),
-  ...etcdRows('sort many keys by value', [], MANY_KEYS, async (client, { keys }) => {
+  ...etcdRows('sort many keys by value', MANY_KEYS, async (client, { keys }) => {
     expectAt(
       await client.ask('Range', { ...rangeOf('many'), ...BY_VALUE, keys_only: true }),
       'kvs.length',
       keys,
     );
   }),
-  v1Row('a transaction that compares and sorts many keys', [], MANY_KEYS, async (v1, { keys }) => {
+  v1Row('a transaction that compares and sorts many keys', MANY_KEYS, async (v1, { keys }) => {
     const list = { op: 'list', prefix: 'many/', order: 'value', limit: 5000, count: true };
     const body = { if: [{ prefix: 'many/', exists: true }], then: [list] };
     expectAt(await v1.json('POST /v1/txn', { body }), 'results.0.count', keys);
   }),
   ...etcdRows(
     'a transaction that compares and sorts many keys',
-    [],
     MANY_KEYS,
     async (client, { keys }) => {
       const response = await client.ask('Txn', {
@@ -181,20 +176,20 @@ const RANGES: readonly Kind[] = [
       expectAt(response, 'responses.0.response_range.count', keys);
     },
   ),
-  ...etcdRows('hash all keys', ['HashKV'], MANY_KEYS, async (client) => {
+  ...etcdRows('hash all keys', MANY_KEYS, async (client) => {
     expectThat(Number(at(await client.ask('HashKV', {}), 'hash')) > 0, true, 'a hash');
   }),
-  v1Row('a backup', ['GET /v1/snapshot'], MANY_KEYS, async (v1, { keys }) => {
+  v1Row('a backup', MANY_KEYS, async (v1, { keys }) => {
     expectThat((await v1.bytes('GET /v1/snapshot')).length > 400 * keys, true, 'a whole backup');
   }),
-  ...etcdRows('a backup', ['Snapshot'], MANY_KEYS, async (client) => {
+  ...etcdRows('a backup', MANY_KEYS, async (client) => {
     expectThat((await countOf(client.stream('Snapshot', [{}]))) > 2, true, 'a whole backup');
   }),
-  ...etcdRows('stream all keys', ['RangeStream'], MANY_KEYS, async (client) => {
+  ...etcdRows('stream all keys', MANY_KEYS, async (client) => {
     const all = { key: Buffer.of(0), range_end: Buffer.of(0) };
     expectThat((await countOf(client.stream('RangeStream', [all]))) > 1, true, 'several messages');
   }),
-  v1Row('the pages of the log', ['GET /v1/log', 'GET /v1/log/{slot}'], MANY_KEYS, async (v1) => {
+  v1Row('the pages of the log', MANY_KEYS, async (v1) => {
     const last = Number(textAt(await v1.json('GET /v1/cluster'), 'appliedUpTo'));
     // These are the largest transactions and values of the rows above.
     for (let from = Math.max(1, last - 250); from <= last;) {
@@ -207,19 +202,12 @@ const RANGES: readonly Kind[] = [
 ];
 
 const WATCHES: readonly Kind[] = [
-  v1Row(
-    'watch a revision of many keys, with their values',
-    ['GET /v1/watch', 'DELETE /v1/kv'],
-    MANY_KEYS,
-    DELETED_KEYS,
-    (v1, site) => {
-      const since = Number(site.note('deletion')) - 1;
-      return expectLines(v1, `GET /v1/watch?prefix=many/&since=${since}&prev`, site.keys);
-    },
-  ),
+  v1Row('watch a revision of many keys, with their values', MANY_KEYS, DELETED_KEYS, (v1, site) => {
+    const since = Number(site.note('deletion')) - 1;
+    return expectLines(v1, `GET /v1/watch?prefix=many/&since=${since}&prev`, site.keys);
+  }),
   ...etcdRows(
     'watch a revision of many keys, with their values',
-    ['Watch'],
     MANY_KEYS,
     DELETED_KEYS,
     (client, site) => {
@@ -231,7 +219,7 @@ const WATCHES: readonly Kind[] = [
       return expectEvents(client.stream('Watch', [{ create_request: create }]), site.keys);
     },
   ),
-  ...etcdRows('16,000 watches of one key, and a put', [], async (client) => {
+  ...etcdRows('16,000 watches of one key, and a put', async (client) => {
     const key = Buffer.from('watched');
     const count = watches - (watches % 1000);
     const responses = client.stream(

@@ -13,13 +13,6 @@ import { at, expectAt, expectThat, linesOf, textAt } from './turn-clients.ts';
 
 const ID = HELD_LEASE;
 const WAITERS = 100;
-const V1_LOCK = [
-  'POST /v1/locks/{name}',
-  'GET /v1/locks/{name}',
-  'POST /v1/locks/{name}/keepalive',
-  'DELETE /v1/locks/{name}',
-];
-const ELECTION = ['Campaign', 'Proclaim', 'Leader', 'Observe', 'Resign'] as const;
 
 /** gRPC gives bytes, and JSON base64. */
 function bytesAt(response: unknown, path: string): Uint8Array {
@@ -28,42 +21,28 @@ function bytesAt(response: unknown, path: string): Uint8Array {
 }
 
 export const LEASE_KINDS: readonly Kind[] = [
-  v1Row(
-    'read and renew a lease of many keys',
-    ['GET /v1/leases/{id}', 'POST /v1/leases/{id}/keepalive'],
-    HELD_KEYS,
-    async (v1, { keys }) => {
-      expectAt(await v1.json(`GET /v1/leases/${ID}`), 'keys.length', Math.min(keys, 1000));
-      expectAt(await v1.json(`POST /v1/leases/${ID}/keepalive`), 'id', ID);
-    },
-  ),
-  ...etcdRows(
-    'read and renew a lease of many keys',
-    ['LeaseTimeToLive'],
-    HELD_KEYS,
-    async (client, { keys }) => {
-      expectAt(await client.ask('LeaseTimeToLive', { ID, keys: true }), 'keys.length', keys);
-      expectAt(await client.ask('LeaseKeepAlive', { ID }), 'TTL', 3600);
-    },
-  ),
-  v1Row('revoke a lease of many keys', ['DELETE /v1/leases/{id}'], HELD_KEYS, (v1, site) =>
+  v1Row('read and renew a lease of many keys', HELD_KEYS, async (v1, { keys }) => {
+    expectAt(await v1.json(`GET /v1/leases/${ID}`), 'keys.length', Math.min(keys, 1000));
+    expectAt(await v1.json(`POST /v1/leases/${ID}/keepalive`), 'id', ID);
+  }),
+  ...etcdRows('read and renew a lease of many keys', HELD_KEYS, async (client, { keys }) => {
+    expectAt(await client.ask('LeaseTimeToLive', { ID, keys: true }), 'keys.length', keys);
+    expectAt(await client.ask('LeaseKeepAlive', { ID }), 'TTL', 3600);
+  }),
+  v1Row('revoke a lease of many keys', HELD_KEYS, (v1, site) =>
     deletingHeld(site, async () =>
       expectAt(await v1.json(`DELETE /v1/leases/${ID}`), 'deleted', site.keys),
     ),
   ),
-  ...etcdRows('revoke a lease of many keys', ['LeaseRevoke'], HELD_KEYS, (client, site) =>
+  ...etcdRows('revoke a lease of many keys', HELD_KEYS, (client, site) =>
     deletingHeld(site, () => client.ask('LeaseRevoke', { ID })),
   ),
-  ...etcdRows(
-    'delete many keys of a lease by their prefix',
-    ['DeleteRange'],
-    HELD_KEYS,
-    (client, site) =>
-      deletingHeld(site, async () =>
-        expectAt(await client.ask('DeleteRange', rangeOf('held')), 'deleted', site.keys),
-      ),
+  ...etcdRows('delete many keys of a lease by their prefix', HELD_KEYS, (client, site) =>
+    deletingHeld(site, async () =>
+      expectAt(await client.ask('DeleteRange', rangeOf('held')), 'deleted', site.keys),
+    ),
   ),
-  v1Row('a lease of many keys expires, and is watched', [], EXPIRING_KEYS, async (v1, site) => {
+  v1Row('a lease of many keys expires, and is watched', EXPIRING_KEYS, async (v1, site) => {
     const headers = { accept: 'application/x-ndjson' };
     let expired = 0;
     for await (const line of linesOf(
@@ -74,19 +53,14 @@ export const LEASE_KINDS: readonly Kind[] = [
     }
     expectThat(expired, site.keys, 'expired keys');
   }),
-  v1Row(
-    'list many leases',
-    ['POST /v1/leases', 'GET /v1/leases'],
-    MANY_LEASES,
-    async (v1, { keys }) => {
-      expectAt(await v1.json('GET /v1/leases?limit=256'), 'items.length', Math.min(keys / 10, 256));
-    },
-  ),
-  ...etcdRows('list many leases', ['LeaseLeases'], MANY_LEASES, async (client, { keys }) => {
+  v1Row('list many leases', MANY_LEASES, async (v1, { keys }) => {
+    expectAt(await v1.json('GET /v1/leases?limit=256'), 'items.length', Math.min(keys / 10, 256));
+  }),
+  ...etcdRows('list many leases', MANY_LEASES, async (client, { keys }) => {
     const listed = Number(at(await client.ask('LeaseLeases', {}), 'leases.length'));
     expectThat(listed >= keys / 10, true, 'all leases');
   }),
-  v1Row('100 clients take one lock in turn', V1_LOCK, (v1) =>
+  v1Row('100 clients take one lock in turn', (v1) =>
     many(WAITERS, WAITERS, async () => {
       const fence = textAt(
         await v1.json('POST /v1/locks/lock', { body: { ttl: '60s', wait: '60s' } }),
@@ -98,18 +72,18 @@ export const LEASE_KINDS: readonly Kind[] = [
       await v1.json('DELETE /v1/locks/lock', { headers });
     }),
   ),
-  v1Row('list the most locks of a page', ['GET /v1/locks'], async (v1) => {
+  v1Row('list the most locks of a page', async (v1) => {
     await many(256, 64, (n) => v1.json(`POST /v1/locks/listed-${n}`, { body: { ttl: '1h' } }));
     expectAt(await v1.json('GET /v1/locks?prefix=listed-&limit=256'), 'items.length', 256);
   }),
-  ...etcdRows('100 clients take one lock in turn', ['LeaseGrant', 'Lock', 'Unlock'], (client) =>
+  ...etcdRows('100 clients take one lock in turn', (client) =>
     many(WAITERS, WAITERS, async () => {
       const lease = Number(at(await client.ask('LeaseGrant', { TTL: 3600 }), 'ID'));
       const held = await client.ask('Lock', { name: Buffer.from('lock'), lease });
       await client.ask('Unlock', { key: bytesAt(held, 'key') });
     }),
   ),
-  ...etcdRows('an election with the largest value', ELECTION, async (client) => {
+  ...etcdRows('an election with the largest value', async (client) => {
     const [name, value] = [Buffer.from('election'), LARGEST_VALUE];
     const won = await client.ask('Campaign', { name, value });
     const leader = { key: bytesAt(won, 'leader.key'), rev: Number(at(won, 'leader.rev')) };

@@ -60,11 +60,11 @@ const SHAPES: readonly (readonly [string, (bytes: number) => Buffer, string?])[]
 
 function shapeRows([shape, json, hex]: (typeof SHAPES)[number]): readonly Kind[] {
   const what = `refused: ${shape}, 16 at once`;
-  const v1 = v1Row(what, [], async (client) => {
+  const v1 = v1Row(what, async (client) => {
     const body = json(DEFAULT_HTTP_LIMITS.transactionBytes);
     await many(16, 16, () => client.bytes('POST /v1/txn', { body, status: 400 }));
   });
-  const etcd = etcdRows(what, [], async (client, _, api) => {
+  const etcd = etcdRows(what, async (client, _, api) => {
     const body = api === 'gRPC' ? packed(hex ?? '') : json(JSON_BYTES);
     await many(16, 16, () => client.expectError('Txn', body, /: 3 /));
   });
@@ -73,17 +73,17 @@ function shapeRows([shape, json, hex]: (typeof SHAPES)[number]): readonly Kind[]
 
 export const REFUSED_KINDS: readonly Kind[] = [
   ...SHAPES.flatMap(shapeRows),
-  v1Row('refused: no token, no right', [], TOKENS, async (_, site) => {
+  v1Row('refused: no token, no right', TOKENS, async (_, site) => {
     const body = filled(1_000_000, ['', '[', '']);
     await site.v1As('').bytes('POST /v1/txn', { body, status: 401 });
     await site.v1As(site.note('none')).bytes('POST /v1/txn', { body, status: 403 });
   }),
-  ...etcdRows('refused: no token, no right', [], TOKENS, async (_, site, api) => {
+  ...etcdRows('refused: no token, no right', TOKENS, async (_, site, api) => {
     const body = api === 'gRPC' ? packed('1200') : filled(JSON_BYTES, ['', '[', '']);
     await site.etcd(api, '').expectError('Authenticate', body, /: 3 .*too large/);
     await site.etcd(api, site.note('none')).expectError('Txn', body, /: 7 /);
   }),
-  ...etcdRows('20,000 renewals in one stream', ['LeaseKeepAlive'], async (client) => {
+  ...etcdRows('20,000 renewals in one stream', async (client) => {
     const ID = 5;
     await client.ask('LeaseGrant', { ID, TTL: 3600 });
     let renewed = 0;
@@ -97,7 +97,7 @@ export const REFUSED_KINDS: readonly Kind[] = [
     expectThat(renewed, FLOOD, 'renewals');
     await client.ask('LeaseRevoke', { ID });
   }),
-  ...etcdRows('a million empty requests in one stream', [], async (client) => {
+  ...etcdRows('a million empty requests in one stream', async (client) => {
     const empty = client.encode('Watch', {});
     const last = client.encode('Watch', { create_request: { key: Buffer.from('a') } });
     const responses = client.send(

@@ -1,6 +1,5 @@
 /** The cluster whose turns are measured, and what a row of the table is. */
 import type { ReplicaProcess } from '../../../src/dev/processes/replica-process.ts';
-import type { MethodName } from '../../../src/etcd/protocol/methods.ts';
 import { type EtcdClient, GrpcClient, HttpClient, JsonClient, textAt } from './turn-clients.ts';
 
 /** What rows need in the store. Making it is a row too. */
@@ -12,8 +11,6 @@ export interface Data {
 export interface Kind {
   readonly what: string;
   readonly api: '/v1' | 'gRPC' | 'JSON';
-  /** The routes (`GET /v1/kv`) or the methods (`Range`) that it stands for. */
-  readonly covers: readonly string[];
   readonly needs?: readonly Data[];
   /** Rejects unless the requests had their full effect. */
   readonly run: (site: Site) => Promise<unknown>;
@@ -70,7 +67,7 @@ type Steps<Client> = readonly [
 ];
 
 function kindOf<Client>(
-  head: Pick<Kind, 'what' | 'api' | 'covers'>,
+  head: Pick<Kind, 'what' | 'api'>,
   steps: Steps<Client>,
   clientOf: (site: Site) => Client,
 ): Kind {
@@ -80,18 +77,14 @@ function kindOf<Client>(
 }
 
 /** A row of the client port. `steps` are the data that it needs, and then its requests. */
-export function v1Row(what: string, covers: readonly string[], ...steps: Steps<HttpClient>): Kind {
-  return kindOf({ what, api: '/v1', covers }, steps, (site) => site.v1);
+export function v1Row(what: string, ...steps: Steps<HttpClient>): Kind {
+  return kindOf({ what, api: '/v1' }, steps, (site) => site.v1);
 }
 
 /** The same for the etcd port, over gRPC and as JSON. */
-export function etcdRows(
-  what: string,
-  covers: readonly MethodName[],
-  ...steps: Steps<EtcdClient>
-): readonly Kind[] {
+export function etcdRows(what: string, ...steps: Steps<EtcdClient>): readonly Kind[] {
   return (['gRPC', 'JSON'] as const).map((api) =>
-    kindOf({ what, api, covers }, steps, (site) => site.etcd(api)),
+    kindOf({ what, api }, steps, (site) => site.etcd(api)),
   );
 }
 

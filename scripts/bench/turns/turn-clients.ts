@@ -1,13 +1,13 @@
 /** Clients of both ports that throw unless they get the status that they expect. */
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { type ClientHttp2Session, connect } from 'node:http2';
 import type { Readable } from 'node:stream';
+import { request as httpRequest, type IncomingMessage } from 'node:http';
 
-import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
-import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
+import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { toJson } from '../../../src/etcd/protocol/json.ts';
 import type { MessageName, Outgoing } from '../../../src/etcd/protocol/messages.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../../src/etcd/protocol/methods.ts';
+import { GrpcWire } from '../../../test/harness/etcd-wire/grpc-wire.ts';
+import { StatusError } from '../../../test/harness/etcd-wire/wire.ts';
 
 export function expectThat(found: unknown, wanted: unknown, what: string): void {
   if (found !== wanted) throw new Error(`${what}: ${String(found)}, not ${String(wanted)}`);
@@ -133,14 +133,12 @@ export class JsonClient extends EtcdClient {
 }
 
 export class GrpcClient extends EtcdClient {
-  readonly #url: string;
+  readonly #wire: GrpcWire;
   readonly #token: string;
-  #session: ClientHttp2Session | undefined;
-  #calls = 0;
 
   constructor(url: string, token: string) {
     super();
-    this.#url = url;
+    this.#wire = new GrpcWire(url);
     this.#token = token;
   }
 
@@ -149,53 +147,12 @@ export class GrpcClient extends EtcdClient {
   }
 
   override async *send(name: MethodName, body: Uint8Array): AsyncGenerator {
-    const session = (this.#session ??= connect(this.#url, { maxSessionMemory: 1_000 }).on(
-      'error',
-      () => undefined,
-    ));
-    if (this.#calls++ === 0) session.ref();
-    const stream = session.request({
-      ':method': 'POST',
-      ':path': grpcPathOf(name),
-      'content-type': 'application/grpc',
-      'grpc-encoding': 'gzip',
-      token: this.#token,
-    });
-    let status = 'no status';
-    const note = ({ 'grpc-status': code, 'grpc-message': text }: Record<string, unknown>): void => {
-      if (typeof code === 'string') status = code === '0' ? '' : `${code} ${String(text)}`;
-    };
-    stream.on('response', note).on('trailers', note).end(body);
+    const headers = { ':path': grpcPathOf(name), 'grpc-encoding': 'gzip', token: this.#token };
+    const { decode } = binaryCodecOf<MessageName>(METHODS[name].response);
     try {
-      const { decode } = binaryCodecOf<MessageName>(METHODS[name].response);
-      for await (const frame of framesOf(stream.iterator({ destroyOnReturn: false }))) {
-        yield decode(frame);
-      }
-      if (status !== '') throw new Error(status);
-    } finally {
-      destroySoon(stream);
-      if (--this.#calls === 0) session.unref();
+      for await (const message of this.#wire.call({ headers, body })) yield decode(message);
+    } catch (error) {
+      throw error instanceof StatusError ? new Error(`${error.code} ${error.message}`) : error;
     }
   }
-}
-
-async function* framesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let pieces: Buffer[] = [];
-  let missing = PREFIX_BYTES;
-  for await (const chunk of chunks) {
-    pieces.push(chunk);
-    missing -= chunk.length;
-    if (missing > 0) continue;
-    let rest = Buffer.concat(pieces);
-    for (let end = endOf(rest); end <= rest.length; end = endOf(rest)) {
-      yield rest.subarray(PREFIX_BYTES, end);
-      rest = rest.subarray(end);
-    }
-    pieces = [rest];
-    missing = endOf(rest) - rest.length;
-  }
-}
-
-function endOf(bytes: Buffer): number {
-  return PREFIX_BYTES + (bytes.length < PREFIX_BYTES ? 0 : bytes.readUInt32BE(1));
 }

@@ -25,6 +25,16 @@ import {
 const PREFIX_BYTES = 5;
 /** Large enough that no response waits for the client, as with etcd's own client. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
+/** The default memory limit of 10 MB would refuse the benchmark's largest requests. */
+const SESSION = { maxSessionMemory: 1_000, settings: { initialWindowSize: WINDOW_BYTES } };
+
+interface RawCall {
+  readonly headers: Readonly<Record<string, string>>;
+  /** One or more messages, each with its prefix. */
+  readonly body: Uint8Array;
+  readonly repeated?: { readonly body: Uint8Array; readonly everyMs: number } | undefined;
+  readonly signal?: AbortSignal;
+}
 
 export class GrpcWire implements Wire {
   readonly #url: string;
@@ -37,31 +47,46 @@ export class GrpcWire implements Wire {
     this.#connectsOnce = connectsOnce;
   }
 
-  async *exchange(exchange: Exchange): AsyncIterable<unknown> {
-    const { message, repeated, rpc, signal } = exchange;
-    const stream = await this.#open(exchange);
+  async *exchange({
+    deadlineMs,
+    message,
+    repeated,
+    rpc,
+    signal,
+  }: Exchange): AsyncIterable<unknown> {
+    const timeout = deadlineMs === undefined ? {} : { 'grpc-timeout': `${deadlineMs}m` };
+    const responses = this.call({
+      headers: { ':path': RPCS[rpc].grpcPath, ...timeout },
+      body: frameOf(rpc, message),
+      repeated: repeated && { body: frameOf(rpc, repeated.message), everyMs: repeated.everyMs },
+      signal,
+    });
+    for await (const bytes of responses) yield decoded(rpc, bytes);
+  }
+
+  /** Like `exchange`, but the caller encodes the request and decodes the responses. */
+  async *call({ body, headers, repeated, signal }: RawCall): AsyncIterable<Buffer> {
+    const stream = await this.#open(headers);
     let last: IncomingHttpHeaders = {};
     // An error without any message comes in the first headers.
-    stream.on('response', (headers) => (last = headers));
-    stream.on('trailers', (headers: IncomingHttpHeaders) => (last = headers));
-    stream.write(frameOf(rpc, message));
+    stream.on('response', (first) => (last = first));
+    stream.on('trailers', (trailers: IncomingHttpHeaders) => (last = trailers));
+    stream.write(body);
     if (repeated === undefined) stream.end();
-    const repeating =
-      repeated && setInterval(() => stream.write(frameOf(rpc, repeated.message)), repeated.everyMs);
+    const repeating = repeated && setInterval(() => stream.write(repeated.body), repeated.everyMs);
     const cancel = (): void => resetSoon(stream, constants.NGHTTP2_CANCEL);
-    signal.addEventListener('abort', cancel);
+    signal?.addEventListener('abort', cancel);
     try {
-      signal.throwIfAborted();
-      const chunks = stream.iterator({ destroyOnReturn: false });
-      for await (const bytes of messagesOf(chunks)) yield decoded(rpc, bytes);
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
+      yield* messagesOf(stream.iterator({ destroyOnReturn: false }));
+      signal?.throwIfAborted();
       mustBeOk(last);
     } catch (error) {
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       throw error;
     } finally {
       clearInterval(repeating);
-      signal.removeEventListener('abort', cancel);
+      signal?.removeEventListener('abort', cancel);
       if (!stream.destroyed) cancel();
     }
   }
@@ -71,13 +96,12 @@ export class GrpcWire implements Wire {
     return new Promise((destroyed) => setImmediate(destroyed));
   }
 
-  async #open({ deadlineMs, rpc }: Exchange): Promise<ClientHttp2Stream> {
+  async #open(own: RawCall['headers']): Promise<ClientHttp2Stream> {
     const headers = {
       ':method': 'POST',
-      ':path': RPCS[rpc].grpcPath,
       'content-type': 'application/grpc',
       te: 'trailers',
-      ...(deadlineMs === undefined ? {} : { 'grpc-timeout': `${deadlineMs}m` }),
+      ...own,
     };
     try {
       const session = await this.#connection();
@@ -94,7 +118,7 @@ export class GrpcWire implements Wire {
   #connection(): Promise<ClientHttp2Session> {
     const isOver = this.#session?.closed === true || this.#session?.destroyed === true;
     if (this.#connected === undefined || (isOver && !this.#connectsOnce)) {
-      this.#session = connect(this.#url, { settings: { initialWindowSize: WINDOW_BYTES } });
+      this.#session = connect(this.#url, SESSION);
       this.#connected = untilConnected(this.#session);
     }
     return this.#connected;
@@ -128,16 +152,24 @@ function frameOf(rpc: Rpc, message: object): Buffer {
 }
 
 async function* messagesOf(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-  let rest = Buffer.alloc(0);
+  let pieces: Buffer[] = [];
+  let missing = PREFIX_BYTES;
   for await (const chunk of chunks) {
-    rest = Buffer.concat([rest, chunk]);
-    while (rest.length >= PREFIX_BYTES) {
-      const end = PREFIX_BYTES + rest.readUInt32BE(1);
-      if (rest.length < end) break;
+    pieces.push(chunk);
+    missing -= chunk.length;
+    if (missing > 0) continue;
+    let rest = Buffer.concat(pieces);
+    for (let end = endOf(rest); end <= rest.length; end = endOf(rest)) {
       yield rest.subarray(PREFIX_BYTES, end);
       rest = rest.subarray(end);
     }
+    pieces = [rest];
+    missing = endOf(rest) - rest.length;
   }
+}
+
+function endOf(bytes: Buffer): number {
+  return PREFIX_BYTES + (bytes.length < PREFIX_BYTES ? 0 : bytes.readUInt32BE(1));
 }
 
 function decoded(rpc: Rpc, bytes: Buffer): unknown {
