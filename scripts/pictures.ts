@@ -1,5 +1,5 @@
 /** `npm run pictures`: makes the pictures of both READMEs from the product. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import type { Language } from '../src/course/engine/words.ts';
@@ -12,6 +12,7 @@ import {
 import { findBrowser } from '../test/harness/processes/find-browser.ts';
 import { filmCluster } from './pictures/animation.ts';
 import { chartOf } from './pictures/chart.ts';
+import { PERFORMANCE_PAGE, performancePage } from './bench/performance-page.ts';
 
 const LANGUAGES = ['en', 'zh-CN'] as const;
 /** The charts of the overview show a minute. */
@@ -20,7 +21,8 @@ const LOAD_SECONDS = 60;
 const command = scriptCommand(
   'npm run pictures --',
   'Writes the pictures of the READMEs to docs/pictures: an animation of the course, the overview of ' +
-    'a real cluster, and a chart of docs/guide/performance.md. It needs Chromium on the PATH.',
+    'a real cluster, and a chart of the saved benchmark run. That run also fills the tables of ' +
+    'docs/guide/performance.md. It needs Chromium on the PATH.',
   'Exit status: 0 if they were written, 1 if not, 2 if an option is wrong.',
 );
 
@@ -68,7 +70,8 @@ async function shoot(browser: Browser, cluster: Cluster): Promise<void> {
 
 await runProgram('pictures', async () => {
   parseCommandLine(command, process.argv.slice(2));
-  const performance = readFileSync('docs/guide/performance.md', 'utf8');
+  const performance = performancePage();
+  writeFileSync(PERFORMANCE_PAGE, performance);
   for (const language of LANGUAGES) save('benchmark.svg', language, chartOf(performance, language));
   const executablePath = findBrowser();
   if (executablePath === undefined)

@@ -84,7 +84,7 @@ export async function measureCalm(
     const { fault } = PARTS[part];
     const observe = (subject: Subject): Promise<Observed> =>
       fault === undefined
-        ? observeBusy(subject, directory, options.seconds)
+        ? observeBusy(subject, directory, options.busySeconds ?? options.seconds)
         : observeFaults(subject, fault, options.failovers);
     for (let round = 0; round < (fault === undefined ? options.rounds : 1); round += 1) {
       for (const program of round % 2 === 0 ? programs : programs.toReversed()) {
@@ -245,10 +245,13 @@ async function untilWritesContinue(
   await waitFor(() => replicas.every(hasWritten) || undefined, { what: 'write', ...limits });
 }
 
-export function calmText(results: readonly CalmResult[]): string {
+export function calmTable(results: readonly CalmResult[]): string {
   const header = ['', 'system', 'writes (of 1 MB)', 'errors', 'lost', 'done twice', 'elections'];
-  const rows = table([...header, 'pause: median / longest'], results.map(rowOf));
-  return [rows, '', ...results.flatMap(causesOf)].join('\n').trimEnd();
+  return table([...header, 'pause: median / longest'], results.map(rowOf));
+}
+
+export function calmErrors(results: readonly CalmResult[]): string {
+  return results.flatMap(causesOf).join('\n');
 }
 
 function causesOf({ errors, part, program }: CalmResult): readonly string[] {

@@ -2,7 +2,7 @@
 import { startChild } from '../../src/dev/processes/child.ts';
 import { median } from './latency.ts';
 import { table } from './markdown.ts';
-import { processorMs, type System } from './system.ts';
+import { clusterCpuMs, type System } from './system.ts';
 
 export type Check = 'datascale' | 'perf';
 export const CHECK_LOADS = ['s', 'm', 'l', 'xl'] as const;
@@ -46,10 +46,10 @@ export async function runCheck(
 async function runOnce(check: Check, system: System, load: string): Promise<CheckResult> {
   const args = ['--endpoints', (await system.leader()).etcdUrl, 'check', check, '--load', load];
   const lines: string[] = [];
-  const [startedMs, beforeMs] = [performance.now(), processorMs(system)];
+  const [startedMs, beforeMs] = [performance.now(), clusterCpuMs(system)];
   const status = await startChild('etcdctl', args, { output: (line) => lines.push(line) }).ended;
   const seconds = (performance.now() - startedMs) / MS_PER_S;
-  const processorSeconds = (processorMs(system) - beforeMs) / MS_PER_S;
+  const processorSeconds = (clusterCpuMs(system) - beforeMs) / MS_PER_S;
   const verdicts = lines.flatMap((line) => VERDICT.exec(line) ?? []);
   if (verdicts.length === 0) throw new Error(`etcdctl ended with ${status}: ${lines.join('\n')}`);
   return {

@@ -1,5 +1,5 @@
 /**
- * A gRPC client for the load generator. It takes little processor time, because it shares the
+ * A gRPC client for the load generator. It takes little CPU time, because it shares the
  * processor with the servers that it measures: Node's own HTTP/2 client takes several times as
  * much. It knows as much of HTTP/2 (RFC 9113) as calls with one request need, and reads no
  * headers: a call succeeded if it was answered with a message.

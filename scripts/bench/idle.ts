@@ -1,7 +1,7 @@
-/** The processor time that clusters use while no client asks for anything. */
+/** The CPU time that clusters use while no client asks for anything. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { processorMs, type System } from './system.ts';
+import { clusterCpuMs, type System } from './system.ts';
 
 export interface IdleCost {
   readonly system: System['name'];
@@ -23,9 +23,9 @@ export async function measureIdle(
 }
 
 async function idleRound(system: System, seconds: number): Promise<IdleCost> {
-  const beforeMs = processorMs(system);
+  const beforeMs = clusterCpuMs(system);
   await pause(seconds * 1_000);
-  return { system: system.name, msPerSecond: (processorMs(system) - beforeMs) / seconds };
+  return { system: system.name, msPerSecond: (clusterCpuMs(system) - beforeMs) / seconds };
 }
 
 /** The figures of one system, one for each round. */

@@ -1,7 +1,7 @@
 /**
  * The load generator, the same for every system. Each client sends its next request when the last
  * one is answered. Over HTTP, each client has a connection. Over gRPC, the clients share a few, as
- * those of one application do: this takes the least processor time, in etcd as well.
+ * those of one application do: this takes the least CPU time, in etcd as well.
  */
 import { connect, type Socket } from 'node:net';
 

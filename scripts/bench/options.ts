@@ -39,6 +39,7 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   'check-load': ['datascale', 'perf'],
   failovers: ['failover', 'calm'],
   calm: ['calm'],
+  'busy-seconds': ['calm'],
   'many-keys': ['many'],
   'rewrite-minutes': ['rewrites'],
   'snapshot-mib': ['snapshot', 'catch-up'],
@@ -66,6 +67,7 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   readonly systems: readonly SystemName[];
   readonly failovers: number;
   readonly calmParts: readonly CalmPart[];
+  readonly busySeconds: number | undefined;
   /** For the measure `many`. */
   readonly manyKeys: number;
   /** The folder of another build. If given, only `load` is measured, and it takes etcd's place. */
@@ -102,7 +104,7 @@ const ABOUT =
   'installed.';
 const EPILOGUE = `Measures:
   load          the main table, and the leader's memory
-  idle          processor time of three replicas without clients
+  idle          CPU time of three replicas without clients
   restart       a follower, restarted after SIGKILL
   restart-all   all replicas, restarted after SIGKILL
   datascale     etcdctl check datascale
@@ -164,6 +166,7 @@ function benchCommand(): StrictCommand {
       listOf(oneOf(CALM_PARTS)),
       CALM_PARTS,
     )
+    .option('--busy-seconds <N>', 'length of a round of busy (default: --seconds)', count)
     .option('--many-keys <N>', 'number of keys for "many"', count, 10_000_000)
     .option('--rewrite-minutes <N>', 'duration of "rewrites"', count, 30)
     .option(

@@ -1,6 +1,6 @@
 /**
  * Watchers of one prefix over etcd's API, and puts that keep them busy. The watchers only count
- * their events, so that they take little processor time from the servers.
+ * their events, so that they take little CPU time from the servers.
  */
 import { once } from 'node:events';
 import { request } from 'node:http';

@@ -1,5 +1,5 @@
 /** The report of the benchmark, as text with Markdown tables. */
-import { type CalmResult, calmText } from './calm.ts';
+import { calmErrors, type CalmResult, calmTable } from './calm.ts';
 import { catchUpText } from './catch-up.ts';
 import { cliText, type CliTimes } from './cli.ts';
 import { compactionText, type Rewrites, type SnapshotCost } from './compaction.ts';
@@ -43,27 +43,42 @@ export function environmentText({ environment: on, options }: Report): string {
 }
 
 export function reportText(report: Report): string {
-  const isAgainstEtcd = report.options.against === undefined;
-  const parts = [environmentText(report)];
-  if (report.samples.length > 0) {
-    parts.push(loadText(report.samples, 'Synod', isAgainstEtcd ? 'etcd' : 'other build'));
-  }
-  if (report.memory.length > 0) parts.push(memoryTable(report.memory));
-  if (report.failovers.length > 0) parts.push(failoverTable(report.failovers));
-  if (report.calm !== undefined) parts.push(calmText(report.calm));
-  if (report.restarts.length > 0) parts.push(restartTable(report.restarts));
-  if (report.idle !== undefined) parts.push(idleTable(report.idle));
-  if (report.checks.length > 0) parts.push(checksText(report.checks));
-  if (report.manyKeys !== undefined) parts.push(manyKeysText(report.manyKeys));
-  parts.push(compactionText(report.rewrites, report.snapshot));
-  if (report.catchUps !== undefined) parts.push(catchUpText(report.catchUps));
-  if (report.resumed !== undefined) parts.push(resumedText(report.resumed, report.options));
-  parts.push(watchersText(report.deliveries, report.streamed));
-  if (report.turns !== undefined) parts.push(turnsText(report.turns));
-  if (report.paging !== undefined) parts.push(pagingText(report.paging));
-  if (report.cli !== undefined) parts.push(cliText(report.cli));
-  if (isAgainstEtcd) parts.push(targetsTable(report));
+  const parts = Object.values(reportParts(report));
   return parts.filter((part) => part !== '').join('\n\n');
+}
+
+/** The parts of the report by name. A part that was not measured is an empty string. */
+export function reportParts(report: Report): Readonly<Record<string, string>> {
+  const isAgainstEtcd = report.options.against === undefined;
+  const rival = isAgainstEtcd ? 'etcd' : 'other build';
+  return {
+    environment: environmentText(report),
+    load: ifMeasured(report.samples, (samples) => loadText(samples, 'Synod', rival)),
+    memory: ifMeasured(report.memory, memoryTable),
+    failover: ifMeasured(report.failovers, failoverTable),
+    calm: ifMeasured(report.calm, calmTable),
+    errors: ifMeasured(report.calm, calmErrors),
+    restart: ifMeasured(report.restarts, restartTable),
+    idle: ifMeasured(report.idle, idleTable),
+    checks: ifMeasured(report.checks, checksText),
+    many: ifMeasured(report.manyKeys, manyKeysText),
+    compaction: compactionText(report.rewrites, report.snapshot),
+    'catch-up': ifMeasured(report.catchUps, catchUpText),
+    resumed: ifMeasured(report.resumed, (resumed) => resumedText(resumed, report.options)),
+    watchers: watchersText(report.deliveries, report.streamed),
+    turns: report.turns === undefined ? '' : turnsText(report.turns),
+    paging: ifMeasured(report.paging, pagingText),
+    cli: ifMeasured(report.cli, cliText),
+    targets: isAgainstEtcd ? targetsTable(report) : '',
+  };
+}
+
+function ifMeasured<Result>(
+  result: Result | undefined,
+  textOf: (result: Result) => string,
+): string {
+  const isEmpty = Array.isArray(result) && result.length === 0;
+  return result === undefined || isEmpty ? '' : textOf(result);
 }
 
 function memoryTable(memory: readonly Memory[]): string {
@@ -82,7 +97,7 @@ function memoryTable(memory: readonly Memory[]): string {
 function idleTable(costs: readonly IdleCost[]): string {
   const systems = new Set(costs.map(({ system }) => system));
   return table(
-    ['processor time of three idle replicas, each second', 'median', 'max', 'rounds'],
+    ['CPU time of three idle replicas, each second', 'median', 'max', 'rounds'],
     [...systems].map((system) => [system, ...times(idleCostsOf(costs, system))]),
   );
 }

@@ -11,7 +11,7 @@ import { GrpcConnection } from './grpc.ts';
 import { fill } from './load.ts';
 import { table } from './markdown.ts';
 import { Occurrences } from './port-watchers.ts';
-import { processorMs, type System, type SystemName, type SystemReplica } from './system.ts';
+import { clusterCpuMs, type System, type SystemName, type SystemReplica } from './system.ts';
 
 export interface ResumePlan {
   readonly resumedWatches: number;
@@ -101,7 +101,7 @@ async function resume(
   revisions: readonly number[],
 ): Promise<number> {
   const replica = await system.leader();
-  const beforeMs = processorMs(system);
+  const beforeMs = clusterCpuMs(system);
   const created = new Set<Watcher>();
   const open = watchers.map((watcher) => {
     const { firstStep, key, steps } = watcher;
@@ -118,7 +118,7 @@ async function resume(
   await until('delivery of all events', () =>
     open.every((one) => one.events.count === one.expected),
   );
-  const cpuMs = processorMs(system) - beforeMs;
+  const cpuMs = clusterCpuMs(system) - beforeMs;
   for (const { connection } of open) connection.destroy();
   return cpuMs;
 }

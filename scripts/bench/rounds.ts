@@ -7,7 +7,7 @@ import { applyLoad, fill, type LoadResult } from './load.ts';
 import { PortWatchers } from './port-watchers.ts';
 import type { Api, Data } from './requests.ts';
 import type { Line } from './rows.ts';
-import { processorMs, type System } from './system.ts';
+import { clusterCpuMs, type System } from './system.ts';
 
 export interface Contestant {
   readonly label: string;
@@ -22,7 +22,7 @@ export interface Sample extends LoadResult {
   readonly api: Api;
   readonly isRival: boolean;
   readonly round: number;
-  /** Processor time for each request, in microseconds. */
+  /** CPU time for each request, in microseconds. */
   readonly leaderUs: number;
   readonly allUs: number;
   readonly generatorUs: number;
@@ -78,18 +78,18 @@ async function warmUp(heats: readonly Heat[], seconds: number): Promise<void> {
   for (const heat of new Map(kinds).values()) await measure(heat, seconds);
 }
 
-/** The processor time includes what the cluster still does for the requests after the last one. */
+/** The CPU time includes what the cluster still does for the requests after the last one. */
 async function measure(heat: Heat, seconds: number): Promise<Omit<Sample, 'round'>> {
   const { api, row } = heat;
   const { isRival, system } = heat.contestant;
   const leader = await system.leader();
-  const [allMs, leaderS] = [processorMs(system), processorSeconds(leader.child.pid)];
+  const [allMs, leaderS] = [clusterCpuMs(system), processorSeconds(leader.child.pid)];
   const before = process.cpuUsage();
   const result = await load(heat, api === 'v1' ? leader.clientUrl : leader.etcdUrl, seconds);
   const generator = process.cpuUsage(before);
   await comeToRest(system);
   const costs = {
-    allUs: ((processorMs(system) - allMs) * US_PER_MS) / result.requests,
+    allUs: ((clusterCpuMs(system) - allMs) * US_PER_MS) / result.requests,
     leaderUs: ((processorSeconds(leader.child.pid) - leaderS) * US_PER_S) / result.requests,
     generatorUs: (generator.user + generator.system) / result.requests,
   };
@@ -114,9 +114,9 @@ export async function fillStore({ data, label, system }: Contestant): Promise<vo
 /** Otherwise the work that one system has put off would slow down the other. */
 async function comeToRest(system: System): Promise<void> {
   for (let step = 0; step < REST.steps; step += 1) {
-    const beforeMs = processorMs(system);
+    const beforeMs = clusterCpuMs(system);
     await pause(REST.stepMs);
-    if (!(processorMs(system) - beforeMs > REST.share * REST.stepMs)) return;
+    if (!(clusterCpuMs(system) - beforeMs > REST.share * REST.stepMs)) return;
   }
 }
 

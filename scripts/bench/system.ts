@@ -36,7 +36,7 @@ export interface System {
 export const STOP_LIMIT_MS = 10_000;
 
 /** Of all replicas together, since they started. */
-export function processorMs(system: System): number {
+export function clusterCpuMs(system: System): number {
   return system.replicas().reduce((sum, { child }) => sum + 1_000 * processorSeconds(child.pid), 0);
 }
 

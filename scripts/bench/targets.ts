@@ -67,7 +67,7 @@ const TARGETS: readonly Target[] = [
   ['one follower restarted, to ready', 1_000, 500, 'ms', restart('one follower, to ready')],
   ['all replicas restarted, to a write', 1_100, 700, 'ms', restart('all at once, to a write')],
   ["leader's memory, highest ratio", 1.3, 1, 'x', worstMemoryRatio],
-  ['processor time of three idle replicas', 2.8, 1, 'x', idleRatio],
+  ['CPU time of three idle replicas', 2.8, 1, 'x', idleRatio],
   ['etcdctl check datascale, time', 1, 0.5, 'x', datascaleRatio],
   ['leader killed, slowest failover', 150, 50, 'ms', slowestFailover(['killed'])],
   ['leader stopped or cut off, slowest', 600, 400, 'ms', slowestFailover(['stopped', 'cut off'])],

@@ -1,6 +1,6 @@
 /**
  * Loaded into a replica with `node --import turn-probe.js?file=...`: keeps writing the longest turn
- * of its event loop to this file. It measures the processor time of the main thread, so other
+ * of its event loop to this file. It measures the CPU time of the main thread, so other
  * processes on the machine do not count. Linux only.
  */
 import { appendFileSync, readFileSync } from 'node:fs';
@@ -9,17 +9,17 @@ const SAMPLE_MS = 2;
 const WRITE_MS = 50;
 const NS_PER_MS = 1_000_000;
 
-function processorMs(): number {
+function clusterCpuMs(): number {
   const [runNs] = readFileSync('/proc/self/schedstat', 'latin1').split(' ');
   return Number(runNs) / NS_PER_MS;
 }
 
 const file = new URL(import.meta.url).searchParams.get('file');
 if (file === null) throw new Error('turn-probe: no file is named');
-let lastMs = processorMs();
+let lastMs = clusterCpuMs();
 let longestMs = 0;
 setInterval(() => {
-  const nowMs = processorMs();
+  const nowMs = clusterCpuMs();
   longestMs = Math.max(longestMs, nowMs - lastMs);
   lastMs = nowMs;
 }, SAMPLE_MS).unref();

@@ -189,5 +189,5 @@ export function watchersText(
         `${Math.round(streamed.mappedMiB)} MiB in mapped files`,
     );
   }
-  return lines.join('\n');
+  return lines.map((line) => `- ${line}`).join('\n');
 }

@@ -2,12 +2,22 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
+import { PERFORMANCE_PAGE, performancePage } from '../../scripts/bench/performance-page.ts';
 
 function figureIn(page: string, pattern: RegExp): string {
   const [, figure] = pattern.exec(readFileSync(page, 'utf8')) ?? [];
   if (figure === undefined) throw new Error(`${page} has nothing like ${String(pattern)}`);
   return figure;
 }
+
+/** Removes the padding that the formatter adds to tables. */
+function unpadded(page: string): string {
+  return page.replaceAll(/([ -])\1+/g, '$1').trim();
+}
+
+test('the tables of the performance page are those of the saved run', () => {
+  expect(unpadded(readFileSync(PERFORMANCE_PAGE, 'utf8'))).toBe(unpadded(performancePage()));
+});
 
 function readmeRow(label: string): RegExp {
   const escaped = label.replaceAll(/[()]/g, '[$&]');
@@ -27,7 +37,7 @@ function ratio(row: string, port: string, en: string, zh: string) {
 test.each([
   {
     what: 'the pause after the leader is killed',
-    measured: /^\| leader killed(?:[^|]*\|){5} (\d+) \//m,
+    measured: /^\| leader killed[^|]*\| Synod(?:[^|]*\|){6} (\d+) \//m,
     en: /pause for (\d+) ms/,
     zh: /中位数为 (\d+) 毫秒/,
   },
@@ -44,8 +54,8 @@ test.each([
   ratio('put, 1 client', 'gRPC', 'writes, one client', '单客户端写入'),
   ratio('put of 64 KiB', 'gRPC', 'writes of 64 KiB', '写入 64 KiB 的值'),
   {
-    what: 'the memory with 10 million keys',
-    measured: /^\| 10 million keys(?:[^|]*\|){2} (\d+) MiB/m,
+    what: 'the memory with many keys',
+    measured: /keys, the leader has (\d+) MiB/,
     en: /the leader takes (\d+) MiB/,
     zh: /leader 占用 (\d+) MiB/,
   },
