@@ -5,18 +5,17 @@
 import { isAtLeast, type Ballot } from './ballot.ts';
 
 /**
- * 1a -> 1b. An acceptor promises a ballot unless it has promised a higher one. It promises the same
- * ballot again, because its first answer may have been lost. Only the owner of a ballot asks for
- * it.
+ * Phase 1a -> 1b: an acceptor promises a ballot unless it has promised a higher one. It repeats a
+ * promise for the same ballot, whose owner may have missed the first response.
  */
 export function mayPromise(promised: Ballot, ballot: Ballot): boolean {
   return isAtLeast(ballot, promised);
 }
 
 /**
- * 2a -> 2b. An acceptor accepts a proposal unless it has promised a higher ballot. The ballot need
- * not equal the promise: an acceptor that missed the `prepare` accepts too, and thereby promises
- * it.
+ * Phase 2a -> 2b: an acceptor accepts a proposal unless it has promised a higher ballot. The ballot
+ * need not equal the promise: an acceptor that missed the `prepare` accepts too, and thereby
+ * promises it.
  */
 export function mayAccept(promised: Ballot, ballot: Ballot): boolean {
   return isAtLeast(ballot, promised);

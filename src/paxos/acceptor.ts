@@ -52,7 +52,7 @@ export function answerPrepare(context: StepContext, to: ReplicaId, message: Prep
   }
 }
 
-/** Everything accepted from slot `from` on that is not known to be chosen, ascending, in parts. */
+/** The accepted proposals from slot `from` on that are not known to be chosen, in ordered parts. */
 function splitReport(core: CoreState, from: Slot): Proposal[][] {
   const { acceptor, learner, limits } = core;
   const parts: Proposal[][] = [[]];
@@ -104,7 +104,7 @@ export function accept(context: StepContext, proposal: Proposal): boolean {
   return slot > core.learner.appliedUpTo;
 }
 
-/** Removes a slot from the accepted ones that are held in memory. */
+/** Drops a slot's accepted proposal from memory. */
 export function release(acceptor: AcceptorState, slot: Slot): void {
   const entry = acceptor.accepted.get(slot);
   if (entry === undefined) return;

@@ -66,7 +66,7 @@ function tickCandidate(context: StepContext, role: Candidate): void {
   leadIfReady(context);
 }
 
-/** Counts the slots known to be chosen and the parts of reports received. */
+/** Measures a campaign's progress: chosen slots plus the promise parts received. */
 function progressOf({ learner }: CoreState, { reports }: Candidate): number {
   let progress = learner.chosenUpTo;
   for (const { received } of reports.values()) progress += received.size;
@@ -154,9 +154,7 @@ function hasGoneOn({ acceptor, learner }: CoreState, message: TakeOver): boolean
   return false;
 }
 
-/**
- * 1a. The new ballot is durable before the first `prepare` leaves, so no restart reuses it (I2).
- */
+/** Starts phase 1a. The ballot is durable before any `prepare` is sent, so is never reused (I2). */
 export function startCampaign(context: StepContext, succeeds: Ballot | undefined): void {
   const { core } = context;
   const role: Candidate = {
@@ -203,7 +201,7 @@ function firstLacking(report: PromiseReport | undefined): number {
   return part;
 }
 
-/** 1b. A report counts once all its parts have arrived. A newer report replaces a partial one. */
+/** Collects a phase 1b promise, which counts once complete. A newer one replaces a partial one. */
 export function receivePromise(
   context: StepContext,
   from: ReplicaId,
@@ -234,9 +232,7 @@ function isComplete(report: PromiseReport | undefined): report is PromiseReport 
   return report !== undefined && report.received.size === report.parts;
 }
 
-/**
- * Starts to lead once a quorum has reported and this replica holds every slot it knows as chosen.
- */
+/** Becomes leader once a quorum has promised and all slots known to be chosen are held locally. */
 export function leadIfReady(context: StepContext): void {
   const { core } = context;
   const { role, learner } = core;
@@ -271,8 +267,8 @@ function inherit(
 }
 
 /**
- * Proposals above the lowest stop are not proposed again. If the stop is chosen, they are void. If
- * it is not, acceptors still report them to the next leader.
+ * Proposals above the first stop command are not re-proposed. If the stop is chosen, they are void.
+ * If it is not, acceptors still report them to the next leader.
  */
 function dropAboveStop(inherited: Map<Slot, Proposal>): void {
   const stops = [...inherited.values()].filter(({ command }) => command.type === 'stop');

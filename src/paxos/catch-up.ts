@@ -217,7 +217,7 @@ function isNextOnItsWay({ acceptor, election, learner }: CoreState): boolean {
  */
 function sourceOf(core: CoreState): Pick<Fetching, 'from' | 'what'> | undefined {
   const { learner, election } = core;
-  // Includes members of later epochs, which this epoch's membership may not name.
+  // Also consider peers from later epochs, which the current membership may not list.
   const known = new Set([...peersOf(core), ...learner.peersChosenUpTo.keys()]);
   const ahead = [...known].filter((id) => knownChosenUpTo(core, id) > learner.chosenUpTo);
   const ofThese = (ids: readonly ReplicaId[]): ReplicaId | undefined =>

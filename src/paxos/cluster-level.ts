@@ -35,9 +35,9 @@ export const WAITING_ANSWERS: Level = 2;
 export const BARE_REQUESTS: Level = 2;
 /** From this level on, the `peerUrl` of a member may begin with `https://`. */
 export const PEERS_WITH_TLS: Level = 2;
-/** From this level on, long items have a record of their own. */
+/** From this level on, the legacy store keeps each large item in a separate record. */
 export const LONG_ITEMS: Level = 2;
-/** From this level on, commands can have a sender, and tokens can be created. */
+/** From this level on, commands can carry the client's identity, and tokens can be created. */
 export const ACCESS_CONTROL: Level = 2;
 /** From this level on, the log may hold the operations that etcd's clients need. */
 export const ETCD_OPERATIONS: Level = 3;
@@ -47,7 +47,7 @@ export const WRITE_RESUBMISSION: Level = 4;
 export const FAST_HANDOVER: Level = 4;
 /** From this level on, status messages report slow disks and low memory. */
 export const RESOURCE_REPORTS: Level = 4;
-/** From this level on, the state lives in the engine instead of the legacy store. */
+/** From this level on, the state is kept in the state engine instead of the legacy store. */
 export const STATE_ENGINE: Level = 4;
 /** From this level on, log records have XXH64 checksums. */
 export const XXH64_CHECKSUMS: Level = 4;

@@ -43,7 +43,7 @@ export function noteStoreTime({ core, nowMs }: StepContext, timeMs: number): voi
   core.stampMs = Math.max(core.stampMs, timeMs);
 }
 
-/** Starts a new leader's cluster time at the timestamp of the highest ballot its log will hold. */
+/** Initializes a new leader's cluster time from the highest ballot in its inherited log. */
 export function startClusterTime(context: StepContext, inherited: Iterable<Proposal>): void {
   const { core } = context;
   let highest = core.stampBallot;
@@ -55,13 +55,13 @@ export function startClusterTime(context: StepContext, inherited: Iterable<Propo
   core.leadingSince = { stampMs: core.stampMs, atMs: context.nowMs };
 }
 
-/** The stamp that the leader would give to a command now. */
+/** The leader's current cluster time. */
 export function peekClusterTimeMs({ stampMs, leadingSince }: CoreState, nowMs: number): number {
   const sinceMs = Math.max(0, Math.floor(nowMs - leadingSince.atMs));
   return Math.max(stampMs, leadingSince.stampMs + sinceMs);
 }
 
-/** The leader's stamp for its next command, in whole milliseconds. It never decreases. */
+/** The timestamp for the leader's next command, in whole milliseconds. It never decreases. */
 export function clusterTimeMs(context: StepContext): number {
   const { core } = context;
   core.stampMs = peekClusterTimeMs(core, context.nowMs);

@@ -32,7 +32,7 @@ interface Noop {
   readonly ballot: Ballot;
 }
 
-/** The last command of its epoch, if it is chosen. Anything above it in that epoch is void. */
+/** A stop command ends its epoch when chosen. That epoch's proposals in later slots are void. */
 export interface Stop {
   readonly type: 'stop';
   readonly timeMs: number;
@@ -70,7 +70,7 @@ export function isSameCommand(a: Command, b: Command): boolean {
   }
 }
 
-/** Approximate size in bytes, good enough for a limit. */
+/** A command's approximate size in bytes, for enforcing limits. */
 export function commandBytes(command: Command): number {
   switch (command.type) {
     case 'noop':

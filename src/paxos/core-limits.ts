@@ -1,6 +1,6 @@
 /** Timeouts and limits of the core. */
 
-/** Times are in ticks. The driver decides how long a tick is. */
+/** The core's limits. Durations are in ticks, whose length the driver chooses. */
 export interface CoreLimits {
   readonly heartbeatTicks: number;
   /**
@@ -16,9 +16,7 @@ export interface CoreLimits {
   /** Slots further than this above `appliedUpTo` are neither accepted nor proposed, because open
    * slots are held in memory. */
   readonly openSlots: number;
-  /**
-   * Once open commands take this much memory, only the slot right above `appliedUpTo` is accepted.
-   */
+  /** Memory limit for unapplied commands. Above it, only the next slot to apply is accepted. */
   readonly openBytes: number;
   /** Maximum size of the commands in one part of a promise. A part holds at least one proposal. */
   readonly promisePartBytes: number;

@@ -38,7 +38,7 @@ export interface AcceptorState {
   openBytes: number;
   /** The highest slot ever accepted or learned. */
   highestSlot: Slot;
-  /** The log holds no slot up to and including this one. The state covers them (I19). */
+  /** The trim floor: slots up to this one are deleted from the log, as the state has them (I19). */
   floor: Slot;
 }
 
@@ -49,9 +49,9 @@ export interface AcceptorState {
 export interface Fetching {
   readonly from: ReplicaId;
   readonly what: 'slots' | 'snapshot';
-  /** The peer was the leader when it was asked. */
+  /** Whether the peer was the leader when the fetch started. */
   readonly fromLeader: boolean;
-  /** The response has begun to arrive, and `ticks` counts from its latest bytes. */
+  /** Whether the response has started to arrive. If so, `ticks` counts from its latest bytes. */
   readonly isArriving?: boolean;
   ticks: number;
 }
@@ -77,27 +77,24 @@ export interface LearnerState {
   failed: readonly ReplicaId[];
   /** Peers that failed to send a snapshot since this replica fell behind. */
   failedSnapshots: readonly ReplicaId[];
-  /** The last peer in this catch-up whose slots arrived after the replica had stopped waiting. */
+  /** The last peer in this catch-up whose response arrived after the fetch had timed out. */
   slowPeer: ReplicaId | undefined;
-  /** The last fetch brought nothing, so the next one waits. */
+  /** Whether the next fetch is delayed because the last one returned no slots. */
   isPausing: boolean;
-  /** A message from the leader had partly arrived at the last tick. */
+  /** Whether a message from the leader was partly received at the last tick. */
   isLeaderSending: boolean;
 }
 
 export interface ElectionState {
   /**
-   * The highest ballot in which another replica led or campaigned, as far as this replica heard it
-   * and did not refuse it. Its own ballots do not count.
+   * The highest ballot of another leader or candidate that this replica has seen and not rejected.
    */
   heard: Ballot;
   /** The replica known to lead in ballot `heard`. */
   leader: ReplicaId | undefined;
   /** Number of the latest heartbeat received in ballot `heard`; 0 if none. */
   beat: number;
-  /**
-   * The most recent point in time for which `chosenUpTo` is known to be complete (freshness.ts).
-   */
+  /** The latest time at which all acknowledged writes were in known slots (freshness.ts). */
   known: Known | undefined;
   ticksSinceLeader: number;
   /**
@@ -140,7 +137,7 @@ export interface Candidate {
   readonly succeeds: Ballot | undefined;
   readonly reports: Map<ReplicaId, PromiseReport>;
   ticks: number;
-  /** Progress when last checked. A campaign without progress is given up. */
+  /** The campaign's progress at the last check. A stalled campaign is abandoned. */
   progress: Slot;
 }
 
@@ -172,7 +169,7 @@ export interface ReadRound {
 
 /** The leader's read lease (read-lease.ts), timed by its own clock. */
 export interface Lease {
-  /** For each peer, until when the leader may rely on its grant. */
+  /** When each peer's lease grant expires for the leader. */
   readonly untilMs: Map<ReplicaId, number>;
   /** Grants that answer a heartbeat sent at or before this time are ignored. */
   voidUpToMs: number;
@@ -186,25 +183,24 @@ export interface Grants {
 }
 
 /**
- * Everything that was acknowledged before `atMs`, by the replica's own clock, is in slots up to
- * `upTo`.
+ * A staleness bound: all writes acknowledged before local time `atMs` are in slots up to `upTo`.
  */
 export interface Known {
   readonly atMs: number;
   readonly upTo: Slot;
 }
 
-/** A follower's latest answer: the number of the heartbeat, and the nonce. */
+/** A follower's latest heartbeat response: the heartbeat number and the follower's nonce. */
 interface BeatReply {
   readonly beat: number;
   readonly nonce: number;
 }
 
-/** The heartbeats that a leader has sent in its ballot, and the answers. */
+/** Tracks the heartbeats that a leader has sent in its ballot, and their responses. */
 export interface Beats {
   /** Number of heartbeats sent. */
   sent: number;
-  /** When each of the latest heartbeats left, by number. */
+  /** Send times of recent heartbeats, by heartbeat number. */
   readonly sentAtMs: Map<number, number>;
   readonly answers: Map<ReplicaId, BeatReply>;
 }
@@ -216,9 +212,7 @@ export interface Leader {
   readonly inFlight: Map<Slot, InFlight>;
   /** The slot of the leader's own `NOOP`. The leader serves no read index until it is chosen. */
   readonly firstOwnSlot: Slot;
-  /**
-   * The slot of the stop proposed by this leader. After it, nothing is proposed and no read starts.
-   */
+  /** The slot of this leader's stop command, if any. No proposal or read starts after it. */
   stop: Slot | undefined;
   /** Ticks since each peer's last non-duplicate response in this ballot. */
   readonly ticksSinceHeard: Map<ReplicaId, number>;
@@ -230,9 +224,9 @@ export interface Leader {
   readQueue: ReadWaiter[];
   /** The quorum that confirmed the last read round, if that round began in the current tick. */
   quickest: ReadonlySet<ReplicaId> | undefined;
-  /** `undefined` if leases are off, or if the leader takes no more leases in this ballot. */
+  /** The read lease; `undefined` if leases are off or the leader gave them up for this ballot. */
   lease: Lease | undefined;
-  /** Leadership is being handed over. At most one more batch is proposed (transfer.ts). */
+  /** The leadership handover in progress. At most one more batch is proposed (transfer.ts). */
   transfer: { readonly to: ReplicaId; ticks: number; takesLastBatch: boolean } | undefined;
   /** The acceptors of recent slots, for inspecting the log and recognizing duplicate votes. */
   readonly recentVotes: Map<Slot, Set<ReplicaId>>;
@@ -240,7 +234,7 @@ export interface Leader {
 
 export type Role = { readonly name: 'follower' } | Checking | Candidate | Leader;
 
-/** The chosen stop that ended the epoch. */
+/** The end of an epoch: the slot of its stop command, and the next membership. */
 export interface EpochEnd {
   readonly slot: Slot;
   /** The membership of the next epoch. */
@@ -265,9 +259,9 @@ export interface CoreState {
    * Whether the membership names this replica in its current incarnation. If not, it has no vote.
    */
   readonly isNamed: boolean;
-  /** The replica may have forgotten votes, so it never votes again (suspect.ts). */
+  /** Whether the replica may have lost votes from its log, and so must not vote (suspect.ts). */
   isSuspect: boolean;
-  /** Reported by the last tick: a write has been pending for too long for this replica to lead. */
+  /** Whether the disk was too slow for this replica to lead, as of the last tick. */
   diskStalled: boolean;
   /** Ticks to add to the minimum timeout, as reported by the last tick (timeouts.ts). */
   extraTicks: number;
@@ -276,14 +270,14 @@ export interface CoreState {
   writes: number;
   readonly firstNonce: number;
   nextNonce: number;
-  /** Cluster time: the latest stamp of the highest ballot whose `NOOP` is known to be chosen. */
+  /** Cluster time: the latest timestamp from the highest ballot with a chosen `NOOP`. */
   stampMs: number;
   stampBallot: Ballot;
   /** The cluster time and the monotonic time at which this replica last became leader. */
   leadingSince: { readonly stampMs: number; readonly atMs: number };
 }
 
-/** What a replica finds on its disk when it starts. */
+/** The durable state that a replica recovers at startup. */
 export interface Recovered {
   /** The promise made in the current epoch. */
   readonly promised: Ballot;

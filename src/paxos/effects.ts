@@ -51,7 +51,7 @@ export type Input =
    * core.)
    */
   | { readonly type: 'snapshotFailed'; readonly from: ReplicaId }
-  /** The log no longer holds slots up to this one. Nothing is accepted there any more. */
+  /** Reports that the log was trimmed up to this slot. Trimmed slots accept no proposals. */
   | { readonly type: 'trimmed'; readonly upTo: Slot }
   /**
    * The store has applied all slots up to this one, so the core may forget their commands. `timeMs`
@@ -110,14 +110,12 @@ export type Effect =
       readonly readIndex: Slot;
       readonly ballot: Ballot;
     }
-  /**
-   * No leader is known, or the replica that was asked does not lead. Ask again with a new nonce.
-   */
+  /** A read index request failed because no leader served it. Retry with a new nonce. */
   | { readonly type: 'readRefused'; readonly nonce: number }
   /**
    * Always the last effect of its step and of this core. `slot` holds the stop. From now on all
    * input is for the core that `startNextEpoch` creates from this one (epochs.ts).
    */
   | { readonly type: 'epochEnded'; readonly slot: Slot; readonly membership: Membership }
-  /** A peer sent a message that no correct replica sends. */
+  /** Reports a protocol violation by a peer. */
   | { readonly type: 'alarm'; readonly from: ReplicaId; readonly reason: string };

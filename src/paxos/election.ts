@@ -57,7 +57,7 @@ export function hearHeartbeat(context: StepContext, { ballot, beat }: Heartbeat)
   return true;
 }
 
-/** Resets a follower's silence timer at the leader after a non-duplicate response. */
+/** Resets the leader's liveness timer for a follower after a non-duplicate response. */
 export function hearFollower(role: Leader, from: ReplicaId): void {
   if (role.ticksSinceHeard.has(from)) role.ticksSinceHeard.set(from, 0);
 }
@@ -144,8 +144,8 @@ export function withBackoff({ failedCampaigns }: CoreState['election'], ticks: n
 }
 
 /**
- * Draws an election timeout. The jitter only has to keep replicas from campaigning at the same
- * moment, and half of the timeout is many times as long as a campaign.
+ * Picks a random election timeout. Jitter of half the timeout is enough to keep campaigns from
+ * colliding, because a campaign is much shorter than that.
  */
 function drawTimeout(core: CoreState): number {
   return draw(core.election, core.limits.leaderTimeoutTicks, longestTimeout(core));

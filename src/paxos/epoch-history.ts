@@ -12,20 +12,18 @@ interface EpochBegin {
 }
 
 export interface EpochHistory extends EpochBegin {
-  /** The log's proposals in slot order, without the void ones above a stop. */
+  /** The log's proposals in slot order, excluding those voided by a stop command. */
   readonly proposals: readonly EpochProposal[];
 }
 
-/**
- * Starts at a known epoch. `proposals` must be everything that the log holds above some slot of it.
- */
+/** Follows the log from a known epoch. `proposals` must hold all entries above a slot in it. */
 export function resolveEpochs(
   begin: EpochBegin,
   chosenUpTo: Slot,
   proposals: readonly EpochProposal[],
 ): EpochHistory {
   let { membership, epochFrom } = begin;
-  // Slots of earlier epochs, which are chosen but not applied here.
+  // Keep the slots of earlier epochs: they are chosen, but not applied yet.
   const kept = proposals.filter(({ slot }) => slot < epochFrom);
   for (;;) {
     const { epoch } = membership;

@@ -42,7 +42,7 @@ export function startNextEpoch(
   nowMs: number,
 ): { core: CoreState; effects: Effect[] } {
   const { ended } = before;
-  assert(ended !== undefined, 'I20: an epoch begins when the one before has ended');
+  assert(ended !== undefined, 'I20: an epoch must not begin before the previous one ends');
   const core = succeed(before, ended, nowMs);
   const context: StepContext = { core, nowMs, effects: [] };
   const isFree = mayCampaign(core) && !core.diskStalled && !isBoundByLease(context, core.self);
@@ -89,7 +89,7 @@ function succeed(before: CoreState, ended: EpochEnd, nowMs: number): CoreState {
   return core;
 }
 
-/** Slots that are chosen but not yet applied. Everything above the stop is void. */
+/** The chosen but unapplied slots to carry into the next epoch, up to the stop command. */
 function carriedOver({ acceptor }: CoreState, ended: EpochEnd): EpochProposal[] {
   return [...acceptor.accepted]
     .filter(([slot]) => slot <= ended.slot)
@@ -116,14 +116,14 @@ export function noteLaterEpoch(context: StepContext, from: ReplicaId, message: M
   fetchIfBehind(context, 0);
 }
 
-/** The sender is in an earlier epoch. Tell it how far it can catch up. */
+/** Tells a peer that its epoch has ended, and up to which slot it can catch up. */
 export function answerEnded(context: StepContext, to: ReplicaId, message: Message): void {
   const { core } = context;
   if (to === core.self || message.type === 'epochEnded') return;
   sendNow(context, to, { type: 'epochEnded', epoch: message.epoch, slot: core.epochFrom - 1 });
 }
 
-/** This epoch has ended elsewhere. Fetch what is missing. */
+/** Starts catching up when a peer reports that this replica's epoch has ended. */
 export function receiveEpochEnded(
   context: StepContext,
   from: ReplicaId,

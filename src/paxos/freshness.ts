@@ -22,7 +22,7 @@ import { isPhase2Quorum } from './membership.ts';
 import type { Freshness, Heartbeat } from './messages.ts';
 import type { StepContext } from './step-context.ts';
 
-/** How many heartbeats the leader remembers. Answers to older ones prove nothing. */
+/** How many heartbeats the leader remembers. Responses to older ones are ignored. */
 const KEPT_BEATS = 64;
 
 export function noBeats(): Beats {
@@ -49,10 +49,7 @@ export function freshnessFor(
   return { nonce: answer.nonce, ageMs: Math.ceil(nowMs - known.atMs) };
 }
 
-/**
- * The latest time for which this replica's `chosenUpTo` is known to be complete; `undefined` if
- * none.
- */
+/** The latest time at which all acknowledged writes were in slots known here, if there is one. */
 export function knownAsOf(core: CoreState, nowMs: number): Known | undefined {
   const { election, role } = core;
   return (role.name === 'leader' ? knownByLeader(core, role, nowMs) : undefined) ?? election.known;
@@ -67,10 +64,7 @@ function knownByLeader(core: CoreState, role: Leader, nowMs: number): Known | un
   return atMs === undefined ? undefined : { atMs, upTo };
 }
 
-/**
- * The highest number such that a phase 2 quorum has answered this heartbeat or a later one; 0 if
- * none.
- */
+/** The highest heartbeat number that a phase 2 quorum has acknowledged or passed; 0 if none. */
 export function confirmedBeat({ membership, self }: CoreState, { answers }: Beats): number {
   const answered = new Set([self]);
   for (const [peer, { beat }] of [...answers].toSorted(([, a], [, b]) => b.beat - a.beat)) {

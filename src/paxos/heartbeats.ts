@@ -1,4 +1,4 @@
-/** The leader's heartbeats and the answers to them. */
+/** Sends the leader's heartbeats and handles their responses. */
 import { isSame, type ReplicaId } from './ballot.ts';
 import { levelOf, TIMED_HEARTBEATS } from './cluster-level.ts';
 import { clusterTimeMs } from './cluster-time.ts';

@@ -34,14 +34,14 @@ import { leaderTimeoutTicksOf, retransmitTicksOf } from './timeouts.ts';
 import { endBatches, isHandingOver, offerLeadership, tickTransfer } from './transfer.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type StepContext } from './step-context.ts';
 
-/** How many slots may be sent again in one tick. */
+/** Maximum slots retransmitted per tick. */
 const RETRANSMIT_SLOTS = 4;
 /**
  * Assumed throughput of a slow network or disk, in bytes per tick. It extends the retransmission
  * timeout of a large command, since resending too early would only delay it further.
  */
 const BYTES_PER_TICK = 64 * 1024;
-/** Assumed throughput after a retransmission. The link is slow, and more copies would fill it. */
+/** Lower throughput assumed after a retransmission, so more copies do not congest a slow link. */
 const SLOW_BYTES_PER_TICK = 4 * 1024;
 /** How many recent slots keep their votes, for log inspection and duplicate detection. */
 const RECENT_SLOTS = 1024;
@@ -135,7 +135,7 @@ export function proposeStop(context: StepContext, membership: Membership): void 
   const { core } = context;
   assert(
     core.role.name === 'leader' && canStop(core),
-    'an epoch is only ended while the leader can stop it',
+    'a stop command may only be proposed while canStop is true',
   );
   const problem = successorProblem(core.membership, membership);
   assert(problem === undefined, `I9: a stop carries the next membership: ${problem}`);
@@ -191,7 +191,7 @@ function sendAccept(context: StepContext, role: Leader, slot: Slot, entry: InFli
   }
 }
 
-/** 2b. A slot is chosen once a phase 2 quorum of voters has accepted it in this ballot. */
+/** Counts a phase 2b vote. A slot is chosen once a quorum has accepted it in this ballot. */
 export function receiveAccepted(context: StepContext, from: ReplicaId, message: Accepted): void {
   const { core } = context;
   const { role } = core;

@@ -57,7 +57,7 @@ export function chooseNext(context: StepContext): void {
   const { core } = context;
   const slot = core.learner.chosenUpTo + 1;
   const entry = core.acceptor.accepted.get(slot);
-  assert(entry !== undefined, 'I11: a chosen slot is handed on with its command');
+  assert(entry !== undefined, 'I11: a chosen slot must have a command to deliver');
   core.learner.chosenUpTo = slot;
   core.election.failedCampaigns = 0;
   core.learner.behindTicks = 0;
@@ -71,12 +71,12 @@ export function chooseNext(context: StepContext): void {
  * only being replayed after a restart.
  */
 function endEpoch(core: CoreState, slot: Slot, command: Command): void {
-  assert(core.ended === undefined, 'I20: nothing is handed on above a stop');
+  assert(core.ended === undefined, 'I20: no slot may be delivered after a stop command');
   if (command.type !== 'stop' || slot < core.epochFrom) return;
   core.ended = { slot, membership: command.membership };
 }
 
-/** The store has applied these slots, so their commands are no longer needed here. */
+/** Drops the commands of applied slots from memory. */
 export function receiveApplied(context: StepContext, upTo: Slot, timeMs = 0): void {
   const { acceptor, learner } = context.core;
   assert(upTo <= learner.chosenUpTo, 'I11: only chosen slots are applied');
@@ -85,7 +85,7 @@ export function receiveApplied(context: StepContext, upTo: Slot, timeMs = 0): vo
   noteStoreTime(context, timeMs);
 }
 
-/** The state is durable up to this slot, and the log has deleted the slots. */
+/** Raises the trim floor after the log has deleted slots that are durable in the state. */
 export function receiveTrimmed(core: CoreState, upTo: Slot): void {
   const { acceptor, learner } = core;
   assert(upTo <= learner.appliedUpTo, 'I18: only applied slots are trimmed');

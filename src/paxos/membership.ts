@@ -17,7 +17,7 @@ export const FIRST_EPOCH: Epoch = 1;
 /** A `joining` member has no vote yet. The leader makes it a voter once it has caught up. */
 export type MemberRole = 'voter' | 'nonVoting' | 'joining';
 
-/** The URLs of a replica, such as `http://127.0.0.1:7601`. They do not identify it. */
+/** A replica's URLs, such as `http://127.0.0.1:7601`. They are not part of its identity. */
 export interface Address {
   readonly peerUrl: string;
   readonly clientUrl: string;
@@ -81,7 +81,7 @@ export function isPhase2Quorum(membership: Membership, ids: ReadonlySet<ReplicaI
   return countVoters(membership, ids) >= membership.quorums.phase2;
 }
 
-/** Why this membership could not decide anything; `undefined` if it is valid. */
+/** Validates a membership. Returns the problem, or `undefined` if it is valid. */
 export function membershipProblem(membership: Membership): string | undefined {
   const { members, quorums } = membership;
   const voters = votersOf(membership).length;

@@ -46,9 +46,10 @@ export interface CampaignChecked {
 }
 
 /**
- * 1a. Asks for everything accepted from slot `from` on. `succeeds` is the ballot of the leader that
- * handed over to this candidate; followers of that leader then need not wait for it to time out.
- * `part` is the first part of the answer that the candidate still lacks; absent for the first.
+ * Phase 1a: asks for everything accepted from slot `from` on. `succeeds` is the ballot of the
+ * leader that handed over to this candidate; followers of that leader then need not wait for it to
+ * time out. `part` is the first part of the answer that the candidate still lacks; absent for the
+ * first.
  */
 export interface Prepare {
   readonly type: 'prepare';
@@ -60,9 +61,9 @@ export interface Prepare {
 }
 
 /**
- * 1b. For every slot that neither the candidate nor this acceptor knows to be chosen, `accepted`
- * holds the accepted proposal with the highest ballot. A long report comes in several `parts`,
- * numbered from 0. The promise counts once all parts of one report have arrived.
+ * Phase 1b: for every slot that neither the candidate nor this acceptor knows to be chosen,
+ * `accepted` holds the accepted proposal with the highest ballot. A long report comes in several
+ * `parts`, numbered from 0. The promise counts once all parts of one report have arrived.
  */
 export interface PromiseMessage {
   readonly type: 'promise';
@@ -113,14 +114,14 @@ export interface Heartbeat {
    * presence requests a read lease.
    */
   readonly sentAtMs?: number;
-  /** How old `chosenUpTo` may be; absent if the leader cannot tell (freshness.ts). */
+  /** A bound on the staleness of `chosenUpTo`; absent if unknown (freshness.ts). */
   readonly fresh?: Freshness;
   /** Cluster time; absent at cluster level 1. */
   readonly timeMs?: number;
 }
 
 export interface Freshness {
-  /** The nonce of the receiver's latest answer, which arrived before this heartbeat left. */
+  /** Echoes the nonce of the follower's latest heartbeat response. */
   readonly nonce: number;
   /** `chosenUpTo` covers everything that was acknowledged this long before the heartbeat left.
    * Whole milliseconds, rounded up. */
@@ -130,7 +131,7 @@ export interface Freshness {
 export interface LeaseGrant {
   /** The leader's send time, copied from the heartbeat that this grant answers. */
   readonly sentAtMs: number;
-  /** For this long, by its own clock, the sender promises nothing to any other replica. */
+  /** Lease duration by the sender's clock. It makes no promise to another replica meanwhile. */
   readonly forMs: number;
 }
 
@@ -138,7 +139,7 @@ export interface Heard {
   readonly type: 'heard';
   readonly epoch: Epoch;
   readonly ballot: Ballot;
-  /** The number of the heartbeat that this answers. */
+  /** The number of the heartbeat being acknowledged. */
   readonly beat: number;
   /** The sender's clock plus a random offset, opaque to the receiver (freshness.ts). */
   readonly nonce: number;
@@ -153,7 +154,7 @@ export interface ConfirmLeader {
   readonly nonce: number;
 }
 
-/** "I have promised nothing higher than `ballot`." */
+/** Confirms leadership for a read: the sender has promised no ballot higher than `ballot`. */
 export interface LeaderConfirmed {
   readonly type: 'leaderConfirmed';
   readonly epoch: Epoch;
@@ -167,7 +168,7 @@ interface ReadIndex {
   readonly nonce: number;
 }
 
-/** Without `readIndex`, the sender does not lead or has just stepped down. Ask again. */
+/** The response to a read index request. `readIndex` is absent if the sender does not lead. */
 export interface ReadIndexed {
   readonly type: 'readIndexed';
   readonly epoch: Epoch;
@@ -216,7 +217,7 @@ export interface Status {
   readonly version: string;
   /** The sender's log no longer holds slots up to this one, but it can send a snapshot. */
   readonly floor: Slot;
-  /** The sender may have forgotten votes, so it does not vote (suspect.ts). */
+  /** Whether the sender may have lost votes from its log, and so does not vote (suspect.ts). */
   readonly suspect: boolean;
   readonly disk: CapacityLevel;
   /** How full the memory for keys is; absent if there is enough, or below level 4. */

@@ -152,7 +152,7 @@ export function tickReads(context: StepContext, role: Leader): void {
   probe(context, role, round);
 }
 
-/** The leader's answer to a read at this replica. It also says which slots are chosen. */
+/** Handles the leader's read index response, which also announces chosen slots. */
 export function receiveReadIndexed(context: StepContext, message: ReadIndexed): void {
   const { nonce, readIndex, ballot } = message;
   if (readIndex === undefined) {

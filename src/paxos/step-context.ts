@@ -1,6 +1,4 @@
-/**
- * One call of `step` in progress, and what the parts of the core share: sending, writing, peers.
- */
+/** The context of one `step` call, with shared helpers to send messages and request writes. */
 import type { ReplicaId } from './ballot.ts';
 import { type CoreState, leaderOf } from './core-state.ts';
 import type { Effect, LogRecord, RoleName } from './effects.ts';

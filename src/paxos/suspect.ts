@@ -36,7 +36,7 @@ export function becomeSuspect(context: StepContext): void {
   if (core.isSuspect) return;
   core.isSuspect = true;
   if (core.role.name !== 'follower') stepDown(context, 'it may have forgotten votes');
-  // A suspect tracks only leaders, so forget the ballot of a candidate that may never have won.
+  // A suspect replica follows only leaders, so forget a candidate's ballot: it may have lost.
   if (core.election.leader === undefined) core.election.heard = ZERO_BALLOT;
 }
 

@@ -6,12 +6,12 @@
  */
 import type { CoreState } from './core-state.ts';
 
-/** How long a leader, or the quorum of a leader, may be silent. */
+/** The election timeout: how long a leader, or its quorum, may be silent. */
 export function leaderTimeoutTicksOf({ extraTicks, limits }: CoreState): number {
   return limits.leaderTimeoutTicks + extraTicks;
 }
 
-/** How long to wait for an answer before asking again. Outlasts the round trips seen lately. */
+/** The retransmission timeout, which exceeds recently observed round-trip times. */
 export function retransmitTicksOf({ extraTicks, limits }: CoreState): number {
   return limits.retransmitTicks + Math.floor(0.75 * extraTicks);
 }

@@ -73,7 +73,7 @@ export function endBatches(context: StepContext, role: Leader): void {
   if (role.transfer === undefined) return;
   const { to } = role.transfer;
   role.transfer.takesLastBatch = false;
-  // If the successor picks a higher round, its `prepare` needs a write as usual.
+  // Promise the successor's expected ballot now, so that its `prepare` needs no disk write.
   promise(context, { round: role.ballot.round + 1, leader: to });
   sendNow(context, to, { ...takeOverOf(core, role), proposedUpTo: role.nextSlot - 1 });
 }
@@ -85,13 +85,13 @@ export function tickTransfer(context: StepContext, role: Leader): void {
   if (handOver.ticks >= leaderTimeoutTicksOf(core)) return giveUp(context, role);
   const { takesLastBatch, ticks } = handOver;
   const { heartbeatTicks } = core.limits;
-  // Keep waiting for a last batch while one is in flight: it is probably queued behind the disk.
+  // While a slot is in flight, a final batch is probably queued behind it, so keep waiting.
   handOver.takesLastBatch &&= role.inFlight.size > 0 && ticks < heartbeatTicks;
   if (takesLastBatch || ticks % heartbeatTicks === 0) offerLeadership(context, role);
   handOver.ticks += 1;
 }
 
-/** After a promise in advance, the leader needs a new ballot. It campaigns at the next tick. */
+/** Aborts a handover. A leader that already promised the successor's ballot must campaign again. */
 function giveUp(context: StepContext, role: Leader): void {
   const { acceptor, election } = context.core;
   role.transfer = undefined;

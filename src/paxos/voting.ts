@@ -64,7 +64,7 @@ export function receiveAccept(context: StepContext, from: ReplicaId, message: Ac
   }
   const { ballot, slot } = message;
   yieldTo(context, ballot);
-  // I19: a slot at or below the floor is chosen. The leader learns that from this replica's status.
+  // Never accept a trimmed slot (I19). Our status message tells the leader that it is chosen.
   const isHere = slot > core.acceptor.floor && hasRoomFor(core, message);
   const isNews = isHere && accept(context, message);
   if (isHere) sendAfter(context, core.writes, from, { type: 'accepted', epoch, ballot, slot });
@@ -72,7 +72,7 @@ export function receiveAccept(context: StepContext, from: ReplicaId, message: Ac
   learnAnnounced(context, ballot, message.chosenUpTo);
 }
 
-/** Whether the slot belongs to an earlier epoch, or a stop names an impossible next membership. */
+/** Whether an `accept` is for an earlier epoch's slot, or carries an invalid next membership. */
 function isInvalid(context: StepContext, from: ReplicaId, { command, slot }: Accept): boolean {
   const { effects, core } = context;
   const problem =

@@ -29,7 +29,7 @@ describe('a stop', () => {
     cores.stop(1, [1, 2]);
     expect(canPropose(cores.core(1))).toBe(false);
     expect(() => cores.propose(1, 'above')).toThrow('within its window');
-    expect(() => cores.stop(1, [1])).toThrow('an epoch is only ended');
+    expect(() => cores.stop(1, [1])).toThrow('only be proposed while canStop');
   });
 
   test("waits until the `NOOP` of the leader's own ballot is chosen (M90)", () => {

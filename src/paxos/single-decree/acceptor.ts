@@ -19,9 +19,7 @@ import type {
   Vote,
 } from './messages.ts';
 
-/**
- * What an acceptor must never forget. It is one record, so it is written entirely or not at all.
- */
+/** An acceptor's durable state. It is a single record, so that it is written atomically. */
 export interface AcceptorRecord {
   readonly promised: Ballot;
   readonly accepted?: Vote;
@@ -68,7 +66,7 @@ export function stepAcceptor(acceptor: Acceptor, input: AcceptorInput): readonly
   }
 }
 
-/** 1a -> 1b (PMS 2.2, phase 1 b). Promises, and reports the vote with the highest ballot. */
+/** Handles `prepare` (PMS 2.2, phase 1b): promises, and reports the highest-ballot vote. */
 function onPrepare(acceptor: Acceptor, { ballot }: Prepare): readonly AcceptorEffect[] {
   if (!mayPromise(acceptor.record.promised, ballot)) return reject(acceptor, ballot);
   const { accepted } = acceptor.record;
@@ -77,11 +75,10 @@ function onPrepare(acceptor: Acceptor, { ballot }: Prepare): readonly AcceptorEf
   return [write, send(acceptor, proposerOf(ballot), { type: 'promise', ballot, ...report })];
 }
 
-/** 2a -> 2b (PMS 2.2, phase 2 b). Votes, and tells the proposer and all learners. */
+/** Handles `accept` (PMS 2.2, phase 2b): votes, and notifies the proposer and all learners. */
 function onAccept(acceptor: Acceptor, { ballot, value }: Accept): readonly AcceptorEffect[] {
   if (!mayAccept(acceptor.record.promised, ballot)) return reject(acceptor, ballot);
-  // Accepting also promises. Otherwise a ballot between the old promise and this one could still
-  // win.
+  // Accepting a ballot also promises it, so that no lower ballot can be accepted afterwards.
   const write = change(acceptor, { promised: ballot, accepted: { ballot, value } });
   const accepted = { type: 'accepted', ballot, value } as const;
   return [
@@ -109,7 +106,7 @@ function change(acceptor: Acceptor, record: AcceptorRecord): Write<AcceptorRecor
   return { type: 'write', write: acceptor.writes, record };
 }
 
-/** Every answer waits for the last write, because a repeated answer depends on it too. */
+/** Every response, even a repeated one, waits until the latest write is durable. */
 function send<M extends ToProposer | ToLearner>(
   acceptor: Acceptor,
   to: Party,
@@ -118,7 +115,7 @@ function send<M extends ToProposer | ToLearner>(
   return { type: 'send', after: acceptor.writes, to, message };
 }
 
-/** A ballot names its owner, so the answer goes to the owner. */
+/** Responses go to the proposer that owns the ballot. */
 function proposerOf(ballot: Ballot): Party {
   return { role: 'proposer', id: ballot.leader };
 }

@@ -15,7 +15,7 @@ export interface Envelope {
   readonly message: Message;
 }
 
-/** The machines of one role, by instance. Plain data, like the machines themselves. */
+/** The state machines of one role, keyed by Paxos instance. */
 export type Instances<State> = Map<InstanceNumber, State>;
 
 /** Returns the machine of an instance. Creates it with `create` if there is none yet. */

@@ -16,7 +16,7 @@
  */
 import type { Ballot } from '../ballot.ts';
 
-/** Opaque to Paxos, which only compares values for equality. */
+/** The value to agree on. Paxos treats it as opaque, and only compares it for equality. */
 export type Value = string;
 
 export type Role = 'proposer' | 'acceptor' | 'learner';
@@ -42,7 +42,7 @@ export interface Prepare {
   readonly ballot: Ballot;
 }
 
-/** 1b. `accepted` is the accepted proposal with the highest ballot, if there is one. */
+/** Phase 1b: an acceptor's promise, with its highest-ballot accepted proposal, if any. */
 export interface PromiseMessage {
   readonly type: 'promise';
   readonly ballot: Ballot;
@@ -56,7 +56,7 @@ export interface Accept {
   readonly value: Value;
 }
 
-/** 2b. Includes the value, because a learner may have received no other message. */
+/** Phase 2b: an acceptor's vote. It includes the value, which a learner may not have seen. */
 export interface Accepted {
   readonly type: 'accepted';
   readonly ballot: Ballot;

@@ -13,7 +13,7 @@ import { majorities } from '../membership.ts';
 import type { Learned, Preempted, Send, Write } from './effects.ts';
 import type { Accept, Party, Prepare, Rejected, ToProposer, Value, Vote } from './messages.ts';
 
-/** The highest round used. The next one is higher. */
+/** A proposer's durable state: the highest round that it has used. */
 export interface ProposerRecord {
   readonly round: number;
 }
@@ -84,7 +84,7 @@ export function stepProposer(proposer: Proposer, input: ProposerInput): readonly
       proposer.value = input.value;
       return campaign(proposer, input.to ?? proposer.acceptors);
     case 'campaign':
-      assert(proposer.value !== undefined, 'a proposer campaigns for a value');
+      assert(proposer.value !== undefined, 'a proposer needs a value to campaign');
       return campaign(proposer, input.to ?? proposer.acceptors);
     case 'retransmit':
       return ask(proposer);
@@ -95,12 +95,12 @@ export function stepProposer(proposer: Proposer, input: ProposerInput): readonly
   }
 }
 
-/** 1a (PMS 2.2, phase 1 a). Uses a new ballot, higher than any that this proposer has seen. */
+/** Starts phase 1a (PMS 2.2) with a ballot higher than any that this proposer has seen. */
 function campaign(proposer: Proposer, to: readonly number[]): readonly ProposerEffect[] {
   proposer.round += 1;
   proposer.writes += 1;
   const { round, writes } = proposer;
-  assert(Number.isSafeInteger(round), 'rounds never run out');
+  assert(Number.isSafeInteger(round), 'the round must be a safe integer');
   proposer.attempt = {
     phase: 'preparing',
     ballot: { round, leader: proposer.id },
@@ -135,7 +135,7 @@ function onMessage(
 ): readonly ProposerEffect[] {
   const { attempt } = proposer;
   if (attempt.phase !== 'preparing' && attempt.phase !== 'accepting') return [];
-  // An answer to an earlier attempt says nothing about this one.
+  // Ignore responses to earlier ballots.
   if (!isSame(message.ballot, attempt.ballot)) return [];
   if (!proposer.acceptors.includes(from)) return [];
   switch (message.type) {
@@ -152,9 +152,7 @@ function onMessage(
   }
 }
 
-/**
- * 1b -> 2a (PMS 2.2, phase 2 a). After a quorum of promises, proposes the value that P2c requires.
- */
+/** Counts a promise. With a quorum, proposes the value that P2c requires (PMS 2.2, phase 2a). */
 function onPromise(
   proposer: Proposer,
   attempt: Preparing,
@@ -166,7 +164,7 @@ function onPromise(
   promises.set(from, accepted);
   if (promises.size < majorities(proposer.acceptors.length).phase1) return [];
   const value = inheritedFrom(promises.values())?.value ?? proposer.value;
-  assert(value !== undefined, 'a campaign is for a value');
+  assert(value !== undefined, 'a campaign needs a value to propose');
   proposer.attempt = { phase: 'accepting', ballot, to, value, voters: new Set() };
   return ask(proposer);
 }
@@ -184,7 +182,7 @@ function inheritedFrom(reported: Iterable<Vote | undefined>): Vote | undefined {
   return inherited;
 }
 
-/** 2b. The proposer is the first learner of its ballot (PMS 2.3). */
+/** Counts a phase 2b vote. The proposer acts as a learner for its own ballot (PMS 2.3). */
 function onAccepted(
   proposer: Proposer,
   attempt: Accepting,
