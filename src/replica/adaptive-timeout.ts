@@ -54,7 +54,7 @@ interface Delay {
 export class AdaptiveTimeout {
   readonly #limits: ReplicaLimits;
   readonly #minMs: number;
-  /** Observed delays. Each is newer and shorter than the one before it. */
+  /** Observed delays, ordered from the oldest and longest to the newest and shortest. */
   #delays: Delay[] = [];
   #recentFromMs = Number.NEGATIVE_INFINITY;
   /** The latest heartbeat of each peer. */
@@ -95,7 +95,7 @@ export class AdaptiveTimeout {
     this.#note('this replica stalled', lateMs, nowMs);
     if (this.#ledAtLastTick && core.role.name !== 'leader') this.#discountAbsence(nowMs);
     this.#ledAtLastTick = core.role.name === 'leader';
-    // Heartbeats do not wait for the disk, but promises do.
+    // Disk latency matters only in elections: promises wait for the disk, but heartbeats do not.
     if (core.role.name !== 'leader' && core.election.leader === undefined) {
       this.#note('the disk was slow in an election', writingMs, nowMs);
     }

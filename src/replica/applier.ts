@@ -46,7 +46,7 @@ import type { Membership } from '../paxos/membership.ts';
 import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
 import { ballotAfter, timeAfter } from './writes/stamp.ts';
 
-/** What the applier needs of the state store. */
+/** The part of the state store that the applier uses. */
 export interface AppliedStore extends StoreBeforeSlot {
   readonly ballot: Ballot;
   readonly timeMs: number;
@@ -71,7 +71,7 @@ export interface ApplierOptions {
   readonly store: AppliedStore;
   /** The access control state, as loaded from the store. */
   readonly access: AccessState;
-  /** The level of the first epoch. The state names the level of every later epoch. */
+  /** The cluster level of the first epoch. Later epochs store theirs in the state. */
   readonly firstLevel: Level;
   readonly limits: CommandLimits & {
     readonly applyCommands: number;
@@ -93,7 +93,7 @@ interface Chosen {
   readonly command: Command;
 }
 
-/** A range of the store whose keys the next step needs. */
+/** A key range that must be read from the store before applying can continue. */
 interface Reading extends RangeRead {
   keys: readonly Key[];
 }
@@ -106,9 +106,9 @@ type Pause = 'command' | number | Reading | ValueRead;
 
 /** Decoding or authorizing a transaction or role above this size may take a whole loop turn. */
 const LONG_BYTES = 64 * 1024;
-/** With more tokens, users and roles than this, yield at each access change, which visits all. */
+/** Above this many tokens, users and roles, yield at each access change, as it scans them all. */
 const MANY_TOKENS = 256;
-/** A command that is applied in steps costs as much as several keys, even if it changes one. */
+/** Fixed cost charged to the turn's budget for each command that is applied incrementally. */
 const COMMAND_BYTES = 4 * KEY_BYTES;
 /** Maximum bytes of values to prefetch. More could evict the first ones from the cache. */
 const LOAD_BYTES = 1024 * 1024;
@@ -120,11 +120,11 @@ export class Applier {
   /** The remaining steps of the slot that is being applied. */
   #steps: Generator<Pause, void, void> | undefined;
   #isWaiting = false;
-  /** How many keys this turn has worked on. Long values count as several. */
+  /** Keys processed in this turn of the loop. A large value counts as several keys. */
   #keys = 0;
-  /** While true, no further slot is started: the state must be written first. */
+  /** Whether applying is paused until the state has been flushed. */
   #isHeld = false;
-  /** Reports that applying no longer waits for the state to be written. */
+  /** Stops the hung-disk timer that runs while applying waits for a flush. */
   #unwatch: (() => void) | undefined;
   #pendingBytes = 0;
   #access: AccessState;
@@ -288,7 +288,7 @@ export class Applier {
     onApplied(slot, work.system);
   }
 
-  /** The level of the next slot. */
+  /** The cluster level at which the next slot is applied. */
   get #level(): Level {
     const { firstLevel, store } = this.#options;
     const { membership } = store.epoch;

@@ -11,7 +11,7 @@
 import type { Scheduler } from './ports.ts';
 
 export interface Gathering {
-  /** A batch of this many requests is cut at once. */
+  /** A batch is sent without delay once it has this many requests. */
   readonly enough: number;
   /** Maximum time to wait for more requests to join a batch. */
   readonly gatherMs: number;
@@ -20,9 +20,9 @@ export interface Gathering {
 export const WRITE_BATCHING: Gathering = { enough: 192, gatherMs: 5 };
 export const READ_BATCHING: Gathering = { enough: 32, gatherMs: 2 };
 
-/** With fewer concurrent requests than this, batches are cut without delay. */
+/** With fewer concurrent requests than this, batches are sent without delay. */
 const MIN_OPEN = 16;
-/** A batch is cut at this share of the usual request count, since some clients pause or leave. */
+/** A batch is sent at this fraction of the usual request count, as some clients pause or leave. */
 const SHARE = 0.9;
 /** Above this mean command size, batches are not delayed: the per-slot overhead hardly matters. */
 const MAX_MEAN_BYTES = 4_096;
@@ -31,7 +31,7 @@ export class BatchTiming {
   readonly #gathering: Gathering;
   readonly #scheduler: Pick<Scheduler, 'every'>;
   readonly #wake: () => void;
-  /** Decaying peak of the requests that were queued or in flight when recent batches were cut. */
+  /** Estimated concurrency: a decaying peak of the requests queued or in flight at each batch. */
   #usual = 0;
   #waitsSinceMs: number | undefined;
   #stopTimer: (() => void) | undefined;
@@ -43,7 +43,7 @@ export class BatchTiming {
     this.#wake = wake;
   }
 
-  /** Whether to cut the batch now. If not, `wake` will be called. */
+  /** Whether to send the batch now. If not, `wake` is called when the wait ends. */
   isDue(queued: number, nowMs: number): boolean {
     const waitMs = this.waitMs(queued, nowMs);
     if (waitMs === 0) return true;
@@ -65,7 +65,7 @@ export class BatchTiming {
     return Math.max(0, Math.round(this.#waitsSinceMs + gatherMs - nowMs));
   }
 
-  /** Records that a batch was cut while `open` requests were queued or in flight. */
+  /** Records that a batch was sent while `open` requests were queued or in flight. */
   cut(open: number, requests: number, bytes: number): void {
     this.#endWait();
     this.#waitsSinceMs = undefined;

@@ -33,8 +33,8 @@ export class ChosenFetcher {
    */
   #divisor = 1;
   /**
-   * The batch being fetched. It began after log write `after`, and its fetches wait until the
-   * earlier log write `needs` is durable.
+   * Backpressure state of the batch being fetched. `after` is the latest log write when the batch
+   * began, and `needs` is the write that must be durable before fetching continues.
    */
   #batch = { bytes: 0, after: 0, needs: 0 };
 

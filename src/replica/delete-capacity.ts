@@ -21,7 +21,7 @@ export function outgrowsDisk(
 ): boolean {
   if (reclaimer === undefined) return false;
   const bytes = deletedBytes(operation, (range) => reclaimer.tombstoneBytes(range));
-  // Peers report a capacity level, not bytes, so estimate what a `full` disk has left.
+  // Peers do not report their free bytes, so estimate them for a disk reported as `full`.
   const leftBytes = Math.min(freeBytes, isAnyDiskFull ? headroomBytes + memoryBytes : Infinity);
   return bytes > Math.max(ALWAYS_ACCEPTED_BYTES, USABLE_SHARE * leftBytes);
 }

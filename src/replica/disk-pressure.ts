@@ -1,13 +1,13 @@
 /**
  * Handles nearly full disks. Each replica reports its capacity level to the others.
  *
- * - While the voters with enough room are a quorum by themselves, writes continue.
- * - A leader with a full disk hands leadership to a replica with room. It proposes nothing during
+ * - While the voters with enough space are a quorum by themselves, writes continue.
+ * - A leader with a full disk hands leadership to a replica with space. It proposes nothing during
  *   an attempt, so it tries each candidate once and then stays leader for a while.
  * - When a quorum needs a replica with a full disk, writes that add data are refused. Deletes are
- *   still accepted, since they make room. Writes are accepted again as soon as there is room.
+ *   still accepted, since they free space. Writes are accepted again as soon as there is space.
  *
- * A peer that has been silent for a while does not count as having room. So with one of three
+ * A peer that has been silent for a while does not count as having space. So with one of three
  * replicas down, a single full disk stops writes that add data.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
@@ -77,7 +77,7 @@ export class DiskPressure {
     this.#report();
     const { core } = loop;
     this.#isGrowthRefused = false;
-    // After a failed attempt, this replica may have to be elected again (paxos/transfer.ts).
+    // Remember failed successors across the re-election that a failed handover can cause.
     const hasSuccessor = (leaderOf(core) ?? core.self) !== core.self;
     if (hasSuccessor || diskSpace.level !== 'full') this.#asked.clear();
     if (core.role.name !== 'leader') return;
@@ -135,7 +135,7 @@ const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
   low: 'the disk is filling up: free space is below the soft watermark',
   full:
     'the disk is nearly full: free space is below the hard watermark. If a quorum needs this ' +
-    'replica, writes that add data are refused until there is room; deletes are still accepted',
+    'replica, writes that add data are refused until space is freed; deletes are still accepted',
 };
 
 /** The operator's warning for a disk capacity level; `undefined` if there is enough space. */

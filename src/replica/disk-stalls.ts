@@ -9,7 +9,7 @@ import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { isPhase2Quorum, isVoter } from '../paxos/membership.ts';
 
-/** A disk is faster than another if it takes less than this share of the other's time. */
+/** A disk counts as faster than another if its latency is below this fraction of the other's. */
 const FASTER = 0.5;
 /**
  * The threshold for reporting a slow disk to peers, and the report's lifetime, in disk timeouts.

@@ -24,7 +24,7 @@ const KEPT_REPORTS = 64;
 
 export interface HashedSlot {
   readonly slot: Slot;
-  /** The hash of the state after this slot. See `isOfEngine`. */
+  /** The hash of the state after this slot. Its length identifies the storage format. */
   readonly hash: string;
 }
 
@@ -33,7 +33,7 @@ export interface DivergenceOptions {
   readonly membership: Membership;
   /** The state's slot and hash at startup. */
   readonly start: HashedSlot;
-  /** Called once, when a majority of the voters holds another state. */
+  /** Called once, when a majority of the voters agrees on a state that differs from ours. */
   readonly onDiverged: (reason: string, slot: Slot) => void;
 }
 
@@ -41,11 +41,11 @@ export class Divergence {
   readonly #options: DivergenceOptions;
   /** A ring buffer: the hash of a slot is at index slot modulo `KEPT_SLOTS`. */
   readonly #kept: HashedSlot[] = [];
-  /** What peers reported about slots that are not applied here yet. */
+  /** State hashes that peers reported for slots not yet applied here. */
   readonly #ahead = new Map<ReplicaId, HashedSlot>();
   /** The mismatching state hashes of each peer that failed the last comparison, oldest first. */
   readonly #differing = new Map<ReplicaId, Map<Slot, string>>();
-  /** The peers that agreed at the last comparison. */
+  /** Peers whose state hash matched ours at the last comparison. */
   readonly #agreeing = new Set<ReplicaId>();
   #reportedUpTo: Slot = 0;
   #membership: Membership;
@@ -130,7 +130,7 @@ export class Divergence {
     this.#membership = membership;
   }
 
-  /** A peer has reported the hash of its state. */
+  /** Handles a state hash reported by a peer. */
   hear(from: ReplicaId, reported: HashedSlot): void {
     if (reported.slot <= this.#latest.slot) this.#compare(from, reported);
     else if (!this.#ahead.has(from)) this.#ahead.set(from, reported);

@@ -81,7 +81,7 @@ export class GroupCommit {
     if (record.type === 'accepted') this.#unsettled.set(record.slot, this.#emitted);
   }
 
-  /** Makes `start` write an empty batch if there are no records. */
+  /** Probes the disk: the next `start` writes a batch even if it is empty. */
   probe(): void {
     this.#isProbed = true;
   }
@@ -102,7 +102,7 @@ export class GroupCommit {
     if (topic !== undefined) this.#latest.set(topic, held);
   }
 
-  /** Drops all held actions. Each of them sends a vote, or something that depends on a vote. */
+  /** Drops all actions waiting for a log write, so that no pending vote is sent. */
   dropHeld(): void {
     this.#held = [];
     this.#latest.clear();

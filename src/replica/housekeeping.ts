@@ -70,7 +70,7 @@ export class Housekeeping {
   #statusSentAtMs = 0;
   #tickedAtMs = 0;
   #dueAtMs = Number.POSITIVE_INFINITY;
-  /** By how much the timer has been late since the last tick. */
+  /** Timer delay accumulated since the last tick. */
   #lateMs = 0;
   #stopTicks: () => void = () => undefined;
   #pace = BUSY;
@@ -82,7 +82,7 @@ export class Housekeeping {
     this.#diskProbe = new DiskProbe({ loop, afterMs: limits.diskTimeoutMs });
   }
 
-  /** Ticks until the returned function is called. */
+  /** Starts the tick timer. Returns a function that stops it. */
   start(): () => void {
     this.#setPace(BUSY);
     return () => {
@@ -166,7 +166,7 @@ export class Housekeeping {
     return { everyTicks: ticks };
   }
 
-  /** Whether nothing is waiting, and heartbeats arrive and are answered. */
+  /** Whether the replica is idle: no work is pending, and heartbeats flow normally. */
   #isIdle(): boolean {
     const { change, loop, reads, store, writes } = this.#options;
     const { election, learner, limits, membership, role, self } = loop.core;
@@ -188,7 +188,7 @@ export class Housekeeping {
     this.#tickedAtMs = nowMs;
     this.#options.readLease.tick();
     this.#tickCore(ticks, nowMs);
-    // A follower's read takes two round trips.
+    // Double the extra timeout, because a follower's read takes two round trips.
     reads.retry(nowMs, limits.readRetryMs + 2 * adaptiveTimeout.extraMs);
     leadershipTransfer.tick(nowMs);
     this.#options.change.tick(nowMs);
@@ -241,8 +241,8 @@ export class Housekeeping {
   }
 
   /**
-   * A leader slows down right after a heartbeat. At any other tick its next heartbeat would be late,
-   * and it would conclude from the missing answers that it is not idle.
+   * A leader switches to the idle tick rate only right after a heartbeat. At any other tick, its
+   * next heartbeat would be late, and the missing responses would end the idle state.
    */
   #maySlowDown(): boolean {
     const { limits, role } = this.#options.loop.core;

@@ -1,4 +1,4 @@
-/** Every limit and interval of the loop, with its unit. */
+/** The limits and intervals of the replica loop. */
 import { MAX_CHANGED_KEYS } from '../kv/apply-context.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS, type IdempotencyLimits } from '../kv/idempotency.ts';
 import { DEFAULT_LEASE_LIMITS, type LeaseLimits } from '../kv/leases/lease-operations.ts';
@@ -76,7 +76,7 @@ export interface ReplicaLimits {
   readonly watchBytesPerTurn: number;
   /** How many lagging watches may read the history from disk at the same time. */
   readonly watchReads: number;
-  /** Size of the commands in one answer to a peer that is catching up. */
+  /** Maximum command bytes in one catch-up response. */
   readonly catchUpBytes: number;
   /** How often to check whether the log can be trimmed. */
   readonly trimMs: number;

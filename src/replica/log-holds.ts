@@ -1,9 +1,9 @@
 /**
  * Retains the log for peers that are fetching a snapshot. Under write load, the log would otherwise
  * be trimmed above the fetched state before the peer has received it, and the peer would never
- * catch up. So the log is not cut above the slot of that state while the peer fetches it and then
+ * catch up. So the log is not trimmed past that snapshot while the peer fetches it and then
  * catches up from there. The log may grow to `logMargins.heldBytes` for this, and only while the
- * disk has room.
+ * disk has space.
  *
  * A hold ends when the peer has caught up, or when it has shown no progress for `idleMs`. A peer
  * that has not started on the fetched state yet gets at least as long as the transfer took, since
@@ -14,11 +14,11 @@ import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 
 interface Hold {
-  /** The slot of the state that the peer fetches. */
+  /** The slot of the snapshot that the peer is fetching. */
   readonly stateSlot: Slot;
   /** The peer needs the log above this slot. */
   slot: Slot;
-  /** The peer's `chosenUpTo` when the hold began. It may have lost that state since. */
+  /** The peer's `chosenUpTo` when log retention began. The peer may have lost its state since. */
   readonly before: Slot;
   readonly sinceMs: number;
   /** When the peer last showed progress. */

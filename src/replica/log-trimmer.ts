@@ -42,7 +42,7 @@ export class LogTrimmer {
   readonly #holds: LogHolds;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
   #isLooking = false;
-  /** The log must be cut at this slot or above; 0 if no record is damaged. */
+  /** The log must be trimmed up to this slot to drop damaged records; 0 if there are none. */
   #damagedUpTo: Slot = 0;
   #isHeld = false;
 
@@ -102,8 +102,8 @@ export class LogTrimmer {
    */
   #trim(floor: TrimFloor): void {
     const { log, loop } = this.#options;
-    // Allow the next trim point search only now. Any sooner, it would start below this floor and
-    // find nothing.
+    // The next search for a trim point may start only now, because it begins at the floor that this
+    // trim sets.
     this.#isLooking = false;
     if (loop.commit.settledUpTo(floor.slot) < floor.slot) return;
     log.trim(floor);

@@ -44,9 +44,9 @@ export interface LoopHandlers {
   readonly onEventsEnd: () => void;
   /** Called after `onEventsEnd`, to propose and forward writes and to start reads. */
   readonly onTurnEnd: () => void;
-  /** A write of the log failed. `onFatal` follows. */
+  /** Called when a log write fails, just before `onFatal`. */
   readonly onWriteFailed: (error: Error) => void;
-  /** A bug or a disk failure: the process must exit. */
+  /** Called on a bug or a disk failure. The process must then exit. */
   readonly onFatal: (error: Error) => void;
 }
 
@@ -171,7 +171,7 @@ export class Loop {
       }
       // The turn is over, so the next one need not yield for a large command handled in this one.
       this.#hasHandledLong = false;
-      // Events may have arrived during the pause.
+      // This turn resumed after a yield, so schedule another for events that arrived meanwhile.
       if (first > 0) this.wake();
     } catch (error) {
       this.fail(toError(error));
@@ -184,7 +184,7 @@ export class Loop {
     else if (stage === 'apply') handlers.onEventsEnd();
     else if (stage === 'turnEnd') handlers.onTurnEnd();
     else if (stage === 'write') this.#startWrite();
-    // Write votes and promises early, since peers wait for them. Only a leader adds records later.
+    // Followers start their log write early, as peers wait for it. A leader has more to add.
     else if (stage === 'vote' && this.core.role.name !== 'leader') this.#startWrite();
   }
 

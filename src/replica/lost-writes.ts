@@ -16,7 +16,7 @@ import type { KnownWrites } from '../transport/network.ts';
 import type { Loop } from './loop.ts';
 import type { ReplicaEvent } from './ports.ts';
 
-/** The part of the data directory that records the suspicion. */
+/** The part of the data directory that records that the log may have lost votes. */
 export interface SuspicionStore {
   /** Why this replica may have forgotten votes; `undefined` if there is no sign of that. */
   readonly suspicion: string | undefined;
@@ -81,7 +81,7 @@ export class LostWriteDetector {
     this.#compare(id, knownWrites.witnessed);
     if (message.type !== 'status') return;
     for (const known of message.known) {
-      // Facts about a replica that has been replaced say nothing about the new one with its id.
+      // Ignore log lengths reported for another incarnation of the replica.
       if (known.incarnation !== this.#incarnationOf(known.id)) continue;
       if (known.id === self) this.#compare(id, known.sequence);
       else log.noteKnown(known);
@@ -103,7 +103,7 @@ export class LostWriteDetector {
     try {
       this.#options.directory.storeSuspicion(`a write of its log failed: ${error.message}`);
     } catch {
-      // The same disk has just failed. The witness file and the peers will still reveal the loss.
+      // The mark could not be stored. The witness file and the peers will still reveal any loss.
     }
   }
 

@@ -1,6 +1,6 @@
 /**
  * Handles the index running out of memory (memory-shares.ts). As with disks (disk-pressure.ts),
- * each replica tells the others how much room it has, and the leader refuses writes before they
+ * each replica tells the others how full it is, and the leader refuses writes before they
  * enter the log.
  *
  * - History is dropped first, which frees the tombstones.
@@ -90,7 +90,7 @@ export class MemoryPressure {
     return memorySharesOf(this.#options.store, this.limitBytes);
   }
 
-  /** Why this replica, if it leads, must refuse the write at the moment. */
+  /** Why the leader must refuse this write for lack of memory; `undefined` if it need not. */
   refusal(
     operation: Operation,
     idempotency: ClientCommand['idempotency'],
@@ -183,7 +183,7 @@ export class MemoryPressure {
 const MEMORY_ADVICE = 'delete keys, or restart the replicas with more memory (limits.memoryBytes)';
 
 /** The error message that clients of both ports get when the memory for keys is full. */
-export const MEMORY_REFUSAL = `the keys nearly fill the memory of a replica, so no new ones are accepted: ${MEMORY_ADVICE}`;
+export const MEMORY_REFUSAL = `a replica is nearly out of memory for keys, so new keys are refused: ${MEMORY_ADVICE}`;
 
 const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
   ok: undefined,

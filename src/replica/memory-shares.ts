@@ -30,7 +30,7 @@ export interface MemoryShares {
   readonly tombstoneBytes: number;
   /** Bytes that count toward the memory limit for keys. */
   readonly chargedBytes: number;
-  /** Number and memory of the stored responses of both layouts. */
+  /** Count and memory use of stored responses, in both the old and the new format. */
   readonly responses: number;
   readonly responseBytes: number;
   /** Memory of responses stored from level 5 on. The response limits apply only to these. */

@@ -1,4 +1,4 @@
-/** What a replica finds on its disk when it starts. */
+/** The log, state and epoch that a replica recovers from disk at startup. */
 import type { Slot } from '../paxos/command.ts';
 import { type EpochHistory, resolveEpochs } from '../paxos/epoch-history.ts';
 import type { Membership } from '../paxos/membership.ts';

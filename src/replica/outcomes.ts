@@ -44,7 +44,7 @@ export type UnknownReason =
 
 export interface Granted {
   readonly type: 'granted';
-  /** The consistency that was reached: `lease` only if this replica holds a read lease. */
+  /** The consistency level that the read got: `lease` only if this replica holds a read lease. */
   readonly consistency: ReadOptions['consistency'];
   readonly readIndex: Slot;
   readonly revision: number;
@@ -56,7 +56,7 @@ export interface WriteOptions {
   readonly deadlineMs: number;
   /** Identifies a request that the client may repeat. */
   readonly idempotency?: IdempotencyKey | undefined;
-  /** The write is applied only if this is still the current fence of the lock. */
+  /** The write is applied only if this fencing token is still the lock's current one. */
   readonly fence?: Fence | undefined;
   /**
    * The token of the client. While access control is on, a write without one is refused as
@@ -72,7 +72,7 @@ export interface WriteOptions {
   readonly requiresLeader?: boolean | undefined;
 }
 
-/** `trace` is present if one was requested, there was room for it, and the write got a slot. */
+/** Receives a write's outcome, with a `trace` if the write was traced and reached a slot. */
 export type WriteDone = (outcome: WriteOutcome, trace?: WriteTrace) => void;
 
 export type ReadGrant = Granted | { readonly type: 'refused'; readonly reason: NotDoneReason };

@@ -70,7 +70,7 @@ export class Peers {
     this.#leaderSeenAtMs = this.#beganAtMs;
   }
 
-  /** A message from a peer has arrived. */
+  /** Records that a message arrived from a peer. */
   note(from: ReplicaId, message: Message): void {
     this.#heardAtMs.set(from, this.#options.clock.nowMs());
     if (message.type === 'status') {

@@ -23,7 +23,7 @@ export interface Scheduler {
   every(intervalMs: number, run: () => void): () => void;
 }
 
-/** How much room the disk of the data directory had when it was last measured. */
+/** The free space on the data directory's disk, as last measured. */
 export interface DiskSpace extends DiskCapacity {
   readonly level: CapacityLevel;
   /** With less spare space than this, the replica drops history and trims its log to free some. */
@@ -34,7 +34,7 @@ export interface DiskSpace extends DiskCapacity {
 
 /** Collects a replica's latency and limit metrics. It must not affect the replica. */
 export interface Meter {
-  /** A write of the log starts. There is one at a time. */
+  /** Called when a log write starts. Log writes never overlap. */
   syncBegan(nowMs: number): void;
   syncEnded(): void;
   /** Records the latency of a write or read that has waited for the cluster since `sinceMs`. */
@@ -45,12 +45,12 @@ export interface Meter {
 
 /** Watches every step of the core, for simulations and tools. It must not change anything. */
 export interface StepWatcher {
-  /** A core has started; `effects` are its first ones. */
+  /** Called when a core starts, with its initial effects. */
   started(core: CoreState, effects: readonly Effect[]): void;
   before(core: CoreState, input: Input): void;
-  /** Called before the effects are executed. */
+  /** Called after each step of the core, before its effects are executed. */
   after(core: CoreState, input: Input, effects: readonly Effect[]): void;
-  /** The network has accepted the message. */
+  /** Called when a message has been handed to the network. */
   sent?(core: CoreState, to: ReplicaId, message: Message): void;
 }
 
@@ -85,7 +85,7 @@ export type ReplicaEvent =
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'disk' | 'memory' | 'responseMemory'; readonly level: CapacityLevel }
-  /** The state differs from that of a majority. */
+  /** This replica's state has diverged from the majority's. */
   | { readonly type: 'diverged'; readonly reason: string }
   /** The replica may have forgotten votes. Reported again at each start. */
   | { readonly type: 'suspect'; readonly reason: string }
@@ -93,7 +93,7 @@ export type ReplicaEvent =
   | { readonly type: 'letIn'; readonly epoch: number }
   /** The leader has refused to readmit this suspect replica, which keeps asking. */
   | { readonly type: 'notLetIn'; readonly reason: string }
-  /** The log was cut above a damaged record, whose slot is already applied. */
+  /** The log was trimmed past a damaged record, whose slot is already applied. */
   | { readonly type: 'cutDamaged'; readonly slot: number }
   /** The log above this slot is kept for a peer that is fetching the state. */
   | { readonly type: 'logHeld'; readonly slot: number }
@@ -104,7 +104,7 @@ export type ReplicaEvent =
   | { readonly type: 'damagedState'; readonly reason: string }
   /** The replica needs a peer's state at a slot above `above` before it can start. */
   | { readonly type: 'rebuilds'; readonly above: number; readonly reason: string }
-  /** Progress of fetching a peer's state. Slot 0: not known yet. */
+  /** Progress of a snapshot download. The slot is 0 until it is known. */
   | {
       readonly type: 'snapshot';
       readonly fact: ReceiverFact | 'failed' | 'installed';

@@ -38,7 +38,7 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly scheduler: Scheduler;
   readonly diskSpace: DiskSpace;
   readonly limits: ReplicaLimits;
-  /** Any integer; the seed of the random timeouts. */
+  /** Seed for the randomized timeouts; any integer. */
   readonly seed: number;
   /** The first nonce for reads and heartbeat responses: random below 2^52, new at every start. */
   readonly firstNonce: number;
@@ -52,7 +52,7 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly stepWatchers: StepWatchers;
   /** Called after the state changes, with the system keys that were written. */
   readonly onApplied: (system: readonly Key[]) => void;
-  /** A bug or a disk failure: the process must exit with a non-zero status. */
+  /** Called on a bug or a disk failure. The process must then exit with a non-zero status. */
   readonly onFatal: (error: Error) => void;
   readonly fetchSnapshot: FetchSnapshot;
   /** Called once if the state differs from the majority's. It must no longer be served. */

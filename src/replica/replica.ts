@@ -247,7 +247,7 @@ export class Replica {
     try {
       this.#grantRead(options, done);
     } catch (error) {
-      // Local and lease reads can run outside the loop, so pass their damage errors to it.
+      // Local and lease reads can run outside the loop, so report corruption to it explicitly.
       if (!(error instanceof DamagedStateError)) throw error;
       this.#loop.fail(error);
     }
@@ -352,7 +352,7 @@ export class Replica {
     });
   }
 
-  /** Whether the peer can read a state at the cluster's level. */
+  /** Whether the peer's version can read a snapshot at the current cluster level. */
   knowsLevel(peer: ReplicaId): boolean {
     return this.#levelKnownBy(peer) >= levelOf(this.core.membership);
   }

@@ -3,8 +3,8 @@
  * their latest record is durable: before that, the log may hold a proposal that lost. Slots that
  * are chosen but not applied yet are served from memory.
  *
- * A peer that asks for trimmed slots gets the answer `trimmed` and then fetches a snapshot. It gets
- * the same answer if the record of an applied slot is damaged. The log is then cut above that slot.
+ * A peer that asks for trimmed slots gets `trimmed` and then fetches a snapshot. It gets
+ * the same response if the record of an applied slot is damaged. The log is then trimmed past it.
  */
 import { commandBytes, type EpochProposal, type Slot } from '../paxos/command.ts';
 import { type Level, levelOf } from '../paxos/cluster-level.ts';

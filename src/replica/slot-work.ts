@@ -32,7 +32,7 @@ export class SlotWork {
   readonly system: Key[] = [];
   /** Writes deferred until the next revision, from this slot and earlier ones. */
   waiting: DeferredWrites;
-  /** The part of `waiting` that belongs to this slot. */
+  /** The deferred writes that this slot added to `waiting`. */
   noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
   access: AccessState;
   isCompaction = false;
@@ -126,12 +126,12 @@ export class SlotWork {
     this.waiting = { answers: this.waiting.answers + 1, writes: all };
   }
 
-  /** The changed keys that hold an item now. */
+  /** The keys that this slot changed and that still exist. */
   *written(): Generator<Key> {
     for (const [key, item] of this.changes) if (item !== null) yield key;
   }
 
-  /** How many of the changed keys are deleted now. */
+  /** How many keys this slot has left deleted. */
   get deleted(): number {
     let count = 0;
     for (const item of this.changes.values()) if (item === null) count += 1;

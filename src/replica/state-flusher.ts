@@ -9,14 +9,14 @@ import type { Applier } from './applier.ts';
 import type { Loop } from './loop.ts';
 import type { Clock } from './ports.ts';
 
-/** What the flusher needs of the state store. */
+/** The part of the state store that the flusher uses. */
 export interface FlushedStore {
   readonly appliedUpTo: Slot;
   readonly durablyApplied: Slot;
   readonly pendingBytes: number;
   readonly flushFactor: number;
   readonly flushing: boolean;
-  /** Whether flushes are needed although nothing was applied. */
+  /** Whether the store has background work that needs flushes even when no slot is applied. */
   readonly hasPendingWork: boolean;
   flush(done: (error: Error | undefined) => void): void;
 }
@@ -40,7 +40,7 @@ const BUSY_SHARE = 1 / 8;
 export class StateFlusher {
   readonly #options: StateFlusherOptions;
   #flushedAtMs: number;
-  /** The last applied slot that was seen, and when it was first seen. */
+  /** The last applied slot that the flusher noticed, and when it first did. */
   #seen: Slot = 0;
   #seenAtMs = 0;
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
@@ -70,7 +70,7 @@ export class StateFlusher {
     const { applier, loop, store } = this.#options;
     if (!this.#isDue()) return;
     if (!this.#isSettled()) {
-      // Apply nothing more until the log's next write is done, so that the log can catch up.
+      // Pause applying until the next log write completes, so that the durable log catches up.
       applier.hold(true);
       return;
     }

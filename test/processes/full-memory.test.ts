@@ -9,7 +9,7 @@ import { SynodCommand } from './synod-command.ts';
 const MEMORY_BYTES = 4 * 1024 * 1024;
 const KEYS_AT_ONCE = 10;
 const LIMIT_MS = 30_000;
-const REFUSAL = /no new ones are accepted: delete keys, .* more memory/;
+const REFUSAL = /out of memory for keys, so new keys are refused: delete keys, .* more memory/;
 
 function post(url: string, body: object): Promise<Response> {
   const headers = { 'content-type': 'application/json' };

@@ -55,7 +55,7 @@ function expectService(world: CalmWorld, ids: readonly ReplicaId[]): void {
 describe('a slow machine', () => {
   const GROWING_MS = [200, 400, 800, 1_500, 2_500];
 
-  test('late heartbeats make the followers wait for later ones', () => {
+  test('late heartbeats extend the election timeout of followers', () => {
     const world = calmWorld();
     expect(electionsDuring(world, () => stallRepeatedly(world, GROWING_MS))).toBe(0);
     expect(timeoutsOf(world)).toEqual(IDS.map(() => maxTimeoutFactor * MIN_MS));
@@ -68,7 +68,7 @@ describe('a slow machine', () => {
     expect(electionsDuring(world, () => stallRepeatedly(world, GROWING_MS))).toBeGreaterThan(2);
   });
 
-  test('a living leader that was deposed adds to other signs of slowness', () => {
+  test('deposing a live leader extends the timeout further if other delays were seen', () => {
     const world = calmWorld();
     stallRepeatedly(world, [250]);
     expect(electionsDuring(world, () => stallRepeatedly(world, [1_000]))).toBeGreaterThan(0);
@@ -217,7 +217,7 @@ describe.each([150, 400])('links of %i ms each way', (oneWayMs) => {
     expect(world.host(suspect).replica?.suspicion).toBeUndefined();
   });
 
-  test('a cluster whose links become so long settles again', () => {
+  test('a cluster stabilizes again after its link latency rises', () => {
     const world = calmWorld();
     world.network.calm(IDS);
     world.network.lengthen(IDS, oneWayMs);

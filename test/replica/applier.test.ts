@@ -232,7 +232,7 @@ describe('a command on one key', () => {
     );
   const anySlots = fc.array(fc.array(anyOperation, { maxLength: 6 }), { maxLength: 6 });
 
-  test('has the same writes and the same answer as in steps', () => {
+  test('has the same writes and result on the fast path as when applied in steps', () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(anySlots, (slots) => {
@@ -523,7 +523,7 @@ describe('a command of many keys', () => {
     expect(most).toBeLessThanOrEqual(4 * KEYS_PER_TURN);
   });
 
-  test('the guards of a transaction are judged a few per turn', () => {
+  test('the guards of a transaction are evaluated a few per turn', () => {
     const guards = Array.from({ length: KEYS }, (__, at) => {
       return { type: 'exists', key: `k${at}`, operand: true } as const;
     });
@@ -663,7 +663,7 @@ describe('a hung disk is noticed', () => {
     expect(bench.applied).toEqual([1]);
   });
 
-  test('anew each time that a moving state makes some room', () => {
+  test('with a timer that restarts whenever a migration makes progress', () => {
     const bench = new Bench();
     bench.push(1, put('a'));
     for (const excess of [2, 2, 1, 1]) {

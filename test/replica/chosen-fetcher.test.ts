@@ -28,7 +28,7 @@ function fetcherOf(awaited: number[] = []) {
   };
 }
 
-test('only the first response that begins to arrive goes on, while its slots are needed', () => {
+test('only the first response to start arriving continues, while its slots are needed', () => {
   const fetch = fetcherOf();
   const [first, second] = [fetch(1, 5), fetch(2, 5)];
   expect([first.progress(), second.progress(), first.progress()]).toEqual([true, false, true]);

@@ -20,7 +20,7 @@ test('holds what a Map holds, in the same order, across renewals', () => {
   assert(holdsTheSame, { numRuns: 5 });
 });
 
-test('a loop skips what is deleted after a renewal', () => {
+test('iteration skips entries deleted after the map is rebuilt', () => {
   const set = new ChurnSet<number>();
   for (const value of [1, 2, 3]) set.add(value);
   const seen: number[] = [];

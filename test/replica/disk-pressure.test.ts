@@ -24,7 +24,7 @@ function fill(world: CalmWorld, ...ids: readonly number[]): void {
   for (const id of ids) world.replica(id).diskSpace.fill(FOR_EVER);
 }
 
-test('a leader refuses from the moment that its disk is full, or that it leads', () => {
+test('a replica refuses writes as soon as it both leads and has a full disk', () => {
   const world = new CalmWorld(1).start();
   world.runMs(STATUS_MS);
   fill(world, 1);

@@ -113,7 +113,7 @@ describe('of three replicas', () => {
   });
 });
 
-test('hashes of different kinds are not compared, and a state that has moved is compared again', () => {
+test('hashes of different formats are not compared until the state has migrated', () => {
   const own = divergence(3);
   own.applied(1, 'a'.repeat(32));
   const hearBoth = (hash: string): void => [2, 3].forEach((id) => own.hear(id, { slot: 1, hash }));

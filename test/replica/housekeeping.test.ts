@@ -26,7 +26,7 @@ test('three idle replicas send their heartbeats and do little else', () => {
   expect(world.time.events - events).toBeLessThan(300);
 });
 
-test('a leader becomes idle again wherever between two heartbeats its work ends', () => {
+test('a leader becomes idle again no matter at which tick its work ends', () => {
   const world = idleWorld();
   for (let busyMs = tickMs; busyMs <= 2 * core.heartbeatTicks * tickMs; busyMs += tickMs) {
     const untilMs = world.time.nowMs() + busyMs;

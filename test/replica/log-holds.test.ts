@@ -54,7 +54,7 @@ describe('a hold', () => {
     expect(lowest(189)).toBe(700);
   });
 
-  test('ends when its peer has every slot up to the last look', () => {
+  test('ends when its peer has every slot as of the last check', () => {
     sent(PEER, 500, 0);
     expect(lowest(0)).toBe(500);
     // It has started on the state, but may still need what was written meanwhile.

@@ -71,7 +71,7 @@ test('only writes that could create a key are refused, at every replica', () => 
   }
 });
 
-test('the next leader refuses from its first moment', () => {
+test('a new leader refuses new keys immediately', () => {
   const world = fullWorld();
   const [next = 0] = world.followers;
   world.host(world.leader).transferLeadership(next, () => undefined);
@@ -79,7 +79,7 @@ test('the next leader refuses from its first moment', () => {
   expect(write(world, next, put('new'))).toEqual(REFUSED);
 });
 
-test('it ends soon after keys are deleted, although no client writes', () => {
+test('memory pressure ends soon after keys are deleted, even without client writes', () => {
   const world = fullWorld();
   const { leader } = world;
   expect(write(world, leader, { type: 'deleteRange', prefix: 'many/' })).toMatchObject(APPLIED);

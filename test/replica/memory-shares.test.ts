@@ -61,7 +61,7 @@ function sharesOf(world: CalmWorld): MemoryShares[] {
   return world.replicas.flatMap(({ host }) => host?.replica?.memoryPressure.shares ?? []);
 }
 
-test('a queue that is always emptied is never refused, because the history gives way', () => {
+test('writes to a drained queue are never refused, because history is dropped', () => {
   const world = startWorld();
   for (let round = 0; round < 100; round += 1) {
     const job = (name: string) => `queue/${round}/${name}`.padEnd(500, 'x');

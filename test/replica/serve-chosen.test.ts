@@ -87,7 +87,7 @@ test('a peer that asks for a damaged record is sent to fetch the state, and the 
   expect(bench.loop.isStopped).toBe(false);
 });
 
-test('a replica that does not know a level gets no slot from the one on that raises it', () => {
+test('catch-up stops before the slot that raises the level beyond what the peer supports', () => {
   const { level: _, ...old } = foundingMembership({ replicas: 3 });
   const stop = (slot: number, membership: Membership): EpochProposal => {
     return { ...WON, slot, command: { type: 'stop', timeMs: 0, membership } };

@@ -28,7 +28,7 @@ export interface CheckedChange {
   readonly wallMs: number;
 }
 
-/** Returns a string if the change is refused: the reason, for the operator. */
+/** Checks a membership change. Returns its report, or the refusal reason as a string. */
 export function checkChange(change: CheckedChange): ChangeReport | string {
   const { core, members, next, order, probed } = change;
   const refusal =
@@ -49,7 +49,7 @@ export function checkChange(change: CheckedChange): ChangeReport | string {
   return { epoch: next.epoch, before, after, warnings };
 }
 
-/** A replica that moves must be reachable at its new address, not at the old one. */
+/** Member statuses, with the moved replica's reachability taken from its new address. */
 function moved({ members, probed }: CheckedChange, id: ReplicaId): readonly MemberStatus[] {
   return members.map((one) => (one.id === id ? { ...one, reachable: probed !== undefined } : one));
 }
@@ -93,7 +93,7 @@ function probedProblem(
   if (isOther) {
     return `the replica that answers at the new address does not have the data directory of replica ${id}`;
   }
-  if (probed.disk === 'full') return `the disk of replica ${id} is full; make room first`;
+  if (probed.disk === 'full') return `the disk of replica ${id} is full; free some space first`;
   const level = levelOf(core.membership);
   if (newestLevelOf(probed.version) < level) {
     return (

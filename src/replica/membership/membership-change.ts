@@ -6,12 +6,12 @@ import type { Clock } from '../ports.ts';
 import type { Loop, RoleChange } from '../loop.ts';
 
 export type ChangeOutcome =
-  /** The stop command is chosen. */
+  /** The membership change succeeded: its stop command was chosen. */
   | { readonly type: 'changed' }
   /** The membership change was refused. `reason` is a message for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
-  /** The stop command may have been chosen, or may still be. */
+  /** The outcome of the change is unknown: its stop command may have been chosen, or may yet be. */
   | { readonly type: 'unknown'; readonly reason: 'deadline' | 'steppedDown' };
 
 export interface ChangeRequest {
@@ -32,7 +32,7 @@ export class MembershipChange {
   readonly #loop: Loop;
   readonly #clock: Clock;
   #waiting: PendingChange[] = [];
-  /** The change whose stop command is proposed. */
+  /** The membership change in progress, whose stop command has been proposed. */
   #current: PendingChange | undefined;
 
   constructor(loop: Loop, clock: Clock) {
@@ -55,7 +55,7 @@ export class MembershipChange {
     this.#loop.wake();
   }
 
-  /** Call it at the end of a turn. Starts the next change if the leader may end its epoch now. */
+  /** Starts the next membership change if the leader is ready. Call it at the end of a turn. */
   run(): void {
     const { core } = this.#loop;
     for (let change = this.#waiting[0]; change !== undefined; change = this.#waiting[0]) {

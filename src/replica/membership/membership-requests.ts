@@ -34,11 +34,11 @@ const LOST: MembershipOutcome = { type: 'unknown', reason: 'leaderLost' };
 /** Placeholder incarnation for a replica that has not responded yet. No real replica has it. */
 const UNKNOWN: Incarnation = '0'.repeat(32);
 
-/** The answer of the replica that a request names, or why there is none. */
+/** The probe response of the joining or moving replica, or the reason that there is none. */
 interface ProbeResult {
   readonly probed?: Probed;
   readonly missing?: string;
-  /** The members with the versions that they have just reported, if all were asked. */
+  /** Member statuses with freshly probed versions. Set only if all members were probed. */
   readonly members?: readonly MemberStatus[];
 }
 
@@ -114,7 +114,7 @@ export class MembershipRequests {
         const missing =
           `replica ${id} did not answer at ${peerUrl}; check that it runs there with this id, with ` +
           'the same version of the peer protocol and with the secret of this cluster';
-        // A dry run can still report the quorums, and a replica may move to its new address later.
+        // An unreachable replica need not fail a dry run or an address change: it may start later.
         const canWait = request.dryRun || request.order.type === 'move';
         if (canWait) this.#decide(request, { missing }, deadlineAtMs, done);
         else done({ type: 'refused', reason: missing });
@@ -198,9 +198,7 @@ export class MembershipRequests {
     }
   }
 
-  /**
-   * The report for a cluster that is already at the level: an operator may repeat a lost request.
-   */
+  /** Reports a no-op for a cluster already at the requested level, so that retries succeed. */
   #unchanged(): ChangeReport {
     const { loop, peers } = this.#options;
     const { core } = loop;

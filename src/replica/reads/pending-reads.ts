@@ -94,7 +94,7 @@ export class PendingReads {
     request.settle({ type: 'refused', reason: 'overloaded' });
   }
 
-  /** A read that waits only for the store, not for the leader. */
+  /** Queues a local read, which waits for the store but does not contact the leader. */
   addLocal(request: ReadRequest): void {
     const { appliedUpTo, revision } = this.#position;
     const isDue = request.minRevision <= revision;
@@ -132,7 +132,7 @@ export class PendingReads {
     this.applied();
   }
 
-  /** No leader answered: the reads join a later round, which has its own nonce. */
+  /** Handles a failed read index request by moving its reads to a later round. */
   refused(nonce: number): void {
     if (this.#round?.nonce !== nonce) return;
     this.#arrived = [...this.#round.requests, ...this.#arrived];
@@ -140,7 +140,7 @@ export class PendingReads {
     this.#round = undefined;
   }
 
-  /** The old leader may never answer, so the round begins again, at once. */
+  /** Restarts the read round after a leader change, since the old leader may never respond. */
   onLeaderChanged(): void {
     if (this.#round !== undefined) this.refused(this.#round.nonce);
     this.#pausedUntilMs = 0;
@@ -158,7 +158,7 @@ export class PendingReads {
     this.refused(this.#round.nonce);
   }
 
-  /** The store has advanced: grants the reads that were waiting for it. */
+  /** Grants the reads that were waiting for the store to reach its new position. */
   applied(): void {
     if (this.#waiting.length === 0) return;
     const { appliedUpTo, revision } = this.#position;

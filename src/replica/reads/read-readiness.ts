@@ -40,7 +40,7 @@ export class ReadReadiness {
       return undefined;
     }
     this.#followsSinceMs ??= nowMs;
-    // A leader can be known from a read's confirmation, before it has announced anything.
+    // The lag is unknown until the leader has announced which slots are chosen.
     if (learner.announced.ballot.round === 0) return 'behind';
     this.#timeGoal(core, nowMs);
     if (this.#isBehind) return 'behind';

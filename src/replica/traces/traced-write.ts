@@ -38,20 +38,20 @@ export class TracedWrite {
     return this.#place;
   }
 
-  /** The `accept` messages are about to be sent. */
+  /** Records that the `accept` messages are about to be sent. */
   propose(place: TracedPlace): void {
     this.#place = place;
     this.#proposedUs = this.#nowUs();
   }
 
-  /** The leader's own write, which started at `startedAtMs`, is durable. */
+  /** Records that the leader's log write, started at `startedAtMs`, is durable. */
   durable(self: ReplicaId, startedAtMs: number): void {
     const durableUs = this.#nowUs();
     this.#sync = { startedUs: this.#us(startedAtMs), durableUs };
     this.#held.set(self, durableUs - this.#proposedUs);
   }
 
-  /** The acceptor reports how long it took from the `accept` to the durable write. */
+  /** Records an acceptor's reported time from receiving `accept` to its durable write. */
   held(by: ReplicaId, us: number): void {
     if (!this.#held.has(by)) this.#held.set(by, us);
   }
@@ -75,12 +75,12 @@ export class TracedWrite {
     this.#leaderTrace = undefined;
   }
 
-  /** The command is sent on to the leader. */
+  /** Records that the command was forwarded to the leader. */
   forward(): void {
     this.#forwardedUs = this.#nowUs();
   }
 
-  /** The leader has returned its trace of the forwarded command. */
+  /** Records the leader's trace of the forwarded command. */
   addLeaderTrace(trace: WriteTrace): void {
     this.#leaderTrace = trace;
   }

@@ -69,7 +69,7 @@ export class WriteTraces implements StepWatcher {
     this.#bySlot.set(slot, writes);
   }
 
-  /** A leader asks this acceptor to trace a slot. */
+  /** Handles a leader's request to trace a slot at this acceptor. */
   receiveTrace(from: ReplicaId, message: Trace): void {
     this.#accepts.expect(from, message);
   }
@@ -111,7 +111,7 @@ export class WriteTraces implements StepWatcher {
     });
   }
 
-  /** The writes whose present attempt is in this slot. */
+  /** The traced writes whose current attempt is in this slot. */
   #in(slot: Slot): readonly TracedWrite[] {
     return (this.#bySlot.get(slot) ?? []).filter(({ place }) => place?.slot === slot);
   }
@@ -125,7 +125,7 @@ export class WriteTraces implements StepWatcher {
   #end(write: TracedWrite): void {
     this.#open.delete(write);
     if (this.#bySlot.size === 0) return;
-    // A write that was submitted again may be in several slots.
+    // Check every slot, because a resubmitted write may be in several.
     for (const slot of this.#bySlot.keys()) {
       const left = (this.#bySlot.get(slot) ?? []).filter((one) => one !== write);
       if (left.length > 0) this.#bySlot.set(slot, left);

@@ -22,7 +22,7 @@ export class ExpiryBatches {
   #bytes = 0;
   #leasedKeys = 0;
 
-  /** Whether the batches, which may share a slot, together reach the size limits of one command. */
+  /** Whether all batches together have reached one command's size limits. They may share a slot. */
   get isFull(): boolean {
     return this.#leasedKeys >= MAX_CHANGED_KEYS || this.#bytes >= MAX_SUPERSEDED_BYTES;
   }
@@ -31,7 +31,7 @@ export class ExpiryBatches {
     this.#batchFor(expired.key.length + valueBytes).keys.push(expired);
   }
 
-  /** A lease with keys gets a revision of its own, as in etcd, so their size need not be known. */
+  /** A lease with keys expires in its own revision, as in etcd, whatever the size of its keys. */
   addLease(expired: ExpiredLease, keys: number): void {
     this.#leasedKeys += keys;
     (keys === 0 ? this.#batchFor(0) : this.#newBatch()).leases.push(expired);

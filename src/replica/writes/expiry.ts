@@ -39,7 +39,7 @@ export class Expiry {
     this.#options = options;
   }
 
-  /** A system key was written or deleted. */
+  /** Brings the next expiry time forward if the written system key schedules an earlier one. */
   wrote(key: Key): void {
     if (!isDueKey(key) || this.#options.store.itemToReplace(key) === undefined) return;
     this.#nextMs = Math.min(this.#nextMs, dueOf(key).untilMs);

@@ -7,7 +7,7 @@
 import type { CommandId } from '../../kv/command-id.ts';
 import type { NotDoneReason } from '../outcomes.ts';
 
-/** How many commands of one sender are remembered. Older ones count as repeated. */
+/** How many command ids are remembered per sender. Older ids are treated as duplicates. */
 const REMEMBERED = 65_536;
 /** The length of the boot nonce in a command id. The counter follows. */
 const BOOT_DIGITS = 16;
@@ -21,7 +21,7 @@ export class ForwardFilter {
   readonly #taken = new Map<string, Taken>();
   readonly #refused = new Map<CommandId, NotDoneReason>();
 
-  /** Forgets all commands. Call it in a new ballot, which ignores older messages anyway. */
+  /** Forgets all command ids. Safe in a new ballot, since forwards for older ones are ignored. */
   clear(): void {
     this.#taken.clear();
     this.#refused.clear();

@@ -26,7 +26,7 @@ const LONG_BYTES = 1024 * 1024;
 const BYTES_PER_MS = 1024;
 /** Maximum factor of the exponential backoff for resending a forwarded command. */
 const MAX_BACKOFF = 8;
-/** Refusals that are passed on to the client. Any other means the leader has left its ballot. */
+/** Refusals that are passed on to the client. Any other means that the leader stepped down. */
 const FINAL_REFUSALS: readonly NotDoneReason[] = [
   'overloaded',
   'diskFull',
@@ -49,7 +49,7 @@ export interface ForwardingOptions {
 export class Forwarding {
   readonly #options: ForwardingOptions;
   readonly #filter = new ForwardFilter();
-  /** The stamp of the last leader that reported having stepped down. */
+  /** The epoch and ballot of the last leader that reported having stepped down. */
   #resigned: Stamp | undefined;
   #repeatedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -57,12 +57,12 @@ export class Forwarding {
     this.#options = options;
   }
 
-  /** This replica leads in a new ballot. */
+  /** Resets the duplicate filter when this replica becomes leader in a new ballot. */
   onLeading(): void {
     this.#filter.clear();
   }
 
-  /** Sends the waiting commands to the leader, if one is known. Long ones take several turns. */
+  /** Forwards queued commands to the leader, if known. Large ones are spread over several turns. */
   run(nowMs: number): void {
     const { limits, loop, writes } = this.#options;
     const { heard, leader } = loop.core.election;
@@ -83,7 +83,7 @@ export class Forwarding {
     this.#repeat(stamp, nowMs);
   }
 
-  /** Whether the last known leader is deposed, as a fetched slot or a refusal may show. */
+  /** Whether the leader of this ballot is known to have been deposed. */
   #isOver(ballot: Ballot, stamp: Stamp | undefined): boolean {
     const { loop, store } = this.#options;
     if (isHigher(loop.core.acceptor.promised, ballot)) return true;
@@ -176,7 +176,7 @@ export class Forwarding {
     });
   }
 
-  /** The leader has answered a command that was forwarded to it. */
+  /** Handles the leader's response to a forwarded command. */
   receiveForwarded(from: ReplicaId, { id, outcome, stamp, trace }: Forwarded): void {
     const { writes } = this.#options;
     const request = writes.get(id);
@@ -186,7 +186,7 @@ export class Forwarding {
       if (trace !== undefined) request.trace?.addLeaderTrace(trace);
       return writes.settle(request, outcome);
     }
-    // The refusal of an earlier attempt says nothing about this one.
+    // Ignore a refusal that belongs to an earlier attempt.
     if (!isSameStamp(stamp, request.sent.stamp)) return;
     const reason = FINAL_REFUSALS.find((final) => final === outcome.reason);
     if (reason !== undefined || stamp === undefined) {

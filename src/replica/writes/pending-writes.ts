@@ -38,9 +38,9 @@ export interface PendingWrite {
   /** The peer that forwarded the request. Such a request is not forwarded again. */
   readonly origin: ReplicaId | undefined;
   settle: (outcome: WriteOutcome) => void;
-  /** The attempt that is under way. While there is one, the command may be applied. */
+  /** The submission in flight, if any. While it is set, the command may still be applied. */
   sent: Attempt | undefined;
-  /** True if the command starts nothing that expires by cluster time (kv/operation.ts). */
+  /** True if the command starts no timer, such as a TTL or lease (kv/operation.ts). */
   readonly isTimeless: boolean;
   /** Fail the write early once this replica has had no leader for `noLeaderMs`. */
   readonly requiresLeader?: boolean | undefined;
@@ -75,7 +75,7 @@ export class PendingWrites {
     return this.#byId.size;
   }
 
-  /** How often a command was queued again, because its leader had gone. */
+  /** How many times commands were requeued after a leader change. */
   get resubmitted(): number {
     return this.#resubmitted;
   }
@@ -91,7 +91,7 @@ export class PendingWrites {
   /** Queues a request, or refuses it at once if too many are pending. */
   add(request: PendingWrite): void {
     const earlier = this.#byId.get(request.id);
-    // A peer makes another attempt only when it knows that the last one will never be applied.
+    // Drop the earlier attempt: a peer resubmits only once that one can never be applied.
     if (earlier !== undefined) this.settle(earlier, LEADER_GONE);
     const areTooMany = this.#byId.size >= this.#limits.pendingRequests;
     if (areTooMany || this.#bytes + request.bytes.length > this.#limits.pendingBytes) {
@@ -132,7 +132,7 @@ export class PendingWrites {
     this.#head = 0;
   }
 
-  /** Takes the first request out of the queue. It keeps waiting for its answer. */
+  /** Dequeues the first request. It stays pending until it has an outcome. */
   take(attempt: Attempt): void {
     const request = this.peek();
     if (request === undefined) return;
@@ -166,7 +166,7 @@ export class PendingWrites {
     this.#resubmitted += 1;
   }
 
-  /** Fails writes sent to a lost leader as `unknown`, if they have no stamp to allow a retry. */
+  /** Fails writes sent to a lost leader as `unknown`, unless they can be safely resubmitted. */
   lost(to: ReplicaId | 'log', reason: 'leaderLost' | 'steppedDown'): void {
     for (const request of this.#byId.values()) {
       const { sent } = request;

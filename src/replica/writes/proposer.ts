@@ -43,12 +43,12 @@ export class Proposer {
   readonly forwarding: Forwarding;
   readonly #options: ProposerOptions;
   readonly #timing: BatchTiming;
-  /** Counts the commands that start at this replica. */
+  /** Counter for the ids of commands that originate at this replica. */
   #counter = 0;
   /** The leader and its ballot, as last reported. */
   #leader: ReplicaId | undefined;
   #ballot: Ballot = ZERO_BALLOT;
-  /** The traced writes of the batch that was cut last. */
+  /** The traced writes of the most recent batch. */
   #traced: TracedWrite[] = [];
   /** The store's epoch and leader ballot after the last applied slot (stamp.ts). */
   #mark: Stamp;
@@ -67,7 +67,7 @@ export class Proposer {
     this.#counter += 1;
     const id = commandId(bootNonce, this.#counter);
     const { deadlineMs, fence, idempotency, requiresLeader } = options;
-    // Version 0.1.0 cannot read a command with a sender.
+    // Version 0.1.0 cannot decode a command that carries the client's identity.
     const isKnown = options.by !== undefined && levelOf(loop.core.membership) >= ACCESS_CONTROL;
     const by = isKnown ? options.by : undefined;
     const trace = options.trace === true ? this.traces.begin() : undefined;

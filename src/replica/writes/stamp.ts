@@ -29,7 +29,7 @@ export interface MarkedStore {
   readonly epoch: { readonly membership: Membership | undefined };
 }
 
-/** The stamp for an attempt at this ballot; `undefined` if the cluster level has no stamps. */
+/** The epoch and ballot to tag a write attempt with; `undefined` below cluster level 4. */
 export function stampOf(membership: Membership, ballot: Ballot): Stamp | undefined {
   return levelOf(membership) >= WRITE_RESUBMISSION
     ? { epoch: membership.epoch, ballot }

@@ -63,7 +63,7 @@ describe('a version', () => {
     ['unknown', 1],
   ])('%j knows level %i', (version, level) => expect(newestLevelOf(version)).toBe(level));
 
-  test('that introduced a level is the first to know it', () => {
+  test('that introduced a level is the first to support it', () => {
     expect(newestLevelOf(firstVersionOf(NEWEST_LEVEL))).toBe(NEWEST_LEVEL);
   });
 });

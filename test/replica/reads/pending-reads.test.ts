@@ -217,7 +217,7 @@ describe('a read of a key that is not in memory', () => {
     expect(all.flat()).toHaveLength(72);
   });
 
-  test('shares it with fewer if their values would push each other out of a small cache', () => {
+  test('is loaded in a smaller batch if the values would evict each other from the cache', () => {
     const bench = new Bench();
     const all = [1, 2, 3, 4].map((at) => bench.addLocal({ keys: [`cold${at}large`] }));
     bench.turn();

@@ -150,7 +150,7 @@ describe('a request ends as `notApplied` only if it never left and never got a s
 describe('an attempt with a stamp', () => {
   const stamp = { epoch: 2, ballot: { round: 5, leader: 2 } };
 
-  test('outlives its leader, until the mark has passed it', () => {
+  test('stays pending until the state has applied a later ballot', () => {
     const { client, writes } = started('a');
     writes.take(attempt(2, stamp));
     writes.lost(2, 'leaderLost');
@@ -163,7 +163,7 @@ describe('an attempt with a stamp', () => {
     expect(client.of('a')).toEqual([]);
   });
 
-  test('is passed by a later epoch, whatever its ballot', () => {
+  test('is superseded by a later epoch, whatever its ballot', () => {
     const { client, writes } = started('a');
     writes.take(attempt('log', stamp));
     writes.passed({ epoch: 3, ballot: { round: 0, leader: 0 } });
@@ -187,7 +187,7 @@ describe('an attempt with a stamp', () => {
     expect(Array.from(writes.all, ({ id }) => id)).toEqual(['again']);
   });
 
-  test('blames no leader when its own replica stops', () => {
+  test('does not report a leader change when its own replica stops', () => {
     const { client, writes } = started('a');
     writes.take(attempt(2, stamp));
     writes.close('notReady');

@@ -219,7 +219,7 @@ describe('without a majority', () => {
     expect(write.answer).toEqual({ type: 'notApplied', reason: 'closing' });
   });
 
-  test('it is told the cause at its deadline', () => {
+  test('a request fails at its deadline and reports the cause', () => {
     const { world, follower } = alone();
     const write = world.write(follower, COUNT);
     expect(world.answered(write)).toEqual([{ type: 'notApplied', reason: 'noLeader' }]);
