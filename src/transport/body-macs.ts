@@ -38,7 +38,7 @@ export class BodyMacs {
 
   sign(secret: KeyObject, body: Buffer): string {
     this.#nonce += 1;
-    assert(Number.isSafeInteger(this.#nonce), 'a nonce never repeats');
+    assert(Number.isSafeInteger(this.#nonce), 'the nonce counter must not overflow');
     const start = this.#salt + this.#nonce.toString(16).padStart(NONCE_CHARS, '0');
     return start + this.#tagOf(secret, start, body).toString('hex');
   }

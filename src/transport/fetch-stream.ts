@@ -115,7 +115,7 @@ export class FetchStream<Frame> {
     });
   }
 
-  /** Repeats the credit as a keep-alive, because the peer cannot see that a long frame is arriving. */
+  /** Resends the flow-control credit as a keep-alive while a large frame is still arriving. */
   #planPeriod(): void {
     const { limits, timers } = this.#options;
     this.#cancelPeriod = timers.after(limits.keepAliveMs, () => {

@@ -122,7 +122,7 @@ export class HttpNetwork implements Network {
   readonly #reportClient: RequestClient<undefined, Report>;
   readonly #links = new Map<ReplicaId, PeerLink>();
   readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
-  /** Peers whose stream to us was reported to the replica. */
+  /** Peers whose incoming stream has been reported to the replica as connected. */
   readonly #linkedFrom = new Map<ReplicaId, Incarnation>();
   #port = 0;
   #isClosed = false;
@@ -436,7 +436,7 @@ export class HttpNetwork implements Network {
     });
   }
 
-  /** Ignores the stream of another incarnation under a member's id. */
+  /** Handles an incoming stream opening or closing, unless it is from the wrong incarnation. */
   #onLinkFrom({ id, incarnation, address }: Sender, linked: boolean): void {
     const isExpected = linked
       ? this.#directory.isExpected(id, incarnation)

@@ -51,12 +51,12 @@ export class MessageSigner {
   }
 
   #signInPieces(to: ReplicaId, type: string, body: Buffer): readonly Buffer[] {
-    assert(this.#fits(body), 'a message fits into a line');
+    assert(this.#fits(body), 'a message must not exceed the line limit');
     const key = this.#keys.for(to);
     const header = this.#directory.headerTo(to, type);
     const isLong = body.length >= LONG_BODY_BYTES && this.#directory.knowsBodyMacs(to, type);
     if (!isLong) return [signFrame(key, header, body)];
-    // One MAC serves all peers, except while they use different secrets.
+    // Reuse the body MAC across peers, unless they use different secrets.
     if (this.#lastSigned?.body !== body || this.#lastSigned.key !== key) {
       this.#lastSigned = { body, key, bodyMac: this.#bodyMacs.sign(key, body) };
     }

@@ -140,9 +140,9 @@ export interface NetworkHandlers {
    * accepts a newer membership even from non-members.
    */
   isLost(): boolean;
-  /** The peer opened a stream to us. */
+  /** Called when a peer opens a stream to us. */
   onLink(peer: ReplicaId): void;
-  /** The peer's stream to us ended, and there is no newer one. */
+  /** Called when a peer's stream to us ends and no newer one has replaced it. */
   onLinkClosed(peer: ReplicaId): void;
   /** Serves chosen slots to replica `by`. Calls `done` with `undefined` if it cannot right now. */
   serveChosen(
@@ -156,7 +156,7 @@ export interface NetworkHandlers {
     request: SnapshotRequest,
     done: (response: SnapshotResponse | undefined) => void,
   ): void;
-  /** The peer is still receiving chunks that were served, so its snapshot is not idle. */
+  /** Called while a peer is still downloading chunks, to keep its snapshot from expiring. */
   keepSnapshot?(from: ReplicaId): void;
   /** Responds to a probe from any replica with the cluster's secret. `undefined` if not ready. */
   serveProbe(): Probed | undefined;

@@ -25,7 +25,7 @@ export interface OutgoingStreamOptions extends ConnectOptions {
   readonly limits: TransportLimits;
   readonly timers: Timers;
   readonly onLinked: () => void;
-  /** The server at this address refused the stream. */
+  /** Called when the server at the peer's address refuses the stream. */
   readonly onRefused: (reason: RefusalReason) => void;
   /** Reports a failure that needs an operator. `what` is appended to the peer's name. */
   readonly onTrouble: (what: string) => void;

@@ -79,7 +79,7 @@ export class PeerDirectory {
   headerTo(to: ReplicaId, type: string): FrameHeader {
     const cluster = this.#membership?.clusterId ?? '';
     const isEarly = isBootstrapType(type) || type === PROBE_TYPE;
-    assert(cluster !== '' || isEarly, `${type} is not said before genesis`);
+    assert(cluster !== '' || isEarly, `${type} must not be sent before genesis`);
     return {
       cluster,
       from: this.self.replicaId,

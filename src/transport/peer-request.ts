@@ -1,6 +1,5 @@
 /**
  * Sends a request or opens a stream to a peer, as a POST through undici on a dedicated connection.
- * The bundle includes only undici's `Client` and its `dispatch` (scripts/bundle.mjs).
  *
  * Callers enforce timeouts, using timers that tests control. The socket is opened here, because
  * undici can neither abort a connection attempt nor report its progress.
@@ -71,7 +70,7 @@ export function postToPeer(url: URL, request: PeerRequest): () => void {
   return abort;
 }
 
-/** Uses the certificate that `tls` has at this moment. Node's TLS is only loaded if it is needed. */
+/** Opens a socket to a peer with the current certificate. Loads `node:tls` only if needed. */
 function openSocket(url: URL, { lookup, tls }: ConnectOptions): Socket {
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const isSecure = url.protocol === 'https:';
@@ -110,5 +109,5 @@ export function lastingTrouble(error: NodeJS.ErrnoException): string | undefined
   const isPlain = /wrong.version.number|packet.length.too.long/i.test(error.message);
   return isPlain
     ? 'does not speak TLS: set tls.peer there, or change its peerUrl to http://'
-    : `could not agree on TLS with this replica (${error.code}): check tls.peer there`;
+    : `failed the TLS handshake with this replica (${error.code}): check tls.peer there`;
 }

@@ -78,7 +78,7 @@ export class PeerWarnings {
   }
 }
 
-const OTHER_VERSION = 'runs a version that does not work with this one: upgrade the older one';
+const OTHER_VERSION = 'runs an incompatible version: upgrade the older replica';
 const OTHER_ADDRESS =
   'is not the replica that is expected there: check the addresses of the members';
 

@@ -126,7 +126,7 @@ export class RequestClient<Request, Response> {
 
   #openStream(peer: Peer, wanted: Request): OpenStream | undefined {
     const { stream } = this.#kind;
-    assert(stream !== undefined, 'only a catch-up is streamed');
+    assert(stream !== undefined, 'only catch-up requests can be streamed');
     if (this.#inProgress.size >= this.#options.limits.fetches) return undefined;
     const nonce = randomBytes(16).toString('hex');
     const stop = (): void => frames.close();

@@ -26,7 +26,7 @@ export interface RequestServerOptions<Request, Response> {
   ) => void;
   /** Called when a request contains a valid frame, which authenticates its connection. */
   readonly onKnown: (request: IncomingMessage) => void;
-  /** The peer has shown that it is still reading its fetch stream. */
+  /** Called when a peer sends flow-control credit, which shows that it is still reading. */
   readonly onCredit?: ((from: ReplicaId) => void) | undefined;
 }
 

@@ -139,6 +139,6 @@ describe('without a genesis', () => {
 
   it('sends nothing else either', () => {
     expect(mine.headerTo(1, 'introduce')).toMatchObject({ cluster: '', toIncarnation: '' });
-    expect(() => mine.headerTo(1, 'heartbeat')).toThrow('not said before genesis');
+    expect(() => mine.headerTo(1, 'heartbeat')).toThrow('must not be sent before genesis');
   });
 });

@@ -52,14 +52,14 @@ export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: 
 export function parseChosen(value: unknown, nonce: string, from: number): ChosenResponse {
   const response = parseResponse(value, nonce);
   if (response.type === 'trimmed') {
-    return response.floor >= from ? response : refuse('a floor below the requested slot');
+    return response.floor >= from ? response : refuse('trim floor is below the requested slot');
   }
   const { chosenUpTo, proposals } = response;
   for (const [at, { command, epoch, slot }] of proposals.entries()) {
-    if (slot !== from + at) refuse('a gap in the chosen slots');
-    if (slot > chosenUpTo) refuse('a slot that is not chosen');
+    if (slot !== from + at) refuse('chosen slots are not consecutive');
+    if (slot > chosenUpTo) refuse('slot is above chosenUpTo');
     if (epoch < (proposals[at - 1]?.epoch ?? 0)) refuse('epochs out of order');
-    if (!belongsTo(epoch, command)) refuse('a stop of another epoch');
+    if (!belongsTo(epoch, command)) refuse('stop command is for the wrong epoch');
   }
   return response;
 }

@@ -44,7 +44,7 @@ function parseLifetime(value: unknown): { readonly lifetime: Lifetime } {
     const { lease } = exactFields(value, ['type', 'lease']);
     return { lifetime: { type, lease: integer(lease, 1) } };
   }
-  if (type !== 'until') return refuse('a lifetime of an unknown type');
+  if (type !== 'until') return refuse('unknown lifetime type');
   const { untilMs } = exactFields(value, ['type', 'untilMs']);
   return { lifetime: { type, untilMs: integer(untilMs, 0) } };
 }

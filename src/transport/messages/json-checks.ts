@@ -41,7 +41,7 @@ export function exactFields(
 /** The field that distinguishes the variants of a union. */
 export function typeOf(value: unknown): string {
   if (!isObject(value) || !Object.hasOwn(value, 'type')) return refuse('no type');
-  return typeof value.type === 'string' ? value.type : refuse('a type that is not a string');
+  return typeof value.type === 'string' ? value.type : refuse('type must be a string');
 }
 
 export function integer(
@@ -55,7 +55,7 @@ export function integer(
 }
 
 export function flag(value: unknown): boolean {
-  return typeof value === 'boolean' ? value : refuse('not true or false');
+  return typeof value === 'boolean' ? value : refuse('not a boolean');
 }
 
 export function text(value: unknown, maxChars: number): string {
@@ -81,7 +81,7 @@ export function hex128OrEmpty(value: unknown): string {
  */
 export function bytes(value: unknown, maxBytes: number): Buffer {
   if (Buffer.isBuffer(value)) return value.length <= maxBytes ? value : refuse('too many bytes');
-  if (typeof value !== 'string') return refuse('bytes that are not a string');
+  if (typeof value !== 'string') return refuse('bytes must be a base64 string');
   if (value.length > base64Length(maxBytes)) return refuse('too many bytes');
   const decoded = Buffer.from(value, 'base64');
   if (decoded.length > maxBytes) return refuse('too many bytes');

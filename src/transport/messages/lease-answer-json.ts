@@ -39,7 +39,7 @@ export function parseLeaseAnswer(value: unknown, type: LeaseAnswerType): LeaseAn
     case 'lockQueued': {
       const fields = fieldsOf(['waiter']);
       const waiter = text(fields.waiter, ID_CHARS);
-      if (!isCommandId(waiter)) return refuse('a waiter without an id');
+      if (!isCommandId(waiter)) return refuse('waiter must be a command id');
       return { type, revision: revisionIn(fields), waiter };
     }
     case 'lockBusy': {

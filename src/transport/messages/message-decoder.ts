@@ -36,7 +36,7 @@ function parseAccept(value: unknown): Accept {
   const { epoch, ballot, slot, command, chosenUpTo } = exactFields(value, names);
   const header = parseEpochAndBallot(epoch, ballot);
   const parsed = parseCommand(command);
-  if (!belongsTo(header.epoch, parsed)) refuse('a stop of another epoch');
+  if (!belongsTo(header.epoch, parsed)) refuse('stop command is for the wrong epoch');
   return {
     type: 'accept',
     ...header,
@@ -74,7 +74,7 @@ function parseFreshness(value: unknown): Freshness {
 function parseForward(value: unknown): Forward {
   const names = ['type', 'id', 'ballot', 'command', 'remainingMs'];
   const fields = exactFields(value, names, ['epoch', 'trace']);
-  if (fields.trace !== undefined && fields.trace !== true) refuse('a trace that is not true');
+  if (fields.trace !== undefined && fields.trace !== true) refuse('trace must be true or absent');
   return {
     type: 'forward',
     id: parseCommandId(fields.id),

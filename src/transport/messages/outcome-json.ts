@@ -84,7 +84,7 @@ export function parseOutcome(value: unknown): ForwardedOutcome {
     const fields = exactFields(value, ['type', 'slot', 'answer']);
     return { type, slot: integer(fields.slot, 1), answer: parseAnswer(fields.answer) };
   }
-  if (type !== 'notApplied' && type !== 'unknown') return refuse('an outcome of an unknown type');
+  if (type !== 'notApplied' && type !== 'unknown') return refuse('unknown outcome type');
   const fields = exactFields(value, ['type', 'reason']);
   return { type, reason: text(fields.reason, MAX_REASON_CHARS) };
 }
@@ -176,7 +176,7 @@ function parseKept(value: unknown): KeptAnswer {
         const { revision } = exactFields(value, ['type', 'revision']);
         return { type: other, revision: integer(revision, 0) };
       }
-      return refuse('an answer of an unknown type');
+      return refuse('unknown answer type');
     }
   }
 }

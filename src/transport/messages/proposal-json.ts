@@ -37,7 +37,7 @@ export function commandPieces(command: Command): readonly Piece[] {
       return [`{"type":"stop","timeMs":${timeMs},"membership":${JSON.stringify(membership)}}`];
     }
     case 'batch':
-      assert(command.bytes.length <= MAX_COMMAND_BYTES, 'a command fits into a frame');
+      assert(command.bytes.length <= MAX_COMMAND_BYTES, 'a command must fit in a frame');
       return [`{"type":"batch","timeMs":${command.timeMs},"bytes":"`, command.bytes, '"}'];
     default:
       return unreachable(command);
@@ -66,13 +66,13 @@ function parseBallot(value: unknown): Ballot {
   const ballot = { round: integer(round, 0), leader: integer(leader, 0, MAX_REPLICA_ID) };
   return (ballot.round === 0) === (ballot.leader === 0)
     ? ballot
-    : refuse('a ballot with only a round or only a leader');
+    : refuse('round and leader must both be zero or both be positive');
 }
 
 /** A ballot that has a leader: not `ZERO_BALLOT`. */
 export function parseUsedBallot(value: unknown): Ballot {
   const ballot = parseBallot(value);
-  return ballot.round > 0 ? ballot : refuse('nobody leads the zero ballot');
+  return ballot.round > 0 ? ballot : refuse('ballot must not be zero');
 }
 
 export function parseCommand(value: unknown): Command {
@@ -90,7 +90,7 @@ export function parseCommand(value: unknown): Command {
       membership: parseWith(MEMBERSHIP_RECORD, membership),
     };
   }
-  if (type !== 'noop') return refuse('a command of an unknown type');
+  if (type !== 'noop') return refuse('unknown command type');
   const fields = exactFields(value, ['type', 'timeMs', 'ballot']);
   return { type, timeMs: integer(fields.timeMs, 0), ballot: parseUsedBallot(fields.ballot) };
 }

@@ -28,7 +28,7 @@ export interface RequestKind<Request, Response> {
 export function requestParser<Request>(expectedType: string, schema: z.ZodType<Request>) {
   return (value: unknown): { readonly nonce: string; readonly request: Request } => {
     const { type, nonce, ...fields } = isObject(value) ? value : refuse('not an object');
-    if (type !== expectedType) refuse('a request of another type');
+    if (type !== expectedType) refuse('unexpected request type');
     return { nonce: parseWith(HEX_128, nonce), request: parseWith(schema, fields) };
   };
 }
@@ -37,7 +37,7 @@ export function requestParser<Request>(expectedType: string, schema: z.ZodType<R
 export function responseParser<Response>(schema: z.ZodType<Response>) {
   return (value: unknown, expectedNonce: string): Response => {
     const { nonce, ...fields } = isObject(value) ? value : refuse('not an object');
-    if (nonce !== expectedNonce) refuse('the response to another request');
+    if (nonce !== expectedNonce) refuse('nonce does not match the request');
     return parseWith(schema, fields);
   };
 }

@@ -82,7 +82,7 @@ function parseResult(value: unknown, depth: number): ActionResult {
       return { type, items, more: flag(fields.more), ...count };
     }
     default:
-      return refuse('a result of an unknown type');
+      return refuse('unknown result type');
   }
 }
 

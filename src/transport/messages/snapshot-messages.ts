@@ -33,12 +33,9 @@ const REQUEST = z
   })
   .refine(
     ({ after, index }) => (index === 0) === (after.length === 0),
-    'only a later chunk continues after a key',
+    'after must be empty for the first chunk, and only for that one',
   )
-  .refine(
-    ({ id, index }) => id !== '' || index === 0,
-    'a new snapshot starts with its first chunk',
-  );
+  .refine(({ id, index }) => id !== '' || index === 0, 'a new snapshot must start at chunk 0');
 
 const parseResponse = responseParser(
   z.discriminatedUnion('type', [
@@ -72,11 +69,11 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
     const response = parseResponse(value, nonce);
     if (response.type === 'snapshotGone') return response;
     if (response.type === 'snapshotBehind') {
-      return response.appliedUpTo <= above ? response : refuse('a state that is not behind');
+      return response.appliedUpTo <= above ? response : refuse('sender is not actually behind');
     }
-    if (id !== '' && response.id !== id) refuse('a chunk of another snapshot');
+    if (id !== '' && response.id !== id) refuse('snapshot id does not match');
     if (response.index !== index) refuse('not the requested chunk');
-    if (response.slot <= above) refuse('a state that is too old');
+    if (response.slot <= above) refuse('snapshot is too old');
     return { ...response, index, totals: response.totals };
   },
   stream: {

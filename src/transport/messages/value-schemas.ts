@@ -43,7 +43,7 @@ export function bytesUpTo(maxBytes: number): z.ZodType<Uint8Array> {
   return checkedBy((value) => bytes(value, maxBytes));
 }
 
-/** One variant of a union. It has these fields and no others. */
+/** Schema for one variant of a union. Unknown fields are rejected. */
 export function variant<const Type extends string, Shape extends z.ZodRawShape>(
   type: Type,
   shape: Shape,
@@ -54,7 +54,7 @@ export function variant<const Type extends string, Shape extends z.ZodRawShape>(
 export const COUNT = integerIn(0);
 export const POSITIVE = integerIn(1);
 export const REPLICA_ID = integerIn(1, MAX_REPLICA_ID);
-/** An incarnation, a cluster id, a hash or a nonce. */
+/** Schema for a hex identifier: an incarnation, a cluster id, a hash or a nonce. */
 export const HEX_128 = z.string().regex(/^[0-9a-f]{32}$/);
 export const HEX_128_OR_EMPTY = HEX_128.or(z.literal(''));
 export const REASON = stringUpTo(MAX_REASON_CHARS);
