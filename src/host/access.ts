@@ -12,9 +12,8 @@ import type { Users } from '../kv/access/users.ts';
 /** A replica's view of access control. Cheap enough to be read for every request. */
 export interface Access extends Users {
   /**
-   * Whether requests need a token. True if access control is on in the cluster, and also on a
-   * replica with an admin token as long as nobody has decided it. False after an admin has turned
-   * access control off, even if this replica has an admin token.
+   * Whether requests need a token. Follows the cluster's access control setting. Until that is
+   * first set, it is true if this replica has an admin token.
    */
   readonly isOn: boolean;
   /** Whether the configuration of this replica has an admin token. */
@@ -30,7 +29,7 @@ export interface Access extends Users {
   onChange(listener: () => void): () => void;
 }
 
-/** Remembers whether access control was on, for the time before the state is open. */
+/** Persists whether access control was on, for use at startup before the state is open. */
 export interface AccessMemory {
   readonly wasGuarded?: boolean;
   /** Saves whether access control is on. May not survive a power loss. Throws on disk errors. */

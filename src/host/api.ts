@@ -56,7 +56,7 @@ export type StoreReader = Pick<
   | 'reclaimer'
 >;
 
-/** A state that is being copied from one replica to another. */
+/** Progress of a snapshot transfer between two replicas. */
 export interface SnapshotTransfer {
   readonly direction: 'to' | 'from';
   readonly peer: ReplicaId;
@@ -91,7 +91,7 @@ export interface ReplicaStatus {
   readonly members: readonly MemberStatus[];
 }
 
-/** The state at one slot, in a format with checksums (storage/state/backup-file.ts). */
+/** A backup: the state at one slot, in a checksummed format (storage/state/backup-file.ts). */
 export interface Backup {
   readonly clusterId: string;
   readonly slot: Slot;
@@ -162,7 +162,7 @@ export interface ReplicaApi {
   /** Opens a backup that contains every write acknowledged so far. The caller must close it. */
   backup(options: { readonly deadlineMs: number }, done: (outcome: BackupOutcome) => void): void;
   logEntries(range: LogRange, done: (result: LogResult) => void): void;
-  /** The events of this replica. The caller must close the reader. */
+  /** Opens a reader of this replica's events. The caller must close it. */
   events(): EventReader;
   /**
    * Calls `done` once this replica's state shows that the command `waiter` holds the lock, which

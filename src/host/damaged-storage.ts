@@ -26,7 +26,7 @@ import type { Snapshots } from './snapshots/snapshots.ts';
 export interface DamagedStorageOptions extends HostOptions {
   readonly run: ReplicaRun;
   readonly snapshots: Snapshots;
-  /** Ends the current run, lets `change` replace the state on the disk, and begins the next run. */
+  /** Stops the replica, lets `change` replace the state on disk, and restarts the replica. */
   readonly restart: (genesis: Membership, change: (done: (error?: Error) => void) => void) => void;
   /** Passes the latest known membership to the network and to snapshot transfers. */
   readonly useLatestMembership: (genesis: Membership) => void;
@@ -43,7 +43,7 @@ export class DamagedStorage {
     this.#options = options;
   }
 
-  /** The membership in which peers may fetch the state; `undefined` if none is offered. */
+  /** The membership of the state that is offered to peers; `undefined` if none is offered. */
   get offeredIn(): Membership | undefined {
     return this.#offered?.membership;
   }
@@ -217,7 +217,7 @@ export class OfferedState {
     this.#scrub = startScrub(options, options.store, handlers, limits);
   }
 
-  /** The membership in which the state is offered; `undefined` if peers cannot fetch it. */
+  /** The membership of the offered state; `undefined` if peers cannot fetch it. */
   get membership(): Membership | undefined {
     return this.#isOffered ? this.#options.membership : undefined;
   }

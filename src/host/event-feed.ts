@@ -123,7 +123,7 @@ class PendingEvents implements EventReader {
   }
 
   pull(done: EventsDone): void {
-    if (this.#done !== undefined) throw new Error('events are pulled twice');
+    if (this.#done !== undefined) throw new Error('an event pull is already pending');
     this.#done = done;
     this.#wake();
   }

@@ -39,7 +39,7 @@ export interface DivergenceStore {
   /** Durably records the divergence; `unmark` durably clears it. Both throw if the disk fails. */
   mark(slot: Slot): void;
   unmark(): void;
-  /** Keeps the data for an operator, and leaves an empty state. May be repeated after a crash. */
+  /** Moves diverged data aside for an operator, leaving an empty state. Safe to repeat. */
   setAside(done: (error: Error | undefined) => void): void;
 }
 
@@ -94,7 +94,7 @@ export interface HostOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-/** Runs a callback from outside of the loop. An exception means a bug or a disk failure. */
+/** Runs a callback outside the replica loop, treating any exception as fatal. */
 export function runOrFail(
   { onFatal }: { readonly onFatal: (error: Error) => void },
   run: () => void,
@@ -106,7 +106,7 @@ export function runOrFail(
   }
 }
 
-/** Random hexadecimal digits. Their number must be a multiple of 8. */
+/** Generates random hexadecimal digits. The count must be a multiple of 8. */
 export function drawHex(drawInteger: HostOptions['drawInteger'], digits: number): string {
   let hex = '';
   while (hex.length < digits) hex += drawInteger(32).toString(16).padStart(8, '0');

@@ -97,7 +97,7 @@ const EMPTY_STORE: StoreReader = {
   load: (_keys, done) => done(undefined),
   count: (_range, _revision, done) => done(undefined, 0),
   page({ revision }, done) {
-    // A snapshot may replace the state mid-list. An empty page would look like the end of the list.
+    // Fail a list that a snapshot install interrupted: an empty page would look like its end.
     if (revision > 0) done(undefined, { type: 'ahead', revision: 0 });
     else done(undefined, { type: 'page', entries: [], next: undefined });
   },
@@ -186,7 +186,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
 
   /** Continues from a stored genesis record, or starts to look for one. */
   start(): void {
-    assert(!this.#isStarted, 'a host starts once');
+    assert(!this.#isStarted, 'a host must be started only once');
     this.#isStarted = true;
     if (this.#isClosed) return;
     this.#stopTicks = this.#options.scheduler.every(BOOTSTRAP_MS, () => {
@@ -261,7 +261,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {
     const isLocal = options.consistency === 'local';
     const timed = isLocal ? done : this.#timed(done);
-    // During a replay, a local read would go back in time. Other reads wait for their read index.
+    // Refuse local reads during a log replay, as they could return older data than before.
     const isTooOld = isLocal && this.#lifecycle.isReplaying;
     const replica = this.#serving;
     if (replica !== undefined && !isTooOld) replica.read(options, timed);
@@ -433,7 +433,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   #begin(genesis: Membership, isNew: boolean): void {
-    assert(this.#isStarted && !this.#hasBegun, 'a host begins once, after its start');
+    assert(this.#isStarted && !this.#hasBegun, 'a host must begin only once, after start()');
     this.#hasBegun = true;
     const { observe, onMembership } = this.#options;
     onMembership(genesis);

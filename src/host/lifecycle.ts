@@ -63,7 +63,7 @@ export class Lifecycle {
     return this.#run.replica;
   }
 
-  /** The highest slot that this process has applied, to this state or to one that it has replaced. */
+  /** The highest slot that this process has applied, even to a state that was since replaced. */
   get highestApplied(): Slot {
     return Math.max(this.#run.appliedBefore, this.replica?.store.appliedUpTo ?? 0);
   }
@@ -78,12 +78,14 @@ export class Lifecycle {
     return this.#run.replica?.core.membership ?? this.#damage.offeredIn;
   }
 
-  /** Why no replica is running, for an operator. */
+  /** Why the replica is not running, as a message for the operator. */
   get waitsFor(): string {
     return this.#run.waitsFor;
   }
 
-  /** Prevents further runs. The current replica keeps running, and must be closed separately. */
+  /**
+   * Prevents further restarts. The current replica keeps running, and must be closed separately.
+   */
   close(): void {
     this.#run.close();
     this.#damage.close();
@@ -151,7 +153,7 @@ export class Lifecycle {
     const { replica, storage } = this.#run;
     if (replica === undefined || storage === undefined || genesis === undefined) return;
     directory.noteMembership(later);
-    const reason = `epoch ${later.epoch} began during its absence; fetching the state from a peer`;
+    const reason = `epoch ${later.epoch} began while it was offline; fetching the state from a peer`;
     this.#run.waitsFor = reason;
     const former = replica.core.membership;
     this.#run.end(() => {
@@ -165,7 +167,7 @@ export class Lifecycle {
     });
   }
 
-  /** The members that the genesis names may all have been replaced since. */
+  /** Switches to the latest recorded membership, since all founding members may be gone. */
   #useLatestMembership(genesis: Membership): void {
     const { directory, onMembership, self } = this.#options;
     const { incarnation, latest = genesis } = directory;
@@ -229,7 +231,7 @@ export class Lifecycle {
     if (storage === undefined || genesis === undefined || this.#run.isClosed) return false;
     const { base, floor } = storage.recovered;
     if (slot <= storage.store.appliedUpTo || slot < Math.max(base, floor)) return false;
-    this.#run.waitsFor = 'restarting on the state of a peer';
+    this.#run.waitsFor = 'restarting from a downloaded snapshot';
     this.#restart(genesis, (done) => {
       directory.noteLevel(level);
       staging.adopt();
@@ -238,7 +240,7 @@ export class Lifecycle {
     return true;
   }
 
-  /** Ends the current run, lets `change` replace the state on the disk, and begins the next run. */
+  /** Stops the replica, lets `change` replace the state on disk, and restarts the replica. */
   #restart(genesis: Membership, change: (done: (error?: Error) => void) => void): void {
     this.#run.end(() =>
       change((error) => {

@@ -67,7 +67,7 @@ export function startIfRoom(
 export function judgeRoom(answers: Answers): readonly string[] | string {
   const rooms: (MigrationCapacity & { readonly id: ReplicaId })[] = [];
   for (const [id, answer] of [...answers].toSorted(([one], [other]) => one - other)) {
-    if (answer === undefined) return `replica ${id} did not say how much room it has; try again`;
+    if (answer === undefined) return `replica ${id} did not report its free capacity; try again`;
     rooms.push({ ...answer, id });
   }
   const known = rooms.flatMap(({ needs }) => needs ?? []);
@@ -75,18 +75,18 @@ export function judgeRoom(answers: Answers): readonly string[] | string {
     const most = MEMORY_PER_STATE_BYTE * Math.max(...rooms.map(({ stateBytes }) => stateBytes));
     const uncounted = 'no replica has counted its keys since it started';
     return rooms.every(({ room }) => most <= room.memoryBytes)
-      ? [`${uncounted}; each will log what the move of its state to the new format needs`]
+      ? [`${uncounted}; each will log the disk space and memory that its migration needs`]
       : `${uncounted}, so it is not known whether they fit into memory; try again later`;
   }
   const needs = largestOf(known);
-  const moves = `each replica moves its state to a new format, which needs ${needsText(needs)}`;
+  const moves = `each replica migrates its state to a new format, which needs ${needsText(needs)}`;
   const short = rooms.filter(({ room }) => !fits(needs, room));
   const has = short.map(({ id, room }) => `replica ${id} has ${capacityText(room)}`);
   if (short.some(({ room }) => room.memoryBytes < needs.memoryBytes)) {
     const advice = 'give it more memory (limits.memoryBytes), or delete keys';
     return `at level ${STATE_ENGINE} ${moves}, but ${has.join(', and ')}; ${advice}`;
   }
-  return [moves, ...has.map((text) => `${text}; it will move once it has more disk space`)];
+  return [moves, ...has.map((text) => `${text}; it will migrate once it has more disk space`)];
 }
 
 function largestOf(all: readonly Capacity[]): Capacity {

@@ -39,7 +39,9 @@ export interface RunningReplica {
   readonly membership: Membership;
   readonly chosenUpTo: Slot;
   readonly isHeard: (id: ReplicaId) => boolean;
-  /** How long no leader has been known, in ms. 0 for a suspect, which rejoins in another way. */
+  /**
+   * Time without a known leader, in ms. 0 for a suspect replica, which uses readmission instead.
+   */
   readonly leaderlessMs: number;
 }
 
@@ -66,7 +68,7 @@ export const LOST_MS = 2_000;
 /** If peers stop sending a later membership for this long, assume that contact is restored. */
 const SHOWN_AGAIN_MS = 1_000;
 
-/** A period in which a later membership kept arriving, while no further slot was chosen. */
+/** Tracks how long peers have been sending a newer membership while this replica is stuck. */
 interface Shown {
   readonly sinceMs: number;
   readonly lastMs: number;

@@ -36,7 +36,7 @@ export interface ReadmissionOptions {
   readonly leader: () => ReplicaId | undefined;
   readonly isReached: () => boolean;
   readonly observe: (event: ReplicaEvent) => void;
-  /** The process must restart the replica. */
+  /** Called once the replica is readmitted. The process must then restart it. */
   readonly onRejoined: () => void;
 }
 

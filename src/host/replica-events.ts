@@ -66,7 +66,7 @@ export interface TimedEvent {
   readonly event: StreamedEvent;
 }
 
-/** Turns a change of role into an event of an election. `before` is the previous role. */
+/** Converts a role change to an election event. `before` is the previous role. */
 export function electionOf({ ballot, leader, role, why }: RoleEvent, before: RoleName): Election {
   if (role === 'candidate') return { type: 'campaign', ballot, why };
   if (leader !== undefined) return { type: 'leader', ballot, leader, why };

@@ -18,13 +18,13 @@ export class ReplicaRun {
   storage: OpenedStorage | undefined;
   replica: Replica | undefined;
   scrub: Scrub | undefined;
-  /** Why no replica is running, for an operator. */
+  /** Why the replica is not running, as a message for the operator. */
   waitsFor = 'opening the log and the state';
-  /** The highest slot that an earlier run of this process has applied. */
+  /** The highest slot applied before the replica last restarted within this process. */
   appliedBefore: Slot = 0;
   readonly #options: HostOptions;
   readonly #snapshots: Snapshots;
-  /** Changes whenever a run begins or ends, which cancels deferred callbacks. */
+  /** Changes whenever the replica starts or stops, which cancels deferred callbacks. */
   #number = 0;
   #isClosed = false;
 
@@ -33,7 +33,7 @@ export class ReplicaRun {
     this.#snapshots = snapshots;
   }
 
-  /** Whether the host is closing, so that no further run will begin. */
+  /** Whether the host is closing, so that the replica will not be restarted. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
@@ -66,7 +66,7 @@ export class ReplicaRun {
     });
   }
 
-  /** Ends this run. `ended` is called when nothing is being written to the disk any more. */
+  /** Stops the running replica. Calls `ended` once all disk writes have finished. */
   end(ended?: () => void): void {
     this.cancelDeferred();
     const { replica } = this;

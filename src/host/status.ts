@@ -45,7 +45,7 @@ export function runningStatus(
     warnings: warnings.filter((warning) => warning !== undefined),
     role: core.role.name === 'checking' ? 'follower' : core.role.name,
     ...(leader === undefined ? {} : { leader }),
-    // A leader that hands over may have promised its successor's ballot already.
+    // Report a leader's own ballot: during a handover, its promise may already be higher.
     ballot: core.role.name === 'leader' ? core.role.ballot : core.acceptor.promised,
     epoch: core.membership.epoch,
     level: levelOf(core.membership),
@@ -95,7 +95,7 @@ function reasonsOf(
   if (replica.divergence.isInDoubt(host.leader))
     reasons.push('its state is in doubt until a majority shares it; start all voters');
   if (host.isClosed) reasons.push('shutting down');
-  else if (replica.isStopped) reasons.push('stopped after an error; the log says which');
+  else if (replica.isStopped) reasons.push('stopped after an error; see the log for details');
   if (replica.diskSpeed.isHung) reasons.push('the disk has not answered for several seconds');
   if (host.leader === undefined) reasons.push('no leader is known');
   if (isFetchingSnapshot(core) && core.role.name !== 'leader')

@@ -56,7 +56,7 @@ function isOnWith(hasAdminToken: boolean, wasGuarded: boolean): boolean {
 }
 
 describe('access control', () => {
-  test('holds for replicas without an admin token once one with it has led', () => {
+  test('applies to all replicas once one with an admin token has led', () => {
     const world = guardedWorld(2);
     expect(world.leader).not.toBe(3);
     const isOn = (id: number): boolean => world.host(id).access().isOn;
@@ -108,7 +108,7 @@ describe('access control', () => {
 });
 
 describe('a token', () => {
-  test('is known to every replica, and told to those who listen', () => {
+  test('reaches every replica and notifies its listeners', () => {
     const world = guardedWorld();
     let changes = 0;
     const [follower = 0] = world.followers;
@@ -175,7 +175,7 @@ describe('before its state is open, a replica', () => {
     expect(access.knowsTokens).toBe(true);
   });
 
-  test('keeps asking until it has applied a decision', () => {
+  test('requires tokens until it has applied an access control change', () => {
     const noted: boolean[] = [];
     const memory = { wasGuarded: true, noteGuarded: (isOn: boolean) => void noted.push(isOn) };
     const access = new KnownAccess({ hasAdminToken: false, memory });

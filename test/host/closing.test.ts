@@ -22,7 +22,7 @@ test('storage that fails to open ends the process', () => {
   expect(opening().fail).toThrow('Database is not open');
 });
 
-test('storage that fails to open is no failure once the host is closed', () => {
+test('a storage open error is ignored once the host is closed', () => {
   const { fail, host } = opening();
   const closed = vi.fn<() => void>();
   host.close(1_000, closed);

@@ -304,7 +304,7 @@ test.each(['linearizable', 'local'] as const)(
   },
 );
 
-test('a flush that meets the damage too does not end the process during the repair', () => {
+test('a flush that hits the same corruption during a repair is not fatal', () => {
   const world = new CalmWorld().start();
   const [id = 0] = world.followers;
   const host = world.host(id);
@@ -345,6 +345,6 @@ test('a replica that has found damage is not ready, even before the repair begin
   world.until(() => host.replica?.isStopped === true, 'the stop', LIMIT_MS);
   expect(host.status()).toMatchObject({
     ready: false,
-    reasons: ['stopped after an error; the log says which'],
+    reasons: ['stopped after an error; see the log for details'],
   });
 });

@@ -23,7 +23,7 @@ function contradicted(by: 'the leader' | 'both peers') {
   return { world, id, peers: [world.replica(world.leader), world.replica(other)] };
 }
 
-test('it runs again only on the state of a peer, after a crash at any step', () => {
+test('a diverged replica restarts only from a snapshot, wherever it crashes', () => {
   let steps = 0;
   for (let wasMarked = true; wasMarked; steps += 1) {
     const { id, peers, world } = contradicted('both peers');

@@ -72,7 +72,7 @@ describe('a reader', () => {
     });
   });
 
-  test('first gets the present situation, and then all later events', () => {
+  test('gets the current status first, and then all later events', () => {
     const room = new Room();
     room.feed.observe({ type: 'disk', level: 'low' });
     const reader = room.feed.open();

@@ -94,7 +94,7 @@ describe('a closing follower', () => {
     expect(store?.appliedUpTo).toBeGreaterThan(1);
   });
 
-  test('reports its end once if its state is not written in time', () => {
+  test('completes shutdown only once if the final flush times out', () => {
     const world = new CalmWorld(3).start();
     const [follower = 0] = world.followers;
     world.answered(world.write(follower, put('a')));
@@ -119,7 +119,7 @@ describe('a closing follower', () => {
   });
 });
 
-describe('after the end, calls are answered at once', () => {
+describe('after shutdown, calls return immediately', () => {
   test('writes, reads and transfers are refused because the replica is closing', () => {
     const world = new CalmWorld(3).start();
     const host = world.host(world.leader);

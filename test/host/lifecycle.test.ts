@@ -51,7 +51,7 @@ test.each([true, false])('starts without a peer (the last write survives: %s)', 
   expect(states.filter((revision) => revision !== 0 && revision !== 4)).toEqual([]);
 });
 
-test('once it has run on the snapshot, its log does not pass for complete without it', () => {
+test('after a snapshot is installed, the log alone is not treated as complete', () => {
   const installed = [...crashes(false)].filter(({ replica }) => replica.host?.store.revision === 4);
   expect(installed.length).toBeGreaterThan(0);
   for (const { replica, world } of installed) {

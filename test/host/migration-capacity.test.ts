@@ -1,4 +1,4 @@
-/** What an operator is told about the move before the level is raised, and what refuses that. */
+/** The capacity check before a migration: its warnings and its refusals. */
 import { expect, test } from 'vitest';
 import { judgeRoom } from '../../src/host/migration-capacity.ts';
 import type { MigrationCapacity } from '../../src/transport/messages/probe-messages.ts';
@@ -15,12 +15,12 @@ const ROOMY: MigrationCapacity = {
 };
 const UNCOUNTED = { ...ROOMY, needs: null };
 const NEEDS =
-  'each replica moves its state to a new format, which needs about 300 MiB of disk space and 20 MiB of memory';
+  'each replica migrates its state to a new format, which needs about 300 MiB of disk space and 20 MiB of memory';
 
 const judge = (...answers: (MigrationCapacity | undefined)[]) =>
   judgeRoom(new Map(answers.map((answer, at) => [at + 1, answer])));
 
-test('the largest estimate counts for all', () => {
+test('the largest estimate applies to all replicas', () => {
   expect(judge({ ...ROOMY, needs: mib(1, 1) }, ROOMY, UNCOUNTED)).toEqual([NEEDS]);
 });
 
@@ -31,14 +31,14 @@ test('too little disk space is a warning', () => {
   ]);
 });
 
-test('too little memory refuses, and so does a member that does not answer', () => {
+test('migration is refused if a member lacks memory or does not respond', () => {
   expect(judge(ROOMY, { ...UNCOUNTED, room: mib(1000, 19) })).toMatch(
     /20 MiB of memory, but replica 2 has .* 19 MiB of memory for keys; give it more/,
   );
-  expect(judge(ROOMY, undefined)).toMatch(/^replica 2 did not say/);
+  expect(judge(ROOMY, undefined)).toMatch(/^replica 2 did not report/);
 });
 
-test('a state that nobody has counted passes only if it fits for certain', () => {
+test('without a key count, migration is allowed only if the worst case fits', () => {
   expect(judge(UNCOUNTED)).toMatch(/try again later$/);
   expect(judge({ ...UNCOUNTED, stateBytes: 50 * MIB })).toEqual([
     expect.stringContaining('each will log'),

@@ -29,7 +29,7 @@ test.each([
   world.start();
   expect(world.answered(world.write(id, put('key')))).toMatchObject([{ type: 'applied' }]);
   expect(open).toHaveBeenCalledTimes(replicas);
-  expect(() => host.start()).toThrow('a host starts once');
+  expect(() => host.start()).toThrow('a host must be started only once');
 });
 
 test('a host that is closed before its start opens nothing', () => {

@@ -61,7 +61,7 @@ export interface SnapshotReceiverOptions extends StagingOptions {
   readonly onFact: (fact: ReceiverFact, slot: Slot) => void;
   /** Called once the complete snapshot is durable in the staging database, before its install. */
   readonly onComplete: (slot: Slot, level: Level) => void;
-  /** The state could not be fetched from this peer. */
+  /** Called if the snapshot could not be fetched from this peer. */
   readonly onFailed: () => void;
   readonly onFatal: (error: Error) => void;
 }
@@ -81,7 +81,7 @@ export class SnapshotReceiver {
   #wasLinkLost = false;
   /** Numbers the requests, so that late answers to earlier ones can be ignored. */
   #requests = 0;
-  /** The staging database contains nothing from an earlier transfer. */
+  /** Whether the staging database started empty, with no data from an earlier transfer. */
   #isFresh = false;
   #expectedBytes: number | undefined;
   readonly #startedAtMs: number;

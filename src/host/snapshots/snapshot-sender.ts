@@ -26,7 +26,7 @@ export interface SnapshotSenderOptions {
   /** Opens a consistent view of the state; `undefined` if there is no state yet. */
   readonly openView: (watchScan: WatchScan) => StateView | undefined;
   readonly watchDisk: WatchScan;
-  /** Estimates the size of a snapshot; `undefined` if that is unknown, or not for this peer. */
+  /** Estimates a snapshot's size; `undefined` if unknown or not to be sent to this peer. */
   readonly expectedBytes?: (to: ReplicaId) => number | undefined;
   readonly clock: Clock;
   readonly limits: SnapshotLimits;
@@ -57,7 +57,7 @@ const BURST_MS = 50;
 
 type Done = (answer: SnapshotResponse | undefined) => void;
 
-/** Where a chunk begins, with totals of everything before it. */
+/** A chunk's start position in the snapshot, with running totals of the preceding chunks. */
 interface Position {
   readonly index: number;
   readonly after: Uint8Array;
@@ -73,12 +73,12 @@ interface Sending {
   readonly expectedBytes: number | undefined;
   /** Where the recent chunks and the next one begin, by index. */
   readonly positions: Map<number, Position>;
-  /** The start of `chunk`, which was read last. */
+  /** The start position of the most recently read chunk. */
   last: Position;
   next: Position;
   chunk: SnapshotResponse | undefined;
   usedAtMs: number;
-  /** The final chunk was sent. It is kept in case the peer requests it again. */
+  /** Whether the final chunk was sent. It is kept in case the peer requests it again. */
   isDone: boolean;
   /** Whether the first chunk was so slow that the receiver may retry without the snapshot's id. */
   isFirstLate: boolean;
@@ -188,7 +188,7 @@ export class SnapshotSender {
     if (this.#progressAtMs !== undefined || nowMs < this.#freeAtMs) return;
     for (const [to, sending] of this.#sendings) {
       if (sending.waiting === undefined) continue;
-      // Move this receiver to the end, so that all get their turn.
+      // Move this receiver to the back of the queue, for round-robin order.
       this.#sendings.delete(to);
       this.#sendings.set(to, sending);
       this.#read(sending, sending.waiting);
@@ -219,7 +219,7 @@ export class SnapshotSender {
       return done({ type: 'snapshotBehind', appliedUpTo: view?.slot ?? 0 });
     }
     if (view.epoch < request.epoch) {
-      // A replica that joined in a later epoch cannot start from this state.
+      // The snapshot predates the epoch in which the peer joined, so the peer cannot use it.
       view.close();
       return done(undefined);
     }
@@ -235,7 +235,7 @@ export class SnapshotSender {
     this.#queue(sending, request, done);
   }
 
-  /** Closes snapshots that were sent completely, if there are too many. */
+  /** Evicts fully sent snapshots while the limit on open snapshots is reached. */
   #makeRoom(): void {
     for (const [to, { isDone }] of this.#sendings) {
       if (this.#sendings.size < this.#options.limits.sent) return;

@@ -48,7 +48,7 @@ export interface SnapshotsOptions {
   readonly onComplete: (slot: Slot, level: Level) => boolean;
 }
 
-/** A search for any peer that has a state above this slot. */
+/** A search among the peers for a snapshot at a slot higher than `above`. */
 interface Rebuild {
   readonly above: Slot;
   /** Former members, asked after the current ones: a removed replica still has its state. */
@@ -97,10 +97,7 @@ export class Snapshots {
     });
   }
 
-  /**
-   * Serves peers in this epoch or an earlier one. To a peer in a later epoch, this state is
-   * useless.
-   */
+  /** Serves a snapshot chunk, unless the peer is in a later epoch and so could not use it. */
   serve(
     from: ReplicaId,
     request: SnapshotRequest,
@@ -124,7 +121,6 @@ export class Snapshots {
     return memberOf(membership, peer) !== undefined;
   }
 
-  /** The membership has changed. */
   setMembership(membership: Membership): void {
     this.#membership = membership;
   }

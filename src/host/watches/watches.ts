@@ -69,7 +69,7 @@ export interface Watch {
 
 export interface WatchesOptions {
   readonly store: () => WatchedStore;
-  /** Whether peers contradict the state. Watches then fail, and resume at another replica. */
+  /** Whether this replica's state may have diverged. Watches then fail, and resume elsewhere. */
   readonly isInDoubt?: () => boolean;
   readonly scheduler: Pick<Scheduler, 'defer'>;
   readonly limits: Pick<ReplicaLimits, 'watchesPerTurn' | 'watchBytesPerTurn' | 'watchReads'> &
@@ -108,7 +108,7 @@ export class Watches {
   #upTo = 0;
   /** Whether new changes are being read for, or delivered to, the waiting watches. */
   #isReporting = false;
-  /** The read in progress does not include the previous items of the changed keys. */
+  /** Whether the read in progress omits the previous items of the changed keys. */
   #lacksBefore = false;
   /** The revision up to which changes are being matched against watches; 0 when idle. */
   #takingUpTo = 0;
@@ -128,9 +128,7 @@ export class Watches {
     return this.#refused(options);
   }
 
-  /**
-   * The result for a watch that cannot continue. `deletedUpTo`: the last change that is deleted.
-   */
+  /** The result for a watch whose history is gone. `deletedUpTo` is the last pruned revision. */
   compacted(deletedUpTo: number): WatchResult {
     const { compactedRevision } = this.#options.store();
     return { type: 'compacted', oldestRevision: Math.max(deletedUpTo, compactedRevision - 1) };
@@ -270,7 +268,7 @@ export class Watches {
     });
   }
 
-  /** Each step reports to one watch, and yields the number of bytes that were reported. */
+  /** Delivers changes to one watch per step, and yields the number of bytes delivered. */
   *#reports(error: Error | undefined, changes: Changes): Generator<number> {
     const isOversized = changes.type === 'changes' && changes.cursor !== undefined;
     if (isOversized) this.#oversized = changes.upTo + 1;
@@ -331,7 +329,7 @@ export class Watches {
     this.#options.scheduler.defer(() => this.#reportSome(reports));
   }
 
-  /** Deferred, so that the last watches can join the waiting ones before more changes are read. */
+  /** Ends a delivery round in a later turn, so notified watches can rejoin the index first. */
   #endReporting(): void {
     this.#options.scheduler.defer(() => {
       this.#isReporting = false;
@@ -364,7 +362,7 @@ class OpenWatch implements Watch {
   }
 
   pull(done: PullDone): void {
-    if (this.#done !== undefined) throw new Error('a watch is pulled twice');
+    if (this.#done !== undefined) throw new Error('a watch pull is already pending');
     this.#done = done;
     this.#watches.defer(() => this.resume());
   }

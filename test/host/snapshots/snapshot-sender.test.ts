@@ -147,7 +147,7 @@ async function slowSender(readMs: number) {
 
 const chunkOfView = (view: number) => ({ type: 'snapshotChunk', id: `${view}`.repeat(32) });
 
-test('a first chunk that takes longer than its receiver waits is not begun again', async () => {
+test('a slow first chunk is not read again after the receiver times out', async () => {
   const { ask } = await slowSender(25_000);
   expect([await ask(10_000), await ask(10_000)]).toEqual([undefined, undefined]);
   expect(await ask(10_000)).toMatchObject(chunkOfView(1));

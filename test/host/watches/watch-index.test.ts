@@ -43,7 +43,7 @@ test('each watch gets exactly the changes of its keys', () => {
   );
 });
 
-test('exactly the watches that no change concerns keep waiting', () => {
+test('exactly the watches that match no change keep waiting', () => {
   fc.assert(
     fc.property(fc.array(anyWatched), fc.array(anyKey), (all, keys) => {
       const rest = { revision: 1, item: undefined, before: undefined, isExpired: false };
@@ -73,7 +73,7 @@ test('exactly the watches that no change concerns keep waiting', () => {
   );
 });
 
-test('many watches of ranges look at many changes in several steps', () => {
+test('many range watches are matched against many changes in several steps', () => {
   const index = new WatchIndex();
   for (let at = 0; at < 100; at += 1) {
     const watched = { type: 'range', start: `a${at}`, end: 'b' } as const;

@@ -156,7 +156,7 @@ test('very many changes are not reported in the turn in which their read ends', 
   expect(told).toHaveLength(20_001);
 });
 
-test('a watch that comes while others are being found for very many changes misses none', () => {
+test('a watch added while a large set of changes is being matched misses none', () => {
   const stage = new Stage();
   const watched = { type: 'key', key: 'other' } as const;
   const other = stage.watches.open({ watched, after: 0, withBefore: false });
@@ -174,7 +174,7 @@ test('a watch that comes while others are being found for very many changes miss
   expect(other.upTo).toBe(80_000);
 });
 
-test('very many watches leave the waiting ones in several turns, and are each told once', () => {
+test('many watches leave the index over several turns, and each is notified once', () => {
   const stage = new Stage();
   const followers = Array.from({ length: 5_000 }, () => stage.follow(0));
   const leave = vi.spyOn(WatchIndex.prototype, 'delete');
