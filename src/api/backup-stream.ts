@@ -45,7 +45,7 @@ function stream(backup: Backup, sink: BackupSink, release: () => void): void {
     if (isOver) return;
     isOver = true;
     release();
-    // A read in progress still needs the backup.
+    // If a read is in progress, its callback closes the backup instead.
     if (!isReading) backup.close();
   };
   const next = (): void => {

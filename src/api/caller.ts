@@ -86,7 +86,7 @@ export class Caller {
     return this.#token;
   }
 
-  /** Access control was on, and the request has no valid token. It may only use what is public. */
+  /** Whether the caller lacks a required token, and so may use only public routes. */
   get isStranger(): boolean {
     return this.#wasOn && this.#token === undefined;
   }
@@ -266,7 +266,7 @@ export class Caller {
 function denialWithoutToken(socket: object): Denial {
   const [name, problem] = [clientNameOf(socket), certificateProblemOf(socket)];
   if (name !== undefined) {
-    const why = `the client certificate is for ${JSON.stringify(name)}, which is no user and no token`;
+    const why = `the client certificate is for ${JSON.stringify(name)}, which is not a known user or token`;
     return { type: 'unknownName', why };
   }
   if (problem === undefined) return { type: 'noToken' };

@@ -51,7 +51,7 @@ export class MemoryBudget {
   readonly #turns: Turns;
   readonly #readers = new WeakMap<object, Reader>();
   readonly #waiting = new Set<Reader>();
-  /** The shares with unsent bytes, oldest first. */
+  /** Budget shares whose responses have unsent bytes, oldest first. */
   readonly #sending = new ChurnSet<Share>();
   #bytes = 0;
   #overdrawn: Share | undefined;
@@ -73,7 +73,7 @@ export class MemoryBudget {
     return this.#withinBytes + bytes <= this.#limitBytes;
   }
 
-  /** Opens a share for a request or stream, which the caller must close. `cut` drops its client. */
+  /** Opens a budget share for a request or stream. Close it after use. `cut` drops the client. */
   open(connection: object, cut: () => void): Share {
     let reader = this.#readers.get(connection);
     if (reader === undefined) this.#readers.set(connection, (reader = new Reader()));
@@ -102,7 +102,7 @@ export class MemoryBudget {
       if (waiter.share === share) this.#endWait(waiter, false);
   }
 
-  /** Updates the totals after a share's kept and unsent bytes have changed by these amounts. */
+  /** Updates the budget's totals by the change in a share's reserved and unsent bytes. */
   count(share: Share, keptBytes: number, unsentBytes: number): void {
     const bytes = keptBytes + unsentBytes;
     const { reader } = share;

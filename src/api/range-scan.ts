@@ -17,7 +17,7 @@ export interface ScanOptions {
   readonly capacity: Capacity;
   readonly replica: { readonly store: StoreReader };
   readonly deadline?: Deadline | undefined;
-  /** A scan that has read fewer bytes than this may run until the fully extended deadline. */
+  /** A scan that has read fewer bytes than this is allowed the deadline's maximum extension. */
   readonly modestBytes?: number;
   /** Maximum keys across all pages of the scan. */
   readonly maxKeys?: number;

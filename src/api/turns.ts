@@ -15,7 +15,7 @@ export class Turns {
   readonly #making = new Set<() => void>();
   readonly #sending = new Set<() => void>();
   #isSendingFirst = false;
-  /** When long work began in this turn. */
+  /** When this event loop turn's time slice began. */
   #beganAtMs: number | undefined;
   #bytes = 0;
   #isScheduled = false;

@@ -93,7 +93,7 @@ export class AccessControl {
     return user === undefined ? token : this.#named(USER_MARK + user);
   }
 
-  /** The user, or else the token, with the common name of a certificate. Never the admin. */
+  /** The user, or else the token, named by a certificate's common name. Never the admin token. */
   tokenNamed(commonName: string | undefined): KnownToken | undefined {
     const name = keyFromText(commonName ?? '') ?? '';
     return this.#named(USER_MARK + name) ?? (isTokenName(name) ? this.#named(name) : undefined);

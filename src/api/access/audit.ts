@@ -155,5 +155,5 @@ function outcomeOf(status: number): AuditEntry['outcome'] {
 
 /** The human-readable log message for an audit entry. */
 function textOf({ operation, outcome, token }: Omit<AuditEntry, 'at'>): string {
-  return `audit: ${operation ?? 'a request'} by ${token ?? 'somebody without a token'}: ${outcome}`;
+  return `audit: ${operation ?? 'a request'} by ${token ?? 'an anonymous caller'}: ${outcome}`;
 }

@@ -38,7 +38,7 @@ export class PastEvents {
 
   /** Records member changes. Must be polled, since no event says that a member went silent. */
   review(members: readonly Pick<MemberStatus, 'id' | 'reachable'>[]): void {
-    // A replica that starts or repairs itself knows no members.
+    // The member list is empty during startup or repair. Do not report that as members leaving.
     if (members.length === 0) return;
     const before = this.#members;
     this.#members = new Map();
