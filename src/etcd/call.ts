@@ -280,7 +280,7 @@ export class Call<Response = never> {
       done(result);
     };
     const submit = (): void => this.replica.write(operation, options, onOutcome);
-    // Authorizing and encoding a large transaction each take much of an event loop turn.
+    // Defer a large transaction: authorizing and encoding it in one turn would block too long.
     const isLarge = operation.type === 'transaction' && countParts(operation) > PARTS_AT_ONCE;
     if (isLarge) port.api.capacity.turns.later(submit);
     else submit();

@@ -55,7 +55,7 @@ const RENAMED: Readonly<Record<string, Renaming>> = {
   etcd_disk_wal_fsync_duration_seconds: { from: 'synod_log_sync_seconds' },
   etcd_network_peer_round_trip_time_seconds: {
     from: 'synod_peer_round_trip_seconds',
-    // etcd writes the ids of members in hex digits.
+    // Formats a member id in hexadecimal, as etcd does.
     labelsOf: ({ member }) => ({ To: Number(member).toString(16) }),
   },
   grpc_server_handling_seconds: {
@@ -85,7 +85,7 @@ function tableOf(
   { load, traffic }: Sources,
   stateBytes: () => number,
 ): MetricTable {
-  const size = gauge('Size of the files of the state.', stateBytes);
+  const size = gauge('Size of the state files.', stateBytes);
   return {
     etcd_server_has_leader: gauge('1 if this replica knows a leader, else 0.', () =>
       Number(replica.leader() !== undefined),

@@ -25,7 +25,7 @@ export type StreamHandler<Name extends MethodName> = (
 /** Receives a stream's requests. Never called while the call is paused or after it has ended. */
 export interface StreamListener<Request> {
   onRequest(request: Request): void;
-  /** The client will send no more. The stream stays open until the service ends it. */
+  /** Called when the client half-closes. The stream stays open until the service ends it. */
   onHalfClose(): void;
 }
 

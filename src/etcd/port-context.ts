@@ -1,4 +1,4 @@
-/** What all calls on the etcd port share. */
+/** State shared by all calls on the etcd port. */
 import type { ApiContext } from '../api/api-context.ts';
 import { ETCD_VERSION } from '../config/etcd-defaults.ts';
 import type { ReplicaApi } from '../host/api.ts';
@@ -21,7 +21,7 @@ export interface PortOptions {
   readonly version?: string | undefined;
 }
 
-/** A stream, or a call that waits for other clients. */
+/** A long-lived call: a stream, or a call that waits for a lock or an election. */
 export interface LongLivedCall {
   readonly needsLeader: boolean;
   readonly isOverdue: boolean;

@@ -60,7 +60,7 @@ function authenticate(
   passwords.check(call, secret, user.password, grant);
 }
 
-/** A caller without a token learns nothing about the store. */
+/** Builds a response header, hiding the store's revision from unauthenticated callers. */
 function headerFor(call: CallOf<'AuthStatus'>) {
   const isStranger = call.port.api.access.isOn && call.caller.token === undefined;
   return isStranger ? { ...call.header(), revision: 0 } : call.header();

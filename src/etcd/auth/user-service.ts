@@ -28,13 +28,13 @@ const MAX_PASSWORD_BYTES = 4096;
 
 const BAD_NAME = ofServer(
   'invalidArgument',
-  `a name must be text of 1 to ${MAX_USER_NAME_BYTES} bytes`,
+  `a name must be a UTF-8 string of 1 to ${MAX_USER_NAME_BYTES} bytes`,
 );
 const NO_ROLE_NAME = ofServer('invalidArgument', 'role name is empty');
 const NO_PERMISSION = ofServer('invalidArgument', 'permission not given');
 const LONG_PASSWORD = ofServer(
   'invalidArgument',
-  `a password has at most ${MAX_PASSWORD_BYTES} bytes`,
+  `a password must be at most ${MAX_PASSWORD_BYTES} bytes`,
 );
 const HASHED_PASSWORD = ofServer(
   'invalidArgument',
@@ -179,7 +179,7 @@ function asManager(call: Changing, serve: (revision: number) => void): void {
       if (mayManage(call)) serve(revision);
     });
   if (mayWriteAccess(call.caller.sentToken?.rules ?? []) || !needsManager(call)) return judge();
-  // Unlike a read, `catchUp` audits a refusal even if the client has disconnected.
+  // Use `catchUp` rather than a read, so a refusal is audited even if the client disconnects.
   call.caller.catchUp(() => mayManage(call) && judge());
 }
 

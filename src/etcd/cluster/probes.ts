@@ -20,7 +20,7 @@ type Check = (port: PortContext) => Promise<string> | string;
 const TEXT = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' };
 
 const CHECKS: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
-  // A restart does not help a replica that is opening or fetching its state.
+  // Stay live while the state is being opened or fetched, since a restart would not help.
   livez: { serializable_read: (port) => (port.replica.isRemoved() ? notDone('removed').text : '') },
   readyz: {
     data_corruption: ({ replica }) =>

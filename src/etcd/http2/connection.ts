@@ -55,7 +55,7 @@ export interface ConnectionOptions {
   readonly explain: (refusal: Refusal, headers: Headers) => Uint8Array;
 }
 
-/** The flood guard counts one SETTINGS frame as this many, because it may affect every stream. */
+/** The flood guard's weight for a SETTINGS frame, which may affect every stream. */
 const SETTINGS_WEIGHT = 10;
 /**
  * Number of `sweep` calls between ending a socket and destroying it. Destroying it immediately,
@@ -266,7 +266,7 @@ export class Connection {
         return this.#onSettings(frame);
       case FRAME.priority:
         requireLength(frame, 'PRIORITY', frame.length === 5);
-        if (frame.streamId === 0) throw new ConnectionError('protocol', 'PRIORITY has no stream');
+        if (frame.streamId === 0) throw new ConnectionError('protocol', 'PRIORITY on stream 0');
         return this.#guard.noteIdle('PRIORITY');
       case FRAME.goAway:
         // A client's GOAWAY affects only server-opened streams. The client closes the socket.
@@ -276,7 +276,7 @@ export class Connection {
       case FRAME.pushPromise:
         throw new ConnectionError('protocol', 'a client cannot send PUSH_PROMISE');
       case FRAME.continuation:
-        throw new ConnectionError('protocol', 'CONTINUATION follows no HEADERS');
+        throw new ConnectionError('protocol', 'CONTINUATION without preceding HEADERS');
       default:
         return this.#guard.noteIdle(`of type ${frame.type}`);
     }
@@ -438,5 +438,5 @@ function requireLength({ length }: FrameReader, name: string, isRight: boolean):
 }
 
 function requireNoStream({ streamId }: FrameReader, name: string): void {
-  if (streamId !== 0) throw new ConnectionError('protocol', `${name} cannot be for a stream`);
+  if (streamId !== 0) throw new ConnectionError('protocol', `${name} must be sent on stream 0`);
 }

@@ -47,7 +47,7 @@ export function fieldOf(name: string, value: string): Field {
 
 /** The form of `:authority` is not checked: etcd's Go clients up to 3.4 put a whole URL there. */
 function problemOfField(name: string, value: string): string | undefined {
-  if (!NAME.test(name)) return `${shown(name)} is not a valid name of a header`;
+  if (!NAME.test(name)) return `${shown(name)} is not a valid header name`;
   if (BAD_VALUE.test(value)) {
     return `the header ${shown(name)} has a line break or a zero byte, or a space at one end`;
   }
@@ -71,7 +71,7 @@ export function headOf(fields: readonly Field[], maxBytes: number): Head {
     const earlier = headers[name];
     if (!name.startsWith(':')) isPastPseudo = true;
     else if (isPastPseudo) return refused(fields, `${name} follows an ordinary header`);
-    else if (earlier !== undefined) return refused(fields, `${name} is there twice`);
+    else if (earlier !== undefined) return refused(fields, `${name} is duplicated`);
     headers[name] = earlier === undefined ? value : `${earlier}, ${value}`;
   }
   const problem = isRequest ? problemOfRequest(headers) : undefined;

@@ -84,7 +84,7 @@ export class FrameReader {
   #readPreface(): void {
     while (this.#prefaceBytes < PREFACE.length && this.#at < this.#chunk.length) {
       if (this.#chunk[this.#at++] === PREFACE[this.#prefaceBytes++]) continue;
-      throw new ConnectionError('protocol', 'the connection does not begin as HTTP/2 does');
+      throw new ConnectionError('protocol', 'invalid HTTP/2 connection preface');
     }
   }
 

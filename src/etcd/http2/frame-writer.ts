@@ -68,7 +68,7 @@ export class FrameWriter {
 
   #add(type: number, flags: number, streamId: number, payload: Uint8Array): void {
     const { length } = payload;
-    assert(length <= FRAME_BYTES, 'a payload fits into a frame');
+    assert(length <= FRAME_BYTES, 'a payload must fit in a frame');
     if (this.#length >= WRITE_BYTES) this.flush();
     const at = this.#length;
     this.#length += FRAME_HEAD_BYTES + length;

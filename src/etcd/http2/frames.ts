@@ -52,7 +52,7 @@ export const ERROR = {
 
 export type ErrorName = keyof typeof ERROR;
 
-/** Why one stream is ended. The connection continues (RFC 9113, 5.4.2). */
+/** A stream error, which ends one stream but not the connection (RFC 9113, 5.4.2). */
 export interface Refusal {
   readonly error: ErrorName;
   readonly why: string;

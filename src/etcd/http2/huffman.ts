@@ -55,7 +55,7 @@ export function decodeHuffman(bytes: Buffer, start: number, end: number): string
         decoded[length++] = row.charCodeAt(place);
         bits = place = 0;
       } else if (bits < LONGEST_BITS) place -= row.length;
-      else throw new ConnectionError('compression', 'a Huffman string contains its end mark');
+      else throw new ConnectionError('compression', 'a Huffman string contains the EOS symbol');
     }
   }
   const padding = (1 << bits) - 1;

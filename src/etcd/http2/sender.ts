@@ -73,6 +73,6 @@ export class Sender {
 
 export function badUpdate(bytes: number): Refusal {
   return bytes === 0
-    ? { error: 'protocol', why: 'a WINDOW_UPDATE adds nothing' }
+    ? { error: 'protocol', why: 'WINDOW_UPDATE increment must not be 0' }
     : { error: 'flowControl', why: `a window would exceed ${MAX_WINDOW_BYTES} bytes` };
 }

@@ -23,7 +23,7 @@ export function encodeSettings(entries: readonly (readonly [id: number, value: n
 export function readSettings({ bytes, end, length, start }: FrameReader): ClientSettings {
   const { settingsInFrame } = HTTP2_LIMITS;
   if (length % ENTRY_BYTES !== 0) {
-    throw new ConnectionError('frameSize', 'SETTINGS ends inside a setting');
+    throw new ConnectionError('frameSize', 'SETTINGS length must be a multiple of 6');
   }
   if (length > ENTRY_BYTES * settingsInFrame) {
     throw new ConnectionError(

@@ -22,7 +22,7 @@ export interface BodyReader {
   onData(chunk: Buffer, isLast: boolean): void;
 }
 
-/** What the streams of one connection share. */
+/** Connection state shared by all of its streams. */
 export interface StreamContext {
   readonly writer: FrameWriter;
   readonly sender: Sender;
@@ -43,7 +43,7 @@ const AFTER_END: Refusal = { error: 'streamClosed', why: 'a frame follows the en
 const OVER_WINDOW: Refusal = { error: 'flowControl', why: 'a stream has exceeded its window' };
 const WRONG_LENGTH: Refusal = {
   error: 'protocol',
-  why: 'the body is not as long as content-length',
+  why: 'the body length does not match content-length',
 };
 
 export class Stream implements Source {

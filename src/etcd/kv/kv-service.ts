@@ -81,7 +81,7 @@ function put(request: RequestOf<'Put'>, call: CallOf<'Put'>): void {
     );
   }
   write(call, action, (answer) => {
-    assert(answer.type === 'put', 'a put without a condition is done');
+    assert(answer.type === 'put', 'an unconditional put must succeed');
     const { key, prev, revision } = answer;
     call.respond({
       header: call.header(revision),
@@ -101,7 +101,7 @@ function deleteRange(request: RequestOf<'DeleteRange'>, call: CallOf<'DeleteRang
   write(call, action, (answer) => {
     const header = call.header(answer.revision);
     if (answer.type === 'absent') return call.respond({ header });
-    assert(answer.type === 'deleted', 'a delete without a condition is done');
+    assert(answer.type === 'deleted', 'an unconditional delete must succeed');
     const { deleted, prev } = answer;
     call.respond({ header, deleted, prev_kvs: prev ? [keyValueOf(action.key, prev)] : undefined });
   });
@@ -136,7 +136,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
   if (parts > PARTS_AT_ONCE) yield;
   if (call.isOver) return undefined;
   return write(call, operation, (answer) => {
-    assert(answer.type === 'transaction', 'a transaction with both branches is done');
+    assert(answer.type === 'transaction', 'a transaction with both branches must succeed');
     const { revision, succeeded } = answer;
     call.port.api.capacity.turns.run(responsesOf(plan, answer), (responses) =>
       call.respond({ header: call.header(revision), succeeded, responses }),
@@ -152,7 +152,7 @@ function writeAlone(
 ): void {
   const plan: Plan = { type: 'plan', guards: [], success: [step], failure: [] };
   write(call, transactionOf(plan), (answer) => {
-    assert(answer.type === 'transaction', 'a transaction without guards is done');
+    assert(answer.type === 'transaction', 'a transaction without guards must succeed');
     call.port.api.capacity.turns.run(responsesOf(plan, answer), ([response = {}]) =>
       done(call.header(answer.revision), response),
     );

@@ -1,4 +1,4 @@
-/** What a `Range` request asks for, in the store's terms. */
+/** Converts an etcd `Range` request to a store query. */
 import type { KeyRange } from '../../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { ListOrder, ListOptions, RevisionFilter } from '../../kv/list-selection.ts';

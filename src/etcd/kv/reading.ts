@@ -58,7 +58,7 @@ const TOO_LONG = ofServer(
 
 const TOO_MANY_KEYS = ofServer(
   'resourceExhausted',
-  'the request looks at too many keys: ask for fewer or smaller ranges',
+  'the request scans too many keys: ask for fewer or smaller ranges',
 );
 
 /** The client's deadline for a read. Defaults to `requestMs`, or `sendMs` to wait for memory. */

@@ -73,9 +73,9 @@ function* responseOf(
       },
     };
   }
-  assert(step.type === 'range', 'only a range reads');
+  assert(step.type === 'range', 'a read result must belong to a range');
   if (result.type === 'got') return { response_range: gotResponse(step.query, result, header) };
-  assert(result.type === 'listed', 'a range is a get or a list');
+  assert(result.type === 'listed', 'a range must produce a get or list result');
   const { items, count = items.length, more } = result;
   return {
     response_range: {

@@ -67,7 +67,7 @@ const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   Resign: hasKeys,
 };
 
-/** Methods whose clients treat the revision in a response as the store's revision. */
+/** Methods whose response header must carry a valid store revision, because clients use it. */
 const ON_STORE: ReadonlySet<MethodName> = new Set(
   METHOD_NAMES.filter(
     (name) =>

@@ -349,7 +349,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   #onRequest(call: Call<Message>, request: Message): void {
     if (this.#listener !== undefined) {
       this.#receivingSinceMs = Infinity;
-      // The first request was counted when the stream opened.
+      // The first request was already charged to the rate limit when the stream opened.
       if (this.#hasStreamed) this.#waitForRate(call.caller.countMessage());
       this.#hasStreamed = true;
       this.#listener.onRequest(request);

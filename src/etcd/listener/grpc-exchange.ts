@@ -22,7 +22,7 @@ const MESSAGE_CHARS = 1500;
 const AT_ONCE_BYTES = 4096;
 
 const MALFORMED = ofServer('invalidArgument', 'the request is not a valid message of this method');
-const BAD_ENCODING = new Failure(CODE.unimplemented, 'grpc: only gzip is known as an encoding');
+const BAD_ENCODING = new Failure(CODE.unimplemented, 'grpc: only gzip encoding is supported');
 
 /** Whether this is plain gRPC with protobuf. gRPC-Web and other encodings do not count. */
 export function isGrpc(headers: Headers): boolean {

@@ -35,7 +35,7 @@ const NOT_FOUND = new Failure(CODE.notFound, 'Not Found');
 const WRONG_METHOD = new Failure(CODE.unimplemented, 'Method Not Allowed');
 const CROSS_SITE = new Failure(
   CODE.permissionDenied,
-  'a page of another origin may not use this port',
+  'cross-origin requests are not allowed on this port',
 );
 const NOT_GRPC = new Failure(
   CODE.unimplemented,

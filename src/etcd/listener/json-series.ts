@@ -1,4 +1,4 @@
-/** Finds where each JSON object of a series ends, while the bytes are still arriving. */
+/** Finds the boundaries between concatenated JSON objects as their bytes arrive. */
 import type { ArrivedBytes } from './arrived-bytes.ts';
 
 const QUOTE = 0x22;

@@ -40,13 +40,13 @@ export interface Victory extends Position {
 
 interface Joined extends Position {
   readonly lease: LeaseId;
-  /** The revision at which this call wrote the key. */
+  /** The revision at which this call wrote its queue key. */
   readonly written: number;
 }
 
 /** The time to live of a lease that the port grants for a call. As in etcd, nobody renews it. */
 const SESSION_MS = 60_000;
-/** How long the port tries to leave the queue. After that, the key stays until its lease ends. */
+/** How long to retry deleting a contender's key. After that, it stays until its lease ends. */
 const LEAVE_MS = 60_000;
 
 const SESSION_EXPIRED = new Failure(CODE.unknown, 'mutex: session is expired');

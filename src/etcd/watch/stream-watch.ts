@@ -37,7 +37,7 @@ export class StreamWatch implements Resumable {
   readonly #compactedRevision: number;
   readonly #silence: NodeJS.Timeout | undefined;
   #source: Watch;
-  /** While changes wait to be sent: the revision before the first of them. */
+  /** The revision just before the first unsent change. Set only while changes are queued. */
   #stoppedAt: number | undefined;
   /** The revision of the last event or header that tells the client where to resume. */
   #known: number;

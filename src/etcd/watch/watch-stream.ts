@@ -103,7 +103,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     });
   }
 
-  /** Executes a request. `known` is a revision that the replica has reached since it arrived. */
+  /** Executes a watch request. `known` is a revision reached after the request arrived. */
   #carryOut(request: Request, known: number): void {
     const revision = Math.max(known, this.#output.currentRevision);
     switch (request.type) {
@@ -147,7 +147,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     this.#output.send(revision, { watch_id: id, created: true });
   }
 
-  /** The rights are checked only here, because the port ends the stream when one is lost. */
+  /** Check rights only at creation: the port ends the stream if the caller later loses one. */
   #reasonAgainst({ id, watched }: WatchRequest): string | undefined {
     const range = rangeOfWatched(watched);
     this.#call.asksFor(() => [auditedRange(range)]);

@@ -142,7 +142,7 @@ function differenceOf(ours: readonly Frame[], theirs: readonly Frame[]): string 
     return isDropped ? 'Node drops a value with a control character' : undefined;
   }
   if (withoutCode(our) === withoutCode(their)) return 'none';
-  if (/not a valid name|line break/.test(said))
+  if (/not a valid header name|line break/.test(said))
     return 'Node drops a bad field, and serves the rest';
   if (said.includes('not above')) return 'Node ignores a stream below an earlier one';
   if (said.includes('too short for its flags'))

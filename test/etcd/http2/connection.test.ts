@@ -86,7 +86,7 @@ test('the fuzzer finds nothing, and comes to many kinds of errors', () => {
 describe('the start and the end', () => {
   test('a connection must begin with the preface and SETTINGS', () => {
     expect(textOf(new Rig(echo).ask(Buffer.from('PRI * HTTP/1.1\r\n')))).toContain(
-      'does not begin',
+      'invalid HTTP/2 connection preface',
     );
     expect(textOf(new Rig(echo).ask(PREFACE, ping()))).toContain('must be SETTINGS');
   });

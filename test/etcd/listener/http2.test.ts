@@ -71,7 +71,7 @@ test('a URL as :authority is served, and a refusal names its cause to gRPC and t
     /grpc-status 0$/,
   );
   expect(await blocksFor(port, headers(1, END, pairsOf(path, ['A', 'b'])))).toMatch(
-    /grpc-status 13 .*"A" is not a valid name/,
+    /grpc-status 13 .*"A" is not a valid header name/,
   );
   expect(await blocksFor(port, headers(1, END, pairsOf(path, large)))).toMatch(
     /grpc-status 8 .*more than 16384 bytes/,
