@@ -32,7 +32,7 @@ export interface CertificateRequest {
 export type CertificatesMade =
   | {
       readonly type: 'made';
-      /** Each new file, with what it is for. */
+      /** The path and purpose of each file written. */
       readonly files: readonly { readonly path: string; readonly purpose: string }[];
       readonly hosts: readonly string[];
       readonly validUntil: Date;

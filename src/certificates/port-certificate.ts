@@ -8,7 +8,7 @@ import { readFileSync, type Stats, statSync } from 'node:fs';
 import { isPrivate } from '../config/secret.ts';
 import { messageOf } from '../config/unknown-values.ts';
 
-/** The settings of a port that name its files. */
+/** The paths of a port's TLS files, from its settings. */
 export interface CertificateFiles {
   readonly certFile: string;
   readonly keyFile: string;
@@ -85,7 +85,7 @@ function signersOf(
   signed: X509Certificate,
   others: readonly X509Certificate[],
 ): readonly X509Certificate[] {
-  // `checkIssued` alone would skip an issuer not allowed to sign, which the handshake must see.
+  // Also match by name: `checkIssued` skips non-signing issuers, which the handshake must see.
   const isSigner = (one: X509Certificate): boolean =>
     (signed.checkIssued(one) || one.subject === signed.issuer) && signed.verify(one.publicKey);
   const signer = isSigner(signed) ? undefined : lastToExpire(others.filter(isSigner));

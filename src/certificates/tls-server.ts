@@ -38,7 +38,7 @@ export interface TlsServerOptions {
 
 const HANDSHAKE_MS = 10_000;
 const MAX_HANDSHAKES = 1_024;
-/** Closing a connection with unread bytes at once could lose the response. */
+/** Delay before closing a refused connection. Closing with unread input could lose the response. */
 const LINGER_MS = 1_000;
 const BEGINNING_CHARS = 64;
 
@@ -74,7 +74,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
   });
   let { ca } = tls.context;
   const stopListening = tls.onReplaced(() => {
-    // A handshake under way would still trust the old CAs.
+    // If the CAs changed, abort pending handshakes, which would still trust the old ones.
     if (ca !== tls.context.ca) closeOpening();
     ({ ca } = tls.context);
     renewTerminator(terminator, tls);
@@ -110,7 +110,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
       if (opening.get(name) !== socket) return;
       onFailure?.({ type: 'handshake', code: errors.get(socket) ?? 'ECONNRESET' }, address);
     });
-    // Otherwise a client that hangs up in the handshake would keep its connection until the timeout.
+    // Disallow half-open sockets, or a client that hangs up mid-handshake lingers until timeout.
     socket.allowHalfOpen = false;
     terminator.emit('connection', socket);
   };

@@ -8,7 +8,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { createTerminator, type PortTls } from './port-tls.ts';
 
 export interface HandshakeFailure {
-  /** The role in which the certificate was refused. */
+  /** Whether the certificate was rejected as a server or as a client certificate. */
   readonly role: 'server' | 'client';
   /** The code and message of Node's error. */
   readonly code: string;
@@ -56,7 +56,7 @@ async function shakeHands(
       resolve({ role: 'server', code, message });
     client.on('error', fail);
     terminator.on('tlsClientError', fail);
-    // With TLS 1.3, the server is the last to finish.
+    // Wait for the server side, which finishes a TLS 1.3 handshake after the client.
     terminator.on('secureConnection', (socket) => {
       socket.on('error', ignore);
       const code = String(socket.authorizationError);

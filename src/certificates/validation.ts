@@ -82,7 +82,7 @@ function dateErrors(tls: PortTls, { failure, nowMs, port }: Circumstances) {
   }
   for (const one of watchedCas(tls)) {
     const validity = validityOf(one);
-    // Warn early if the CA expires before the port's certificate: it is not being renewed daily.
+    // Use the full warning period for a CA that expires no later than the port's certificate.
     const isEarly = validity.validUntilMs <= own.validUntilMs;
     const validationError = dateError(
       validity,

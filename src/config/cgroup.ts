@@ -62,7 +62,7 @@ function readIfPossible(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {
-    // Not Linux, or a cgroup without the memory controller.
+    // The file may be missing: this is not Linux, or the cgroup has no memory controller.
     return '';
   }
 }

@@ -22,7 +22,7 @@ import { readAdminToken, readSecrets, type Secrets } from './secret.ts';
 
 export type { Config } from './settings-schema.ts';
 
-/** What a replica needs to run. */
+/** A valid configuration, with the secrets that a replica needs to run. */
 export interface RunnableConfig {
   readonly type: 'config';
   readonly config: Config;

@@ -4,7 +4,7 @@ import { cgroupMemoryBytes } from './cgroup.ts';
 import type { Config } from './settings-schema.ts';
 
 const MIB = 1024 * 1024;
-/** Minimum memory limit. Node, code and garbage use most of it, so smaller buffers do not help. */
+/** The lowest supported memory limit. Most of it is Node's own overhead, not our buffers. */
 export const MIN_MEMORY_BYTES = 256 * MIB;
 /** The memory limit at which caches and buffers reach their full size. */
 const AMPLE_MEMORY_BYTES = 2048 * MIB;

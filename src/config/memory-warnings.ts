@@ -4,7 +4,7 @@ import { bufferSizesOf, memoryLimitOf, MIN_MEMORY_BYTES, SIZED_SETTINGS } from '
 import type { Config } from './settings-schema.ts';
 
 const MIB = 1024 * 1024;
-/** A memory limit this high has room for uncollected garbage, whatever Node's heap size. */
+/** At or above this memory limit, Node's heap size never causes a warning. */
 const ANY_HEAP_BYTES = 1024 * MIB;
 
 export interface ProcessMemory {

@@ -1,6 +1,6 @@
 /** Suggests the right name for a misspelled one. */
 
-/** Minimum letters for matching a name with words left out. Shorter names are too ambiguous. */
+/** Minimum length of a mistyped name to be matched as an abbreviation of a longer one. */
 const MIN_LETTERS = 4;
 
 /** `; did you mean NAME?`, or an empty string if no name is close. */

@@ -1,4 +1,4 @@
-/** The configuration of a replica that is to be the only member of a new cluster. */
+/** Loads the configuration for the sole member of a new cluster. */
 import { type Config, loadConfig } from './config.ts';
 import type { ConfigSources } from './setting-sources.ts';
 

@@ -185,7 +185,7 @@ interface LeaseExists extends OfRevision {
 type RevisionAnswer =
   /** The result of a compaction. `compacted` is the revision that history is now compacted to. */
   | ({ readonly type: 'compacted' | 'alreadyCompacted'; readonly compacted: number } & OfRevision)
-  /** The store has not reached the revision of the compaction. Nothing was done. */
+  /** The compaction was refused because it targets a future revision. */
   | ({ readonly type: 'futureRevision' } & OfRevision)
   | ({ readonly type: 'hasRevision' } & OfRevision);
 
@@ -202,7 +202,7 @@ export type LeaseAnswer =
   | ({ readonly type: 'lockHeld'; readonly fence: number; readonly lease: LeaseId } & OfTtl)
   /** Another client holds the lock. This client waits in the queue under its command's id. */
   | ({ readonly type: 'lockQueued'; readonly waiter: CommandId } & OfRevision)
-  /** Another client holds the lock, and will for `freeInMs` unless it renews its lease. */
+  /** Another client holds the lock. Its lease expires in `freeInMs` unless it is renewed. */
   | ({ readonly type: 'lockBusy'; readonly freeInMs: number } & OfRevision)
   | ({ readonly type: 'lockLeft' } & OfRevision)
   | ({ readonly type: 'tooManyWaiters' | 'tooManyLeases' } & OfRevision)

@@ -33,7 +33,7 @@ export interface ApplyContext extends Moment {
 /** A read-only view of the store, including the effects of all earlier operations. */
 export interface View {
   item(key: Key): Item | undefined;
-  /** The first `limit` keys of the range, in byte order. Call it through `scanned`. */
+  /** Returns the range's first `limit` keys in byte order. Call it via the `scanned` wrapper. */
   scan(range: KeyRange, limit: number): readonly Key[];
   /** Whether the key's value is in memory (used-values.ts). Absent if all values always are. */
   isInMemory?(key: Key): boolean;
@@ -55,7 +55,7 @@ export interface Write {
   readonly item: Item | undefined;
   /** True if the key is deleted because its time to live has ended. */
   readonly isExpired?: boolean;
-  /** Set for a range delete whose first key is `key`. Expanded before it reaches a store. */
+  /** If set, this write is a range delete starting at `key`, later expanded to one per key. */
   readonly bulk?: BulkDelete;
 }
 
@@ -63,11 +63,11 @@ export interface Write {
 interface BulkDelete {
   readonly range: KeyRange;
   readonly keys: PackedKeys;
-  /** The lease and expiry index records of the deleted keys, named without the system prefix. */
+  /** Keys (without the system prefix) of the deleted keys' lease and expiry index records. */
   readonly records: PackedKeys;
 }
 
-/** The writes of one revision, which may be too many for an array. */
+/** The writes of one revision. An iterable, so that huge range deletes can be expanded lazily. */
 export interface Writes extends Iterable<Write> {
   /** An upper bound on the number of writes. */
   readonly length: number;
@@ -86,7 +86,7 @@ export interface Applied {
   /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
   readonly deferred?: readonly Write[];
   readonly answer: KeptAnswer;
-  /** Lifetime changes of the written keys, if any. */
+  /** Changes to the TTLs or leases of the written keys, if any. */
   readonly lifetimes?: readonly LifetimeChange[] | undefined;
   /** Number of range-deleted keys per lease. These keys are not listed in `lifetimes`. */
   readonly released?: ReadonlyMap<LeaseId, number> | undefined;

@@ -59,7 +59,7 @@ const PUT = 1;
 const DELETE = 2;
 const DELETE_RANGE = 3;
 const PREV = 4;
-/** Range deletes never set the `prev` or condition bits, so those codes denote other commands. */
+/** Other command types reuse the range delete's code, with flag bits that it never sets. */
 const TRANSACTION = DELETE_RANGE + PREV;
 const IF_MATCH_UNIT = 8;
 const LEASE_OR_LOCK = DELETE_RANGE + IF_MATCH_UNIT;

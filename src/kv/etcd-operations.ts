@@ -14,7 +14,7 @@ import {
 } from './transactions/transaction.ts';
 import { unreachable } from './unreachable.ts';
 
-/** Below level 3: the maximum number of actions on ranges, in both branches together. */
+/** Maximum range actions in a transaction, counting both branches, below cluster level 3. */
 const MAX_BASIC_RANGES = 16;
 
 export function isEtcdOperation(operation: Operation): boolean {

@@ -6,7 +6,7 @@ import { livingLease } from './leases/lease-draft.ts';
 import type { Lifetime, RequestedLifetime } from './lifetime.ts';
 import { numberIn, valueOfNumber } from './numeric-value.ts';
 
-/** The content type of a number that was created by an increment. */
+/** The content type given to a key that an increment creates. */
 const NUMBER_TYPE = 'text/plain';
 
 /** Builds the item that results from writing `content` to a key at `revision`. */

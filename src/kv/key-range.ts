@@ -18,8 +18,8 @@ export function isInRange(key: Key, { end, start }: KeyRange): boolean {
 }
 
 /**
- * The first key after all keys with the prefix, in byte order. `undefined` if there is none, which
- * is so for the empty prefix and for one that consists of 0xff bytes.
+ * Returns the exclusive upper bound of the keys with this prefix. Returns `undefined` (unbounded)
+ * if the prefix is empty or consists only of 0xff bytes.
  */
 export function prefixEnd(prefix: Key): Key | undefined {
   let length = prefix.length;

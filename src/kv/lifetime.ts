@@ -2,8 +2,8 @@
 import type { ByteReader, ByteSink } from './bytes.ts';
 
 /**
- * The store numbers leases from 1 in the order in which it grants them, and uses no number twice. A
- * client may instead ask for any number that no lease has at that moment.
+ * A lease id. The store assigns ids sequentially from 1 and never reuses them. A client may instead
+ * request any id that is not currently in use.
  */
 export type LeaseId = number;
 

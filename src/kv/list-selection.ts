@@ -112,7 +112,7 @@ export class ListSelection {
 const COMPARISON_BYTES = 64;
 const STEP_BYTES = 32 * KEY_BYTES;
 
-/** A merge sort, because the built-in one cannot pause. It reuses `entries`. */
+/** Sorts with a merge sort that can yield, unlike `Array.sort`. Overwrites `entries`. */
 export function* sortInSteps(entries: Selected[], order: ListOrder): Pausable<Selected[]> {
   const { length } = entries;
   let [from, to] = [entries, entries.slice()];

@@ -5,7 +5,7 @@ import { compareKeys, type Key } from './key.ts';
 import type { Pausable } from './pausable.ts';
 
 interface ChangedKeys {
-  /** Changed keys that now hold an item. */
+  /** Keys that were written and not deleted afterwards. */
   readonly written: Iterable<Key>;
   /** Whether the key was written or deleted. */
   has(key: Key): boolean;

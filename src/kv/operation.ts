@@ -123,8 +123,8 @@ export interface ClientCommand {
 }
 
 /**
- * Whether the command is certain to start no timer in cluster time: no TTL, lease or lock wait, and
- * no idempotency key, whose stored response expires too.
+ * Whether the command creates nothing that expires: no TTL, lease or lock wait, and no idempotency
+ * key, whose stored response expires too.
  */
 export function isTimeless({
   idempotency,

@@ -1,4 +1,4 @@
-/** Operations on the store's revisions themselves. They change no key. */
+/** Operations that affect revisions rather than keys, such as compaction. */
 import type { Applied, Moment, View } from './apply-context.ts';
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 import type { Item } from './item.ts';

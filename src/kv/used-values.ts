@@ -25,7 +25,7 @@ export function* loaded(view: Memory, keys: readonly Key[]): Applying<void> {
   if (!areInMemory(view, keys)) yield { keys };
 }
 
-/** Returns the values to prefetch before `steps[at]`, or `undefined` if its own are in memory. */
+/** Returns the keys to prefetch before running `steps[at]`, or `undefined` if it needs none. */
 export function readBefore<Step>(
   view: Memory,
   steps: readonly Step[],

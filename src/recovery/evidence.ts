@@ -25,12 +25,12 @@ export interface Evidence {
   readonly appliedUpTo: Slot;
   /** The epoch of the slot after `appliedUpTo`. */
   readonly epoch: Epoch;
-  /** The memberships that are known to have been in force. */
+  /** Each epoch's membership, where it is known to have taken effect. */
   readonly memberships: ReadonlyMap<Epoch, Membership>;
   readonly survivors: readonly Survivor[];
 }
 
-/** A command that a survivor has for a slot. */
+/** A vote for a slot, and the surviving replica whose log holds it. */
 export interface Held {
   readonly by: Survivor;
   readonly vote: Vote;

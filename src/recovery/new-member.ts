@@ -22,7 +22,7 @@ export function warningsOn({ config, replicaId }: OwnMember, made: NewCluster): 
   const others = config.members.map(({ id }) => id).filter((id) => id !== replicaId);
   const warnings: string[] = [];
   if (others.length > 0) {
-    // Warn operators used to etcd, where every member restores the same snapshot.
+    // Only one member may be restored. Warn about this, because in etcd every member is.
     warnings.push(
       `do not repeat this for the other members of the configuration (${others.join(', ')}): ` +
         'each would be a cluster of its own. Start them with empty data directories, and add them',

@@ -15,7 +15,7 @@ export interface Plan {
   readonly firstLost: Slot | undefined;
   /** Every slot up to this one is already applied or has the verdict `certain`. */
   readonly certainUpTo: Slot;
-  /** The highest slot that any survivor has a trace of. */
+  /** The highest slot mentioned in any surviving replica's data. */
   readonly highestSlot: Slot;
   /** Whether slots above `highestSlot` may have been chosen. */
   readonly mayBeMore: boolean;

@@ -68,7 +68,7 @@ async function takeOver(
   { steps }: Plan,
   engine: Engine,
 ): Promise<void> {
-  // Treat a salvaged state like a lost slot: its missing records may change a command's effect.
+  // A salvaged state may lack records, so skip revisions and lease ids as after a lost slot.
   if (leftOut !== undefined) pass(engine, evidence.appliedUpTo, true);
   const genesis = survivors.find(({ directory }) => directory.genesis?.epoch === 1);
   const replay = new Replay(engine, levelOf(genesis?.directory.genesis ?? {}));

@@ -95,9 +95,7 @@ interface Recovery {
   readonly options: RecoveryOptions;
   readonly own: OwnMember | undefined;
   readonly scratch: Scratch;
-  /**
-   * Keeps locks and databases until the end, so that no replica starts on a directory being read.
-   */
+  /** Releases locks and databases when recovery ends. Until then, no replica can start on them. */
   readonly closers: Closers;
 }
 

@@ -33,8 +33,8 @@ export interface SurvivingDirectory {
   readonly problems: readonly string[];
   readonly isSuspect: boolean;
   /**
-   * Up to this slot the state may have come from a peer, so the log may have commands that were not
-   * chosen.
+   * Slots up to this one may be covered by a peer's snapshot, so the log's commands for them are
+   * not necessarily the chosen ones.
    */
   readonly installedUpTo: Slot;
   readonly state: WholeState | undefined;

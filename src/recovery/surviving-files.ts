@@ -31,7 +31,7 @@ export interface SurvivingFiles {
   readonly states: readonly string[];
   /** Damaged states that were moved aside and not yet replaced by an intact one. */
   readonly setAside: readonly string[];
-  /** Whether any state was installed from a peer. */
+  /** Whether this replica ever installed a snapshot from a peer. */
   readonly wasInstalled: boolean;
   readonly problems: readonly string[];
 }

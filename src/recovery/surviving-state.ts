@@ -115,7 +115,7 @@ export async function checkSurvivingState(
     problems.push(`its state cannot be used: ${error.message}`);
     return undefined;
   }
-  // Only the best state is opened again, so that only one index takes memory.
+  // Reopen the state lazily, so that only the selected survivor's index is held in memory.
   const items = () => itemsOf(database, identity);
   return { identity, meta: stored?.meta ?? EMPTY_META, items };
 }

@@ -126,7 +126,7 @@ async function readVotesOf(
   }
   const found = await readSurvivingVotes(log, { above, maxVotes: MAX_VOTES });
   if (found.problem !== undefined) problems.push(`its log: ${found.problem}`);
-  // A state is always written after the log entries that it depends on.
+  // The log is written before the state, so a state ahead of the log means lost log entries.
   if (appliedUpTo > Math.max(found.highestSlot, summary?.base ?? 0)) {
     problems.push(
       `its log ends at slot ${found.highestSlot}, but its state has reached slot ${appliedUpTo}`,

@@ -39,28 +39,26 @@ import { SlotVotes } from './slot-votes.ts';
 export type Verdict = 'certain' | 'possiblyChosen' | 'lost';
 
 export type Reason =
-  /** certain: a survivor knows that the command was chosen. */
+  /** Verdict "certain": a survivor knows that the command was chosen. */
   | 'known'
-  /** certain: the survivors that accepted the command are a quorum. */
+  /** Verdict "certain": the survivors that accepted the command form a quorum. */
   | 'quorum'
   /**
-   * certain: no command can have been chosen, so recovering a proposed one is as good as recovering
-   * none.
+   * Verdict "certain": no command can have been chosen, so it is safe either to recover a proposed
+   * command or to skip the slot.
    */
   | 'nothingChosen'
-  /**
-   * possibly chosen: the missing replicas may have completed its quorum, or chosen another command.
-   */
+  /** Verdict "possibly chosen": the missing replicas may have chosen this command or another. */
   | 'mayBe'
   /**
-   * possibly chosen: a command was chosen here, but the survivor that knows this does not have it.
+   * Verdict "possibly chosen": a survivor knows that the slot was chosen, but lacks its command.
    */
   | 'chosenElsewhere'
-  /** possibly chosen: the survivors contradict each other, so one of them is damaged. */
+  /** Verdict "possibly chosen": the survivors contradict each other, so one is damaged. */
   | 'contradiction'
-  /** lost: a command was chosen here, and no survivor has it. */
+  /** Verdict "lost": a command was chosen for the slot, and no survivor has it. */
   | 'chosenAndGone'
-  /** lost: the missing replicas may have chosen a command here. */
+  /** Verdict "lost": the missing replicas may have chosen a command that no survivor has. */
   | 'mayBeGone';
 
 /** The verdict on one slot, or on a run of slots for which no survivor has a command. */

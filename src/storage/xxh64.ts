@@ -7,7 +7,7 @@
 import { assert } from '../paxos/assert.ts';
 import { xxh64Code } from './xxh64-code.ts';
 
-/** Exports of the WebAssembly module. Each `number` passed to a hash is an offset or a length. */
+/** Exports of the WebAssembly module. Buffers are passed as offsets into its memory. */
 interface Exports {
   readonly mem: { readonly buffer: ArrayBuffer; grow(pages: number): number };
   readonly xxh64: (at: number, length: number, seed: bigint) => bigint;

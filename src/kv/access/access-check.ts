@@ -112,7 +112,7 @@ function mayChangeKey(
     change.prev === true ||
     ('condition' in change && change.condition !== undefined);
   if (!mayWriteKey(rules, change.key) || (reads && !mayReadKey(rules, change.key))) return false;
-  // A key that belongs to a lease is deleted with it.
+  // Attaching a key to a lease also requires the right to use leases.
   return change.type !== 'put' || change.lifetime?.type !== 'lease' || mayUseLeases(rules);
 }
 

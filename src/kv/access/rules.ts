@@ -44,7 +44,7 @@ export interface Token {
 
 /** The name under which the configured admin token is reported. No other token can have it. */
 export const ADMIN = 'admin';
-/** The admin may do everything. */
+/** The admin's access rules, which allow everything. */
 export const ADMIN_RULES: Rules = [
   { allow: 'write', keys: '' },
   { allow: 'write', locks: '' },

@@ -35,8 +35,8 @@ export interface Directory {
 type EncodedName = Uint8Array;
 
 /**
- * A role, split around the one permission being granted or revoked. The others stay encoded: they
- * can total 2 MB, so decoding them would be most of the cost of the change.
+ * A partly decoded role, prepared for granting or revoking one permission. The other permissions
+ * stay encoded: they can total 2 MB, so decoding them would dominate the cost of the change.
  */
 export interface RoleAround {
   readonly permission: Permission;

@@ -125,7 +125,7 @@ export class LeaseDraft {
     return id;
   }
 
-  /** Deletes the record of a lease and its due time. The caller deletes its keys. */
+  /** Deletes a lease's record and its expiry index entry. The caller deletes its keys. */
   forget(id: LeaseId, { untilMs }: Lease): void {
     const { last, leases } = this.counters;
     this.set(LEASE_COUNTERS, encodeLeaseCounters({ leases: leases - 1, last }));
@@ -151,7 +151,7 @@ export class LeaseDraft {
     return (this.#changes.has(key) ? this.#changes.get(key) : this.view.item(key)) !== undefined;
   }
 
-  /** Adds to the number of keys that belong to the lease. */
+  /** Adjusts a lease's key count by `added`. */
   countKeys(id: LeaseId, added: number): void {
     const lease = this.lease(id);
     if (lease === undefined) throw new Error(`a key of lease ${id}, which is not there`);

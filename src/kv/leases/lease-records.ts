@@ -28,7 +28,7 @@ export interface Lease {
   readonly renewals: number;
   /** Number of keys that belong to the lease. */
   readonly keys: number;
-  /** The lock that the lease holds. */
+  /** The name of the lock that this lease backs, if any. */
   readonly lock: Key | undefined;
   readonly ending: Ending | undefined;
 }

@@ -42,7 +42,7 @@ export class RangeTombstones {
     return owner !== undefined && this.#covering(owner) !== undefined;
   }
 
-  /** The first keys of the range that `scanStore` finds and no tombstone hides. */
+  /** Scans the store for the range's first `limit` keys, skipping those under a tombstone. */
   *scan<Pause>(
     { limit, range }: RangeRead,
     scanStore: (range: KeyRange, limit: number) => Generator<Pause, readonly Key[], void>,

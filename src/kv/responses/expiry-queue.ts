@@ -64,7 +64,7 @@ export function* insertIntoQueue(
     if (item === undefined) continue;
     entries -= 1;
     bytes -= key.length + valueLength(item);
-    // Records that are about to be written again are not deleted first.
+    // Skip the deletes for records that the new response is about to overwrite.
     const isOwn = key === own.key;
     if (!isOwn || untilMs !== own.untilMs) changes.push([queueKey(untilMs, key), undefined]);
     if (!isOwn) changes.push([queuedRecordKey(key), undefined]);
@@ -88,7 +88,7 @@ export function* expireQueue(view: View, timeMs: number, limit: number): Applyin
     [queued, undefined],
     [queuedRecordKey(keyOfQueued(queued)), undefined],
   ]);
-  // From level 5 on the queue gets no inserts, so only `dueMs` is updated, not the totals.
+  // Update only the next expiry time. Only inserts need the totals, and they stop at level 5.
   const counters =
     nextMs === undefined ? undefined : encodeCounters({ ...countersOf(view), dueMs: nextMs });
   return [...changes, [QUEUE_COUNTERS, counters]];

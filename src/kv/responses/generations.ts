@@ -37,7 +37,7 @@ interface Generation {
   bytes: number;
 }
 
-/** The end of the generation for responses that expire at `untilMs`. */
+/** Rounds a response's expiry time up to the end of its generation (expiry bucket). */
 export function generationEndMs(untilMs: number, keepMs: number): number {
   const spanMs = Math.ceil(keepMs / GENERATIONS);
   return Math.ceil(untilMs / spanMs) * spanMs;

@@ -75,7 +75,7 @@ interface TransactionContext {
 
 type StepOnKey = Extract<Step, { readonly key: Key }>;
 
-/** The keys that a list returns. */
+/** The keys selected by a transaction's list action. */
 interface Chosen {
   readonly keys: readonly Key[];
   readonly more: boolean;

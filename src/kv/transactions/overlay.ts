@@ -27,7 +27,7 @@ export class Overlay {
   readonly #view: View;
   readonly #limits: ApplyLimits;
   readonly #changes = new Map<Key, Change>();
-  /** The changes and the bulk deletes, in the order of their actions. */
+  /** The transaction's writes and bulk deletes, in action order. */
   readonly #writes: Write[] = [];
   #bulk: BulkDeletes | undefined;
   /** How many of the changed keys are currently deleted. */

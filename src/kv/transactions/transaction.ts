@@ -161,7 +161,7 @@ export const RESULT_KEY_BYTES = 32;
 /** The highest list limit that every cluster level supports. */
 export const MAX_LISTED_ITEMS = 10_000;
 
-/** A limit too high for any result to reach, so a list that uses it is complete or refused. */
+/** A list limit that means "unlimited": the result size limit is always reached first. */
 export const ALL_ITEMS = MAX_RESULT_BYTES / RESULT_KEY_BYTES;
 
 /** The worst-case number of range scans in a transaction, over all choices of branches. */

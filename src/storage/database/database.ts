@@ -53,8 +53,8 @@ export type GetManyDone = (
 ) => void;
 
 /**
- * `more`: there may be further entries. Either `limit` or `maxBytes` ended the scan, or the
- * database ended it after at least one entry so as not to hold a snapshot for long.
+ * Scan callback. `more` is true if the scan may have stopped early: at `limit`, at `maxBytes`, or
+ * (after at least one entry) to avoid holding a database snapshot for long.
  */
 export type ScanDone = (error: Error | undefined, entries: readonly Entry[], more: boolean) => void;
 

@@ -116,7 +116,7 @@ export class DiskFiles implements Files {
     });
   }
 
-  /** Fsyncs the file and, once, its directory, which an earlier process may not have synced. */
+  /** Fsyncs the file. The first call also fsyncs the directory, in case no earlier process did. */
   async #sync(file: OpenFile): Promise<void> {
     const writes = file.unsyncedWrites;
     await this.#syncOnce(() => syncData(file.descriptor));
@@ -178,7 +178,7 @@ export class DiskFiles implements Files {
     }
   }
 
-  /** An exception thrown by `done` is a bug of ours. Nothing catches it, so the process exits. */
+  /** An exception from `done` is a bug. It is deliberately not caught, so the process exits. */
   #finish<T>(
     operation: Promise<T>,
     action: string,

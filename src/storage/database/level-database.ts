@@ -114,7 +114,7 @@ export async function openLevelDatabase(
 }
 
 async function openLevel(path: string, options: LevelOptions): Promise<ByteLevel> {
-  // The constructor starts opening the database; this is what `open` waits for.
+  // The `Level` constructor starts opening the database; `open()` only waits for the result.
   const level: ByteLevel = new Level(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
@@ -142,8 +142,8 @@ async function refuseDamagedTables(
 }
 
 /**
- * Another process may be rewriting the tables, which looks like damage. Checks again while holding
- * the lock, because a caller may discard a database that is reported as damaged.
+ * Rechecks the tables while holding the database lock. Another process rewriting them can look like
+ * corruption, and a false report could make the caller discard the database.
  */
 async function damageWhileHeld(path: string, isStrict?: boolean): Promise<string | undefined> {
   const scratch = mkdtempSync(join(path, 'held-'));

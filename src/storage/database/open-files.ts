@@ -35,7 +35,7 @@ export class OpenFiles {
     this.#own = own;
   }
 
-  /** Rejects with ENOENT if there is no such file and it is not to be created. */
+  /** Runs `work` on the open file. Rejects with ENOENT if it is missing and `creates` is false. */
   async use<T>(name: string, creates: boolean, work: (file: OpenFile) => Promise<T>): Promise<T> {
     const file = this.#take(name) ?? (await this.#open(name, creates));
     try {
@@ -55,7 +55,7 @@ export class OpenFiles {
     }
   }
 
-  /** Closes the file as soon as nobody uses it. */
+  /** Evicts a file from the descriptor cache, and closes it once it is no longer in use. */
   forget(name: string): void {
     const file = this.#files.get(name);
     this.#forgotten += 1;

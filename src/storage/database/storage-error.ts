@@ -25,8 +25,8 @@ export function isDiskFullError(error: unknown): boolean {
 }
 
 /**
- * A bad sector is EIO or ENODATA. A file system that finds its own checksum or structure wrong says
- * EBADMSG (74) or EUCLEAN (117), for which Node has no names.
+ * Error codes for media failures: EIO or ENODATA for a bad sector, and EBADMSG (74) or EUCLEAN
+ * (117) for file system corruption. Node reports the last two only by number.
  */
 const MEDIA_CODE = /^(?:EIO|ENODATA|EBADMSG|EUCLEAN|Unknown system error -(?:74|117))$/;
 /** Matches media errors in LevelDB's messages, as worded by glibc or musl. */
@@ -34,8 +34,8 @@ const MEDIA_TEXT =
   /: (?:Input\/output error|I\/O error|No data available|Bad message|Structure needs cleaning)$/;
 
 /**
- * Whether a read failed because the disk has lost the data, which is damage. Missing permissions
- * or descriptors are not: the data is still there.
+ * Whether a read failed because the disk has lost the data. False for permission errors and
+ * descriptor exhaustion, where the data is still intact.
  */
 export function isMediaError(error: unknown): error is Error {
   if (!(error instanceof Error)) return false;

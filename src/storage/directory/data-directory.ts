@@ -96,8 +96,8 @@ export interface DirectoryOptions {
  */
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /**
- * Larger blocks make merging cheaper. A read costs little more, because tables are mapped into
- * memory. But a recovery without a quorum leaves out a damaged block as a whole.
+ * LevelDB block size for the state. Larger blocks make compaction cheaper and barely slow reads,
+ * since tables are memory-mapped. The cost is that `synod recover` loses more per damaged block.
  */
 const STATE_BLOCK_BYTES = 32 * 1024;
 /**
@@ -127,7 +127,7 @@ export async function openDataDirectory(
     // Write the marker first: LevelDB starts reading and compacting tables as soon as it opens.
     markReading(root);
     const { minFreeBytes = 0 } = options;
-    // Measuring the disk may start a process, so it is only done if the result matters.
+    // Check free space only if there is a partial snapshot to delete, since it may spawn `df`.
     const mayFreeSpace = minFreeBytes > 0 && hasStagedState(root);
     tidyStates(root, mayFreeSpace && (await freeSpaceOf(root)()) < minFreeBytes);
     const states = await openStateDirectories(root, {
@@ -156,7 +156,7 @@ async function openLocked(
   opened: Database,
   states: StateDirectories,
 ): Promise<DataDirectory> {
-  // A recovery takes the same locks, and may have fenced the directory since the check before.
+  // Check the fence again under the locks: `synod recover` may have run since the first check.
   refuseFenced(root);
   const { replicaId } = options;
   const log = (await startNewIncarnation(root, options, opened, states)) ?? opened;

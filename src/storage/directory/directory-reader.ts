@@ -17,7 +17,7 @@ import { genesisProblem } from './genesis-rules.ts';
 import { NEXT_INCARNATION_FILE } from './incarnation.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 
-/** The latest membership that the replica was in. */
+/** The file that stores the latest membership that included this replica. */
 export const LATEST_FILE = 'members.json';
 
 const OWNER_ONLY = 0o700;
@@ -37,9 +37,9 @@ export function makeDirectory(root: string): void {
 }
 
 /**
- * Kubernetes mounts a volume for a pod's `fsGroup` like this: root owns it and the group has full
- * access. Its mode is left alone, because only root could change it, and that would lock the
- * replica out.
+ * Whether a directory is owned by root with full group access, as Kubernetes mounts a volume for a
+ * pod's `fsGroup`. Its mode must be left alone: only root could change it, and removing group
+ * access would lock the replica out.
  */
 export function isSharedWithGroup({
   gid,

@@ -46,7 +46,7 @@ export async function openDiskMonitor(
 }
 
 export class DiskMonitor {
-  /** Bytes to subtract from the free space, because they are needed even without client writes. */
+  /** Disk space that the next checkpoint will need. Subtracted from the measured free space. */
   neededBytes = (): number => 0;
   /** Free bytes as `df` reports them. `undefined` until the first successful measurement. */
   measuredBytes: number | undefined;

@@ -80,7 +80,7 @@ export class DivergedData {
       await copyRecords(this.#log, path);
     } catch (error) {
       if (!isDiskFullError(error) && !(error instanceof Error && isLogDamage(error))) throw error;
-      // Skip the log: the state has all but the latest writes, and `synod recover` reports the gap.
+      // Go on without a log copy. Only the latest writes are lost, which `synod recover` reports.
       rmSync(path, { recursive: true, force: true });
     }
   }

@@ -37,7 +37,7 @@ export async function* unpacked(
   source: AsyncIterator<Buffer>,
 ): AsyncGenerator<Buffer, void, undefined> {
   let start = Buffer.alloc(0);
-  // A pipe may deliver a single byte first.
+  // Keep reading until the gzip magic bytes are complete: a pipe may deliver one byte at a time.
   while (start.length < GZIP.length) {
     const next = await source.next();
     if (next.done === true) break;

@@ -26,7 +26,7 @@ export const membershipSchema = z.strictObject({
     .exactOptional(),
 });
 
-/** The membership with its fields in the order in which they are written. */
+/** Copies a membership with its fields in canonical order, for serialization. */
 export function orderedMembership(membership: Membership): Membership {
   const { clusterId, epoch, quorums } = membership;
   const members = membership.members.map((member) => {

@@ -6,7 +6,7 @@ import type { StateIdentity, StateMeta } from '../state/state-meta.ts';
 import type { PageEntry, State } from '../state/state.ts';
 
 export interface StateSource {
-  /** All current items, system items too. */
+  /** The source's current items in batches, including system records. */
   readonly items: AsyncIterable<readonly PageEntry[]> | Iterable<readonly PageEntry[]>;
   /** The source's meta record. Read only after `items` is exhausted. */
   readonly meta: StateMeta;

@@ -1,6 +1,6 @@
 /**
- * Files that occupy disk space so that it can be freed when nothing else can. They hold random
- * bytes, because a file system that compresses or deduplicates would hardly store zeros.
+ * Reserve (ballast) files hold disk space that can be released in an emergency. They contain random
+ * bytes, because zeros take almost no space on a compressing or deduplicating file system.
  */
 import { randomFill } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { freeSpaceOf } from './free-space.ts';
 
 /** Reserve file that is released when the disk counts as full, so that deletes have space. */
 export const DELETE_RESERVE = 'reserve';
-/** Reserves space for startup. Not released when the disk fills, or others could use it up. */
+/** Reserve file for the next startup. Kept on a full disk, so nothing else can take its space. */
 export const START_RESERVE = 'start-reserve';
 
 /** Space needed at startup, when LevelDB turns up to two 16 MiB journals into tables. */

@@ -56,8 +56,8 @@ export function skipNumbers(engine: Engine, revision: number): void {
 }
 
 /**
- * Compacts all earlier revisions. Otherwise a watch from before would continue
- * if its key looks unchanged, although the client may have seen a value that is lost.
+ * Compacts all earlier revisions, which forces old watches to restart. A resumed watch could see
+ * its key as unchanged even though the client holds a value that was lost.
  */
 export function compactAll(engine: Engine): void {
   const { meta } = engine;

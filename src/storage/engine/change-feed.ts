@@ -117,7 +117,7 @@ class ChangePage {
     return false;
   }
 
-  /** Adds the items that the changes have replaced. */
+  /** Completes the page by loading the previous item of each change that needs one. */
   *finish(): Task<Changes> {
     for (let at = 0; at < this.#replaced.length;) {
       if (at > 0) yield NEXT_TURN;
@@ -153,7 +153,7 @@ class ChangePage {
     return true;
   }
 
-  /** Whether this revision belongs in the page. A full page only finishes its last revision. */
+  /** Whether to add this revision's changes. A full page accepts no further revisions. */
   #includes(revision: number): boolean {
     const { after, limit, maxBytes } = this.#query;
     const isFull =

@@ -14,7 +14,7 @@ import type { Contents } from './contents.ts';
 import { BATCH_RECORDS, type Pointer } from './record-reader.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
-/** The changes of a range at the revisions above `after`, up to `upTo`. */
+/** The changes to a key range in the revisions (`after`, `upTo`]. */
 export interface FoundChanges {
   readonly after: number;
   readonly upTo: number;

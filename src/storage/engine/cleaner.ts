@@ -20,8 +20,8 @@ import type { Task } from './task.ts';
 /** Clean segments that are less than half live. Bounds space amplification outside history at 2. */
 const MAX_LIVE_SHARE = 1 / 2;
 /**
- * Under write load, this many full-size segments may wait to be cleaned. More of their items are
- * overwritten meanwhile, and need not be moved.
+ * Under write load, cleaning is delayed until this many full-size segments need it. The delay lets
+ * more of their items be overwritten, so fewer have to be copied.
  */
 const WAITING_SEGMENTS = 2;
 /** Segment bytes that the cleaner reads per event loop turn. */
@@ -41,7 +41,7 @@ export class Cleaner {
   readonly #contents: Contents;
   readonly #budget: DiskBudget;
   readonly #checkpoint: () => CheckpointStatus;
-  /** The last segment whose cleaning exceeded the spare disk space, which its deletion restores. */
+  /** The last segment cleaned with borrowed disk space. Deleting it gives that space back. */
   #borrower: Segment | undefined;
   /** The segment being cleaned, and the offset of its next record. */
   #cleaning: { readonly segment: Segment; offset: number } | undefined;
@@ -70,7 +70,7 @@ export class Cleaner {
       if (this.#cleaning === undefined) return;
       const { offset, segment } = this.#cleaning;
       const end = segment.offset + segment.length;
-      // Something else may have filled the disk since the segment was chosen.
+      // Recheck the disk budget: free space may have shrunk since this segment was picked.
       if (segment.liveBytes === 0 || segment.liveBytes > this.#budget.maxBytes) {
         this.#cleaning = undefined;
         continue;

@@ -51,7 +51,7 @@ export class Contents {
   readonly reader: RecordReader;
   readonly #cache: RecordCache;
   readonly #size: Size;
-  /** The content sum: its low word, and its high word. */
+  /** The 64-bit sum of all item digests, as two 32-bit words, low word first. */
   readonly #sum = new Uint32Array(2);
   /** Bytes of changes and number of deletions appended since the engine was opened. */
   readonly appended = { bytes: 0, deletions: 0 };

@@ -57,7 +57,7 @@ interface EngineLimits extends FlushLimits {
 }
 
 export class Engine implements State, Importer {
-  /** Raises the flush threshold: each flush costs two fsyncs, and large ones do not block. */
+  /** Multiplier on the flush threshold. Large flushes amortize their fsyncs and do not block. */
   readonly flushFactor = 10;
   onDamage: (error: DamagedStateError) => void = () => undefined;
   /** Import progress, stored by each flush. While it is set, the engine is not a usable state. */
@@ -71,8 +71,8 @@ export class Engine implements State, Importer {
   readonly #flusher: Flusher;
   #meta: StateMeta;
   /**
-   * The totals from before the long slot now being applied. The slot's records are already in the
-   * index, but readers skip them (MVCC) because their revision is above the state's.
+   * While a large slot is applied in steps, the engine's totals from before that slot. Its records
+   * are already indexed, but readers skip them (MVCC) because their revision is too new.
    */
   #beforeSlot: Totals | undefined;
   /** Records before this offset have been handed to a flush. */

@@ -81,7 +81,7 @@ export class Flusher {
   /** Files to delete once the reads that may use them have finished. Oldest first. */
   readonly #unneeded: { readonly isUnread: () => boolean; readonly remove: () => Task<void> }[] =
     [];
-  /** `Contents.appended` at the last flush. */
+  /** The counters of appended bytes and deletions, as of the last flush. */
   #seen = { bytes: 0, deletions: 0 };
   /** Number of index entries when the last checkpoint finished or the engine opened. */
   #checkpointEntries: number;
@@ -122,7 +122,7 @@ export class Flusher {
     return this.#hasWork;
   }
 
-  /** Sets `Cleaner.targets`, and rechecks for maintenance that was waiting for disk space. */
+  /** Sets the segments to clean regardless of garbage ratio, and rechecks for pending work. */
   setTargets(targets: ReadonlySet<Segment> | undefined, isDefragmenting: boolean): void {
     this.#cleaner.targets = targets;
     this.#isDefragmenting = isDefragmenting;

@@ -26,7 +26,7 @@ export interface RevisionSpan {
 
 /** The inputs that decide, at each flush, how much history to discard. */
 interface Now extends Pick<StateMeta, 'revision' | 'timeMs'> {
-  /** Clients have discarded the history below this revision. */
+  /** The revision to which clients have compacted the history. */
   readonly compactedRevision: number;
   /** The revision of the last flush. Later changes cannot be discarded yet. */
   readonly flushedRevision: number;
@@ -89,7 +89,7 @@ export class History {
     return true;
   }
 
-  /** The newest revision that is discarded or has used up half of a history retention limit. */
+  /** The newest revision that is discarded, or at least halfway to a retention limit. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.oldestRevision, this.#discarded, this.#ages.agingUpTo(nowMs), byNumber);

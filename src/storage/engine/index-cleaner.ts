@@ -14,7 +14,7 @@ import type { Contents } from './contents.ts';
 import type { KeyIndex } from './index/key-index.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
-/** Tombstones visited, and pages compacted, in one turn of the event loop. */
+/** Maximum tombstones to visit, and pages to compact, per event loop turn. */
 const TURN_TOMBSTONES = 1024;
 const TURN_PAGES = 128;
 /** Cost of removing a tombstone, relative to skipping one. Kept low to free memory quickly. */

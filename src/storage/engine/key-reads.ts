@@ -102,7 +102,7 @@ export function* readPage(contents: Contents, query: PageQuery): Task<Page | 'co
   return 'compacted';
 }
 
-/** Which of these keys existed at the revision. */
+/** Determines, for each index entry, whether its key existed at `revision`. */
 function* whichExisted(
   { reader }: Contents,
   entries: readonly IndexEntry[],

@@ -54,7 +54,7 @@ export class Reclaimer implements SpaceReclaimer {
   readonly #waiters = new Set<DefragmentDone>();
   #memoryHistoryMs: number | undefined;
   #defragmentation: Defragmentation | undefined;
-  /** The last tick at which no defragmentation was waiting for disk space. */
+  /** The last time that defragmentation was not blocked on disk space. */
   #unblockedAtMs = 0;
 
   constructor(
@@ -155,7 +155,7 @@ export class Reclaimer implements SpaceReclaimer {
     );
     const pinnedAbove = (revision: number): number =>
       garbageOf(sparse.filter((segment) => neededBelow(segment) > revision));
-    // A watch may start at the compacted revision, so drop its changes only if that frees enough.
+    // Keep the compacted revision for watches that start at it, unless it pins a lot of garbage.
     const gain = pinnedAbove(compactedRevision - 1) - pinnedAbove(compactedRevision);
     const compacted = compactedRevision - Number(gain < this.#minGarbageBytes);
     history.discardUpTo(Math.min(compacted, this.#revisionBefore(DEFRAGMENT_HISTORY_MS)));

@@ -11,7 +11,7 @@ const SET_SLOTS = 4;
 const SLOT_BYTES = 192;
 /** Records above a quarter of the ring are not cached: they would evict too many others. */
 const LONGEST_SHARE = 4;
-/** Fields per cache slot: the record's offset plus one (0 if unused), `ADDED` and `ROOM`. */
+/** Fields per cache slot: record offset plus one (0 if unused), ring position and capacity. */
 const SLOT_NUMBERS = 3;
 /** Index of the cache slot field that holds the record's ring buffer position (see `#added`). */
 const ADDED = 1;

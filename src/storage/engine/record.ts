@@ -48,7 +48,7 @@ export interface StoredRecord extends Span, Content {
   readonly links: readonly Jump[];
   readonly digestLow: number;
   readonly digestHigh: number;
-  /** The record begins at `at` within `bytes`. */
+  /** The buffer that contains the record, starting at index `at`. */
   readonly bytes: Buffer;
   readonly at: number;
 }
@@ -220,7 +220,7 @@ export function readRecord(bytes: Buffer, at: number, offset: number, salt: numb
   return { offset, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
 }
 
-/** Whether a record begins here whose header is intact and whose bytes are all there. */
+/** Whether `at` is the start of a record with a valid header that fits within the buffer. */
 export function hasHeader(bytes: Buffer, at: number, offset: number, salt: number): boolean {
   const contentAt = contentStart(bytes, at);
   const end = at + lengthAt(bytes, at);

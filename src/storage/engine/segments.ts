@@ -19,7 +19,7 @@ import { NEXT_TURN, type Task } from './task.ts';
 export interface Segment {
   readonly offset: number;
   length: number;
-  /** Size of the records that are current items. */
+  /** Total size of the segment's live records: those that hold a key's current item. */
   liveBytes: number;
   /** The highest revision with a change in this segment. */
   lastRevision: number;
@@ -27,7 +27,7 @@ export interface Segment {
   lastSuperseded: number;
 }
 
-/** A part of a segment in memory. */
+/** An in-memory write buffer for part of a segment. */
 interface Chunk {
   readonly offset: number;
   readonly bytes: Buffer;
@@ -49,7 +49,7 @@ export function segmentName({ offset }: Pick<Segment, 'offset'>): string {
   return `${offset.toString(16).padStart(OFFSET_DIGITS, '0')}.segment`;
 }
 
-/** Size of the records that are not current items. */
+/** Total garbage in these segments: bytes of records that no longer hold a current item. */
 export function garbageOf(segments: readonly Segment[]): number {
   return segments.reduce((bytes, { length, liveBytes }) => bytes + length - liveBytes, 0);
 }

@@ -110,7 +110,7 @@ function encode(changes: readonly Change[], timeMs: number, length: number): Buf
   return bytes;
 }
 
-/** A list whose changes are decoded one at a time. Throws a `DamagedStateError`. */
+/** A cursor that decodes a change list lazily. Throws a `DamagedStateError` on corruption. */
 export class OpenList {
   readonly recordKey: Uint8Array;
   readonly timeMs: number;
@@ -130,7 +130,7 @@ export class OpenList {
     return this.#at < this.#content.length ? readUint64(this.#content, this.#at) : undefined;
   }
 
-  /** Position of the next change, for `supersededKeys`. */
+  /** Byte offset of the next change in the list. */
   get position(): number {
     return this.#at;
   }

@@ -136,7 +136,7 @@ class ChangeReader {
     });
   }
 
-  /** Resolves each change without a scan, and stops at the first one that needs one. */
+  /** Loads the changes' items by point lookups, stopping at the first that needs a scan. */
   *#resolveQuick(): Pausable<Change | StorageError | 'end'> {
     for (;;) {
       const change = this.#found[this.#changes.length];
@@ -175,7 +175,7 @@ class ChangeReader {
     return { revision, key, item, before: this.#before(change), isExpired };
   }
 
-  /** The item of the key at this revision, if a layer has it. */
+  /** Looks up the item that a change wrote in the in-memory layers. */
   #layered({ key, revision }: Change): Item | undefined {
     for (const layer of this.#at.layers) {
       const { stored, whole } = layer.supersededAfter(key, revision) ?? layer.get(key) ?? {};

@@ -19,14 +19,14 @@ export interface HistoryNow {
   readonly revision: number;
   /** Total size of the superseded items that are kept. */
   readonly historyBytes: number;
-  /** Clients have discarded the history below this revision. */
+  /** The revision to which clients have compacted the history. */
   readonly compactedRevision: number;
 }
 
 export interface Deletions {
-  /** The deletes, generated lazily because there may be many. */
+  /** The database deletes that prune the history, generated lazily because there may be many. */
   readonly writes: Iterable<DatabaseWrite>;
-  /** Reads at lower revisions would miss deleted items. 0 if nothing was ever deleted. */
+  /** The oldest revision still readable after pruning. 0 if nothing was ever pruned. */
   readonly oldestRevision: number;
   /** Total size of the deleted superseded items. */
   readonly bytes: number;
@@ -55,7 +55,7 @@ export class HistoryPruner {
   #mayHaveMore = true;
   readonly #kept = new Set<{ readonly revision: number }>();
   #loading = false;
-  /** Changes up to this revision are deleted. */
+  /** The revision up to which the history has been pruned. */
   #deletedUpTo: number;
 
   constructor(database: Database, limits: HistoryLimits, oldestRevision: number) {
@@ -70,7 +70,7 @@ export class HistoryPruner {
     this.#ages.add(this.#open[0]?.timeMs ?? timeMs, revision, historyBytes);
   }
 
-  /** The newest revision that is pruned or has used up half of a history retention limit. */
+  /** The newest revision that is pruned, or at least halfway to a retention limit. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.#deletedUpTo, this.#ages.agingUpTo(nowMs), byNumber);
@@ -82,9 +82,7 @@ export class HistoryPruner {
     this.#ages.add(timeMs, revision, bytes);
   }
 
-  /**
-   * Keeps everything that was superseded above this revision until the returned function is called.
-   */
+  /** Pins the history after `revision` against pruning. Returns a function that unpins it. */
   keepAbove(revision: number): () => void {
     const kept = { revision };
     this.#kept.add(kept);

@@ -33,7 +33,7 @@ export interface ReadRange {
   readonly revision: number;
 }
 
-/** Return false to stop reading. `value` is the value of the item's record. */
+/** Callback for each item read; returns false to stop. `value` is the item's encoded record. */
 export type TakeItem = (key: Key, item: Item, value: Uint8Array) => boolean;
 
 export type ReadDone = (error: Error | undefined, outcome: 'read' | 'compacted') => void;
@@ -58,7 +58,7 @@ export function readItems(
   new ItemReader(source, range, expected, take, done).step(start, gte);
 }
 
-/** A key's likely version at the read revision: its oldest record not yet superseded by then. */
+/** The oldest record of a key that had not been superseded as of the revision being read. */
 interface Candidate {
   readonly value: Uint8Array;
   readonly isCurrent: boolean;
@@ -87,7 +87,7 @@ class ItemReader {
     this.#done = done;
   }
 
-  /** Continues with key `start`. `gte` is the corresponding record key of the database. */
+  /** Runs the next step of the read, from key `start`, whose database key is `gte`. */
   step(start: Key, gte: Uint8Array): void {
     const { database, oldestRevision, layers } = this.#source();
     if (this.#range.revision < oldestRevision) return this.#done(undefined, 'compacted');

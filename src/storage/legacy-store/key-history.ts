@@ -29,7 +29,7 @@ import { readWhole } from './whole-items.ts';
 
 const NOTHING: KeyHistoryPage = { entries: [], more: false };
 
-/** An item of the key, and the revision that superseded it, or `CURRENT`. */
+/** One version of a key, with the revision that superseded it (`CURRENT` if none has). */
 interface Version {
   readonly item: Item;
   readonly supersededAt: number;
@@ -126,7 +126,7 @@ function pageOf(
   return { entries, more: false };
 }
 
-/** If an item was not superseded by the next newer one, the key was deleted in between. */
+/** Converts a key's versions to history entries, inserting a deletion wherever they have a gap. */
 function* entriesOf(
   versions: readonly Version[],
   oldestRevision: number,

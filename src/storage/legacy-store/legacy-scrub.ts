@@ -35,7 +35,7 @@ export class LegacyScrub implements ScrubPass {
     this.#view.close();
   }
 
-  /** The view has verified each record. What is left to check is that they are all there. */
+  /** Adds already verified records to the running content sum, which detects missing ones. */
   #add(entries: readonly Entry[]): ScrubPiece {
     let bytes = 0;
     for (const [key, value] of entries) {

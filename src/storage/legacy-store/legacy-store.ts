@@ -49,19 +49,19 @@ import { type ReadableDatabase, type WatchScan, watchedScans } from '../database
 
 export interface StateLimits {
   readonly cacheBytes: number;
-  /** Changes that one flush may prune from the history. Raised for a flush that adds many. */
+  /** Maximum changes pruned from the history per flush. Large flushes get a higher limit. */
   readonly historyDeletions: number;
   readonly changeListBytes: number;
   /**
-   * A slot with at most this many writes, and no long values, is applied at once and shares a layer
-   * with others.
+   * Maximum writes in a small slot. A small slot with no long values is applied in one step, into
+   * an in-memory layer shared with other slots.
    */
   readonly joinedWrites: number;
   /** Record size from which an item is split into two records (long-items.ts). */
   readonly longBytes: () => number;
 }
 
-/** What each flush does in addition to writing new changes. */
+/** The maintenance tasks that run with each flush. */
 export interface StateWork {
   readonly history: HistoryPruner;
   readonly mover: LongItemMover;
@@ -131,7 +131,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta.appliedUpTo;
   }
 
-  /** What `appliedUpTo` would be after a crash. */
+  /** The last slot that is applied and flushed, and so survives a crash. */
   get durablyApplied(): Slot {
     return this.#durable?.appliedUpTo ?? 0;
   }
@@ -195,7 +195,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta.historyBytes;
   }
 
-  /** The newest revision that is discarded or has used up half of a history retention limit. */
+  /** The newest revision that is discarded, or at least halfway to a retention limit. */
   agingRevision(nowMs: number): number {
     return Math.max(this.#history.agingUpTo(nowMs, this.revision), this.#compactedRevision - 1);
   }

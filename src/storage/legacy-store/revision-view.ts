@@ -46,18 +46,16 @@ export interface RevisionViewParts {
   readonly identity: StateIdentity;
   /** The metadata of the state that this view reads. */
   readonly meta: StateMeta;
-  /** Called when the history need no longer be kept. */
+  /** Called once the view is closed, to unpin its history. */
   readonly onClosed: () => void;
 }
 
-/** What one call to `read` has collected. */
+/** The entries accumulated by one `read` call. */
 interface Part {
   readonly entries: Entry[];
   bytes: number;
   readonly maxBytes: number;
-  /**
-   * The last key whose item at this revision was found. All further records of that key are newer.
-   */
+  /** The last key resolved at the view's revision. Its remaining, newer versions are skipped. */
   found: Key | undefined;
 }
 
@@ -132,14 +130,14 @@ export class RevisionView implements StateView {
     if (supersededAt <= oldestRevision || part.found === key) return true;
     checkStateRecord([recordKey, value]);
     if (supersededAt <= this.revision) return add(part, recordKey, value);
-    // This is the key's item at the view's revision, unless it was written after that revision.
+    // Include the item only if it already existed at the view's revision.
     const isThere = decodeValue(value).revision <= this.revision;
     if (isThere && !add(part, currentKey(key), value)) return false;
     part.found = key;
     return true;
   }
 
-  /** The meta record comes last. The one in the database is verified too, like everything else. */
+  /** Ends the view with its meta record, after verifying the one stored in the database. */
   #end(entries: Entry[], done: PartDone): void {
     const { database, identity, meta } = this.#parts;
     const problem = caught(() => {

@@ -22,7 +22,7 @@ import { currentKey, decodeValue, sealItem, supersededKey } from './state-record
 import { addRecords, emptySize, type LegacySize } from './state-size.ts';
 import type { ReadableDatabase } from '../database/scans.ts';
 
-/** An item, as it is stored. */
+/** An item in its encoded, on-disk form. */
 export interface ItemRecord {
   /** The record stored under the key: the item, or the head of a long one (long-items.ts). */
   readonly stored: Uint8Array;
@@ -36,11 +36,11 @@ export interface Held {
   readonly whole: Uint8Array | undefined;
   /** The decoded item, filled in on first use. */
   item: Item | undefined;
-  /** What the item adds to the content sum. `undefined` if that is not known. */
+  /** The item's digest, which is its term in the content sum. `undefined` if unknown. */
   readonly digest: Digest | undefined;
 }
 
-/** Wraps a stored record, or its absence, in a `Held`. */
+/** Builds a key's in-memory entry from its stored record (`undefined` for a missing key). */
 export function heldOf(stored: Uint8Array | undefined, digest?: Digest): Held {
   const whole = stored === undefined || isHead(stored) ? undefined : stored;
   return { stored, whole, item: undefined, digest };
@@ -51,7 +51,7 @@ export interface Superseded extends ItemRecord {
   readonly revision: number;
 }
 
-/** What the layer knows about a key: its current item and earlier ones. */
+/** A key's current and superseded items in this layer. */
 interface KeyChange {
   readonly recordKey: Buffer;
   current: Held;
@@ -69,7 +69,7 @@ export class StateLayer {
   readonly changes: Change[] = [];
   /** The minimum and maximum key of each block of `BLOCK_CHANGES` changes, for range filtering. */
   readonly #blocks: { first: Key; last: Key }[] = [];
-  /** Approximate memory use. Every superseded item and every write counts. */
+  /** Approximate memory used by this layer, including all writes and superseded items. */
   bytes = 0;
   /** Size of the superseded items. */
   supersededBytes = 0;
@@ -183,7 +183,7 @@ export class StateLayer {
     this.changes.push(change);
   }
 
-  /** The key's first item in this layer that was superseded above the revision. */
+  /** Returns the key's oldest item in this layer that was superseded after `revision`. */
   supersededAfter(key: Key, revision: number): ItemRecord | undefined {
     const superseded = this.#changes.get(key)?.superseded;
     return superseded?.find((item) => item.revision > revision);
@@ -200,7 +200,7 @@ export class StateLayer {
     return this.#changes.get(key)?.superseded.toReversed() ?? [];
   }
 
-  /** One record for the current item of each key, one for each superseded item, and the long items. */
+  /** Yields the database writes that flush this layer: current, superseded and long items. */
   *writes(): Generator<DatabaseWrite> {
     for (const { recordKey, current, superseded } of this.#changes.values()) {
       if (current.stored === undefined) yield { key: recordKey };
@@ -247,11 +247,11 @@ export interface StateSource {
   readonly database: ReadableDatabase;
   readonly oldestRevision: number;
   readonly revision: number;
-  /** Revision up to which the database has everything. */
+  /** The last revision flushed to the database. */
   readonly flushed: number;
   /**
-   * The in-memory layers, oldest first. They may still grow, but only by revisions above any that
-   * can be requested now.
+   * The in-memory layers, oldest first. They may grow during a read, but only by revisions newer
+   * than the one being read.
    */
   readonly layers: readonly StateLayer[];
 }

@@ -69,9 +69,9 @@ export const MOVED_KEY: Buffer = Buffer.of(MOVED_TAG);
 export const FIRST_OF_STATE: Buffer = Buffer.of(HISTORY_TAG);
 export const END_OF_STATE: Buffer = Buffer.of(META_TAG, 0);
 export const FIRST_ITEM_KEY: Buffer = Buffer.of(ITEM_TAG);
-/** End of the clients' items. */
+/** Exclusive upper bound on the database keys of client items. */
 export const END_OF_ITEMS: Buffer = Buffer.of(ITEM_TAG + 1);
-/** End of all items. */
+/** Exclusive upper bound on the database keys of all items, including system records. */
 export const END_OF_SYSTEM: Buffer = Buffer.of(SYSTEM_TAG + 1);
 export const END_OF_HISTORY: Buffer = Buffer.of(HISTORY_TAG + 1);
 
@@ -87,7 +87,7 @@ export function historyListKey(revision: number, place?: number): Buffer {
   return bytes;
 }
 
-/** The key of the record with a key's current item. */
+/** Builds the database key under which a key's current item is stored. */
 export function currentKey(key: Key): Buffer {
   const text = escaped(key);
   const bytes = Buffer.allocUnsafe(1 + text.length + END_OF_KEY_BYTES + 1);
@@ -96,7 +96,7 @@ export function currentKey(key: Key): Buffer {
 }
 
 /**
- * The key of the record with the item that `revision` superseded. `current` is the result of
+ * Builds the database key of the item that `revision` superseded. `current` is the result of
  * `currentKey`.
  */
 export function supersededKey(current: Buffer, revision: number): Buffer {
@@ -225,7 +225,7 @@ export function revisionOfList(recordKey: Uint8Array): number | undefined {
   return recordKey[0] === HISTORY_TAG ? readUint64(asBuffer(recordKey), 1) : undefined;
 }
 
-/** Whether the next list has more changes of this list's last revision. */
+/** Whether this change list's last revision continues in the next list. */
 export function continuesInNextList(recordKey: Uint8Array): boolean {
   if (recordKey.length !== LIST_KEY_BYTES + UINT32_BYTES) return false;
   return asBuffer(recordKey).readUInt32BE(LIST_KEY_BYTES) !== LAST_PLACE;

@@ -20,7 +20,7 @@ export function emptySize(): LegacySize {
   return { keys: 0, bytes: 0, records: 0, keyBytes: 0, valueBytes: 0 };
 }
 
-/** `records`: 1 if the key is created, -1 if it is deleted. `valueBytes`: the growth of its item. */
+/** Updates size totals. `records` is 1 for a create, -1 for a delete; `valueBytes` is a delta. */
 export function addRecords(size: LegacySize, key: Key, records: number, valueBytes: number): void {
   size.records += records;
   size.keyBytes += records * key.length;
@@ -30,7 +30,7 @@ export function addRecords(size: LegacySize, key: Key, records: number, valueByt
   size.bytes += records * key.length + valueBytes;
 }
 
-/** Counts the items that were current in the durable state when the count began. */
+/** Accumulates the key count and size of the durable state, as of when counting began. */
 export interface SizeCount {
   add(recordKey: Uint8Array, value: Uint8Array): void;
   end(): void;

@@ -12,7 +12,7 @@ import { isWholeOf, longItemKey, revisionInHead, wholeLength } from './long-item
 import type { ItemRecord } from './state-layer.ts';
 import { checkItem, currentKey, hasHead, itemPlaceOf } from './state-records.ts';
 
-/** How many bytes of whole items one scan returns at most, unless a single one is longer. */
+/** Maximum bytes of reassembled items per scan. A single larger item is still returned. */
 const MAX_SCAN_BYTES = 1024 * 1024;
 
 type Reads = Pick<Database, 'get' | 'getMany' | 'scan'>;

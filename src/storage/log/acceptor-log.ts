@@ -74,7 +74,7 @@ export interface RecoveredLog {
    * order. Includes proposals that are void because a later epoch took over their slots.
    */
   readonly proposals: readonly EpochProposal[];
-  /** Slots up to this one are deleted, in every epoch. 0 if none are. */
+  /** The trim floor: slots up to this one are deleted, in every epoch. 0 if never trimmed. */
   readonly floor: Slot;
   /** The slot of the last snapshot that this replica installed from a peer and ran on, or 0. */
   readonly base: Slot;
@@ -100,7 +100,7 @@ export class AcceptorLog {
   readonly #witness: Witness;
   readonly #floor: TrimFloorKeeper;
   readonly #known: Map<ReplicaId, KnownSequence>;
-  /** Slots up to this one may be outdated and must not be read: see `LogPosition`. */
+  /** Slots up to this one must not be read: a damaged chain record means they may be stale. */
   readonly #unlistedUpTo: Slot;
   #highestSlot: Slot;
   #sequence: number;
@@ -142,7 +142,7 @@ export class AcceptorLog {
     return this.#sequence;
   }
 
-  /** Number of the last durable batch. This is what peers may be told. */
+  /** Sequence number of the last durable batch, and so the highest one to report to peers. */
   get durableSequence(): number {
     return this.#durableSequence;
   }
@@ -191,12 +191,12 @@ export class AcceptorLog {
     });
   }
 
-  /** Slots up to this one are deleted or being deleted. 0 if none are. */
+  /** The trim floor: slots up to this one are deleted or being deleted. 0 if never trimmed. */
   get floor(): Slot {
     return this.#floor.slot;
   }
 
-  /** Size of the records above the floor. */
+  /** Size of the log records above the trim floor. */
   get bytes(): number {
     return this.#totalBytes - this.#floor.totalBytes;
   }
@@ -255,7 +255,7 @@ export class AcceptorLog {
     const next = this.#starts.after(epoch);
     const gte = slotKey(epoch, from);
     const lt = slotKey(epoch, Math.min(from + maxSlots, next?.from ?? Infinity));
-    // There is usually one chain record after each slot.
+    // Double the scan limit, because a chain record usually follows each slot.
     this.#database.scan({ gte, lt, limit: 2 * maxSlots, maxBytes }, (error, entries) => {
       if (error !== undefined) return done(error, []);
       const proposals = decodeWithoutHole(this.#seal, from, entries);

@@ -21,7 +21,7 @@ import {
 } from './log-records.ts';
 import { DamagedRecordError } from '../database/storage-error.ts';
 
-/** Slots count from 1. Slot 0 stands for the promise of the epoch. */
+/** Pseudo-slot that denotes an epoch's promise in a chain record. Real slots start at 1. */
 export const PROMISE_SLOT = 0;
 
 /** A vote or promise that a log batch wrote, as listed in its chain record. */
@@ -44,11 +44,11 @@ export interface ChainRecord {
   /** The checksum of the previous chain record. Zeros in the first one. */
   readonly previous: Buffer;
   readonly chosenUpTo: Slot;
-  /** Size of the keys and values that all batches up to this one wrote. */
+  /** Cumulative bytes of keys and values written to the log, up to this batch. */
   readonly totalBytes: number;
   /** The highest timestamp of any command so far, in cluster time. */
   readonly timeMs: number;
-  /** The trim floor that the log must have: see trim-floor.ts. */
+  /** A copy of the trim floor, used to detect a lost floor record (trim-floor.ts). */
   readonly floor: Slot;
   readonly entries: readonly ChainEntry[];
   /** How far each peer's log is known to be durable. At most one entry per peer. */

@@ -1,6 +1,6 @@
 /**
- * Knows where each epoch starts in a log. A chosen slot belongs to the latest epoch that has it;
- * what earlier epochs still hold for that slot is void.
+ * Tracks where each epoch starts in the log. A chosen slot belongs to the latest epoch that has a
+ * record for it; records for that slot from earlier epochs are void.
  */
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
@@ -28,19 +28,19 @@ export class EpochStarts {
     this.#starts = [...earlier, { epoch, from: slot }];
   }
 
-  /** The epoch in which a chosen slot is found. */
+  /** Returns the epoch under which a chosen slot is stored. */
   epochAt(slot: Slot, latest: Epoch): Epoch {
     return this.#starts.findLast(({ from }) => from <= slot)?.epoch ?? latest;
   }
 
-  /** The next epoch that has any slots. */
+  /** Returns the start of the first later epoch that has slots in the log. */
   after(epoch: Epoch): EpochStart | undefined {
     return this.#starts.find((start) => start.epoch > epoch);
   }
 
   /**
-   * For each epoch, latest first, the highest slot at which the log may be trimmed. A future batch
-   * may still put its chain record after the highest slot of the log, but never after a lower one.
+   * Returns each epoch's highest trimmable slot, latest epoch first. The log's last slot is never
+   * trimmable, because future batches may still store their chain records under it.
    */
   pieces(latest: Epoch, highestSlot: Slot): readonly TrimRange[] {
     const pieces = this.#starts.map(({ epoch }, index): TrimRange => {

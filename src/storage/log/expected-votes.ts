@@ -1,6 +1,6 @@
 /**
- * Compares the votes that the chain records list with the votes found in the log. Both are read
- * from the end of the log to its start, so whatever comes later is older.
+ * Checks the votes listed in chain records against the votes found in the log. The log is read
+ * backwards, so both arrive newest first.
  */
 import { type Ballot, formatBallot, isSame } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -14,7 +14,7 @@ interface Listed {
 }
 
 export class ExpectedVotes {
-  /** Votes that were listed but not found yet, by epoch and slot. */
+  /** Votes listed in chain records but not yet found in the log, keyed by epoch and slot. */
   readonly #listed = new Map<string, Listed>();
   readonly #found = new Set<string>();
 

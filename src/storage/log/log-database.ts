@@ -32,7 +32,7 @@ export async function openLog(root: string, bufferBytes = WRITE_BUFFER_BYTES): P
     await deleteLevelDatabase(join(root, 'log'));
     return await open(root, bufferBytes);
   } catch (error) {
-    // This error comes after LevelDB took the lock, so no other process uses the directory.
+    // A disk-full error means LevelDB got the lock, so no other process is using the directory.
     if (!isDiskFullError(error)) throw error;
     tidyStates(root, true);
     return open(root, bufferBytes);

@@ -51,7 +51,7 @@ export interface LogEvidence {
 }
 
 export interface EvidenceQuery {
-  /** Only votes for higher slots are returned. */
+  /** Exclusive lower bound on the slots whose votes are returned. */
   readonly above: Slot;
   readonly maxVotes: number;
 }

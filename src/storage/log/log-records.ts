@@ -100,7 +100,7 @@ export function chainKey(epoch: Epoch, highestSlot: Slot, sequence: number): Buf
   return key;
 }
 
-/** Tells chain records from slots, which share a key range. */
+/** Whether a key belongs to a chain record. Chain and slot records share one key range. */
 export function isChainKey(key: Uint8Array): boolean {
   return key.length === CHAIN_KEY_BYTES;
 }

@@ -62,11 +62,11 @@ export type LogOpened = (
 ) => void;
 
 export interface LogOptions {
-  /** Checks the chain for at least this many bytes of log, from its end. */
+  /** Minimum bytes at the tail of the log for which the checksum chain is verified. */
   readonly chainBytes?: number;
   /** Detects a lost log tail. Without a witness, the end of the log is trusted. */
   readonly witness?: Witness;
-  /** `Database.isIntact`. If true, applied slots are not read; by default they are verified. */
+  /** Whether the database's checksums were all verified. If so, applied slots are not reread. */
   readonly isIntact?: boolean | undefined;
   /**
    * Called if deleting slots below the trim floor fails. By default the error is thrown, which
@@ -196,7 +196,7 @@ class LogOpening {
     this.#base = readBase(this.#database, this.#seal);
   }
 
-  /** The first key above the trim floor. Without a floor, the key of slot `least`. */
+  /** The first log key above the trim floor, or the key of slot `least` if nothing is trimmed. */
   #firstKey(least: Slot): Buffer {
     const { epoch, slot } = this.#floor;
     return slot === 0 ? slotKey(this.#firstEpoch, least) : slotKey(epoch, slot + 1);
@@ -278,7 +278,7 @@ class LogOpening {
     const { record, checksum } = decoded;
     this.#checkFollows(record, checksum);
     for (const { epoch, slot, ballot } of record.entries.toReversed()) {
-      // The slot was accepted again after it was chosen, and has been trimmed since.
+      // Skip votes for trimmed slots. They occur when a chosen slot was accepted a second time.
       if (slot !== PROMISE_SLOT && isGone(this.#floor, epoch, slot)) continue;
       this.#expected.expect(epoch, slot, ballot);
     }
@@ -312,7 +312,7 @@ class LogOpening {
     this.#damagedUpTo = Math.max(this.#damagedUpTo, this.#unlistedUpTo);
   }
 
-  /** The first chain record above the floor must follow the one that the floor names. */
+  /** Checks that the oldest remaining chain record links to the checksum in the trim floor. */
   #checkEnd({ previous }: ChainRecord): void {
     if (this.#floor.slot === 0 || previous.equals(this.#floor.checksum)) return;
     throw new BrokenChainError('the first chain record does not follow the trim floor');
@@ -367,7 +367,7 @@ class LogOpening {
     this.#expected.checkAllFound();
   }
 
-  /** The floor record must match what the last batch stored about it. */
+  /** Checks that the trim floor matches the copy in the last chain record. */
   #checkFloor(stored: Slot): void {
     const { slot } = this.#floor;
     if (stored === slot) return;

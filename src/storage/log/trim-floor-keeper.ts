@@ -20,8 +20,8 @@ export interface TrimRequest {
   /** Slots above this one are needed by a peer. Infinity if no peer needs any. */
   readonly heldFrom: Slot;
   /**
-   * The state has applied the slots up to here durably, and none of their records is still being
-   * written.
+   * Upper bound for trimming: slots up to this one are durably applied, and have no log writes in
+   * flight.
    */
   readonly upTo: Slot;
   /** Slot of the last snapshot installed from a peer, or 0. Earlier slots are not needed. */
@@ -75,9 +75,7 @@ export class TrimFloorKeeper {
     return this.#floor.totalBytes;
   }
 
-  /**
-   * Finds the highest slot that the request allows, if it is far enough above the current floor.
-   */
+  /** Finds the highest allowed trim floor, unless it is too close to the current one. */
   find(request: TrimRequest & LogExtent, done: FloorFound): void {
     if (this.#next !== undefined || !canTrimAt(this.#floor, request, SLACK)) return done(undefined);
     // Do not repeat a fruitless search: on a slow disk its reads would delay an election.
@@ -90,7 +88,7 @@ export class TrimFloorKeeper {
   }
 
   /**
-   * Looks in the latest epoch first. Trimming there also removes everything of the earlier epochs.
+   * Searches for a trim point, latest epoch first, since trimming it also drops all earlier ones.
    */
   #findIn(pieces: readonly TrimRange[], request: TrimRequest & LogExtent, done: FloorFound): void {
     const [piece, ...earlier] = pieces;
@@ -147,8 +145,8 @@ export interface LogMargins {
   /** Minimum bytes of log to keep for checking the checksum chain. Overrides the other margins. */
   readonly chainBytes: number;
   /**
-   * Slots needed by a peer that is fetching the state are kept for this many bytes of log, whatever
-   * the other margins say.
+   * Maximum bytes of log to retain for a peer that is downloading a snapshot. Overrides the other
+   * retention margins.
    */
   readonly heldBytes: number;
 }
@@ -196,7 +194,7 @@ function wider(margin: number, slack: number): number {
   return margin + Math.ceil(margin * slack);
 }
 
-/** Slots per deletion. */
+/** Number of trimmed slots deleted per database operation. */
 const PIECE_SLOTS = 256;
 
 /** A position in the log, used as an inclusive upper bound for deletion. */

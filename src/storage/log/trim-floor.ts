@@ -35,9 +35,9 @@ export interface TrimFloor {
   /** Number of the last deleted chain record. 0 if none was deleted. */
   readonly sequence: number;
   readonly checksum: Buffer;
-  /** Total size of the log up to here, as stored in its chain record. */
+  /** Cumulative bytes written to the log up to this trim point, from its chain record. */
   readonly totalBytes: number;
-  /** The highest command timestamp up to here, in cluster time. */
+  /** The highest command timestamp up to this trim point, in cluster time. */
   readonly timeMs: number;
 }
 
@@ -59,8 +59,8 @@ export function floorKey(): Buffer {
 }
 
 /**
- * Whether the log no longer has this slot of this epoch. Later epochs than the floor's only have
- * slots above the floor.
+ * Whether this slot of this epoch has been trimmed. Epochs after the trim floor's need no special
+ * case, because all their slots are above the floor.
  */
 export function isGone(floor: TrimFloor, epoch: Epoch, slot: Slot): boolean {
   return epoch < floor.epoch || slot <= floor.slot;
@@ -92,10 +92,7 @@ export function decodeFloor(seal: LogSeal, key: Buffer, stored: Uint8Array): Tri
   };
 }
 
-/**
- * How much is read at a time while looking for a chain record. Usually there is one after each
- * slot.
- */
+/** Scan page limits for finding a chain record. They are small, since most slots have one. */
 const PAGE_ENTRIES = 16;
 const PAGE_BYTES = 256 * 1024;
 

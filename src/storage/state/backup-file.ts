@@ -35,7 +35,7 @@ const FORMAT = 'synod-backup';
 const FIRST_VERSION = 2;
 const NEWEST_VERSION = versionOf(NEWEST_LEVEL);
 const MAX_HEAD_BYTES = 4_096;
-/** A frame has at least one record, and no record is larger than this. */
+/** Maximum size of a backup frame. Large enough for any single record. */
 const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 const DIGEST_BYTES = 32;
 const NEWLINE = 0x0a;

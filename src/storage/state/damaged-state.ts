@@ -14,7 +14,7 @@ import {
 } from '../database/level-database.ts';
 
 const NAME = /^damaged-state(?:-[1-9]\d*)?$/;
-/** A damaged state is renamed to this before deletion, so a half-deleted one is never kept. */
+/** Name given to a damaged state while it is deleted, so that a partial one is never reused. */
 export const DISCARDED_STATE = 'let-go';
 
 export function isDamagedState(name: string): boolean {

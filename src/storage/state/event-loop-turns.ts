@@ -2,7 +2,7 @@
 import type { Pausable } from '../../kv/pausable.ts';
 import type { Database } from '../database/database.ts';
 
-/** Limits for one turn: keys, and bytes of their values. */
+/** Maximum keys and value bytes to process per event loop turn. */
 const TURN_KEYS = 500;
 export const TURN_BYTES = 2 * 1024 * 1024;
 

@@ -1,6 +1,6 @@
 /**
- * Tracks which revisions have used up half of the history's age or size limit. A watch that would
- * resume from one of them needs a newer revision before it is discarded.
+ * Tracks which revisions are at least halfway to the history's age or size limit. A watch at such a
+ * revision should be sent a newer one, so that it can still resume once that history is gone.
  */
 
 /** A group of consecutive flushes whose changes all share the first flush's timestamp. */

@@ -46,7 +46,7 @@ export class Staging {
   readonly #options: StagingOptions;
   #progress = NO_PROGRESS;
   #durable = NO_PROGRESS;
-  /** Stores the entries. `undefined` until the first one shows the kind of state. */
+  /** Storage for the incoming snapshot. Created once its first entry reveals the format. */
   #staged: StagedState | undefined;
   /** The meta record, once the last chunk has arrived. */
   #meta: StateMeta | undefined;
@@ -66,7 +66,7 @@ export class Staging {
     return this.#progress;
   }
 
-  /** The cluster's level at the snapshot's slot, once everything has arrived. */
+  /** The cluster level at the snapshot's slot. Valid only after the last chunk has arrived. */
   get level(): Level {
     return levelOf(this.#meta?.membership ?? {});
   }
@@ -128,8 +128,8 @@ export class Staging {
   }
 
   /**
-   * The chunk's records, if it is the next one, its digest matches, and all records are valid and
-   * in order.
+   * Decodes a chunk's records. Returns `undefined` if the chunk is out of sequence, its digest does
+   * not match, or its records are invalid or unsorted.
    */
   #verified({ digest, index, records }: SnapshotChunk): readonly Entry[] | undefined {
     const { chunks, digest: before } = this.#progress;
@@ -151,7 +151,7 @@ export class Staging {
     }
   }
 
-  /** The last record, if it is a meta record of the same cluster and of the announced slot. */
+  /** Parses the snapshot's meta record. `undefined` if invalid, or for another cluster or slot. */
   #metaOf(entry: Entry | undefined): StateMeta | undefined {
     if (entry === undefined || !META_KEY.equals(entry[0])) return undefined;
     try {
@@ -182,7 +182,7 @@ export class Staging {
 
 /** How far a transfer has got. Stored with each chunk. */
 export interface SnapshotProgress {
-  /** The sender, its name for the snapshot, and the snapshot's slot. */
+  /** The sending replica, the id that it gave the snapshot, and the snapshot's slot. */
   readonly from: ReplicaId;
   readonly id: string;
   readonly slot: Slot;
@@ -192,7 +192,7 @@ export interface SnapshotProgress {
   /** Size of the sender's meta record, once received. The receiver stores a modified copy. */
   readonly metaBytes: number;
   readonly digest: string;
-  /** The last key that arrived. */
+  /** The last key received, after which the transfer resumes. */
   readonly after: Uint8Array;
 }
 

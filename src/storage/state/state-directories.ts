@@ -44,7 +44,7 @@ export function tidyStates(root: string, isFull: boolean): void {
   }
 }
 
-/** Whether a part of a peer's state has been fetched. */
+/** Whether a snapshot download has left a staging directory. */
 export function hasStagedState(root: string): boolean {
   return existsSync(join(root, stateNameOf(findStateNumber(root) + 1)));
 }
@@ -107,8 +107,8 @@ export class StateDirectories {
   }
 
   /**
-   * Moves the damaged state aside and opens an empty one in its place. Nobody may use the old one
-   * any more.
+   * Moves the damaged state aside and opens an empty one in its place. The old database must no
+   * longer be used.
    */
   setAside(done: (error: Error | undefined) => void): void {
     const opening = this.#next(async () => {
@@ -167,8 +167,8 @@ export class StateDirectories {
   }
 
   /**
-   * Makes the complete staging database the state. Durable once it returns. Nobody may use the old
-   * state any more. Throws if the disk fails.
+   * Durably promotes the completed staging database to be the current state. The old database must
+   * no longer be used. Throws if the disk fails.
    */
   adopt(): void {
     const staging = this.#staging;
@@ -186,9 +186,7 @@ export class StateDirectories {
     });
   }
 
-  /**
-   * Replaces the state by an empty one and drops the staging database. Durable once it resolves.
-   */
+  /** Durably replaces the state with an empty one, and drops the staging database. */
   async replaceByEmpty(): Promise<void> {
     await this.#next(() => this.#openStaging(true));
     this.adopt();

@@ -38,7 +38,7 @@ export interface StateMeta {
   readonly membership: Membership | undefined;
   /** The first slot of the epoch that slot `appliedUpTo` + 1 belongs to. */
   readonly epochFrom: Slot;
-  /** Superseded items below this revision may be deleted. */
+  /** The oldest readable revision. Earlier history may have been deleted. */
   readonly oldestRevision: number;
   /** Total size of the superseded items that are kept. */
   readonly historyBytes: number;
@@ -146,7 +146,7 @@ function summedKey(key: Key): Buffer {
   return Buffer.from(`j${unprefixed(key).replaceAll('\0', '\0\xff')}\0\x01\xff`, 'latin1');
 }
 
-/** What the state's hash covers besides the content. */
+/** Serializes the metadata fields that are included in the state hash. */
 export function hashedMeta(meta: StateMeta): Buffer {
   const { ballot, epochFrom, membership, revision, timeMs, waiting } = meta;
   const waits = waiting === undefined ? [] : [waiting.sum];

@@ -3,15 +3,15 @@
 export interface StateOptions {
   /** Memory for cached items, not counting changes that are not flushed yet. */
   readonly cacheBytes?: number;
-  /** Superseded items are kept for this long, in cluster time, unless there are too many. */
+  /** Maximum age of the history, in cluster time. The other limits may discard it sooner. */
   readonly historyMs?: number;
   /** Maximum number of revisions kept. */
   readonly historyRevisions?: number;
   /** Maximum size of the superseded items kept. */
   readonly historyBytes?: number;
-  /** Changes that one flush may prune from the history. Raised for a flush that adds many. */
+  /** Maximum changes pruned from the history per flush. Large flushes get a higher limit. */
   readonly historyDeletions?: number;
-  /** A change list ends with the change that brings it to this size (change-list.ts). */
+  /** Target size of a change list. The last change may exceed it (change-list.ts). */
   readonly changeListBytes?: number;
   /** A slot with more writes than this is applied in steps. */
   readonly joinedWrites?: number;
@@ -45,7 +45,7 @@ export interface HistoryLimits {
   readonly historyBytes: number;
 }
 
-/** Compacted changes stay this long after they were made, so that open watches still report them. */
+/** Minimum age before a compacted change is deleted, so that open watches can still report it. */
 export const COMPACTED_MS = 5_000;
 /** A history up to this size is too small to be worth discarding just for disk space. */
 export const SMALL_HISTORY_BYTES = 16 * 1024 * 1024;

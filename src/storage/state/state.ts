@@ -31,7 +31,7 @@ export interface State {
   /** Called when a read finds a damaged record. */
   onDamage: (error: DamagedStateError) => void;
   readonly appliedUpTo: Slot;
-  /** What `appliedUpTo` would be after a crash. */
+  /** The last slot that is applied and flushed, and so survives a crash. */
   readonly durablyApplied: Slot;
   /** The slot at which this state was installed from a peer, or 0. */
   readonly base: Slot;
@@ -64,7 +64,7 @@ export interface State {
   readonly index?: IndexUsage | undefined;
   /** Memory used by the index. 0 in the legacy store, which has none. */
   readonly memoryBytes: number;
-  /** A flush is due when this many times `flushBytes` (replica/limits.ts) are pending. */
+  /** Multiplier on `flushBytes` (replica/limits.ts), the pending size that triggers a flush. */
   readonly flushFactor: number;
   /** Whether background work needs more flushes even if no slot is applied. */
   readonly hasPendingWork: boolean;
@@ -74,13 +74,13 @@ export interface State {
   /** Frees disk space and memory on demand. Absent in the legacy store. */
   readonly reclaimer?: SpaceReclaimer | undefined;
 
-  /** The newest revision that is discarded or has used up half of a history retention limit. */
+  /** The newest revision that is discarded, or at least halfway to a retention limit. */
   agingRevision(nowMs: number): number;
   /** Gets the current item, blocking on the disk if needed. Throws a `DamagedRecordError`. */
   item(key: Key): Item | undefined;
   /** Like `item`, but may read the value only when it is used (kv/item.ts). */
   itemToReplace(key: Key): Item | undefined;
-  /** Whether the key exists, so that writing it takes no more memory. False in a legacy store. */
+  /** Whether the key is live in the in-memory index. Always false in a legacy store. */
   hasKeyInIndex(key: Key): boolean;
   /** Size of the key's newest record according to the index, or 0 if the key is not indexed. */
   recordBytes(key: Key): number;
@@ -90,7 +90,7 @@ export interface State {
   load(keys: readonly Key[], done: (error: Error | undefined) => void): void;
   /** Current keys of the range in order, as of the call, including changes not yet flushed. */
   keys(query: KeysQuery, done: KeysDone): void;
-  /** Counts the clients' keys of the range as of the revision, which is at most the state's. */
+  /** Counts the client keys in the range as of `revision`, which must not be in the future. */
   count(range: KeyRange, revision: number, done: CountDone): void;
   /** Reads a page of items as of `query.revision`, isolated from concurrent writes and flushes. */
   page(query: PageQuery, done: PageDone): void;
@@ -110,7 +110,7 @@ export interface State {
   applySteps(change: StateChange): Pausable<void>;
   /** Makes the applied slots durable. Only one flush may run at a time, and none after an error. */
   flush(done: (error: Error | undefined) => void): void;
-  /** The durable state, by default with its history, or `undefined` if there is none. Must be closed. */
+  /** Opens a view of the durable state, if any, by default with history. The caller closes it. */
   openView(watchScan?: WatchScan, content?: ViewContent): StateView | undefined;
   /** Starts a scrub of the durable state, if any. Must be closed. Throws a `DamagedStateError`. */
   openScrub(watchScan?: WatchScan): ScrubPass | undefined;
@@ -140,7 +140,7 @@ export interface ScrubPiece {
   readonly isLast: boolean;
 }
 
-/** Number of client keys, and their bytes with current items. A size delta may be negative. */
+/** The number of client keys and their total size with items. May be negative in a delta. */
 export interface Size {
   keys: number;
   bytes: number;
@@ -148,7 +148,7 @@ export interface Size {
 
 export type CountDone = (error: Error | undefined, count: number | 'compacted') => void;
 
-/** What one slot changes. */
+/** The state changes that result from applying one log slot. */
 export interface StateChange {
   readonly slot: Slot;
   readonly timeMs: number;
@@ -181,7 +181,7 @@ export interface KeysQuery extends KeyRange {
 
 export type KeysDone = (error: Error | undefined, keys: readonly Key[]) => void;
 
-/** Asks for a page of current or former items in key order. */
+/** A query for one page of items in key order, at the current or an earlier revision. */
 export interface PageQuery {
   /** Start of the key range, inclusive. */
   readonly start: Key;
@@ -205,9 +205,9 @@ export type Page =
       readonly entries: readonly PageEntry[];
       readonly next: Key | undefined;
     }
-  /** The history of this revision is deleted, perhaps while the page was being read. */
+  /** The requested revision was compacted, possibly during the read. */
   | { readonly type: 'compacted'; readonly oldestRevision: number }
-  /** The revision is higher than the state's. */
+  /** The requested revision is in the future: the state has not reached it yet. */
   | { readonly type: 'ahead'; readonly revision: number };
 
 export type PageDone = (error: Error | undefined, page: Page) => void;
@@ -245,13 +245,13 @@ export interface ChangesQuery {
   readonly wholeChanges?: number;
   /** The cursor from the previous result, to resume partway through revision `after + 1`. */
   readonly cursor?: number | undefined;
-  /** Once this many changes or bytes were read, no further revision is started. */
+  /** Soft limits on the changes and bytes to read. The read stops at the next revision boundary. */
   readonly limit: number;
   readonly maxBytes: number;
 }
 
 export type Changes =
-  /** All changes in the range up to revision `upTo`, which is at most the state's. */
+  /** All changes in the range up to `upTo`, which never exceeds the current revision. */
   | {
       readonly type: 'changes';
       readonly changes: readonly ChangedItem[];
@@ -261,7 +261,7 @@ export type Changes =
        */
       readonly cursor?: number;
     }
-  /** Some of the changes have been deleted, perhaps while they were being read. */
+  /** Some of the requested changes were compacted, possibly during the read. */
   | { readonly type: 'compacted'; readonly oldestRevision: number };
 
 export type ChangesDone = (error: Error | undefined, changes: Changes) => void;
@@ -275,7 +275,7 @@ export interface KeyHistoryQuery {
   readonly maxBytes: number;
 }
 
-/** An item that the key held. Without an item, the key was deleted at this revision. */
+/** One version in a key's history. If `item` is undefined, this revision deleted the key. */
 export interface KeyHistoryEntry {
   readonly revision: number;
   readonly item: Item | undefined;

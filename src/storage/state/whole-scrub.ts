@@ -1,4 +1,4 @@
-/** Verifies a state that no replica runs on, as fast as the disk allows. */
+/** Scrubs an offline state at full speed, without throttling. */
 import type { WriteDone } from '../database/database.ts';
 import { caught } from '../database/storage-error.ts';
 import type { State } from './state.ts';

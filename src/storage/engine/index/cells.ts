@@ -28,7 +28,7 @@ export function prefixOf(cells: readonly Cell[]): string {
   return first.slice(0, commonLength(first, cells.at(-1)?.key ?? ''));
 }
 
-/** The shortest key that is above `below` and not above `above`. */
+/** Returns the shortest separator key such that `below` < separator <= `above`. */
 export function separatorOf(below: string, above: string): string {
   return above.slice(0, commonLength(below, above) + 1);
 }

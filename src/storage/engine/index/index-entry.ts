@@ -1,4 +1,4 @@
-/** What the index knows about a key: enough to overwrite or delete it without reading its record. */
+/** A key's index entry, with enough metadata to overwrite or delete it without a disk read. */
 import type { Lifetime } from '../../../kv/lifetime.ts';
 
 export const MAX_JUMPS = 8;
@@ -21,10 +21,10 @@ export interface IndexEntry {
   readonly revision: number;
   readonly createRevision: number;
   readonly version: number;
-  /** The halves of the record's digest, as signed numbers of 32 bits. */
+  /** The record's 64-bit digest, split into two signed 32-bit integers. */
   readonly digestLow: number;
   readonly digestHigh: number;
-  /** A tombstone: `revision` deleted the key. */
+  /** Whether this entry is a tombstone, in which case `revision` is that of the deletion. */
   readonly isDeleted: boolean;
   readonly isReborn: boolean;
   readonly lifetime: Lifetime | undefined;

@@ -65,7 +65,7 @@ export class KeyIndex {
     this.#tree = new PageTree(options.pageEntries ?? PAGE_ENTRIES);
   }
 
-  /** Number of entries, with tombstones. */
+  /** Number of index entries, including tombstones. */
   get size(): number {
     return this.live + (this.#tree.root?.deleted ?? 0);
   }
@@ -106,7 +106,7 @@ export class KeyIndex {
       tree.account(leaf, 0 - change, change, entry.revision);
       if (!tree.replace(leaf, found, this.#probe)) this.#kept.clear();
     }
-    // Sharing cells with its neighbours may have freed the leaf, or reused it as an inner page.
+    // Drop the cached leaf if rebalancing freed it or reused it as an inner page.
     if (leaf.isFree || leaf.children !== undefined) this.#leaf = undefined;
   }
 
@@ -116,7 +116,7 @@ export class KeyIndex {
     const leaf = this.#leaf;
     if (leaf === undefined || this.#found < 0) return;
     this.#sought = undefined;
-    // The leaf may be merged away.
+    // Drop the cached leaf, because the removal may merge it into a neighbour.
     this.#leaf = undefined;
     const deleted = leaf.isDeleted(this.#found) ? 1 : 0;
     this.#tree.account(leaf, deleted - 1, 0 - deleted, 0);
@@ -124,7 +124,7 @@ export class KeyIndex {
     this.#kept.clear();
   }
 
-  /** Frees the pages that `delete` has made unnecessary. Call it until it returns `true`. */
+  /** Repacks sparse pages after deletions, in steps. Returns `true` when finished. */
   compact(maxPages: number): boolean {
     this.#sought = undefined;
     this.#leaf = undefined;
@@ -132,7 +132,7 @@ export class KeyIndex {
     return this.#tree.compact(maxPages);
   }
 
-  /** Memory of the leaves in the range. A leaf that is partly in it counts in proportion. */
+  /** Memory used by the range's leaf pages, prorated for leaves that it only partly covers. */
   bytesIn(start: Key, end: Key | undefined): number {
     return this.#sumOverLeaves(boundsOf(start, end), undefined, () => 1);
   }
@@ -203,7 +203,7 @@ export class KeyIndex {
     return exported;
   }
 
-  /** Loads exported pages, in their order, into a new index. The caller has checked the bytes. */
+  /** Appends an exported page to a new index. Pages must be verified and arrive in key order. */
   appendPage(bytes: Uint8Array): void {
     this.#sought = undefined;
     this.#tree.append(bytes);
@@ -271,7 +271,7 @@ function boundsOf(start: Key, end: Key | undefined): Bounds {
   };
 }
 
-/** Visits the leaves within the bounds, in their order. Returns `false` if it was stopped. */
+/** Visits the leaves within the bounds in key order. Returns `false` if `visit` stops the walk. */
 function walk(page: Page, bounds: Bounds, filter: Filter | undefined, visit: VisitLeaf): boolean {
   if (filter?.mayHave(page) === false) return true;
   const first = bounds.start === undefined ? 0 : page.position(bounds.start);

@@ -54,7 +54,7 @@ export class PageTree {
     return this.#root;
   }
 
-  /** The leaf where the probe's key is or belongs. */
+  /** Finds the leaf that contains the search key, or into which it would be inserted. */
   leafOf(probe: Probe): Page | undefined {
     let page = this.#root;
     while (page?.children !== undefined) page = page.child(page.position(probe));

@@ -29,7 +29,7 @@ export interface Slab {
   readonly codec: EntryCodec;
 }
 
-/** The cells of a page from `first` to before `end`. */
+/** A half-open range [`first`, `end`) of cells in a page. */
 export interface CellRange {
   readonly page: Page;
   readonly first: number;
@@ -67,7 +67,7 @@ export class Page {
     return this.#offset(this.count) + (this.count + 1) * OFFSET_BYTES;
   }
 
-  /** The index of the cell with the probe's key. If there is none, `~index` of where it belongs. */
+  /** Returns the search key's cell index, or the bitwise NOT of its insertion point if absent. */
   search(probe: Probe): number {
     const outside = this.#comparePrefix(probe);
     if (outside !== 0) return outside < 0 ? ~0 : ~this.count;
@@ -240,7 +240,7 @@ export class Page {
     return bytes + growth + lengthBytes(length + growth) - lengthBytes(length);
   }
 
-  /** Fills an empty page with cells of other pages. They must fit, and have this prefix. */
+  /** Fills an empty page with cells from other pages, which must fit and start with `prefix`. */
   copyCells(prefix: string, ranges: readonly CellRange[]): void {
     this.#setOffset(0, this.#writeText(this.#base, prefix, 0) - this.#base);
     for (const range of ranges) {
@@ -278,7 +278,7 @@ export class Page {
     }
   }
 
-  /** Works out the counts and the highest revision from the entries or the children. */
+  /** Recomputes the page's entry counts and highest revision from its cells or children. */
   summary(): Pick<Page, 'live' | 'deleted' | 'highestRevision'> {
     const sum = { live: 0, deleted: 0, highestRevision: 0 };
     if (this.children !== undefined) {
@@ -362,7 +362,7 @@ export class Page {
     return cell + lengthBytes(length) + length;
   }
 
-  /** Moves the bytes of the cells from `index` on. Their offsets are left to the caller. */
+  /** Shifts the cells from `index` on by `by` bytes. The caller must update their offsets. */
   #moveCells(index: number, by: number): void {
     if (index === this.count) return;
     const from = this.#base + this.#offset(index);

@@ -13,7 +13,7 @@ import type { IndexEntry } from './index-entry.ts';
 export const MAX_TAGGED_BYTES = MAX_KEY_BYTES + 64;
 
 const MAX_BYTE = 0xff;
-/** Up to this length, a loop is faster than a call into Node. */
+/** Up to this many bytes, a JavaScript loop is faster than a native `Buffer` call. */
 export const SHORT_BYTES = 40;
 
 /** Converts a tagged key or key prefix back to its plain form. */

@@ -1,17 +1,17 @@
-/** Plans how neighbouring leaves share their cells evenly. It decodes only the keys at the cuts. */
+/** Plans an even redistribution of cells among sibling leaves, decoding only the boundary keys. */
 import { assert } from '../../../paxos/assert.ts';
 import { commonLength, OFFSET_BYTES, PAGE_BYTES } from './cells.ts';
 import type { CellRange, Page } from './page.ts';
 
-/** The content of one new leaf. */
+/** The key prefix and cells of one leaf after redistribution. */
 export interface Part {
   readonly prefix: string;
   readonly ranges: readonly CellRange[];
 }
 
 /**
- * Cuts the cells of the leaves into `pages` parts of about equal size. Every part fits into a page,
- * so there may be more of them: cells are not divisible, and prefixes may get shorter.
+ * Divides the leaves' cells into `pages` parts of about equal size. Returns more parts if needed to
+ * fit each into a page, since cells cannot be split and common prefixes may get shorter.
  */
 export function redistribute(leaves: readonly Page[], pages: number, maxCells: number): Part[] {
   /** Prefix sums of the cell sizes across all the leaves. */

@@ -43,7 +43,7 @@ export class MigratingState implements State {
   #tail: StateChange[] | undefined;
   /** Number of reads and views that still need the legacy records. */
   #oldReads = 0;
-  /** Whether the slot being prepared holds items whose values are still in the legacy records. */
+  /** Whether the slot being prepared has lazy items that still read from the legacy store. */
   #hasLentItems = false;
   #isAnnounced = false;
   #flushing = false;

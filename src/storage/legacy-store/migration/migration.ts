@@ -36,7 +36,7 @@ export interface MigrationParts {
 export const STEP_BYTES = 2 * 1024 * 1024;
 /** Minimum ratio of bytes copied to bytes written, so that the copy catches up under any load. */
 const GAIN = 1.2;
-/** Bytes that may be written per byte copied in a migration step before backpressure starts. */
+/** Backpressure threshold during migration: bytes of new writes allowed per byte copied. */
 const WRITTEN_SHARE = 0.75;
 /** Multiplier on pending bytes beyond the `WRITTEN_SHARE` allowance, to create backpressure. */
 const EXCESS_WEIGHT = 64;

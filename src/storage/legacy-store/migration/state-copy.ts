@@ -35,7 +35,7 @@ import { readWritten, type WrittenRecord } from './written-records.ts';
 /** Maximum records, or changes, that the copy reads at a time. */
 const PIECE_RECORDS = 500;
 const PIECE_CHANGES = 128;
-/** Fixed cost per copied record. Matches the overhead in `pendingBytes`, to be comparable. */
+/** Overhead charged per copied record. Equals that of a pending write, so the rates compare. */
 const RECORD_BYTES = 128;
 
 const progressSchema = z.strictObject({
@@ -49,7 +49,7 @@ const progressSchema = z.strictObject({
   items: z.int(),
   /** The revision of the last copied change; `null` while items are copied. */
   upTo: z.int().nullable(),
-  /** The key of the next record, and the position within it if it is a list of changes. */
+  /** Where the copy resumes: the next record's key, and an offset if that is a change list. */
   next: z.base64(),
   at: z.int(),
 });
@@ -57,7 +57,7 @@ const progressSchema = z.strictObject({
 export type Progress = z.infer<typeof progressSchema>;
 
 export function firstProgress({ contentSum, oldestRevision: from, revision }: StateMeta): Progress {
-  // No key had an item at revision 0.
+  // The store was empty at revision 0, so a copy from there starts directly with the changes.
   const [first, upTo] = from === 0 ? [historyListKey(1), 0] : [FIRST_ITEM_KEY, null];
   const next = first.toString('base64');
   return { from, revision, contentSum, sum: '', items: 0, upTo, next, at: 0 };
