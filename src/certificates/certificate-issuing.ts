@@ -111,7 +111,7 @@ const NOT_IN_FILE_NAMES = /^\.|[^\p{L}\p{N}_.@+-]/gu;
 /** RFC 5280 allows 64 characters in a common name. */
 function userProblem(user: string | undefined): string | undefined {
   if (user === undefined || /^\P{Cc}{1,64}$/u.test(user)) return undefined;
-  return 'the name of a user in a certificate has 1 to 64 characters, and no control characters';
+  return 'the user name in a certificate must have 1 to 64 characters and no control characters';
 }
 
 function problemOf(hosts: readonly string[], name: string, days: number): string | undefined {
@@ -120,10 +120,10 @@ function problemOf(hosts: readonly string[], name: string, days: number): string
     return `${wrong} is not a host: give a name or an IP address, without a scheme or a port`;
   }
   if (name.search(NOT_IN_FILE_NAMES) >= 0 || /^(?:ca|client)?$/i.test(name)) {
-    return `${name} cannot be the name of the files: use letters, digits, - and _, such as replica-1`;
+    return `${name} is not a valid file name: use letters, digits, - and _, such as replica-1`;
   }
   if (Number.isInteger(days) && days >= 1 && days <= CA_DAYS) return undefined;
-  return `a certificate is valid for 1 to ${CA_DAYS} days, not ${days}`;
+  return `a certificate must be valid for 1 to ${CA_DAYS} days, not ${days}`;
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
@@ -178,7 +178,7 @@ async function newCa(): Promise<Ca> {
 
 /** Loads the CA from the folder, or returns an error message. */
 async function readCa(folder: string): Promise<Ca | string> {
-  const advice = 'use an empty folder, or put back the files of the CA';
+  const advice = 'use an empty folder, or restore the CA files';
   const files = ['ca.crt', 'ca.key'].map((name) => path.join(folder, name));
   const missing = files.find((file) => !existsSync(file));
   if (missing !== undefined) return `${missing} is missing: ${advice}`;
@@ -192,7 +192,7 @@ async function readCa(folder: string): Promise<Ca | string> {
     return `${files.join(' or ')} is damaged: ${advice}`;
   }
   if (!parsed.ca || !parsed.checkPrivateKey(privateKey)) {
-    return `${files.join(' and ')} do not belong together: ${advice}`;
+    return `${files.join(' and ')} do not match: ${advice}`;
   }
   const { asymmetricKeyDetails: details, asymmetricKeyType: type = '' } = privateKey;
   const algorithm = CA_ALGORITHMS[details?.namedCurve ?? type];
@@ -282,7 +282,7 @@ interface NewFile {
 
 function filesOf(name: string, { certificate, key }: Made, whom: string): readonly NewFile[] {
   return [
-    { name: `${name}.key`, text: key, mode: KEY_MODE, purpose: `the secret key of ${whom}` },
+    { name: `${name}.key`, text: key, mode: KEY_MODE, purpose: `the private key of ${whom}` },
     {
       name: `${name}.crt`,
       text: certificate,

@@ -46,7 +46,7 @@ export function tlsFailureLog(port: Port, warn: (text: string) => void): OnTlsFa
 function causeOf(failure: TlsFailure, settings: string): string {
   switch (failure.type) {
     case 'noTls':
-      return `begins a TLS handshake, but this port has no TLS: use http:// there, or set ${settings} here`;
+      return `starts a TLS handshake, but this port has no TLS: use http:// there, or set ${settings} here`;
     case 'plainText': {
       const protocol = failure.beginning.startsWith('PRI ') ? 'gRPC or HTTP/2' : 'plain text';
       return `connects without TLS (${protocol}): use https:// there, or set ${settings}.allowPlainText here`;
@@ -55,11 +55,11 @@ function causeOf(failure: TlsFailure, settings: string): string {
       const advice = `give it one with the purpose clientAuth, from a CA in ${settings}.caFile`;
       // Go clients send no certificate unless theirs is from a CA that the port advertises.
       return failure.why === NO_CERTIFICATE
-        ? `shows no certificate, which ${settings}.requireCertificate demands: ${advice}`
+        ? `presents no certificate, but ${settings}.requireCertificate is set: ${advice}`
         : `has no valid certificate, as ${failure.why}: ${advice}`;
     }
     case 'handshake':
-      return `fails in the TLS handshake (${failure.code}): ${handshakeAdvice(failure.code, settings)}`;
+      return `fails the TLS handshake (${failure.code}): ${handshakeAdvice(failure.code, settings)}`;
     default:
       return unreachable(failure);
   }
@@ -71,7 +71,7 @@ function handshakeAdvice(code: string, settings: string): string {
     return `it refuses the certificate of this port; ${check}`;
   }
   if (code === 'ECONNRESET' || code.includes('EOF')) {
-    return `it hangs up, as clients do that refuse the certificate of this port; ${check}`;
+    return `it hangs up, probably because it rejects the certificate of this port; ${check}`;
   }
   if (code.includes('TIMEOUT')) return 'it does not finish in time; check the network';
   if (code.includes('APPLICATION_PROTOCOL')) {

@@ -70,7 +70,7 @@ export function readCertificate(port: string, files: CertificateFiles): Certific
     const caCertificates = ca === undefined ? [] : certificatesIn(`${port}.caFile: ${caFile}`, ca);
     const problem = opensslProblem({ cert, key, ca });
     if (problem !== undefined) {
-      throw new Refusal(`${port}.certFile: OpenSSL does not take ${certFile}: ${problem}`);
+      throw new Refusal(`${port}.certFile: OpenSSL rejects ${certFile}: ${problem}`);
     }
     const signers = signersOf(leaf, [...caCertificates, ...chain.slice(1)]);
     return { type: 'certificate', certificate: { cert, key, ca, chain, caCertificates, signers } };

@@ -47,15 +47,15 @@ const TROUBLES: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: 'it is for another purpose',
   CERT_SIGNATURE_FAILURE: 'its signature is wrong',
   CERT_REVOKED: 'it has been revoked',
-  INVALID_CA: 'a certificate that has signed it is not that of a CA',
+  INVALID_CA: 'one of its issuers is not a CA',
   PATH_LENGTH_EXCEEDED: 'its chain is longer than one of its CAs allows',
   UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_CA,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_CA,
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_CA,
-  DEPTH_ZERO_SELF_SIGNED_CERT: 'it is signed by itself, and not a known one',
+  DEPTH_ZERO_SELF_SIGNED_CERT: 'it is self-signed and not trusted',
   // Node has no specific code for other failures, such as name constraints or weak signatures.
-  UNSPECIFIED: 'it breaks a rule for certificates; `openssl verify` says which',
+  UNSPECIFIED: 'it fails verification; run `openssl verify` for the reason',
 };
 
 /** Explains an OpenSSL verification code, as a phrase such as "it has expired". */
@@ -69,5 +69,5 @@ export function serverCertificateTrouble(error: NodeJS.ErrnoException): string |
   if (code in TROUBLES) return certificateTrouble(code);
   if (code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return undefined;
   const reason = 'reason' in error ? String(error.reason) : error.message;
-  return `it has another name (${reason.replace(/\.$/, '')})`;
+  return `it does not match the host name (${reason.replace(/\.$/, '')})`;
 }

@@ -177,7 +177,7 @@ function handshakeError(
   const isUnknown = trouble === UNKNOWN_CA || failure.code === 'DEPTH_ZERO_SELF_SIGNED_CERT';
   if (isUnknown && port === 'tls.peer') {
     const from = `has signed ${what}, which comes from ${oneLine(certificate.chain[0].issuer)}`;
-    const advice = `put this CA into ${port}.caFile, or the certificates in between into certFile`;
+    const advice = `put this CA into ${port}.caFile, or the intermediate certificates into certFile`;
     if (caFile !== undefined) return broken(`no CA in ${caFile} ${from}: ${advice}`);
     return isInUse ? broken(`no CA that this machine trusts ${from}: ${advice}`) : undefined;
   }
@@ -214,7 +214,7 @@ function strayChainError(
   if (next === undefined || signers.length > 0 || leaf.issuer === leaf.subject) return undefined;
   const text =
     `${port}.certFile: the first certificate in ${settings.certFile} comes from ` +
-    `${oneLine(leaf.issuer)}, but none of those after it has signed it: append that of this CA`;
+    `${oneLine(leaf.issuer)}, but its issuer is not in the file: append that CA's certificate`;
   return { text, isBroken: false };
 }
 

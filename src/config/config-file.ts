@@ -15,7 +15,7 @@ const MAX_CONFIG_FILE_BYTES = 1_048_576;
 export function rereadProblem(file: string): string | undefined {
   try {
     if (!statSync(file).isFIFO()) return undefined;
-    return 'is a pipe, which is read only at the start: use a regular file, or restart the replica';
+    return 'is a pipe, which is read only at startup: use a regular file, or restart the replica';
   } catch {
     // The read that follows will report the error.
     return undefined;

@@ -11,5 +11,5 @@ export function flagKeptByNpm(
 ): string | undefined {
   if (env['npm_lifecycle_event'] !== script) return undefined;
   const kept = flags.find((flag) => `npm_config_${flag.slice(2).replaceAll('-', '_')}` in env);
-  return kept && `${kept}: npm has kept this flag for itself; write: npm run ${script} -- ${kept}`;
+  return kept && `${kept}: npm consumed this flag; run: npm run ${script} -- ${kept}`;
 }

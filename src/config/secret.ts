@@ -90,7 +90,7 @@ export function readAdminToken(file: string | undefined, variable: string | unde
   const from = variable === undefined ? `adminTokenFile: ${file}` : 'SYNOD_ADMIN_TOKEN';
   const problem =
     `${from}: the token must have at least ${MIN_SECRET_BYTES} characters, all of them letters, ` +
-    'digits or signs of ASCII, without spaces; `openssl rand -hex 32` makes one';
+    'digits or ASCII punctuation, without spaces; `openssl rand -hex 32` makes one';
   return { type: 'refused', problem };
 }
 

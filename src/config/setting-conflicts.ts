@@ -90,7 +90,7 @@ function tlsContradictions({ members, replicaId, tls }: Config): readonly Contra
   for (const port of ['client', 'peer'] as const) {
     const settings = tls[port];
     if (settings?.requireCertificate !== true || settings.caFile !== undefined) continue;
-    const message = 'is needed for requireCertificate: who signs the certificates?';
+    const message = 'is needed for requireCertificate, to verify client certificates';
     found.push({ path: ['tls', port, 'caFile'], message });
   }
   const index = members.findIndex(({ id }) => id === replicaId);
@@ -129,7 +129,7 @@ function leaseContradictions({ leaseReads, timing }: Config): readonly Contradic
   }
   if (standstillMs < MIN_STANDSTILL_MS) {
     const message =
-      `allows for pauses of ${standstillMs} ms, but a replica notices none below ` +
+      `allows for pauses of ${standstillMs} ms, but a replica cannot detect pauses below ` +
       `${MIN_STANDSTILL_MS} ms`;
     found.push({ path, message });
   }

@@ -69,21 +69,21 @@ const listenSchema = z.strictObject({
     .strictObject({
       host: host
         .exactOptional()
-        .describe('address to listen on for clients of etcd; listen.client.host unless given'),
+        .describe('address to listen on for etcd clients; defaults to listen.client.host'),
       port: port
         .exactOptional()
-        .describe('port to listen on for clients of etcd, with gRPC and JSON; off unless given'),
+        .describe('port to listen on for etcd clients, with gRPC and JSON; off by default'),
       url: memberUrl(clientUrlProblem)
         .exactOptional()
         .describe(
-          'where clients of etcd reach this port, as the list of members tells them; unless ' +
-            "given, the host of this member's clientUrl with listen.etcd.port",
+          'URL advertised to etcd clients in the member list; defaults to ' +
+            "the host of this member's clientUrl with listen.etcd.port",
         ),
       version: z
         .string()
         .regex(/^3\.\d{1,3}\.\d{1,3}$/, `must be a version of etcd 3, such as ${ETCD_VERSION}`)
         .exactOptional()
-        .describe(`version of etcd that this port reports; ${ETCD_VERSION} unless given`),
+        .describe(`etcd version that this port reports; defaults to ${ETCD_VERSION}`),
     })
     .prefault({}),
 });
@@ -95,7 +95,7 @@ function portTlsSchema(whom: string) {
       certFile: z
         .string()
         .min(1)
-        .describe(`file with the certificate for ${whom}, and those between it and its CA`),
+        .describe(`file with the certificate for ${whom}, followed by any intermediates`),
       keyFile: z
         .string()
         .min(1)
@@ -159,15 +159,15 @@ const timingSchema = z.strictObject({
     .max(600_000)
     .default(300)
     .describe(
-      'the least time that the leader may be silent before another replica campaigns to replace ' +
-        'it; a replica waits longer while it sees that the machine or the network is slow',
+      'minimum election timeout: how long the leader may be silent before a replica campaigns; ' +
+        'the timeout grows while the machine or the network is slow',
     ),
   maxTimeoutFactor: z
     .int()
     .min(1)
     .max(100)
     .default(20)
-    .describe('how many times leaderTimeoutMs a replica waits at most; 1 keeps the timeout fixed'),
+    .describe('maximum election timeout, as a multiple of leaderTimeoutMs; 1 keeps it fixed'),
   leaseDriftPerMille: z
     .int()
     .min(1)
@@ -250,7 +250,7 @@ const limitsSchema = z.strictObject({
     .min(8_388_608)
     .default(67_108_864)
     .describe(
-      'total size of the client commands that are waiting for an answer; beyond it, new ones ' +
+      'total size of the client commands that are waiting for a response; beyond it, new ones ' +
         'are refused with 503; the default is lower with less than 2 GiB of memory',
     ),
   peerQueueBytes: z
@@ -305,7 +305,7 @@ const limitsSchema = z.strictObject({
     .default(4_294_967_296)
     .describe(
       'total size of the slots that stay in the log while a peer fetches a snapshot, if the ' +
-        'disk has room',
+        'disk has space',
     ),
   snapshotChunkBytes: z
     .int()
@@ -330,8 +330,8 @@ const limitsSchema = z.strictObject({
     .exactOptional()
     .describe(
       'memory that the replica may use: it sizes its caches and buffers from it, and refuses ' +
-        'new keys before they fill it; unless given, the lowest limit of its cgroup and the ' +
-        'parents of that, or else the memory of the machine',
+        'new keys before they fill it; defaults to the lowest limit of its cgroup and ' +
+        'parent cgroups, or else the memory of the machine',
     ),
   diskSoftBytes: z
     .int()
@@ -348,14 +348,14 @@ const limitsSchema = z.strictObject({
     .min(0)
     .default(16_777_216)
     .describe(
-      'size of a reserve file that is removed below diskHardBytes, so that deletes have room; ' +
+      'size of a reserve file that is removed below diskHardBytes, to free space for deletes; ' +
         '0 for no file',
     ),
   clientConnections: z
     .int()
     .min(1)
     .default(10_000)
-    .describe('maximum number of client connections; lower if the process may open only few files'),
+    .describe('maximum number of client connections; reduced if the open-file limit is low'),
 });
 
 const logSchema = z.strictObject({
@@ -377,7 +377,7 @@ export const configSchema = z.strictObject({
     .enum(['cwd', 'file'])
     .default('cwd')
     .describe(
-      'where relative paths in the configuration file begin: cwd, the working directory, or file, ' +
+      'base of relative paths in the configuration file: cwd, the working directory, or file, ' +
         'the folder of that file',
     ),
   listen: listenSchema.prefault({}),
@@ -416,11 +416,11 @@ export const configSchema = z.strictObject({
     .array(allowedHost)
     .exactOptional()
     .describe(
-      'more names under which browsers may use this replica, such as that of a proxy, with ' +
-        'commas between them; *.example.com covers the names below it',
+      'additional host names that browsers may use for this replica, such as a proxy name, ' +
+        'separated by commas; *.example.com matches all subdomains',
     ),
   tls: tlsSchema.prefault({}),
-  quorums: quorumsSchema.describe('majorities unless given'),
+  quorums: quorumsSchema.describe('quorum sizes; majorities by default'),
   leaseReads: z
     .boolean()
     .default(false)

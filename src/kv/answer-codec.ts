@@ -128,7 +128,7 @@ function writeAnswer(sink: ByteSink, answer: KeptAnswer): void {
 
 function readAnswer(reader: ByteReader): KeptAnswer {
   const type = TYPES[reader.readByte()];
-  if (type === undefined) return reader.refuse('an answer of an unknown type');
+  if (type === undefined) return reader.refuse('unknown result type');
   const revision = reader.readCount();
   switch (type) {
     case 'put':
@@ -160,7 +160,7 @@ function readAnswer(reader: ByteReader): KeptAnswer {
       return action === 0 ? { type, revision } : { type, revision, action: action - 1 };
     }
     case 'usersRefused': {
-      const reason = USERS_REFUSALS[reader.readByte()] ?? reader.refuse('an unknown reason');
+      const reason = USERS_REFUSALS[reader.readByte()] ?? reader.refuse('unknown refusal reason');
       return { type, revision, reason };
     }
     case 'accessChanged':
@@ -222,7 +222,7 @@ function readResult(reader: ByteReader): ActionResult {
   const hasOptional = shape >= WITH_OPTIONAL;
   const type = RESULTS[hasOptional ? shape - WITH_OPTIONAL : shape];
   if (hasOptional && type !== 'put' && type !== 'deleted' && type !== 'listed') {
-    return reader.refuse('a result of an unknown type');
+    return reader.refuse('unknown action result type');
   }
   switch (type) {
     case 'put':
@@ -236,7 +236,7 @@ function readResult(reader: ByteReader): ActionResult {
     case 'got': {
       const key = reader.readString(MAX_KEY_BYTES);
       const item = readItem(reader);
-      if (item === undefined) return reader.refuse('a missing item');
+      if (item === undefined) return reader.refuse('item is missing');
       return { type, key, item };
     }
     case 'listed': {
@@ -246,7 +246,7 @@ function readResult(reader: ByteReader): ActionResult {
     case 'transaction':
       return { type, ...readResults(reader) };
     case undefined:
-      return reader.refuse('a result of an unknown type');
+      return reader.refuse('unknown action result type');
     default:
       return unreachable(type);
   }
@@ -263,7 +263,7 @@ function writeListed(sink: ByteSink, items: readonly ListedItem[]): void {
 function readListed(reader: ByteReader): ListedItem {
   const key = reader.readString(MAX_KEY_BYTES);
   const item = readItem(reader);
-  if (item === null) return reader.refuse('a listed item that does not exist');
+  if (item === null) return reader.refuse('listed item is marked as absent');
   return item === undefined ? { key } : { key, item };
 }
 
@@ -302,7 +302,7 @@ function readItem(reader: ByteReader): Item | null | undefined {
   const kind = reader.readByte();
   if (kind === NOT_ASKED) return undefined;
   if (kind === NO_ITEM) return null;
-  if (kind !== ITEM) return reader.refuse('an item of an unknown kind');
+  if (kind !== ITEM) return reader.refuse('unknown item tag');
   return decodeItem(reader.readBytes(reader.readCount()));
 }
 

@@ -100,7 +100,7 @@ export class ByteWriter implements ByteSink {
 
   /** Writes a whole number from 0 to 2^53 - 1. */
   writeCount(count: number): void {
-    if (!Number.isSafeInteger(count) || count < 0) throw new Error(`not a count: ${count}`);
+    if (!Number.isSafeInteger(count) || count < 0) throw new Error(`invalid varint: ${count}`);
     let rest = count;
     for (; rest >= MORE; rest = Math.floor(rest / MORE)) this.writeByte((rest % MORE) + MORE);
     this.writeByte(rest);
@@ -151,7 +151,7 @@ export class ByteReader {
 
   readByte(): number {
     const byte = this.#bytes[this.#at];
-    if (byte === undefined) return this.refuse('it ends too early');
+    if (byte === undefined) return this.refuse('unexpected end of input');
     this.#at += 1;
     return byte;
   }
@@ -164,16 +164,16 @@ export class ByteReader {
       const byte = this.readByte();
       count += (byte % MORE) * scale;
       if (byte >= MORE) continue;
-      if (byte === 0) return this.refuse('a count is longer than it needs');
+      if (byte === 0) return this.refuse('overlong varint');
       if (count > Number.MAX_SAFE_INTEGER) break;
       return count;
     }
-    return this.refuse('a count is too large');
+    return this.refuse('varint is too large');
   }
 
   readFlag(): boolean {
     const byte = this.readByte();
-    return byte <= 1 ? byte === 1 : this.refuse('a flag that is neither 0 nor 1');
+    return byte <= 1 ? byte === 1 : this.refuse('flag must be 0 or 1');
   }
 
   /**
@@ -206,7 +206,7 @@ export class ByteReader {
 
   /** The next `length` bytes, as a view of the input, not a copy. */
   readBytes(length: number): Uint8Array {
-    if (length > this.remaining) return this.refuse('it ends too early');
+    if (length > this.remaining) return this.refuse('unexpected end of input');
     const from = this.#at;
     this.#at += length;
     return this.#bytes.subarray(from, this.#at);
@@ -217,7 +217,7 @@ export class ByteReader {
   }
 
   finish(): void {
-    if (this.remaining > 0) this.refuse(`${this.remaining} bytes follow it`);
+    if (this.remaining > 0) this.refuse(`${this.remaining} trailing bytes`);
   }
 
   refuse(problem: string): never {
@@ -233,8 +233,8 @@ export class ByteReader {
 
   #readLength(maxLength: number): number {
     const length = this.readCount();
-    if (length > maxLength) return this.refuse(`a length of ${length} is over ${maxLength}`);
-    if (length > this.remaining) return this.refuse('it ends too early');
+    if (length > maxLength) return this.refuse(`length ${length} exceeds ${maxLength}`);
+    if (length > this.remaining) return this.refuse('unexpected end of input');
     return length;
   }
 }

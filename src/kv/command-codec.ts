@@ -138,7 +138,7 @@ function fenceProblem(operation: Operation, fence: Fence | undefined): string | 
   if (operation.type !== 'lockRenew' && operation.type !== 'lockRelease') return undefined;
   return fence?.name === operation.name
     ? undefined
-    : 'a lock operation without the fence of that lock';
+    : 'lock operation lacks the fencing token of its lock';
 }
 
 function writeOperation(sink: ByteSink, operation: Operation): void {
@@ -185,14 +185,14 @@ export function decodeCommand(bytes: Uint8Array): ClientCommand {
 function writeIdempotencyKey(sink: ByteSink, { hash, key }: IdempotencyKey): void {
   const isRight =
     key.length > 0 && key.length <= MAX_IDEMPOTENCY_KEY_BYTES && hash.length === HASH_BYTES;
-  if (!isRight) throw new Error(`a key of ${key.length} bytes, a hash of ${hash.length}`);
+  if (!isRight) throw new Error(`bad idempotency key or hash size: ${key.length}, ${hash.length}`);
   sink.writeString(key);
   sink.writeBytes(hash);
 }
 
 function readIdempotencyKey(reader: ByteReader): IdempotencyKey {
   const key = reader.readString(MAX_IDEMPOTENCY_KEY_BYTES);
-  if (key.length === 0) reader.refuse('an empty idempotency key');
+  if (key.length === 0) reader.refuse('idempotency key is empty');
   return { key, hash: reader.readBytes(HASH_BYTES) };
 }
 
@@ -244,14 +244,14 @@ function revisionsShape(revisions: Revisions | undefined): number {
 
 function writeKey(sink: ByteSink, key: Key, minBytes: number): void {
   if (key.length < minBytes || key.length > MAX_KEY_BYTES) {
-    throw new Error(`a key of ${key.length} bytes`);
+    throw new Error(`invalid key length: ${key.length} bytes`);
   }
   sink.writeString(key);
 }
 
 function writeContentType(sink: ByteSink, contentType: string): void {
   if (contentType.length > MAX_CONTENT_TYPE_BYTES) {
-    throw new Error(`a content type of ${contentType.length} bytes`);
+    throw new Error(`content type too long: ${contentType.length} bytes`);
   }
   sink.writeString(contentType);
 }
@@ -274,7 +274,7 @@ function readOperation(reader: ByteReader, shape: number): Operation {
   const hasLifetime = shape >= LIFETIME;
   const isUnused = kind === DELETE_RANGE || (hasLifetime && kind !== PUT);
   if (isUnused) reader.refuse(`unknown shape ${shape}`);
-  if (key.length < MIN_KEY_BYTES) reader.refuse('an empty key');
+  if (key.length < MIN_KEY_BYTES) reader.refuse('key is empty');
   const prev = shape % IF_MATCH_UNIT >= PREV;
   const ifMatch = readRevisions(reader, Math.floor(shape / IF_MATCH_UNIT) % 4);
   const ifNoneMatch = readRevisions(reader, Math.floor(shape / IF_NONE_MATCH_UNIT) % 4);

@@ -34,7 +34,7 @@ export function writeLifetime(sink: ByteSink, lifetime: Lifetime): void {
 export function readLifetime(reader: ByteReader): Lifetime {
   const kind = reader.readByte();
   if (kind === LEASE) return { type: 'lease', lease: readPositive(reader) };
-  if (kind !== TIME) return reader.refuse('a lifetime of an unknown kind');
+  if (kind !== TIME) return reader.refuse('unknown lifetime type');
   return { type: 'until', untilMs: reader.readCount() };
 }
 
@@ -47,22 +47,22 @@ export function writeRequestedLifetime(sink: ByteSink, requested: RequestedLifet
 export function readRequestedLifetime(reader: ByteReader): RequestedLifetime {
   const kind = reader.readByte();
   if (kind === LEASE) return { type: 'lease', lease: readPositive(reader) };
-  if (kind !== TIME) return reader.refuse('a lifetime of an unknown kind');
+  if (kind !== TIME) return reader.refuse('unknown lifetime type');
   return { type: 'ttl', ttlMs: readTtl(reader) };
 }
 
 /** Throws if the duration is not a whole number of milliseconds or exceeds `maxMs`. */
 export function writeTtl(sink: ByteSink, ttlMs: number, maxMs = MAX_TTL_MS): void {
-  if (ttlMs < 1 || ttlMs > maxMs) throw new Error(`a time to live of ${ttlMs} ms`);
+  if (ttlMs < 1 || ttlMs > maxMs) throw new Error(`TTL must be 1 to ${maxMs} ms, got ${ttlMs}`);
   sink.writeCount(ttlMs);
 }
 
 export function readTtl(reader: ByteReader, maxMs = MAX_TTL_MS): number {
   const ttlMs = readPositive(reader);
-  return ttlMs <= maxMs ? ttlMs : reader.refuse('a time to live is too long');
+  return ttlMs <= maxMs ? ttlMs : reader.refuse('TTL is too long');
 }
 
 export function readPositive(reader: ByteReader): number {
   const count = reader.readCount();
-  return count > 0 ? count : reader.refuse('a number that must not be 0');
+  return count > 0 ? count : reader.refuse('expected a positive number, got 0');
 }

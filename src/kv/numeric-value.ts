@@ -34,5 +34,5 @@ export function readIncrement(reader: ByteReader): number {
   const size = reader.readCount();
   if (sign === PLUS) return size;
   if (sign === MINUS && size > 0) return -size;
-  return reader.refuse('a number with an unknown sign');
+  return reader.refuse('invalid sign byte');
 }

@@ -20,7 +20,7 @@ const REASONS: Readonly<Record<Reason, string>> = {
   mayBe:
     'a survivor accepted this command; the missing replicas may have chosen it, or another one',
   chosenElsewhere:
-    'a command was chosen, but the survivor that knows this does not have it; another one has this',
+    'a command was chosen, but the survivor that knows this lacks it; using the vote of another survivor',
   contradiction: 'the survivors contradict each other, so the highest ballot is used',
   chosenAndGone: 'a command was chosen, and no survivor has it',
   mayBeGone: 'the missing replicas may have chosen a command, and no survivor has any',
@@ -144,10 +144,10 @@ function takenLine({ firstLost, steps }: Plan): string {
   if (firstLost === undefined) return recovered;
   const isLostWithin = last !== undefined && firstLost < last.upTo;
   return isLostWithin
-    ? `${recovered}. Slot ${firstLost} is lost, so later commands may have another effect than when ` +
+    ? `${recovered}. Slot ${firstLost} is lost, so later commands may have a different effect than when ` +
         'they were acknowledged'
     : `${recovered}. Slot ${firstLost} is lost. --past-lost also recovers the slots after it, but ` +
-        'their commands may have another effect than when they were acknowledged: a condition on a ' +
+        'their commands may have a different effect than when they were acknowledged: a condition on a ' +
         'revision may now fail, or hold, where it did not';
 }
 

@@ -61,7 +61,7 @@ export function rootOf(path: string): string {
     throw new StorageError(`cannot read ${path}: ${detail}`, { cause: error });
   }
   throw new StorageError(
-    `${path} is not a directory: name the data directory of a replica. A backup is for a restore`,
+    `${path} is not a directory: name the data directory of a replica. For a backup, use "synod restore"`,
   );
 }
 

@@ -53,7 +53,7 @@ export function readSurvivingFiles(root: string): SurvivingFiles {
   };
   const identity = read('identity.json', parseIdentity);
   if (identity === undefined)
-    problems.push('identity.json cannot be used, so the state has to show which replica this is');
+    problems.push('identity.json cannot be used, so the identity is read from the state');
   const genesis = read('genesis.json', parseGenesis);
   const suspicion = read('suspect.json', parseSuspicion);
   const number = read('state.json', parseStateNumber);

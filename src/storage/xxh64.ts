@@ -45,7 +45,7 @@ let loaded: Hasher | undefined;
  * `out[1]` the high ones.
  */
 export function xxh64(bytes: Uint8Array, start: number, end: number, out: Int32Array): void {
-  assert(start >= 0 && start <= end && end <= bytes.length, 'a hash covers bytes that exist');
+  assert(start >= 0 && start <= end && end <= bytes.length, 'the hashed range is within bounds');
   const hasher = (loaded ??= load());
   if (end - start <= WINDOW_BYTES) {
     hasher.memory.set(part(bytes, start, end), WINDOW_AT);

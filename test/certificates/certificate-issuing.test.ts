@@ -117,8 +117,8 @@ test.each<[string, object, RegExp]>([
   ['a URL', { hosts: ['https://a'] }, /^https:\/\/a is not a host/],
   ['a port', { hosts: ['a:7600'] }, /^a:7600 is not a host/],
   ['an empty host', { hosts: [''] }, /is not a host/],
-  ['a path as the name', { hosts: [], name: '../a' }, /cannot be the name/],
-  ['the name of the CA', { hosts: [], name: 'ca' }, /cannot be the name/],
+  ['a path as the name', { hosts: [], name: '../a' }, /is not a valid file name/],
+  ['the name of the CA', { hosts: [], name: 'ca' }, /is not a valid file name/],
   ['no days', { hosts: [], days: 0 }, /1 to 3650 days, not 0/],
 ])('refuses %s and writes nothing', async (_name, order, problem) => {
   const made = await makeCertificates(folder, { hosts: [], ...order });
@@ -134,7 +134,7 @@ test('says what is wrong with the folder', async () => {
   };
   await makeCertificates(folder, order);
   copyFileSync(path.join(folder, 'client.key'), path.join(folder, 'ca.key'));
-  expect(await refusal()).toMatch(/do not belong together/);
+  expect(await refusal()).toMatch(/do not match/);
   writeFileSync(path.join(folder, 'ca.key'), 'x');
   expect(await refusal()).toMatch(/is damaged/);
   rmSync(path.join(folder, 'ca.key'));

@@ -11,7 +11,7 @@ test('each cause gets a line at once, and then one a minute that counts the othe
   note({ type: 'noTls' }, '10.0.1.1');
   expect(lines.splice(0)).toEqual([
     expect.stringMatching(/^etcd port: a client at 10\.0\.0\.0 connects without TLS/),
-    expect.stringMatching(/^etcd port: a client at 10\.0\.1\.1 begins a TLS handshake/),
+    expect.stringMatching(/^etcd port: a client at 10\.0\.1\.1 starts a TLS handshake/),
   ]);
   vi.advanceTimersByTime(REPEAT_MS);
   expect(lines.splice(0)).toEqual([

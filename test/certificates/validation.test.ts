@@ -168,7 +168,7 @@ test('the client port warns of what only some clients refuse', async () => {
   );
   const other = await TestCa.create('Other');
   const stray = { ...(await ca.certify({ chain: [other] })), caFile: other.caFile };
-  expect(await said('client', stray)).toEqual(only(/^warning .*none of those after it has signed/));
+  expect(await said('client', stray)).toEqual(only(/^warning .*its issuer is not in the file/));
 });
 
 test('the certificate of the client port needs the name of the etcd port too', async () => {

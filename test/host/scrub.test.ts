@@ -135,7 +135,7 @@ test('the next pass finds a missing record', () => {
   bench.records = bench.records.slice(1);
   expect(bench.damages).toEqual([]);
   bench.run(62_000);
-  expect(bench.damages).toEqual([expect.stringContaining('some are missing or were changed')]);
+  expect(bench.damages).toEqual([expect.stringContaining('some are missing or changed')]);
 });
 
 test('the first pass delays a replica only if it can end in time', () => {

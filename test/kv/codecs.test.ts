@@ -181,7 +181,9 @@ describe('a command', () => {
     ['an id with an invalid letter', id.replace('f', 'g'), put({})],
     ['an id in capitals', id.toUpperCase(), put({})],
   ])('cannot be encoded with %s', (_, badId, operation) => {
-    expect(() => encodeCommand({ id: badId, operation })).toThrow(/^(not a|a) /);
+    expect(() => encodeCommand({ id: badId, operation })).toThrow(
+      /^(not a |invalid (key length|varint)|content type too long)/,
+    );
   });
 
   it('holds the longest key and the longest content type', () => {

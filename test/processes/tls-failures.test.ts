@@ -40,12 +40,12 @@ test('ports with TLS say why a client cannot connect, once for each cause', asyn
       await closed(connectPlain(port, host).end('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'));
     }
     await secure({});
-    await replica.says(`${client} fails in the TLS handshake (ECONNRESET): it hangs up`);
+    await replica.says(`${client} fails the TLS handshake (ECONNRESET): it hangs up`);
     await secure({ ca, maxVersion: 'TLSv1.2', ciphers: 'AES128-SHA' });
-    await replica.says(`${client} fails in the TLS handshake (ERR_SSL_NO_SHARED_CIPHER)`);
+    await replica.says(`${client} fails the TLS handshake (ERR_SSL_NO_SHARED_CIPHER)`);
     await secure({ ca });
     await replica.says(
-      name === 'peer' ? 'certificate: there is none' : `${client} shows no certificate`,
+      name === 'peer' ? 'certificate: there is none' : `${client} presents no certificate`,
     );
     expect(replica.wholeLog().split(`${client} connects without TLS (gRPC`)).toHaveLength(2);
   }
@@ -58,7 +58,7 @@ test('ports without TLS say that a client wants it', async () => {
   for (const [name, port] of Object.entries(ports)) {
     await closed(connect({ host, port }));
     await closed(connect({ host, port }));
-    await replica.says(`${name} port: a client at ${host} begins a TLS handshake, but`);
+    await replica.says(`${name} port: a client at ${host} starts a TLS handshake, but`);
   }
-  expect(replica.wholeLog().split('begins a TLS handshake')).toHaveLength(4);
+  expect(replica.wholeLog().split('starts a TLS handshake')).toHaveLength(4);
 });

@@ -107,7 +107,7 @@ export function testEpochs(makeDisk: () => Disk): void {
       expect((await readLog(again, 5)).map(({ slot }) => slot)).toEqual([5, 6]);
     });
 
-    it('is trimmed at the end of an epoch if the next one has nothing to spare', async () => {
+    it('is trimmed at the end of an epoch if the next one cannot be trimmed', async () => {
       const { log } = await openLog(database, IDENTITY);
       await append(log, { records: [accepted(1)], chosenUpTo: 0 });
       await append(log, { records: [stopAt(2)], chosenUpTo: 1 });

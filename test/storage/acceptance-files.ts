@@ -21,7 +21,7 @@ export function testFiles(makeDisk: () => Disk): void {
     });
     afterEach(() => disk.close());
 
-    it('are none at first, and a missing one reads as empty', async () => {
+    it('do not exist at first, and a missing one reads as empty', async () => {
       expect(await list(files)).toEqual({});
       expect(await whole(files, 'a')).toBe('');
       expect(files.readNow({ name: 'a', position: 0, length: 9 })).toHaveLength(0);
@@ -40,7 +40,7 @@ export function testFiles(makeDisk: () => Disk): void {
       expect(textOf(files.readNow({ name: 'a', position: 9, length: 5 }))).toBe('nd');
     });
 
-    it('take more parts than one system call does', async () => {
+    it('accept more buffers than fit in one system call', async () => {
       const parts = Array.from({ length: 3000 }, (_, at) => `${at},`);
       await write('a', 0, ...parts);
       expect(await whole(files, 'a')).toBe(parts.join(''));
@@ -69,7 +69,7 @@ export function testFiles(makeDisk: () => Disk): void {
       expect(await read(files, [])).toEqual([]);
     });
 
-    it('leave a buffer that was read as it is', async () => {
+    it('never modify a buffer that a read returned', async () => {
       await write('a', 0, 'old');
       const range = { name: 'a', position: 0, length: 3 };
       const kept = [files.readNow(range), ...(await read(files, [range]))];
@@ -87,7 +87,7 @@ export function testFiles(makeDisk: () => Disk): void {
       expect(await whole(files, 'a')).toBe('second');
     });
 
-    it('keep through a power cut what was synced, truncated and removed', async () => {
+    it('keep synced writes, truncations and removals after a power cut', async () => {
       for (const name of ['synced', 'cut', 'gone']) {
         await write(name, 0, 'durable');
         await change((done) => files.sync(name, done));

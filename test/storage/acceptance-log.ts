@@ -99,7 +99,7 @@ export function testAcceptorLog(makeDisk: () => Disk): void {
       expect((await openLog(database, IDENTITY)).recovered.base).toBe(41);
     });
 
-    it('does not open if that record is damaged', async () => {
+    it('does not open if the installed-slot record is damaged', async () => {
       const { log } = await openLog(database, IDENTITY);
       await noteBase(log, 41);
       const value = Buffer.from(database.get(baseKey()) ?? []);

@@ -95,7 +95,7 @@ export function testStateStore(makeDisk: () => Disk): void {
       }
     });
 
-    it('has another hash if times or ballots differ', async () => {
+    it('has a different hash if times or ballots differ', async () => {
       const store = await openState(database, IDENTITY);
       store.apply({ slot: 1, timeMs: 10, revisions: [] });
       const before = store.hash;

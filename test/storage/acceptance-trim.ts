@@ -90,7 +90,7 @@ export function testTrimming(makeDisk: () => Disk): void {
       await expect(appending).rejects.toThrow('I19');
     });
 
-    it('is not searched for again in vain, until the log or the request changes', async () => {
+    it('does not repeat a failed search until the log or the request changes', async () => {
       const log = await filled(database, 4);
       const scans = vi.spyOn(database, 'scan');
       const request = { margins: { ...MARGINS, slots: MANY }, upTo: 4, base: 1 };

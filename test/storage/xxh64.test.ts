@@ -23,5 +23,5 @@ test('hashes a part of a view, also one that is longer than the window', async (
 });
 
 test('does not read beyond a view', () => {
-  expect(() => hashOf(new Uint8Array(16).subarray(0, 8), 4, 12)).toThrow('bytes that exist');
+  expect(() => hashOf(new Uint8Array(16).subarray(0, 8), 4, 12)).toThrow('within bounds');
 });

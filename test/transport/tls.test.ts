@@ -84,7 +84,10 @@ describe('a replica whose peer cannot connect says why', () => {
     const ca = await TestCa.create();
     const good = portTls(await ca.certify());
     const cases = [
-      [await ca.certify({ host: 'kv.example' }), /it has another name \(.*127\.0\.0\.1/],
+      [
+        await ca.certify({ host: 'kv.example' }),
+        /it does not match the host name \(.*127\.0\.0\.1/,
+      ],
       [await ca.certify({ from: -2, until: -1 }), /it has expired/],
       [await (await TestCa.create('Other')).certify(), /no known CA has signed it/],
     ] as const;

@@ -114,14 +114,14 @@ export function readAccessOperation(reader: ByteReader): AccessOperation {
     case 'usersChange':
       return { type, change: readUsersChange(reader) };
     case undefined:
-      return reader.refuse('an unknown operation on access control');
+      return reader.refuse('unknown access control operation');
     default:
       return unreachable(type);
   }
 }
 
 export function writeSender(sink: ByteSink, { issuedRevision = 0, name }: Sender): void {
-  if (!isSenderName(name)) throw new Error(`not the name of a token: ${name}`);
+  if (!isSenderName(name)) throw new Error(`invalid sender name: ${name}`);
   sink.writeString(name);
   sink.writeCount(issuedRevision);
 }
@@ -129,7 +129,7 @@ export function writeSender(sink: ByteSink, { issuedRevision = 0, name }: Sender
 export function readSender(reader: ByteReader): Sender {
   const name = reader.readString(MAX_SENDER_BYTES);
   const issuedRevision = reader.readCount();
-  if (!isSenderName(name)) reader.refuse('a sender without a name');
+  if (!isSenderName(name)) reader.refuse('invalid sender name');
   return issuedRevision === 0 ? { name } : { name, issuedRevision };
 }
 
@@ -142,7 +142,7 @@ export function writeRules(sink: ByteSink, rules: Rules): void {
   if (rules.length > MAX_RULES) throw new Error(`${rules.length} rules`);
   sink.writeCount(rules.length);
   for (const rule of rules) {
-    if ('range' in rule || 'ownKeysOnly' in rule) throw new Error('a rule that only users have');
+    if ('range' in rule || 'ownKeysOnly' in rule) throw new Error('rule is only valid for users');
     const kind = KINDS.findIndex((name) => name in rule);
     sink.writeByte(kind + (rule.allow === 'write' ? WRITE_UNIT : 0));
     if ('keys' in rule) writePrefix(sink, rule.keys);
@@ -172,36 +172,36 @@ function readRule(reader: ByteReader): Rule {
     case 'access':
       return { allow, access: true };
     case undefined:
-      return reader.refuse('an unknown kind of rule');
+      return reader.refuse('unknown rule type');
     default:
       return unreachable(kind);
   }
 }
 
 function writePrefix(sink: ByteSink, prefix: string): void {
-  if (prefix.length > MAX_KEY_BYTES) throw new Error(`a prefix of ${prefix.length} bytes`);
+  if (prefix.length > MAX_KEY_BYTES) throw new Error(`prefix too long: ${prefix.length} bytes`);
   sink.writeString(prefix);
 }
 
 export function writeRate(sink: ByteSink, ratePerSecond: number | undefined): void {
   const isRight =
     ratePerSecond === undefined || (ratePerSecond >= 1 && ratePerSecond <= MAX_RATE_PER_SECOND);
-  if (!isRight) throw new Error(`a rate of ${ratePerSecond}`);
+  if (!isRight) throw new Error(`rate must be 1 to ${MAX_RATE_PER_SECOND}, got ${ratePerSecond}`);
   sink.writeCount(ratePerSecond ?? 0);
 }
 
 export function readRate(reader: ByteReader): { readonly ratePerSecond?: number } {
   const ratePerSecond = reader.readCount();
-  if (ratePerSecond > MAX_RATE_PER_SECOND) return reader.refuse('a rate is too high');
+  if (ratePerSecond > MAX_RATE_PER_SECOND) return reader.refuse('ratePerSecond is too high');
   return ratePerSecond === 0 ? {} : { ratePerSecond };
 }
 
 function writeTokenName(sink: ByteSink, name: string): void {
-  if (!isTokenName(name)) throw new Error(`not a name for a token: ${name}`);
+  if (!isTokenName(name)) throw new Error(`invalid token name: ${name}`);
   sink.writeString(name);
 }
 
 function readTokenName(reader: ByteReader): string {
   const name = reader.readString(MAX_NAME_BYTES);
-  return isTokenName(name) ? name : reader.refuse('an invalid name of a token');
+  return isTokenName(name) ? name : reader.refuse('invalid token name');
 }

@@ -4,7 +4,7 @@ import type { ByteReader, ByteSink } from '../bytes.ts';
 const HASH_BYTES = 32;
 
 export function writeTokenHash(sink: ByteSink, hash: string): void {
-  if (!/^[0-9a-f]{64}$/.test(hash)) throw new Error('not the hash of a token');
+  if (!/^[0-9a-f]{64}$/.test(hash)) throw new Error('token hash must be 64 hex digits');
   for (let at = 0; at < hash.length; at += 2) {
     sink.writeByte(Number.parseInt(hash.slice(at, at + 2), 16));
   }

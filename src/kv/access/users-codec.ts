@@ -63,19 +63,19 @@ export function readUsersChange(reader: ByteReader): UsersChange {
     case 'enable':
       return { type };
     case undefined:
-      return reader.refuse('an unknown change of users');
+      return reader.refuse('unknown user or role operation');
     default:
       return unreachable(type);
   }
 }
 
 export function writeName(sink: ByteSink, name: string): void {
-  if (name === '') throw new Error('an empty name');
+  if (name === '') throw new Error('name is empty');
   writeBounded(sink, name, MAX_USER_NAME_BYTES);
 }
 
 export function readName(reader: ByteReader): string {
-  return reader.readString(MAX_USER_NAME_BYTES) || reader.refuse('an empty name');
+  return reader.readString(MAX_USER_NAME_BYTES) || reader.refuse('name is empty');
 }
 
 export function writePassword(sink: ByteSink, password: Password | undefined): void {
@@ -110,16 +110,16 @@ export function readBounds(reader: ByteReader): { key: Uint8Array; rangeEnd: Uin
 }
 
 function readAllow(reader: ByteReader): Permission['allow'] {
-  return PERMISSION_TYPES[reader.readByte()] ?? reader.refuse('an unknown permission');
+  return PERMISSION_TYPES[reader.readByte()] ?? reader.refuse('unknown permission type');
 }
 
 function readBound(reader: ByteReader): Uint8Array {
   const length = reader.readCount();
-  if (length > MAX_BOUND_BYTES) reader.refuse(`a length of ${length} is over ${MAX_BOUND_BYTES}`);
+  if (length > MAX_BOUND_BYTES) reader.refuse(`length ${length} exceeds ${MAX_BOUND_BYTES}`);
   return reader.readBytes(length);
 }
 
 function writeBounded(sink: ByteSink, text: string, maxBytes: number): void {
-  if (text.length > maxBytes) throw new Error(`${text.length} bytes where ${maxBytes} fit`);
+  if (text.length > maxBytes) throw new Error(`length ${text.length} exceeds ${maxBytes}`);
   sink.writeString(text);
 }

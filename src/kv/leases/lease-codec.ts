@@ -61,7 +61,7 @@ export function writeLeaseOperation(sink: ByteSink, operation: LeaseOperation): 
   sink.writeByte(numberOf(operation));
   switch (operation.type) {
     case 'leaseGrant':
-      if (operation.lease === 0) throw new Error('a lease with the id 0');
+      if (operation.lease === 0) throw new Error('lease id must not be 0');
       writeTtl(sink, operation.ttlMs, MAX_LEASE_TTL_MS);
       return operation.lease === undefined ? undefined : sink.writeCount(operation.lease);
     case 'leaseRenew':
@@ -116,7 +116,7 @@ export function readLeaseOperation(reader: ByteReader): LeaseOperation {
     case 'expire':
       return readExpire(reader);
     case undefined:
-      return reader.refuse('an unknown kind of lease or lock');
+      return reader.refuse('unknown lease or lock operation');
     default:
       return unreachable(type);
   }
@@ -138,7 +138,7 @@ export function readFence(reader: ByteReader): Fence {
 
 function writeExpire(sink: ByteSink, { ballot, keys, leases }: Expire): void {
   if (keys.length + leases.length > MAX_EXPIRED) {
-    throw new Error(`${leases.length} leases and ${keys.length} keys that expire`);
+    throw new Error(`too many expirations: ${leases.length} leases and ${keys.length} keys`);
   }
   sink.writeCount(ballot.round);
   sink.writeCount(ballot.leader);
@@ -158,8 +158,7 @@ function readExpire(reader: ByteReader): Expire {
   const ballot = { round: reader.readCount(), leader: reader.readCount() };
   const leases = readList(reader, readExpiredLease);
   const keys = readList(reader, readExpiredKey);
-  if (leases.length + keys.length > MAX_EXPIRED)
-    return reader.refuse('too many leases and keys expire');
+  if (leases.length + keys.length > MAX_EXPIRED) return reader.refuse('too many expirations');
   return { type: 'expire', ballot, leases, keys };
 }
 
@@ -173,25 +172,25 @@ function readExpiredKey(reader: ByteReader): ExpiredKey {
 
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): readonly T[] {
   const length = reader.readCount();
-  if (length > MAX_EXPIRED) return reader.refuse('too many leases and keys expire');
+  if (length > MAX_EXPIRED) return reader.refuse('too many expirations');
   return Array.from({ length }, () => read(reader));
 }
 
 function readWait(reader: ByteReader): number {
   const waitMs = reader.readCount();
-  return waitMs <= MAX_TTL_MS ? waitMs : reader.refuse('a wait is too long');
+  return waitMs <= MAX_TTL_MS ? waitMs : reader.refuse('lock wait is too long');
 }
 
 function writeName(sink: ByteSink, name: Key): void {
   if (name.length < MIN_KEY_BYTES || name.length > MAX_KEY_BYTES) {
-    throw new Error(`a name of ${name.length} bytes`);
+    throw new Error(`invalid name length: ${name.length} bytes`);
   }
   sink.writeString(name);
 }
 
 function readName(reader: ByteReader): Key {
   const name = reader.readString(MAX_KEY_BYTES);
-  return name.length < MIN_KEY_BYTES ? reader.refuse('an empty name') : name;
+  return name.length < MIN_KEY_BYTES ? reader.refuse('name is empty') : name;
 }
 
 export type LeaseAnswerType = LeaseAnswer['type'];

@@ -154,7 +154,7 @@ export class LeaseDraft {
   /** Adjusts a lease's key count by `added`. */
   countKeys(id: LeaseId, added: number): void {
     const lease = this.lease(id);
-    if (lease === undefined) throw new Error(`a key of lease ${id}, which is not there`);
+    if (lease === undefined) throw new Error(`key is attached to missing lease ${id}`);
     this.setLease(id, { ...lease, keys: lease.keys + added });
   }
 

@@ -203,7 +203,7 @@ export function encodeLeaseCounters({ last, leases }: LeaseCounters): Uint8Array
 }
 
 export function decodeLeaseCounters(bytes: Uint8Array): LeaseCounters {
-  const reader = new ByteReader(bytes, 'counters of leases');
+  const reader = new ByteReader(bytes, 'lease counters');
   return { leases: reader.readCount(), last: reader.readCount() };
 }
 

@@ -202,6 +202,6 @@ function* dequeue(
 
 function heldBy(draft: LeaseDraft, lock: Lock | undefined): Unrevised {
   const lease = lock === undefined ? undefined : draft.lease(lock.lease);
-  if (lock === undefined || lease === undefined) throw new Error('a lock without a lease');
+  if (lock === undefined || lease === undefined) throw new Error('lock or its lease is missing');
   return { type: 'lockHeld', fence: lock.fence, lease: lock.lease, ttlMs: lease.ttlMs };
 }

@@ -149,7 +149,7 @@ function fingerprintOf(key: string): string {
 function generationsOf(view: Pick<View, 'item'>): Generation[] {
   const item = view.item(GENERATION_LIST);
   if (item === undefined) return [];
-  const reader = new ByteReader(item.value, 'generations of responses');
+  const reader = new ByteReader(item.value, 'response generations');
   const generations: Generation[] = [];
   while (reader.remaining > 0) {
     const endMs = reader.readCount();

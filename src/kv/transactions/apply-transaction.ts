@@ -275,7 +275,7 @@ class Actions {
   /** Returns the item of a key that a scan just found. Throws if it is missing. */
   #existing(key: Key): Item {
     const item = this.overlay.item(key);
-    if (item === undefined) throw new Error('a scan has found a key without an item');
+    if (item === undefined) throw new Error('scanned key has no item');
     return item;
   }
 

@@ -91,7 +91,7 @@ function maxBytesOfAction(action: Action): number {
 export function writeTransaction(sink: ByteSink, transaction: Transaction): void {
   writeBranches(sink, transaction, 1);
   const problem = problemOf(transaction);
-  if (problem !== undefined) throw new Error(`a transaction of ${problem}`);
+  if (problem !== undefined) throw new Error(`invalid transaction: ${problem}`);
 }
 
 export function readTransaction(reader: ByteReader): Transaction {
@@ -102,9 +102,9 @@ export function readTransaction(reader: ByteReader): Transaction {
 
 function problemOf(transaction: Transaction): string | undefined {
   const parts = countParts(transaction);
-  if (parts > MAX_TRANSACTION_PARTS) return `${parts} guards and actions`;
+  if (parts > MAX_TRANSACTION_PARTS) return `too many guards and actions: ${parts}`;
   const ranges = countRanges(transaction);
-  return ranges > MAX_TRANSACTION_RANGES ? `${ranges} ranges` : undefined;
+  return ranges > MAX_TRANSACTION_RANGES ? `too many ranges: ${ranges}` : undefined;
 }
 
 /** `depth` is 1 for the outermost transaction. */
@@ -168,7 +168,7 @@ function readGuard(reader: ByteReader): Guard {
   const type = GUARDS[later + (shape % COMPARISON_UNIT)];
   const comparison = COMPARISONS[Math.floor((shape % LATER_GUARD_UNIT) / COMPARISON_UNIT)];
   if (type === undefined || comparison === undefined || shape >= 2 * END_UNIT) {
-    return reader.refuse(`an unknown guard ${shape}`);
+    return reader.refuse(`unknown guard type ${shape}`);
   }
   const keys =
     shape >= END_UNIT
@@ -176,7 +176,7 @@ function readGuard(reader: ByteReader): Guard {
       : { key: readKey(reader, MIN_KEY_BYTES) };
   if (type === 'value') return { type, ...keys, comparison, operand: readBytes(reader) };
   if (type !== 'exists') return { type, ...keys, comparison, operand: reader.readCount() };
-  if (comparison !== '=') return reader.refuse('a key that exists, compared');
+  if (comparison !== '=') return reader.refuse('existence guard must use =');
   return { type, ...keys, operand: reader.readFlag() };
 }
 
@@ -239,11 +239,11 @@ function writeAction(sink: ByteSink, action: Action, depth: number): void {
 function readAction(reader: ByteReader, depth: number): Action {
   const shape = reader.readByte();
   const type = ACTIONS[shape % OPTION_UNIT];
-  if (type === undefined) return reader.refuse('an unknown action');
+  if (type === undefined) return reader.refuse('unknown action');
   const options = Math.floor(shape / OPTION_UNIT);
   const action =
     type === 'transaction' ? readBranches(reader, depth + 1) : readMembers(reader, type, options);
-  return optionsOf(action) === options ? action : reader.refuse('an unknown action');
+  return optionsOf(action) === options ? action : reader.refuse('unknown action');
 }
 
 function readMembers(
@@ -278,7 +278,7 @@ function prevOption(options: number): { readonly prev?: boolean } {
 function writePut(sink: ByteSink, { contentType, key, lifetime, value }: PutAction): void {
   writeKey(sink, key, MIN_KEY_BYTES);
   if (contentType.length > MAX_CONTENT_TYPE_BYTES) {
-    throw new Error(`a content type of ${contentType.length} bytes`);
+    throw new Error(`content type too long: ${contentType.length} bytes`);
   }
   sink.writeString(contentType);
   sink.writeByte(lifetime === undefined ? NONE : SOME);
@@ -309,7 +309,7 @@ function readPut(reader: ByteReader, options: number): PutAction {
 }
 
 function writeList(sink: ByteSink, { end, filter, keysOnly, limit, order, start }: List): void {
-  if (limit > ALL_ITEMS) throw new Error(`a list of ${limit} items`);
+  if (limit > ALL_ITEMS) throw new Error(`list limit ${limit} exceeds ${ALL_ITEMS}`);
   writeKey(sink, start, 0);
   writeEnd(sink, end);
   sink.writeCount(limit);
@@ -328,7 +328,7 @@ function writeList(sink: ByteSink, { end, filter, keysOnly, limit, order, start 
 function readList(reader: ByteReader, options: number): List {
   const range = { start: readKey(reader, 0), ...readEnd(reader) };
   const limit = reader.readCount();
-  if (limit > ALL_ITEMS) return reader.refuse(`a list of ${limit} items`);
+  if (limit > ALL_ITEMS) return reader.refuse(`list limit ${limit} exceeds ${ALL_ITEMS}`);
   return {
     type: 'list',
     ...range,
@@ -342,7 +342,7 @@ function readList(reader: ByteReader, options: number): List {
 }
 
 function readOrder(reader: ByteReader): ListOrder {
-  const by = ORDERS[reader.readByte()] ?? reader.refuse('an unknown order');
+  const by = ORDERS[reader.readByte()] ?? reader.refuse('unknown sort order');
   return { by, descending: reader.readFlag() };
 }
 
@@ -366,14 +366,14 @@ function readEnd(reader: ByteReader): { readonly end?: Key } {
 
 function writeKey(sink: ByteSink, key: Key, minBytes: number): void {
   if (key.length < minBytes || key.length > MAX_KEY_BYTES) {
-    throw new Error(`a key of ${key.length} bytes`);
+    throw new Error(`invalid key length: ${key.length} bytes`);
   }
   sink.writeString(key);
 }
 
 function readKey(reader: ByteReader, minBytes: number): Key {
   const key = reader.readString(MAX_KEY_BYTES);
-  return key.length < minBytes ? reader.refuse('an empty key') : key;
+  return key.length < minBytes ? reader.refuse('key is empty') : key;
 }
 
 function writeBytes(sink: ByteSink, bytes: Uint8Array): void {

@@ -108,7 +108,7 @@ export class DiskFiles implements Files {
       // Loop on short writes: a nearly full disk writes part of the data and fails the next call.
       for (let at = position, left = partsAfter(parts, 0); left.length > 0;) {
         const { bytesWritten } = await writeAt(file.descriptor, left, at);
-        if (bytesWritten === 0) throw new Error('the system wrote nothing');
+        if (bytesWritten === 0) throw new Error('write returned 0 bytes');
         at += bytesWritten;
         left = partsAfter(left, bytesWritten);
       }

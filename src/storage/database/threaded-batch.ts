@@ -27,7 +27,7 @@ export class ThreadedBatch {
 
   private constructor(worker: Worker) {
     this.#worker = worker;
-    let problem: Error | undefined = new Error('the thread of a batch ended before its write');
+    let problem: Error | undefined = new Error('the batch thread exited before writing');
     worker.on('error', (error) => (problem = error));
     worker.on('message', (report: BatchReport) => {
       if (report.type === 'written') problem = undefined;

@@ -71,7 +71,7 @@ export function readGenesis(root: string, identity: DirectoryIdentity): Membersh
   const genesis = parseGenesis(path, text);
   const problem = genesisProblem(genesis, identity);
   if (problem === undefined) return genesis;
-  throw new StorageError(`${path} does not fit this directory: ${problem}.`);
+  throw new StorageError(`${path} does not match this directory: ${problem}.`);
 }
 
 /** Reads the latest known membership. The file is only a hint, so a damaged one is ignored. */

@@ -105,15 +105,15 @@ export function* readFrame(
   const damaged = (problem: string): DamagedStateError =>
     new DamagedStateError(`byte ${position} of the state's file ${name}`, problem);
   const [header] = yield [{ name, position, length: PAGES_AT }];
-  if (header?.length !== PAGES_AT) throw damaged('the file ends too early');
+  if (header?.length !== PAGES_AT) throw damaged('the file is truncated');
   const length = header.readUInt32BE(LENGTH_AT);
   if (length <= PAGES_AT || position + length > checkpoint.bytes)
-    throw damaged('a length is wrong');
+    throw damaged('a frame length is invalid');
   const [frame] = yield [{ name, position, length }];
-  if (frame?.length !== length) throw damaged('the file ends too early');
+  if (frame?.length !== length) throw damaged('the file is truncated');
   if (!hasDigest(frame, 0, DIGEST_BYTES, length)) throw damaged('its checksum is wrong');
   const isOurs = readUint64(frame, DIGEST_BYTES) === checkpoint.number;
-  if (!isOurs || readUint64(frame, POSITION_AT) !== position) throw damaged('it belongs elsewhere');
+  if (!isOurs || readUint64(frame, POSITION_AT) !== position) throw damaged('misplaced frame');
   for (let at = PAGES_AT; at < length;) {
     const end = at + UINT32_BYTES + frame.readUInt32BE(at);
     visit(frame.subarray(at + UINT32_BYTES, end));

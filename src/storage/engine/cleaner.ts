@@ -76,7 +76,7 @@ export class Cleaner {
         continue;
       }
       assert(segment !== segments.open && this.#isOld(segment), 'C1: a cleaned segment is old');
-      assert(offset < end, 'C3: nothing lives in a segment that was cleaned');
+      assert(offset < end, 'C3: a cleaned segment has no live items');
       const move = (record: StoredRecord): void => this.#move(record);
       this.#cleaning.offset = yield* segments.scan(offset, end, Math.min(left, TURN_BYTES), move);
       left -= this.#cleaning.offset - offset;

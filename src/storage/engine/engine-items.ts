@@ -27,5 +27,5 @@ export class EngineItems implements ItemDecoder {
 }
 
 function importChange(): never {
-  throw new DamagedStateError('a record of the state', 'it is a change, where only items belong');
+  throw new DamagedStateError('a record of the state', 'expected an item, found a change');
 }

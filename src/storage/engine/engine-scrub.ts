@@ -94,7 +94,7 @@ export function checkFiles(
     const name = segmentName(segment);
     const bytes = bytesByName.get(name);
     if (bytes !== undefined && bytes >= segment.length) continue;
-    const problem = bytes === undefined ? 'it is missing' : 'it ends too early';
+    const problem = bytes === undefined ? 'it is missing' : 'it is truncated';
     throw new DamagedStateError(`the state's file ${name}`, problem);
   }
 }

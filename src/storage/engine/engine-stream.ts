@@ -75,7 +75,7 @@ export function importEntry(importer: Importer, [entryKey, stored]: Entry): void
     const isExpired = value[ROLE_AT] === EXPIRED;
     importer.importChange({ key, item, isExpired, revision }, value.readDoubleBE(DIGEST_BYTES));
   } else {
-    throw damaged('its key is that of no record');
+    throw damaged('its key has an unknown format');
   }
 }
 

@@ -263,7 +263,7 @@ export class Engine implements State, Importer {
   }
 
   keys(query: KeysQuery, done: KeysDone): void {
-    assert(query.limit > 0, 'a limit of keys is at least 1');
+    assert(query.limit > 0, 'the key limit is at least 1');
     this.#readers.run(
       readKeys(this.#contents, query, this.revision),
       (outcome) => {
@@ -348,7 +348,7 @@ export class Engine implements State, Importer {
   }
 
   flush(done: (error: Error | undefined) => void): void {
-    assert(this.#state === 'ready', `a flush while the state is ${this.#state}`);
+    assert(this.#state === 'ready', `cannot flush while the state is ${this.#state}`);
     this.#state = 'flushing';
     const writesAhead = this.#writesAhead;
     const totals = writesAhead ? this.#contents.cut() : (this.#beforeSlot ?? this.#contents.cut());

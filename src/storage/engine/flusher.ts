@@ -216,7 +216,7 @@ export class Flusher {
 
   *#removeSegment(segment: Segment): Task<void> {
     const isNamed = this.#manifest.segments.some(({ offset }) => offset === segment.offset);
-    assert(!isNamed, 'F5: the manifest does not name a segment that is removed');
+    assert(!isNamed, 'F5: a removed segment is not in the manifest');
     this.#retired.delete(segment.offset);
     yield* this.#contents.segments.remove(segment);
   }
@@ -224,7 +224,7 @@ export class Flusher {
   *#removeCheckpoint(checkpoint: Checkpoint): Task<void> {
     assert(
       checkpoint.number !== this.#manifest.checkpoint.number,
-      "F5: the manifest's checkpoint stays",
+      "F5: the manifest's checkpoint is not removed",
     );
     yield (done) => this.#database.files.remove(checkpointName(checkpoint), done);
   }

@@ -80,7 +80,7 @@ function* opening(database: Database, identity: StateIdentity, options: OpenOpti
   checkFiles(manifest.segments, files);
   const spans = yield* readRevisionSpans(database);
   if (spans.length !== manifest.spans) {
-    const problem = `${spans.length} are there instead of ${manifest.spans}`;
+    const problem = `expected ${manifest.spans}, found ${spans.length}`;
     throw new DamagedStateError("the revision spans of the state's history", problem);
   }
   const segments = new Segments(

@@ -105,5 +105,5 @@ function recordOf(
 ): StoredRecord {
   const record = readRecord(Buffer.from(bytes), 0, offset, salt);
   if (record.length === length && record.revision === revision) return record;
-  throw damagedRecord(offset, `it is not the one of revision ${revision}`);
+  throw damagedRecord(offset, `it does not have the expected revision ${revision}`);
 }

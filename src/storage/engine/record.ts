@@ -206,7 +206,7 @@ export function readRecord(bytes: Buffer, at: number, offset: number, salt: numb
   const end = at + length;
   if (end > bytes.length || contentAt >= end) throw damagedRecord(offset, 'its length is wrong');
   if (readWord(bytes, at + CHECK_AT) !== checkOf(bytes, at, contentAt, offset, salt)) {
-    throw damagedRecord(offset, 'its header is damaged, or it belongs elsewhere');
+    throw damagedRecord(offset, 'its header is damaged, or it is from another offset or state');
   }
   if (!hasDigest(bytes, at + DIGEST_AT, contentAt, end)) {
     throw damagedRecord(offset, 'its checksum is wrong');

@@ -138,7 +138,7 @@ export class Segments {
   /** Commits `length` bytes of the last reservation, and returns the segment that holds them. */
   appended(length: number): Segment {
     const chunk = this.#chunks.at(-1);
-    assert(chunk !== undefined && this.#open !== undefined, 'room was made for the record');
+    assert(chunk !== undefined && this.#open !== undefined, 'space was reserved for the record');
     chunk.length += length;
     this.#open.length += length;
     this.#end += length;
@@ -219,7 +219,7 @@ export class Segments {
     return spans.map(({ length, offset }, number) => {
       const { at = 0, range = 0 } = slices[number] ?? {};
       const bytes = parts[range]?.subarray(at, at + length);
-      if (bytes?.length !== length) throw damagedRecord(offset, 'its segment ends too early');
+      if (bytes?.length !== length) throw damagedRecord(offset, 'its segment is truncated');
       return bytes;
     });
   }

@@ -47,7 +47,7 @@ export function run<Result>(
 export function runNow<Result>({ files }: Disk, task: Task<Result>): Result {
   let step = task.next([]);
   while (step.done !== true) {
-    assert(typeof step.value !== 'function', 'a task that blocks only reads');
+    assert(typeof step.value !== 'function', 'a blocking task performs only reads');
     step = task.next(step.value.map((range) => files.readNow(range)));
   }
   return step.value;
@@ -65,7 +65,7 @@ export function* resultOf<Result>(
     });
   };
   const [result] = results;
-  if (result === undefined) throw new StorageError('an operation of the disk had no result');
+  if (result === undefined) throw new StorageError('a disk operation returned no result');
   return result;
 }
 

@@ -58,7 +58,7 @@ export class LegacyScrub implements ScrubPass {
     if (contentSum === this.#sum.hex) return this.#count?.end();
     throw new DamagedStateError(
       'the state',
-      'its records do not add up to the stored sum; some are missing or were changed',
+      'its records do not match the stored checksum; some are missing or changed',
     );
   }
 }

@@ -340,7 +340,7 @@ export class LegacyStore extends StateReader implements State {
 
   /** Makes the applied slots durable. Only one flush may run at a time, and none after an error. */
   flush(done: (error: Error | undefined) => void): void {
-    assert(this.#state === 'ready', `a flush while the state is ${this.#state}`);
+    assert(this.#state === 'ready', `cannot flush while the state is ${this.#state}`);
     this.#state = 'flushing';
     const moved = this.#moved();
     const layers = moved === undefined ? this.#pending : [moved.layer, ...this.#pending];

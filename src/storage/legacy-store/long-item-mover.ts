@@ -98,5 +98,5 @@ function longItemsIn(entries: readonly Entry[], longBytes: number): readonly Fou
 
 function storedPosition(database: Database): Uint8Array | undefined {
   const value = database.get(MOVED_KEY);
-  return value === undefined ? undefined : openRecord(MOVED_KEY, value, 'the position of moves');
+  return value === undefined ? undefined : openRecord(MOVED_KEY, value, 'the split position');
 }

@@ -46,7 +46,7 @@ export abstract class StateReader {
   /** Current keys of the range in order, as of the call, including changes not yet flushed. */
   keys({ watchScan, ...range }: KeysQuery, done: KeysDone): void {
     const { start, end, limit } = range;
-    assert(limit > 0, 'a limit of keys is at least 1');
+    assert(limit > 0, 'the key limit is at least 1');
     const keys: Key[] = [];
     const query = { start, end, revision: this.revision };
     const take = (key: Key): boolean => keys.push(key) < limit;

@@ -197,7 +197,7 @@ export function checkStateRecord([recordKey, value]: Entry): void {
     const { key } = itemPlaceOf(recordKey);
     checkItem(currentKey(key), key, value);
   } else {
-    throw new DamagedStateError('a record of the state', 'its key is that of no record');
+    throw new DamagedStateError('a record of the state', 'its key has an unknown format');
   }
 }
 

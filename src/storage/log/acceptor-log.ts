@@ -177,7 +177,7 @@ export class AcceptorLog {
    * error, no further appends are allowed.
    */
   append(batch: LogBatch, done: (error: Error | undefined) => void): void {
-    assert(this.#state === 'ready', `an append while the log is ${this.#state}`);
+    assert(this.#state === 'ready', `cannot append while the log is ${this.#state}`);
     this.#state = 'writing';
     const writes: DatabaseWrite[] = [];
     const entries: ChainEntry[] = [];
@@ -221,7 +221,7 @@ export class AcceptorLog {
    * runs on that state. No append may be in progress.
    */
   noteBase(slot: Slot, done: (error: Error | undefined) => void): void {
-    assert(this.#state === 'ready', `an install while the log is ${this.#state}`);
+    assert(this.#state === 'ready', `cannot install a snapshot while the log is ${this.#state}`);
     const key = baseKey();
     const value = encodeBase(this.#seal, key, slot);
     this.#database.write([{ key, value }], { sync: true }, done);
@@ -268,7 +268,7 @@ export class AcceptorLog {
     const { epoch, ballot } = record;
     if (epoch > this.#epoch) this.#begin(epoch);
     if (record.type === 'promised') {
-      assert(isAtLeast(ballot, this.#promised), 'a promise is never taken back');
+      assert(isAtLeast(ballot, this.#promised), 'the promised ballot never decreases');
       this.#promised = ballot;
       const key = promiseKey(epoch);
       writes.push({ key, value: encodePromise(this.#seal, key, ballot) });

@@ -145,7 +145,7 @@ async function checkEnd(bytes: ByteReader, digest: Buffer): Promise<void> {
   if (await bytes.isAtEnd()) return;
   const trailer = bytes.trailer();
   if (!(await bytes.goesOnWith(trailer)) || !(await bytes.isAtEnd()))
-    throw new StorageError('damaged backup: it continues after its end');
+    throw new StorageError('damaged backup: it has trailing data');
 }
 
 /** Reads a stream piece by piece, and hashes what was read. */

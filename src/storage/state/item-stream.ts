@@ -38,7 +38,7 @@ export class ItemStream {
 
   #take(entry: Entry): PageEntry | undefined {
     const [key, value] = entry;
-    if (this.#meta !== undefined) throw this.#damaged('there are records after its last one');
+    if (this.#meta !== undefined) throw this.#damaged('records follow its meta record');
     this.#decoder ??= isEngineStream(key) ? new EngineItems() : new LegacyItems();
     if (META_KEY.equals(key)) {
       this.#meta = parseMeta(value).meta;
@@ -50,7 +50,7 @@ export class ItemStream {
   }
 
   #mismatch(): StorageError {
-    return this.#damaged('its content does not match its last record');
+    return this.#damaged('its content does not match its meta record');
   }
 
   #damaged(problem: string): StorageError {

@@ -133,7 +133,7 @@ function waitingAfter(
   for (const { item, key } of noted.writes) {
     assert(
       item === undefined || item.revision === revision + 1,
-      'a waiting write has the next revision',
+      'a deferred write has the next revision',
     );
     writes.set(key, item);
     sum.add(summedKey(key), item === undefined ? GONE : encodeItem(item));

@@ -239,8 +239,8 @@ describe('a role', () => {
   });
 
   it.each([
-    ['an unknown permission', [1, 3, 0, 0]],
-    ['a length of 16383 is over', [1, 0, 0xff, 0x7f]],
+    ['unknown permission type', [1, 3, 0, 0]],
+    ['length 16383 exceeds', [1, 0, 0xff, 0x7f]],
   ])('is not changed if its record is malformed: %s', (problem, record) => {
     const steps = roleAround(Uint8Array.from(record), { allow: 'read', key: 'a', rangeEnd: '' });
     expect(() => runToEnd(steps)).toThrow(problem);

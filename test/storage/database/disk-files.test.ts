@@ -38,7 +38,7 @@ function openFiles(): number {
   return links.filter((link) => existsSync(link) && readlinkSync(link).startsWith(folder)).length;
 }
 
-it('makes its folder only for a write, which the check for damage then leaves alone', async () => {
+it('creates its folder on the first write, and the damage check ignores it', async () => {
   await list(database.files);
   await whole(database.files, 'a');
   await change((done) => database.files.remove('a', done));
@@ -51,7 +51,7 @@ it('makes its folder only for a write, which the check for damage then leaves al
   expect(await list(database.files)).toEqual({ '000009.ldb': 10, '000009.log': 10 });
 });
 
-it('closes after what is in progress, and after what that starts', async () => {
+it('waits for pending operations and their follow-ups before closing', async () => {
   const { files } = database;
   const results: unknown[] = [];
   files.write('a', 0, [bytes('late')], () => files.sync('a', (error) => results.push(error)));
@@ -71,7 +71,7 @@ it.runIf(isLinux)('keeps a bounded number of files open, and none after closing'
   expect(openFiles()).toBe(0);
 });
 
-it('gives each of many reads at once its own bytes, up to the end of the file', async () => {
+it('returns the right bytes to concurrent reads, up to the end of the file', async () => {
   const content = Buffer.from(Array.from({ length: 3_000_000 }, (_, at) => at % 251));
   await change((done) => database.files.write('a', 0, [content], done));
   const ranges = Array.from({ length: 400 }, (_, at) => {
@@ -84,7 +84,7 @@ it('gives each of many reads at once its own bytes, up to the end of the file', 
   expect(wrong).toEqual([]);
 });
 
-it('lets a short read pass a long one', async () => {
+it('does not queue a short read behind a long one', async () => {
   await write('a');
   const far = Array.from({ length: 300 }, (_, at) => ({
     name: 'a',
@@ -108,7 +108,7 @@ it('reads ranges that are close to each other with one system call', () => {
   expect(spans.map(({ members }) => members.length)).toEqual([300, 1, 1]);
 });
 
-it('reports a full disk as such, and a failed sync for good', async ({ skip }) => {
+it('reports a full disk, and treats a failed fsync as permanent', async ({ skip }) => {
   skip(...WITHOUT_DEV_FULL);
   await write('a');
   symlinkSync('/dev/full', join(folder, 'full'));

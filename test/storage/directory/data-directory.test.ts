@@ -86,7 +86,7 @@ describe('a data directory', () => {
     expect(again.openWitness(() => undefined).found).toBe(1);
   });
 
-  it('has a mark until its state was read completely, or it is closed', async () => {
+  it('keeps the `reading` marker until the state is fully read or closed', async () => {
     const mark = join(path, 'reading');
     const directory = await openIt();
     expect(existsSync(mark)).toBe(true);
@@ -102,7 +102,7 @@ describe('a data directory', () => {
     expect(existsSync(mark)).toBe(false);
   });
 
-  it('sets the mark before it opens its state, so that tables which kill the process are checked next time', async () => {
+  it('writes the marker before it opens its state, so that tables which kill the process are checked next time', async () => {
     await createIt();
     rmSync(join(path, 'state'), { recursive: true });
     writeFileSync(join(path, 'state'), 'no directory');
@@ -110,7 +110,7 @@ describe('a data directory', () => {
     expect(existsSync(join(path, 'reading'))).toBe(true);
   });
 
-  it('draws an incarnation once, and is only accessible to its owner', async () => {
+  it('generates an incarnation once, and is only accessible to its owner', async () => {
     const created = await openIt();
     expect(created.incarnation).toMatch(/^[0-9a-f]{32}$/);
     expect(created.genesis).toBeUndefined();
@@ -120,7 +120,7 @@ describe('a data directory', () => {
     expect((await openIt()).incarnation).toBe(created.incarnation);
   });
 
-  it('draws another incarnation for another directory', async () => {
+  it('generates a different incarnation for each directory', async () => {
     const first = await openIt();
     path = join(root, 'replica-2');
     expect((await openIt()).incarnation).not.toBe(first.incarnation);
@@ -211,7 +211,7 @@ describe('a data directory', () => {
     await expect(openIt()).rejects.toBeInstanceOf(StorageError);
   });
 
-  describe('and its mark that it may have forgotten votes', () => {
+  describe('and its suspect marker', () => {
     it('is durable, and keeps the first reason', async () => {
       const directory = await openIt();
       expect(directory.suspicion).toBeUndefined();
@@ -231,7 +231,7 @@ describe('a data directory', () => {
   });
 
   describe('of a suspect replica', () => {
-    it('draws its next incarnation once', async () => {
+    it('generates its next incarnation once', async () => {
       const directory = await suspect();
       const next = directory.nextIncarnation();
       expect(next).toMatch(/^[0-9a-f]{32}$/);
@@ -352,7 +352,7 @@ describe('a data directory', () => {
       rmSync(path, { recursive: true });
       await createIt();
       writeFileSync(join(path, 'genesis.json'), whole);
-      await expect(openIt()).rejects.toThrow('does not fit this directory');
+      await expect(openIt()).rejects.toThrow('does not match this directory');
     });
   });
 

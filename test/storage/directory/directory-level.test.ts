@@ -57,7 +57,7 @@ test('a directory cannot be opened by an older version from level 2 on', async (
   await again.close();
 });
 
-test('nor can a directory whose next start begins another incarnation at level 2', async () => {
+test('an older version cannot open a directory about to rejoin at level 2', async () => {
   const directory = await openDataDirectory(root, { replicaId: 1 });
   const incarnation = directory.nextIncarnation();
   directory.storeReadmission({
@@ -76,7 +76,7 @@ test('nor can a directory whose next start begins another incarnation at level 2
   await again.close();
 });
 
-test('each level has a format of its own, which never goes back', async () => {
+test('each level has its own format version, which never decreases', async () => {
   const directory = await openDataDirectory(root, { replicaId: 1 });
   const formats = [2, 3, 2].map((level) => {
     directory.noteLevel(level);

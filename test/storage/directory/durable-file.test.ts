@@ -10,7 +10,7 @@ import { makeDurableDirectory } from '../../../src/storage/directory/durable-fil
 import { refuseNonEmpty } from '../../../src/storage/directory/new-cluster.ts';
 import { isSharedWithGroup } from '../../../src/storage/directory/directory-reader.ts';
 
-test('syncs each directory that gets a new name, up to the first one that existed', () => {
+test('fsyncs each directory that gets a new entry, up to the first one that existed', () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-durable-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'a'));

@@ -90,6 +90,6 @@ describe.each(KINDS)('a backup of %s', (kind) => {
   test('that lacks an item is refused, although its checksum is right', async () => {
     const entries = (await entriesOf()).filter(([, value]) => !textOf(value)?.endsWith('c 2'));
     const restoring = restore(entries, path.join(folder(), 'new'));
-    await expect(restoring).rejects.toThrow('its content does not match its last record');
+    await expect(restoring).rejects.toThrow('its content does not match its meta record');
   });
 });

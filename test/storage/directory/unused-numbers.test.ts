@@ -4,7 +4,7 @@ import { firstRevision, REVISION_GAP } from '../../../src/storage/directory/unus
 const NOW_MS = Date.UTC(2030, 0, 1);
 const NOW = 315_619_200_000_000;
 
-test('a second later, any state begins a million revisions higher', () => {
+test('the first revision grows by a million for each second of the clock', () => {
   expect(firstRevision(7, NOW_MS)).toEqual({ revision: NOW, isClockBehind: false });
   // The same backup, an older one, and one of the cluster that was restored first.
   for (const known of [7, 0, NOW + 5_000]) {

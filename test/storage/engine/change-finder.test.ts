@@ -92,7 +92,7 @@ test('a cached result is not used for revisions that have left the history', asy
   expect(await page(store, ONE_KEY, 0, 1)).toEqual({ type: 'compacted', oldestRevision: 8 });
 });
 
-test('finds what a scan of everything finds, while the history grows and ages', async () => {
+test('agrees with a full scan while the history grows and expires', async () => {
   const key = fc.constantFrom('a/1', 'a/2', 'a/3', 'b/1', 'b/2');
   const step = fc.record({
     texts: fc.dictionary(key, fc.option(fc.string(), { nil: undefined, freq: 3 })),

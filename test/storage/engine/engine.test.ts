@@ -43,8 +43,8 @@ function changesAfter(store: State, after: number): Promise<Changes> {
   return called((done) => store.changes(query, done));
 }
 
-describe('what the engine reads', () => {
-  it('is nothing for a put, a delete or a count', async () => {
+describe('the engine', () => {
+  it('reads nothing for a put, a delete or a count', async () => {
     const database = new MemoryDatabase();
     const store = await open(database);
     write(store, numbered(100, 'old'));
@@ -56,7 +56,7 @@ describe('what the engine reads', () => {
     for (const read of reads) expect(read).not.toHaveBeenCalled();
   });
 
-  it('is a few records for an old version of a busy key', async () => {
+  it('reads only a few records for an old version of a busy key', async () => {
     const database = new MemoryDatabase();
     const store = await open(database);
     for (let at = 1; at <= 20_000; at += 1) write(store, { lock: at % 2 ? `${at}` : undefined });
@@ -83,7 +83,7 @@ describe('what the engine reads', () => {
     expect(readNow).not.toHaveBeenCalled();
   });
 
-  it('is nothing for a key that was read before it was written', async () => {
+  it('reads nothing for a key that was read before it was written', async () => {
     const store = await open(new MemoryDatabase(), { cacheBytes: 100_000 });
     write(store, { read: 'old', unread: 'old' });
     await settle(store);
@@ -94,7 +94,7 @@ describe('what the engine reads', () => {
     expect(textOf(store.item('read')?.value)).toBe('new');
   });
 
-  it('is all of a revision, however many keys it changed', async () => {
+  it('reads a whole revision, however many keys it changed', async () => {
     const store = await open(new MemoryDatabase());
     write(store, numbered(10_000, 'x'.repeat(200)));
     write(store, numbered(10_000, undefined));
@@ -110,7 +110,7 @@ describe('what the engine reads', () => {
 });
 
 describe('maintenance', () => {
-  it('keeps disk and memory level under endless overwrites and deletions', async () => {
+  it('keeps disk and memory use bounded under endless overwrites and deletions', async () => {
     const database = new MemoryDatabase();
     const store = await open(database, { ...SMALL, historyRevisions: 50 });
     const sizes: { disk: number; memory: number }[] = [];
@@ -132,7 +132,7 @@ describe('maintenance', () => {
     expect((await open(database)).hash).toBe(store.hash);
   });
 
-  it('gives back disk and memory when the keys are deleted', async () => {
+  it('frees disk and memory when the keys are deleted', async () => {
     const database = new MemoryDatabase();
     const store = await open(database, { ...SMALL, historyRevisions: 1 });
     write(store, numbered(5_000, 'x'.repeat(100)));
@@ -175,7 +175,7 @@ describe('maintenance', () => {
     expect((await open(database)).hash).toBe(store.hash);
   });
 
-  it('keeps the history of an open view, and no longer', async () => {
+  it('pins the history only while a view is open', async () => {
     const store = await open(new MemoryDatabase(), { ...SMALL, historyRevisions: 1 });
     write(store, { key: 'first' });
     await settle(store);
@@ -188,7 +188,7 @@ describe('maintenance', () => {
     expect(store.oldestRevision).toBe(10);
   });
 
-  it('ages the history by its size', async () => {
+  it('expires history by size', async () => {
     const store = await open(new MemoryDatabase(), { ...SMALL, historyBytes: 2_000 });
     for (let at = 0; at < 100; at += 1) write(store, { key: 'x'.repeat(100) });
     await settle(store);
@@ -236,14 +236,14 @@ describe('damage', () => {
     );
   });
 
-  it('includes a whole record in the place of another', async () => {
+  it('includes a valid record at the wrong offset', async () => {
     const database = new MemoryDatabase();
     const store = await open(database);
     write(store, { a: 'one', b: 'two' });
     await settle(store);
     const [[name, content] = ['', Buffer.of()]] = database.files.durableCopy();
     database.files.damage(name, 0, content.subarray(content.length / 2));
-    expect(() => store.item('a')).toThrow(/belongs elsewhere/);
+    expect(() => store.item('a')).toThrow(/from another offset or state/);
     store.onDamage = vi.fn<State['onDamage']>();
     await expect(called((done) => store.load(['a'], done))).rejects.toThrow(DamagedStateError);
     expect(store.onDamage).toHaveBeenCalledOnce();
@@ -262,7 +262,7 @@ describe('damage', () => {
       await settle(store);
     }
     ours.files.replace(theirs.files.durableCopy());
-    await expect(open(ours)).rejects.toThrow(/belongs elsewhere/);
+    await expect(open(ours)).rejects.toThrow(/from another offset or state/);
   });
 
   it('is found at the start if a file is missing or short, or the manifest or a revision span is lost', async () => {
@@ -283,7 +283,7 @@ describe('damage', () => {
   });
 });
 
-it('an engine that is being filled is not a state, continues, and can be discarded', async () => {
+it('a partial import is not a usable state, and can be resumed or discarded', async () => {
   const database = new MemoryDatabase();
   const engine = await open(database);
   const item = { value: Buffer.of(1), contentType: '', createRevision: 1, revision: 1, version: 1 };

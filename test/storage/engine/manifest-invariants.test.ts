@@ -20,11 +20,11 @@ test('a manifest may drop a dead segment', () => {
 });
 
 test.each<[string, Partial<Manifest>]>([
-  ['F1: a manifest names only durable records', { end: 41 }],
+  ['F1: a manifest covers only durable records', { end: 41 }],
   ['F1: segments ascend', { segments: all.toReversed() }],
   ['F2: the checkpoint never goes back', { checkpoint: { ...checkpoint, from: 20 } }],
-  ['F3: a manifest names all that a start replays', { segments: [HISTORY, LIVE] }],
-  ['F4: nothing lives in a dropped segment', { segments: [HISTORY, REPLAYED] }],
+  ['F3: a manifest covers all records to replay', { segments: [HISTORY, LIVE] }],
+  ['F4: a dropped segment has no live items', { segments: [HISTORY, REPLAYED] }],
   ['F4: no history is in a dropped segment', { segments: [LIVE, REPLAYED] }],
 ])('%s', (invariant, change) => {
   expect(() => follow(change)).toThrow(invariant);

@@ -7,7 +7,7 @@ function* inMemory(): Task<undefined> {
   yield* [];
 }
 
-test('reads that each begin the next neither overflow the stack nor hold the event loop', () => {
+test('chained reads neither overflow the stack nor block the event loop', () => {
   const deferred: (() => void)[] = [];
   const { files } = new MemoryDatabase();
   const readers = new Readers({ files, defer: (run) => deferred.push(run) }, () => undefined);

@@ -106,7 +106,7 @@ describe('on a full disk', () => {
     expect(freedShare()).toBeGreaterThan(0.75);
   });
 
-  it('rests while nothing fits, and continues when there is space', async () => {
+  it('pauses without disk space, and resumes when there is enough', async () => {
     const volume = await Volume.filled();
     const freedShare = volume.deleteTenants(8);
     await flush(volume.store);
@@ -119,7 +119,7 @@ describe('on a full disk', () => {
     expect(freedShare()).toBeGreaterThan(0.75);
   });
 
-  it('abandons a checkpoint for which the space has gone', async () => {
+  it('abandons a checkpoint that no longer fits', async () => {
     const database = new MemoryDatabase();
     const store = await open(database, { checkpointBytes: 1, workBytes: 1 });
     const volume = new Volume(database, store);
@@ -136,7 +136,7 @@ describe('on a full disk', () => {
     expect([hasCheckpoint(), store.hasPendingWork]).toEqual([false, false]);
   });
 
-  it('keeps a history that takes no space, and the newest changes of any', async () => {
+  it('keeps a small history, and always the newest changes', async () => {
     const volume = await Volume.filled();
     await volume.run(10_000, SEVERE);
     expect(volume.store.oldestRevision).toBe(0);
@@ -163,7 +163,7 @@ describe('a defragmentation', () => {
     expect(volume.store.oldestRevision).toBe(0);
   });
 
-  it('cuts a history that pins more than 16 MiB, and says so', async () => {
+  it('discards history that pins more than 16 MiB, and reports it', async () => {
     const volume = await Volume.filled(65_000);
     const freedShare = volume.deleteTenants(14);
     expect(await volume.defragment()).toEqual(['done']);
@@ -171,7 +171,7 @@ describe('a defragmentation', () => {
     expect(volume.cuts).toEqual([{ cause: 'defragment', oldestRevision: KEYS + 1 }]);
   });
 
-  it('tells those who still wait that the replica has stopped', async () => {
+  it('tells waiting callers that the replica has stopped', async () => {
     const { reclaimer } = await open(new MemoryDatabase());
     const [gone, waiting] = [vi.fn<DefragmentDone>(), vi.fn<DefragmentDone>()];
     reclaimer.defragment(gone)();

@@ -86,7 +86,7 @@ describe('a salvage', () => {
     expect(leftOut).toEqual(missing.map((key) => `damaged record: the item of key "${key}"`));
   });
 
-  test('reads all segments if the checkpoint is damaged, and says what that may do', async () => {
+  test('reads all segments if the checkpoint is damaged, and warns of the risk', async () => {
     const { database, manifest, salvaged } = await written(WITH_CHECKPOINT);
     database.files.damage(checkpointName(manifest.checkpoint), 40, Buffer.alloc(8, 0xff));
     const leftOut = [expect.stringContaining('keys that were deleted earlier may be back')];

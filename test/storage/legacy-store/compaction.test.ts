@@ -44,7 +44,7 @@ describe('a compaction', () => {
     return (await scan(database, range)).entries.length;
   }
 
-  it('holds at once, and after a restart without any later revision', async () => {
+  it('takes effect at once, and survives a restart with no later revision', async () => {
     await expectCompacted();
     await flush(store);
     store = await openState(database, IDENTITY);

@@ -87,7 +87,7 @@ describe('history', () => {
   );
 
   it.each([{ historyMs: 32 }, { historyRevisions: 32 }, { historyBytes: 42 * VALUE_BYTES }])(
-    'says which half of it is aging, with %o',
+    'reports the revisions that are halfway to a limit, with %o',
     async (options) => {
       await write(options);
       const young = SLOTS - store.agingRevision(SLOTS);

@@ -26,7 +26,7 @@ describe('the cache of items', () => {
     expect(count).toBeLessThan(10);
   });
 
-  it('keeps items that are used and drops others', () => {
+  it('keeps recently used items and evicts others', () => {
     const cache = new ItemCache(10_000);
     for (let i = 0; i < 500; i += 1) {
       cache.put(`cold${i}`, held('x'));

@@ -36,7 +36,7 @@ it('is XXH64 from level 4 on', async () => {
 });
 
 describe.each([XXH64_CHECKSUMS - 1, XXH64_CHECKSUMS])('at level %i', (level) => {
-  it('finds each flipped bit, another key and another owner', () => {
+  it('detects any flipped bit, a wrong key and a wrong owner', () => {
     const [seal, record] = [new LogSeal(IDENTITY), recordAt(level)];
     expect(seal.check(KEY, record, 'it')).toEqual(record);
     for (let bit = 0; bit < 8 * record.length; bit += 1) {

@@ -64,7 +64,7 @@ describe("a log on LevelDB whose newest file's end is gone", () => {
 });
 
 describe('a witness', () => {
-  it('hears of a batch once it is durable, and not before', async () => {
+  it('is notified of a batch once it is durable, and not before', async () => {
     const ends: (() => void)[] = [];
     const database = new MemoryDatabase({ schedule: (end) => ends.push(end) });
     const settle = (): void => {
@@ -82,7 +82,7 @@ describe('a witness', () => {
     expect([told, log.sequence, log.durableSequence]).toEqual([[1], 1, 1]);
   });
 
-  it('does not hear of a batch that failed', async () => {
+  it('is not notified of a failed batch', async () => {
     const database = new MemoryDatabase({
       fail: (operation) => (operation === 'write' ? new Error('EIO') : undefined),
     });

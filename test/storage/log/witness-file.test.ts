@@ -67,7 +67,7 @@ describe('the witness of a log', () => {
     expect(await found()).toBe(1_000);
   });
 
-  it('does not write each of many numbers in a row', async () => {
+  it('coalesces rapid updates', async () => {
     const witness = open();
     for (let sequence = 1; sequence <= 1_000; sequence += 1) {
       witness.note(sequence);

@@ -75,7 +75,7 @@ describe('a backup', () => {
 
   test('is refused if it continues after its end', async () => {
     const longer = Buffer.concat([written(), Buffer.of(0)]);
-    await expect(read(longer)).rejects.toThrow('continues after its end');
+    await expect(read(longer)).rejects.toThrow('has trailing data');
   });
 
   test.each([

@@ -16,11 +16,11 @@ function hashAt(open: typeof openStateStore, round: number): Promise<string> {
   });
 }
 
-test('the mark is in the hash', async () => {
+test('the state hash covers the ballot', async () => {
   expect(await hashAt(openStateStore, 1)).not.toBe(await hashAt(openStateStore, 2));
 });
 
-test('nothing else tells these two states apart (O212)', async () => {
+test('the two hashes are equal if the ballot is left out (O212)', async () => {
   const bug = {
     file: 'storage/state/state-meta.ts',
     find: 'timeMs, ballot, membership?.epoch',

@@ -71,7 +71,7 @@ export class EntryCodec {
   /** Encodes an entry at `at`, and returns the position just past it. */
   write(at: number, entry: IndexEntry): number {
     const { jumps, lifetime } = entry;
-    assert(jumps.length <= MAX_JUMPS, 'an entry of the index has too many jumps');
+    assert(jumps.length <= MAX_JUMPS, 'an index entry has too many skip links');
     this.#view.setUint8(at, flagsOf(entry));
     this.#at = at + 1;
     this.#writeNumber(entry.revision);
@@ -132,7 +132,7 @@ export class EntryCodec {
   }
 
   #writeNumber(number: number): void {
-    assert(Number.isSafeInteger(number) && number >= 0, 'an entry of the index has a bad number');
+    assert(Number.isSafeInteger(number) && number >= 0, 'an index entry has an invalid number');
     const view = this.#view;
     let at = this.#at;
     let large = number;

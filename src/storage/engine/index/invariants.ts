@@ -42,17 +42,17 @@ function assertBounds(leaf: Page): void {
 }
 
 function assertCells(page: Page): void {
-  assert(page.isSorted(), 'the keys of a page of the index are ascending');
+  assert(page.isSorted(), 'the keys of an index page are ascending');
   const { deleted, highestRevision, live } = page.summary();
-  assert(page.live === live && page.deleted === deleted, 'a page of the index counts its entries');
-  assert(page.highestRevision >= highestRevision, 'a page of the index bounds its revisions');
+  assert(page.live === live && page.deleted === deleted, 'an index page has correct entry counts');
+  assert(page.highestRevision >= highestRevision, 'highestRevision covers the whole subtree');
 }
 
 function assertChildren(page: Page): void {
   assert(page.children?.length === page.count + 1, 'an inner page has one child more than keys');
   const height = heightOf(page);
   for (const child of page.children) {
-    assert(child.parent === page, 'a page of the index knows its parent');
+    assert(child.parent === page, 'an index page points to its parent');
     assert(heightOf(child) === height - 1, 'all leaves of the index are equally deep');
   }
 }

@@ -31,7 +31,7 @@ export class PagePool {
   }
 
   release(page: Page): void {
-    assert(!page.isFree, 'a page of the index is released once');
+    assert(!page.isFree, 'an index page is released once');
     page.isFree = true;
     page.parent = undefined;
     page.children = undefined;

@@ -45,7 +45,7 @@ export class PageTree {
   readonly #thinned = new Set<Page>();
 
   constructor(maxCells: number) {
-    assert(maxCells >= 2, 'a page of the index holds at least two keys');
+    assert(maxCells >= 2, 'an index page holds at least two keys');
     this.#maxCells = maxCells;
   }
 
@@ -184,7 +184,7 @@ export class PageTree {
     first.parent = parent;
     this.account(parent, first.live, first.deleted, first.highestRevision);
     for (const [at, leaf] of others.entries()) this.#addLeaf(others[at - 1] ?? first, leaf);
-    assert(this.#root?.live === live, 'leaves that share their cells lose no entry');
+    assert(this.#root?.live === live, 'rebalancing leaves loses no entry');
     if (parts.length < leaves.length) this.#shrink(parent);
   }
 

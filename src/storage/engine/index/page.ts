@@ -104,13 +104,13 @@ export class Page {
 
   child(index: number): Page {
     const child = this.children?.[index];
-    assert(child !== undefined, 'a page of the index lacks a child');
+    assert(child !== undefined, 'an index page lacks a child');
     return child;
   }
 
   indexOf(child: Page): number {
     const index = this.children?.indexOf(child) ?? -1;
-    assert(index >= 0, 'a page of the index is a child of its parent');
+    assert(index >= 0, 'an index page is a child of its parent');
     return index;
   }
 
@@ -227,7 +227,7 @@ export class Page {
       at = this.#writeText(this.#writeText(at, key, prefix.length), entry, 0);
     }
     this.#setOffset(this.count, at - this.#base);
-    assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
+    assert(this.usedBytes <= PAGE_BYTES, 'an index page overflows');
   }
 
   /** Size of a cell plus its offset field, optionally in a page with another prefix length. */
@@ -247,7 +247,7 @@ export class Page {
       if (range.page.#offset(0) === prefix.length) this.#appendUnchanged(range);
       else this.#appendWithNewPrefix(range);
     }
-    assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
+    assert(this.usedBytes <= PAGE_BYTES, 'an index page overflows');
   }
 
   #appendUnchanged({ end, first, page }: CellRange): void {
@@ -334,11 +334,11 @@ export class Page {
     const offsetsBytes = (count + 1) * OFFSET_BYTES;
     const cellsEnd = copy.length - offsetsBytes;
     const isPage = count > 0 && cellsEnd > COUNT_BYTES && copy.length <= COUNT_BYTES + PAGE_BYTES;
-    assert(isPage, 'these bytes are not a page of the index');
+    assert(isPage, 'these bytes are not an index page');
     this.#slab.bytes.set(copy.subarray(COUNT_BYTES, cellsEnd), this.#base);
     this.#slab.bytes.set(copy.subarray(cellsEnd), this.#base + PAGE_BYTES - offsetsBytes);
     this.count = count;
-    assert(COUNT_BYTES + this.usedBytes === copy.length, 'a page of the index has a wrong length');
+    assert(COUNT_BYTES + this.usedBytes === copy.length, 'an index page has the wrong length');
   }
 
   /** 0 if the probe's key has the page's prefix; negative if it sorts before, positive if after. */

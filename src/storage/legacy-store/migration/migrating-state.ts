@@ -318,7 +318,7 @@ export class MigratingState implements State {
     engine.onDamage = (error) => this.onDamage(error);
     this.#current = engine;
     this.#migration = undefined;
-    const text = `the state has moved to the new format at slot ${engine.appliedUpTo}`;
+    const text = `the state has migrated to the new format at slot ${engine.appliedUpTo}`;
     this.#parts.migration.log('info', `${text}; deleting the old copy`);
   }
 

@@ -42,7 +42,7 @@ const WRITTEN_SHARE = 0.75;
 const EXCESS_WEIGHT = 64;
 /** Number of migration steps between progress log lines. */
 const LOGGED_STEPS = 64;
-const MIGRATION = 'the move of the state to the new format';
+const MIGRATION = 'the state migration';
 
 /** Callback of a migration step. Receives `engine` once the copy has caught up and is durable. */
 type StepDone = (error: Error | undefined, engine?: Engine) => void;
@@ -105,7 +105,7 @@ export class Migration {
     if (needs === undefined) return `${what} begins when the keys have been counted`;
     const room = this.#parts.migration.room();
     const figures = `${what} needs ${needsText(needs)}; this replica has ${capacityText(room)}`;
-    return fits(needs, room) ? figures : `${figures}. The move waits until there is enough`;
+    return fits(needs, room) ? figures : `${figures}. The migration waits for more capacity`;
   }
 
   get #meta(): StateMeta {
@@ -147,7 +147,7 @@ export class Migration {
       this.#hasWarned = true;
       return done(undefined);
     }
-    migration.log('info', `${this.report}. The move begins`);
+    migration.log('info', `${this.report}. Starting the migration`);
     this.#hasWarned = false;
     this.#release = this.old.keepHistory();
     // A crash may have left engine files without a manifest.
@@ -169,7 +169,7 @@ export class Migration {
       const progress = progressOf(engine);
       if (progress === undefined) return this.#giveUp('nothing had been copied yet', done);
       if (progress.from !== this.#meta.oldestRevision) {
-        return this.#giveUp('the history that it needs is deleted', done);
+        return this.#giveUp('the history that it needs was pruned', done);
       }
       this.#copy = new StateCopy(database, engine, progress);
       migration.log('info', `${MIGRATION} continues: ${this.#copy.describe(this.old.revision)}`);

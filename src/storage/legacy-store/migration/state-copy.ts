@@ -218,7 +218,7 @@ export class StateCopy {
 
   #sumProblem(): DamagedStateError | undefined {
     if (this.#sum.hex === this.#progress.contentSum) return undefined;
-    const problem = 'its records do not add up to the stored sum; some are missing or were changed';
+    const problem = 'its records do not match the stored checksum; some are missing or changed';
     return new DamagedStateError('the state', problem);
   }
 }

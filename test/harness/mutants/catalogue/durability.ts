@@ -77,7 +77,7 @@ export const DURABILITY: readonly Mutant[] = [
       },
       {
         file: 'storage/log/acceptor-log.ts',
-        find: "    assert(this.#state === 'ready', `an append while the log is ${this.#state}`);\n",
+        find: "    assert(this.#state === 'ready', `cannot append while the log is ${this.#state}`);\n",
         replace: '',
       },
       {
@@ -97,7 +97,7 @@ ${SYNCED_WRITE}
     id: 'M19a',
     priority: 'P0',
     title: 'accepting raises the promise in memory, but not in the same write',
-    expected: ['I4', 'I13', 'P1a', 'a promise is never taken back'],
+    expected: ['I4', 'I13', 'P1a', 'the promised ballot never decreases'],
     mutations: [
       {
         file: 'paxos/acceptor.ts',

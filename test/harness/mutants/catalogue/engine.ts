@@ -49,7 +49,7 @@ export const ENGINE: readonly Mutant[] = [
     id: 'O300a',
     priority: 'P0',
     title: 'a dead segment is deleted before a checkpoint covers it',
-    expected: ['a manifest names all that a start replays', 'I12', 'I13', 'I21'],
+    expected: ['a manifest covers all records to replay', 'I12', 'I13', 'I21'],
     mutations: [
       {
         file: 'storage/engine/flusher.ts',

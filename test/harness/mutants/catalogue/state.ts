@@ -51,7 +51,7 @@ ${FLUSH.replace('writes,', 'items,')}
     id: 'M71',
     priority: 'P0',
     title: 'the promise is forgotten together with the applied slots',
-    expected: ['I1', 'I4', 'I5', 'I7', 'I15', 'I19', 'P1a', 'a promise is never taken back'],
+    expected: ['I1', 'I4', 'I5', 'I7', 'I15', 'I19', 'P1a', 'the promised ballot never decreases'],
     mutations: [
       {
         file: 'paxos/learner.ts',

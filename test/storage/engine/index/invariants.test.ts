@@ -11,11 +11,11 @@ test.each<[string, (leaf: Page, root: Page) => unknown]>([
   ['is empty', (leaf) => leaf.setCells([])],
   ['are ascending', (leaf) => leaf.setCells(cellsOf('b', 'a'))],
   ['between its separators', (leaf) => leaf.setCells(cellsOf('a', 'c'))],
-  ['counts its entries', (leaf) => leaf.add(-1, 1, 0)],
-  ['counts its entries', (_, root) => root.add(1, 0, 0)],
-  ['bounds its revisions', (leaf) => (leaf.highestRevision = 6)],
+  ['has correct entry counts', (leaf) => leaf.add(-1, 1, 0)],
+  ['has correct entry counts', (_, root) => root.add(1, 0, 0)],
+  ['highestRevision covers', (leaf) => (leaf.highestRevision = 6)],
   ['one child more', (_, root) => root.children?.pop()],
-  ['knows its parent', (_, root) => (root.child(1).parent = undefined)],
+  ['points to its parent', (_, root) => (root.child(1).parent = undefined)],
   ['equally deep', (leaf, root) => (root.child(1).children = [leaf])],
 ])('a broken index fails the assertion "%s" (%#)', (message, harm) => {
   const tree = new PageTree(8);

@@ -232,7 +232,7 @@ describe('the index of keys', () => {
     expect(() => holdAgainstMap(25)).not.toThrow();
   });
 
-  it('does so in many more histories', { tags: 'long' }, () => {
+  it('behaves like a sorted map in many more random runs', { tags: 'long' }, () => {
     expect(() => holdAgainstMap(600)).not.toThrow();
   });
 
@@ -241,7 +241,7 @@ describe('the index of keys', () => {
     const key = waiterKey('k'.repeat(MAX_KEY_BYTES), 1);
     index.set(key, entryOf(1));
     expect(() => index.set(key + key, entryOf(2))).toThrow('too long');
-    expect(() => index.set(key, { ...entryOf(2), length: 1 })).toThrow('bad number');
+    expect(() => index.set(key, { ...entryOf(2), length: 1 })).toThrow('invalid number');
     expect([index.size, index.get(key)]).toEqual([1, entryOf(1)]);
   });
 
@@ -257,7 +257,7 @@ describe('the index of keys', () => {
     expect(index.bytes / COUNT).toBeLessThan(most);
   });
 
-  it('has no memory while it is new, merges nearly empty pages, and uses them again', () => {
+  it('allocates lazily, merges nearly empty pages, and reuses them', () => {
     expect(new KeyIndex().allocatedBytes).toBe(0);
     const index = indexOf(numbered);
     const { allocatedBytes, bytes } = index;
@@ -273,7 +273,7 @@ describe('the index of keys', () => {
     ['ascending keys', numbered, 4],
     ['long keys', (i: number) => random(i).repeat(8), 4],
     ['keys of any length', (i: number) => random(i).repeat(1 + (i % 31)), 4],
-  ])('gives back three quarters of the memory of deleted %s, each time (%#)', (_, keyOf, nth) => {
+  ])('frees three quarters of the memory of deleted %s, each time (%#)', (_, keyOf, nth) => {
     const index = indexOf(keyOf);
     const full = index.bytes;
     let keys = Array.from({ length: COUNT }, (_, i) => keyOf(i));
@@ -295,13 +295,13 @@ describe('the index of keys', () => {
     expect(keys.filter((key) => index.get(key) === undefined)).toEqual([]);
   });
 
-  it('exports nothing of a deleted key, and refuses pages that are cut or out of order', () => {
+  it('exports nothing of a deleted key, and refuses pages that are truncated or out of order', () => {
     const index = new KeyIndex();
     for (const key of ['first', 'secret', 'third']) index.set(key, entryOf(1));
     index.delete('secret');
     const bytes = index.exportPage(undefined)?.bytes ?? new Uint8Array();
     expect(Buffer.from(bytes).toString('latin1')).toMatch(/^(?!.*secret).*first.*third/s);
-    expect(() => new KeyIndex().appendPage(bytes.subarray(0, -1))).toThrow('page of the index');
+    expect(() => new KeyIndex().appendPage(bytes.subarray(0, -1))).toThrow('index page');
     expect(() => index.appendPage(bytes)).toThrow('not in order');
   });
 });

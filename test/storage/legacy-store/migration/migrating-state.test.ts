@@ -11,7 +11,7 @@ const isSaid = ({ lines }: MigrationBench, text: string): boolean =>
   lines.some((line) => line.includes(text));
 const SEEDS = [2, 3];
 
-test('below level 4 nothing of an engine is written, and the log says what the move will need', () => {
+test('writes no engine data below level 4, and logs what the migration will need', () => {
   const bench = new MigrationBench(1).applyUpTo(RAISED_AT - 1);
   bench.crash();
   bench.scrub();
@@ -45,8 +45,8 @@ test.each(SEEDS)('reads, history and changes are the same before and after (%i)'
   expect(read()).toEqual(before);
   expect(bench.state.hash).toBe(bench.hashOfNewEngine());
   expect(bench.lines.slice(0, 2)).toEqual([
-    expect.stringMatching(/^info: .* needs about .* The move begins$/),
-    `info: the state has moved to the new format at slot ${RAISED_AT}; deleting the old copy`,
+    expect.stringMatching(/^info: .* needs about .* Starting the migration$/),
+    `info: the state has migrated to the new format at slot ${RAISED_AT}; deleting the old copy`,
   ]);
 });
 
@@ -58,7 +58,7 @@ test.each(SEEDS)('the copy catches up with writes that never pause (%i)', (seed)
   expect(bench.state.hash).toBe(bench.hashOfNewEngine());
 });
 
-test('writes that outrun the copy are held back, and go on while the step is still running', () => {
+test('writes that outrun the copy get backpressure, and resume before the step ends', () => {
   const bench = raised(2, { stepBytes: 1e6 });
   bench.runUntil(() => bench.state.pendingBytes > 32_000, 1);
   expect(bench.state.appliedUpTo).toBeLessThan(RAISED_AT + 10);
@@ -69,7 +69,7 @@ test('writes that outrun the copy are held back, and go on while the step is sti
   expect([bench.state.flushing, bench.isMoved]).toEqual([true, false]);
 });
 
-/** Returns how often the move continued in the middle of the history. */
+/** Returns how often the migration resumed in the middle of the history. */
 function cutAtWrites(seed: number, every: number): number {
   const whole = raised(seed);
   const first = whole.writes;
@@ -93,7 +93,7 @@ function cutAtWrites(seed: number, every: number): number {
   return resumed;
 }
 
-test('the move continues after a power cut', () => {
+test('the migration resumes after a power cut', () => {
   expect(cutAtWrites(1, 7)).toBeGreaterThan(1);
 });
 
@@ -101,7 +101,7 @@ test.for([1, 2, 3, 4, 5, 6])('so it does at every write (%i)', { tags: 'long' },
   expect(cutAtWrites(seed, 1)).toBeGreaterThan(10);
 });
 
-test('a view and a page that began on the old state end on it', () => {
+test('a view and a page that began on the legacy store finish on it', () => {
   const bench = raised(1);
   const { revision } = bench.state;
   const query = { ...ALL, revision, limit: 100, maxBytes: 1e6 };
@@ -127,7 +127,7 @@ test('a view and a page that began on the old state end on it', () => {
   bench.runUntil(() => bench.isDone);
 });
 
-test('a long value that a slot has asked for can still be read after the change', () => {
+test('a long value that a slot requested is still readable after the switch to the engine', () => {
   const bench = raised(1);
   const key = CLIENT_KEYS.find((one) => bench.state.item(one)?.value.length === 200) ?? 'none';
   const value = bench.state.item(key)?.value;
@@ -140,7 +140,7 @@ test('a long value that a slot has asked for can still be read after the change'
 });
 
 describe.each(['diskBytes', 'memoryBytes'] as const)('with too few %s', (kind) => {
-  test('a replica stays on the old state, warns once, and moves when there is room', () => {
+  test('a replica keeps the legacy store, warns once, and migrates when it has capacity', () => {
     const bench = new MigrationBench(1);
     const { room } = bench;
     bench.room = { ...room, [kind]: 100 };
@@ -148,14 +148,14 @@ describe.each(['diskBytes', 'memoryBytes'] as const)('with too few %s', (kind) =
     expect([bench.isMoved, bench.fileNames()]).toEqual([false, []]);
     expect(bench.lines).toEqual([`warn: ${bench.state.migration?.report}`]);
     expect(bench.state.migration?.report).toMatch(
-      /needs about 1 MiB .* 0 MiB of .* The move waits/,
+      /needs about 1 MiB .* 0 MiB of .* The migration waits/,
     );
     bench.room = room;
     bench.runUntil(() => bench.isDone);
     expect(bench.held()).toEqual(bench.expected());
   });
 
-  test('a move that has begun is undone, and the history ages again', () => {
+  test('a running migration is rolled back, and history pruning resumes', () => {
     const bench = raised(1, { stepBytes: 1 });
     const { room } = bench;
     bench.runUntil(() => bench.fileNames().length > 0, 0);
@@ -175,17 +175,19 @@ function remove(bench: MigrationBench, key: Uint8Array): void {
 }
 
 describe('damage', () => {
-  test('a record that is lost before it is copied is not overlooked', () => {
+  test('a record that is lost before it is copied is detected', () => {
     // Without a history, only the sum can tell.
     const bench = raised(1, { historyRevisions: 0 });
     const key = CLIENT_KEYS.findLast(
       (one) => (bench.state.item(one)?.revision ?? 1e9) <= bench.state.oldestRevision,
     );
     remove(bench, currentKey(key ?? 'none'));
-    expect(() => bench.runUntil(() => bench.isMoved, 0)).toThrow('do not add up to the stored sum');
+    expect(() => bench.runUntil(() => bench.isMoved, 0)).toThrow(
+      'do not match the stored checksum',
+    );
   });
 
-  test('a damaged copy is made again', () => {
+  test('a damaged copy is rebuilt', () => {
     const bench = raised(1);
     bench.runUntil(() => bench.fileNames().length > 0, 0);
     bench.flush();
@@ -199,14 +201,14 @@ describe('damage', () => {
     expect(bench.held()).toEqual(bench.expected());
   });
 
-  test('what is left of an old state is never opened as one', () => {
+  test('never opens a partly deleted legacy store', () => {
     const bench = raised(1);
     bench.runUntil(() => bench.database.get(META_KEY) === undefined, 0);
     remove(bench, Buffer.from('e'));
     expect(() => bench.crash()).toThrow('it is missing, though there are items');
   });
 
-  test('an engine that has lost its head is not taken for an empty state', () => {
+  test('an engine that has lost its manifest is not mistaken for an empty state', () => {
     const bench = raised(1);
     bench.runUntil(() => bench.isDone, 0);
     remove(bench, Buffer.from('e'));
@@ -214,7 +216,7 @@ describe('damage', () => {
   });
 });
 
-test('a copy starts over if the history was deleted by a process that does not move states', () => {
+test('a copy starts over if the history was deleted by a process with migration disabled', () => {
   const bench = raised(1);
   bench.runUntil(() => bench.fileNames().length > 0, 0);
   bench.flush();
@@ -223,6 +225,6 @@ test('a copy starts over if the history was deleted by a process that does not m
   bench.crash();
   bench.scrub();
   bench.runUntil(() => bench.isDone);
-  expect(isSaid(bench, 'the history that it needs is deleted')).toBe(true);
+  expect(isSaid(bench, 'the history that it needs was pruned')).toBe(true);
   expect(bench.held()).toEqual(bench.expected());
 });
