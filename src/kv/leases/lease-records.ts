@@ -28,7 +28,7 @@ export interface Lease {
   readonly renewals: number;
   /** Number of keys that belong to the lease. */
   readonly keys: number;
-  /** The lock that the lease holds. */
+  /** The name of the lock that this lease backs, if any. */
   readonly lock: Key | undefined;
   readonly ending: Ending | undefined;
 }
@@ -203,7 +203,7 @@ export function encodeLeaseCounters({ last, leases }: LeaseCounters): Uint8Array
 }
 
 export function decodeLeaseCounters(bytes: Uint8Array): LeaseCounters {
-  const reader = new ByteReader(bytes, 'counters of leases');
+  const reader = new ByteReader(bytes, 'lease counters');
   return { leases: reader.readCount(), last: reader.readCount() };
 }
 

@@ -81,7 +81,7 @@ export class Flusher {
   /** Files to delete once the reads that may use them have finished. Oldest first. */
   readonly #unneeded: { readonly isUnread: () => boolean; readonly remove: () => Task<void> }[] =
     [];
-  /** `Contents.appended` at the last flush. */
+  /** The counters of appended bytes and deletions, as of the last flush. */
   #seen = { bytes: 0, deletions: 0 };
   /** Number of index entries when the last checkpoint finished or the engine opened. */
   #checkpointEntries: number;
@@ -122,7 +122,7 @@ export class Flusher {
     return this.#hasWork;
   }
 
-  /** Sets `Cleaner.targets`, and rechecks for maintenance that was waiting for disk space. */
+  /** Sets the segments to clean regardless of garbage ratio, and rechecks for pending work. */
   setTargets(targets: ReadonlySet<Segment> | undefined, isDefragmenting: boolean): void {
     this.#cleaner.targets = targets;
     this.#isDefragmenting = isDefragmenting;
@@ -216,7 +216,7 @@ export class Flusher {
 
   *#removeSegment(segment: Segment): Task<void> {
     const isNamed = this.#manifest.segments.some(({ offset }) => offset === segment.offset);
-    assert(!isNamed, 'F5: the manifest does not name a segment that is removed');
+    assert(!isNamed, 'F5: a removed segment is not in the manifest');
     this.#retired.delete(segment.offset);
     yield* this.#contents.segments.remove(segment);
   }
@@ -224,7 +224,7 @@ export class Flusher {
   *#removeCheckpoint(checkpoint: Checkpoint): Task<void> {
     assert(
       checkpoint.number !== this.#manifest.checkpoint.number,
-      "F5: the manifest's checkpoint stays",
+      "F5: the manifest's checkpoint is not removed",
     );
     yield (done) => this.#database.files.remove(checkpointName(checkpoint), done);
   }

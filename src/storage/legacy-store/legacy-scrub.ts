@@ -35,7 +35,7 @@ export class LegacyScrub implements ScrubPass {
     this.#view.close();
   }
 
-  /** The view has verified each record. What is left to check is that they are all there. */
+  /** Adds already verified records to the running content sum, which detects missing ones. */
   #add(entries: readonly Entry[]): ScrubPiece {
     let bytes = 0;
     for (const [key, value] of entries) {
@@ -58,7 +58,7 @@ export class LegacyScrub implements ScrubPass {
     if (contentSum === this.#sum.hex) return this.#count?.end();
     throw new DamagedStateError(
       'the state',
-      'its records do not add up to the stored sum; some are missing or were changed',
+      'its records do not match the stored checksum; some are missing or changed',
     );
   }
 }

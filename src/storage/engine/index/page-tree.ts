@@ -45,7 +45,7 @@ export class PageTree {
   readonly #thinned = new Set<Page>();
 
   constructor(maxCells: number) {
-    assert(maxCells >= 2, 'a page of the index holds at least two keys');
+    assert(maxCells >= 2, 'an index page holds at least two keys');
     this.#maxCells = maxCells;
   }
 
@@ -54,7 +54,7 @@ export class PageTree {
     return this.#root;
   }
 
-  /** The leaf where the probe's key is or belongs. */
+  /** Finds the leaf that contains the search key, or into which it would be inserted. */
   leafOf(probe: Probe): Page | undefined {
     let page = this.#root;
     while (page?.children !== undefined) page = page.child(page.position(probe));
@@ -184,7 +184,7 @@ export class PageTree {
     first.parent = parent;
     this.account(parent, first.live, first.deleted, first.highestRevision);
     for (const [at, leaf] of others.entries()) this.#addLeaf(others[at - 1] ?? first, leaf);
-    assert(this.#root?.live === live, 'leaves that share their cells lose no entry');
+    assert(this.#root?.live === live, 'rebalancing leaves loses no entry');
     if (parts.length < leaves.length) this.#shrink(parent);
   }
 
