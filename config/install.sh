@@ -1,13 +1,13 @@
 #!/bin/sh
-# Installs a folder of `synod init` on this machine, and starts its replica under systemd. Run it
+# Installs a folder from `synod init` on this machine, and starts its replica under systemd. Run it
 # again to install new certificates, a new secret or a changed configuration.
 #
 #   sudo sh FOLDER/install.sh [PACKED_FILE]
 #
-# With the file of `npm pack`, it installs Synod itself too. It restarts a running replica for a new
+# Given the `npm pack` tarball, it also installs Synod. It restarts a running replica for a new
 # version, setting, admin token or unit; certificates and the secret only need a reload.
 set -eu
-# The service must be able to read what npm installs, and sudo may have left these out of the path.
+# Make installed files readable by the service, and restore directories that sudo may drop from PATH.
 umask 022
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin
 
@@ -56,7 +56,7 @@ node -e '
 ' "$(id -u synod)" "$(id -g synod)" ||
   fail 'the user synod cannot run Synod: make Node and the package readable for all users'
 install -d -m 755 /etc/synod
-# A file, so that the restart is not forgotten if this script is interrupted.
+# This marker file records a pending restart, in case the script is interrupted.
 pending=/etc/synod/restart-pending
 [ $# = 0 ] && cmp -s "$here/config.json" /etc/synod/config.json &&
   cmp -s "$here/admin-token" /etc/synod/admin-token &&
@@ -73,7 +73,7 @@ systemctl daemon-reload
 if ! systemctl is-active --quiet synod; then
   systemctl enable --now synod
 elif [ -e $pending ] && [ $secret = new ]; then
-  # After a restart it would no longer know the old secret, which its peers may still use.
+  # A restarted replica would forget the old secret, which its peers may still use.
   systemctl reload synod
   fail 'the new secret is in force, but the other changes need a restart: run this script again once every machine has the new secret'
 elif [ -e $pending ]; then

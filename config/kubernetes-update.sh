@@ -14,7 +14,7 @@ if [ $# -gt 1 ] || [ "${1:-}" != "${1:+${1#-}}" ]; then
 fi
 namespace=$(kubectl ${1:+--namespace "$1"} get statefulset synod -o 'jsonpath={.metadata.namespace}')
 get() { kubectl --namespace "$namespace" get "$@"; }
-# Without the budget, every eviction would be allowed.
+# Without the PodDisruptionBudget, every eviction would be allowed.
 get poddisruptionbudget synod >/dev/null
 
 said=
@@ -39,7 +39,7 @@ END
     [ -n "$old" ] || [ "$updated:$ready" != "$replicas:$replicas" ] || break
     say "${updated:-0} of $replicas pods are up to date, and ${ready:-0} are ready"
     for pod in $old; do
-      # It is stopping already.
+      # The pod is already terminating.
       [ -z "${pod#*:}" ] || continue
       if response=$(evict "${pod%:}"); then
         echo "restarting ${pod%:}"

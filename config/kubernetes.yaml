@@ -33,7 +33,7 @@ data:
       ]
     }
 ---
-# For clients: any replica that is ready.
+# The client Service, which routes to any ready replica.
 apiVersion: v1
 kind: Service
 metadata:
@@ -44,7 +44,7 @@ spec:
   ports:
     - { name: client, port: 7600, targetPort: client }
 ---
-# Gives each replica a name of its own. They must find each other before they are ready.
+# Headless Service: gives each replica a DNS name. Replicas must find each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -79,7 +79,7 @@ spec:
   replicas: 3
   # The ids of replicas start at 1, so the pods are synod-1, synod-2 and synod-3.
   ordinals: { start: 1 }
-  # A single replica never becomes ready, so they cannot start one after the other.
+  # Start the pods in parallel, because a replica cannot become ready without a quorum.
   podManagementPolicy: Parallel
   # With Parallel, a rolling update deletes a pod although another one is down, whatever the
   # disruption budget says. kubernetes-update.sh restarts the pods instead.
@@ -90,10 +90,10 @@ spec:
     metadata:
       labels: { app: synod }
     spec:
-      # Kubernetes would set variables such as SYNOD_PORT for the Service.
+      # Stop Kubernetes from injecting Service variables such as SYNOD_PORT.
       enableServiceLinks: false
       automountServiceAccountToken: false
-      # Another process is the first of the pod, so that a replica can end itself if its disk hangs.
+      # Keep the replica from being PID 1, so that it can kill itself if its disk hangs.
       shareProcessNamespace: true
       # 5 s of the container's preStop, 10 s of timing.closeMs, and a margin.
       terminationGracePeriodSeconds: 30
@@ -128,7 +128,7 @@ spec:
           ports:
             - { name: client, containerPort: 7600 }
             - { name: peer, containerPort: 7601 }
-          # Checks of a large database may take minutes.
+          # The startup check of a large database may take minutes.
           startupProbe:
             httpGet: { path: /livez, port: client }
             periodSeconds: 2

@@ -17,7 +17,7 @@ groups:
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: 'No replica of {{ $labels.job }} answers.'
+          summary: 'No replica of {{ $labels.job }} responds.'
           description: Start the replicas, or check the network, token and certificates of Prometheus.
 
       - alert: SynodNoLeader
@@ -33,7 +33,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer.'
+          summary: '{{ $labels.instance }} does not respond.'
           description: Start it again, or replace it before another replica fails.
 
       - alert: SynodNotReady
@@ -49,7 +49,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is not heard by another one.'
+          summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is unreachable from a peer.'
           description: One more failure may stop the cluster.
 
       - alert: SynodMemberBehind
@@ -57,14 +57,14 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Replica {{ $labels.member }} of {{ $labels.job }} does not keep up.'
+          summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is lagging.'
           description: It is {{ $value }} slots behind. Its disk or its network may be slow.
 
       - alert: SynodManyElections
         expr: max by (job) (increase(synod_elections_total[10m])) > 5
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.job }} elects one leader after another.'
+          summary: '{{ $labels.job }} has frequent leader elections.'
           description: The log of each replica names the cause of each election.
 
       - alert: SynodDiskSlow
@@ -84,8 +84,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} often stands still for more than 100 ms.'
-          description: Give it more processor time or fewer requests, and check for swapping.
+          summary: '{{ $labels.instance }} often stalls for more than 100 ms.'
+          description: Give it more CPU time or fewer requests, and check for swapping.
 
       - alert: SynodMemoryLow
         expr: synod_key_memory_bytes / synod_key_memory_limit_bytes > 0.75
@@ -103,7 +103,7 @@ groups:
           summary: '{{ $labels.job }} refuses requests.'
           description: 503 and 504 mean that the cluster cannot serve in time, 507 that disks or memory are full.
 
-      # The codes: deadline exceeded, resource exhausted, internal, unavailable.
+      # The gRPC codes: deadline exceeded, resource exhausted, internal, unavailable.
       - alert: SynodEtcdCallsFail
         expr: sum by (job) (rate(synod_etcd_calls_total{code=~"4|8|13|14"}[5m])) > 1
         for: 5m
@@ -112,7 +112,7 @@ groups:
           summary: 'Calls to the etcd port of {{ $labels.job }} fail.'
           description: The cluster cannot serve in time, is overloaded, or has full disks or memory.
 
-      # As in the replica's own warning: within 14 days, and in the last fifth of its life.
+      # Fires when a certificate has under 14 days and a fifth of its lifetime left, like the replica's warning.
       - alert: SynodCertificateExpires
         expr: >-
           synod_certificate_valid_until_seconds - time() < 14 * 86400
@@ -129,12 +129,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} refuses a peer: {{ $labels.reason }}.'
-          description: A replica has the wrong secret or version, or a stranger calls the peer port.
+          description: A replica has the wrong secret or version, or an unknown client is using the peer port.
 
       - alert: SynodLogLinesLost
         expr: rate(synod_log_dropped_lines_total[5m]) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} loses log lines.'
+          summary: '{{ $labels.instance }} is dropping log lines.'
           description: The disk of the log is full, or whatever reads the log has stopped.

@@ -20,7 +20,7 @@ export function addClusterCommands(program: StrictCommand): void {
   const metrics = declare(program, {
     usage: 'metrics',
     summary: "print one replica's metrics for Prometheus",
-    description: 'They are those of the first endpoint that responds.',
+    description: 'The metrics come from the first endpoint that responds.',
     examples: [['metrics --endpoints 10.0.0.2', '']],
   });
   runs(metrics, async () => (await import('./cluster/status.ts')).metrics);
@@ -71,19 +71,19 @@ export function addClusterCommands(program: StrictCommand): void {
     program,
     {
       usage: 'backup FILE | --every TIME DIR',
-      summary: 'take a backup, once or by schedule, and verify it',
+      summary: 'take and verify a backup, once or on a schedule',
       examples: [
         ['backup today.backup', ''],
         ['backup today.backup.gz', 'gzipped'],
         ['backup - | ssh vault "cat > today.backup"', 'to standard output'],
-        ['backup verify today.backup', 'check one that you have'],
+        ['backup verify today.backup', 'verify an existing backup'],
         ['backup --every 1h --keep 24 /var/backups/synod', 'runs until it is stopped'],
       ],
     },
     '[place]',
   )
-    .option('--every <time>', 'take one each time this has passed')
-    .option('--keep <N>', 'with --every: delete the oldest beyond this many (default: 24)')
+    .option('--every <time>', 'take a backup at this interval')
+    .option('--keep <N>', 'with --every: number of backups to keep (default: 24)')
     .option('--force', 'replace FILE if it exists');
   runs(backup, async () => (await import('./cluster/backup.ts')).backup);
 
@@ -91,7 +91,7 @@ export function addClusterCommands(program: StrictCommand): void {
     backup,
     {
       usage: 'verify FILE|-',
-      summary: 'check that a backup is whole',
+      summary: 'check the integrity of a backup',
       description: 'It may be gzipped, or come from a pipe. Needs no cluster.',
       examples: [['backup verify today.backup', '']],
     },
@@ -107,7 +107,7 @@ export function addClusterCommands(program: StrictCommand): void {
       description: 'Older revisions can no longer be read or watched. No key changes.',
       examples: [
         ['compact 42', 'revision 42 stays readable'],
-        ['compact now', 'only the present does'],
+        ['compact now', 'keep only the current revision'],
       ],
     },
     '<revision>',
@@ -126,7 +126,7 @@ export function addClusterCommands(program: StrictCommand): void {
     '<dir>',
   )
     .option('--host <name...>', 'names and addresses of the replicas')
-    .option('--name <name>', 'of the files for the replica (default: replica)')
+    .option('--name <name>', "base name of the replica's files (default: replica)")
     .option('--user <name>', 'make only a client certificate, for this user or token')
     .option('--days <N>', 'how long the certificates are valid', '365')
     .option('--force', 'replace certificates that exist; the CA stays');
@@ -136,7 +136,7 @@ export function addClusterCommands(program: StrictCommand): void {
 function addLeaderCommands(program: StrictCommand): void {
   const leader = declare(program, {
     usage: 'leader [transfer]',
-    summary: 'show who leads, or let another replica lead',
+    summary: 'show the leader, or transfer leadership',
     examples: [
       ['leader', ''],
       ['leader transfer 2', 'replica 2 leads from now on'],
@@ -147,7 +147,7 @@ function addLeaderCommands(program: StrictCommand): void {
     leader,
     {
       usage: 'transfer [REPLICA]',
-      summary: 'let this replica lead, or any other one',
+      summary: 'transfer leadership to REPLICA, or to any voter',
       examples: [
         ['leader transfer', 'before you stop the leader'],
         ['leader transfer 2', ''],
@@ -165,7 +165,7 @@ function addMemberCommands(program: StrictCommand): void {
     examples: [
       ['members', ''],
       ['members add 4 http://10.0.0.4:7601 http://10.0.0.4:7600', ''],
-      ['members remove 3 --dry-run', 'what would follow from it'],
+      ['members remove 3 --dry-run', 'preview the effect'],
     ],
   });
   runs(members.alias('member'), async () => (await import('./cluster/members.ts')).members);
@@ -185,7 +185,7 @@ function addMemberCommands(program: StrictCommand): void {
     '<replica>',
     '<peerUrl>',
     '<clientUrl>',
-  ).option('--non-voting', 'let it follow without a vote until you promote it');
+  ).option('--non-voting', 'add it as a non-voting member, to promote later');
   runs(withDryRun(add), async () => (await import('./cluster/members.ts')).add);
   const remove = declare(
     members,
@@ -195,7 +195,7 @@ function addMemberCommands(program: StrictCommand): void {
       examples: [['members remove 3', '']],
     },
     '<replica>',
-  ).option('-y, --yes', 'do not ask');
+  ).option('-y, --yes', 'skip the confirmation prompt');
   runs(withDryRun(remove), async () => (await import('./cluster/members.ts')).remove);
   const promote = declare(
     members,
@@ -211,7 +211,7 @@ function addMemberCommands(program: StrictCommand): void {
     members,
     {
       usage: 'replace OLD REPLICA PEER_URL CLIENT_URL',
-      summary: 'put a new replica in the place of another',
+      summary: 'replace a member with a new replica',
       description: 'Use the same id twice if the replica only lost its disk.',
       examples: [['members replace 3 4 http://10.0.0.4:7601 http://10.0.0.4:7600', '']],
     },
@@ -246,7 +246,7 @@ function addQuorumCommands(program: StrictCommand): void {
     quorums,
     {
       usage: 'set PHASE1 PHASE2',
-      summary: 'set the voters for an election and for a write',
+      summary: 'set the quorum sizes for elections and writes',
       description: 'Their sum must be greater than the number of voters.',
       examples: [['quorums set 4 2 --dry-run', 'for five voters: faster writes']],
     },
@@ -265,12 +265,12 @@ function addUpgradeCommands(program: StrictCommand): void {
   runs(upgrade, async () => (await import('./cluster/upgrade.ts')).upgrade);
   const finish = declare(upgrade, {
     usage: 'finish',
-    summary: 'turn on the rules of the new version, for good',
+    summary: "enable the new version's features; irreversible",
     examples: [
-      ['upgrade finish --dry-run', 'what it needs'],
+      ['upgrade finish --dry-run', 'check the requirements'],
       ['upgrade finish', 'once every replica runs the new version'],
     ],
-  }).option('-y, --yes', 'do not ask');
+  }).option('-y, --yes', 'skip the confirmation prompt');
   runs(withDryRun(finish), async () => (await import('./cluster/upgrade.ts')).finish);
 }
 
@@ -313,7 +313,7 @@ function addAccessCommands(program: StrictCommand): void {
     access,
     {
       usage: 'renew NAME',
-      summary: 'replace the text of a token, and print it',
+      summary: "rotate a token's secret, and print the new one",
       examples: [['access renew web --output web.token', '']],
     },
     '<name>',
@@ -323,23 +323,23 @@ function addAccessCommands(program: StrictCommand): void {
     access,
     {
       usage: 'remove NAME',
-      summary: 'end a token at once',
+      summary: 'revoke a token immediately',
       examples: [['access remove web', '']],
     },
     '<name>',
-  ).option('-y, --yes', 'do not ask');
+  ).option('-y, --yes', 'skip the confirmation prompt');
   runs(remove, async () => (await import('./cluster/access.ts')).removeToken);
   const on = declare(access, {
     usage: 'on',
-    summary: 'let only clients with a token in',
-    examples: [['access on', 'after "access off"; at first, an admin token does it']],
+    summary: 'require a token from every client',
+    examples: [['access on', 'undoes "access off"; initially, an admin token turns it on']],
   });
   runs(on, async () => (await import('./cluster/access.ts')).turnOn);
   const off = declare(access, {
     usage: 'off',
-    summary: 'let everybody do everything; tokens are kept',
+    summary: 'turn access control off; tokens are kept',
     examples: [['access off', '']],
-  }).option('-y, --yes', 'do not ask');
+  }).option('-y, --yes', 'skip the confirmation prompt');
   runs(off, async () => (await import('./cluster/access.ts')).turnOff);
   const self = declare(access, {
     usage: 'self',
@@ -350,14 +350,14 @@ function addAccessCommands(program: StrictCommand): void {
 }
 
 function withDryRun(command: StrictCommand): StrictCommand {
-  return command.option('--dry-run', 'change nothing, and show what would follow');
+  return command.option('--dry-run', 'preview the effect without changing anything');
 }
 
 function withRules(command: StrictCommand): StrictCommand {
   return command
     .option('--read <what...>', 'what the token may read')
     .option('--write <what...>', 'what it may read and write')
-    .option('--rate <N>', 'how many requests it may send in a second');
+    .option('--rate <N>', 'rate limit, in requests per second');
 }
 
 function withOutput(command: StrictCommand): StrictCommand {

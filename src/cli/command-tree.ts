@@ -5,11 +5,11 @@ import type { Output } from './output.ts';
 import type { Session, SessionOptions } from './session.ts';
 import { undecodedVariables } from './undecoded-words.ts';
 
-/** One call of a command, as the user typed it. */
+/** A parsed command invocation: its session, arguments and options. */
 export interface Call<Options> {
   readonly session: Session;
   readonly args: readonly string[];
-  /** The program to run, with its arguments; otherwise empty. */
+  /** The child program and its arguments. Empty if the command runs no program. */
   readonly program: readonly string[];
   readonly options: Options;
 }

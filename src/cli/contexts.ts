@@ -28,7 +28,7 @@ export function contextsFile({ HOME, XDG_CONFIG_HOME }: NodeJS.ProcessEnv): stri
 }
 
 export function readContexts(environment: NodeJS.ProcessEnv): Contexts {
-  let file = 'the file of contexts';
+  let file = 'the contexts file';
   try {
     file = contextsFile(environment);
     const json: unknown = JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
@@ -90,7 +90,7 @@ export function contextNamed({ contexts }: Contexts, name: string): Context | un
 }
 
 export function checkContextName(name: string): void {
-  if (name === LOCAL) throw new UsageError(`"${LOCAL}" stands for this machine: use another name`);
+  if (name === LOCAL) throw new UsageError(`"${LOCAL}" is reserved: use another name`);
   if (/^[\p{L}\p{N}_][\p{L}\p{N}_.-]*$/u.test(name)) return;
   throw new UsageError(`"${name}" cannot be the name of a context: use letters, digits, - and _`);
 }

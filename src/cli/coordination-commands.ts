@@ -10,17 +10,17 @@ export function addCoordinationCommands(program: StrictCommand): void {
       summary: 'hold a lock while COMMAND runs, or until Ctrl-C',
       description:
         'COMMAND gets SYNOD_FENCE, which "synod put --fence" and the API take. If the lock is lost, ' +
-        'COMMAND is stopped with all that it has started. Its exit status is passed on.',
+        'COMMAND and its child processes are stopped. Its exit status is passed on.',
       examples: [
         ['lock migration ./migrate.sh', 'one machine at a time'],
-        ['lock migration --wait 0s -- ./migrate.sh', 'not at all if another one has it'],
+        ['lock migration --wait 0s -- ./migrate.sh', 'fail if the lock is held'],
       ],
     },
     '<name>',
     '[command...]',
   )
-    .option('--ttl <time>', 'how long the lock outlives this machine', '10s')
-    .option('--wait <time>', 'how long to wait for the lock; as long as it takes unless given');
+    .option('--ttl <time>', 'how long the lock lasts if this machine fails', '10s')
+    .option('--wait <time>', 'how long to wait for the lock (default: no limit)');
   runs(lock, async () => (await import('./coordination/lock.ts')).lock);
 
   const locks = declare(
@@ -50,18 +50,18 @@ export function addCoordinationCommands(program: StrictCommand): void {
     '<name>',
     '[command...]',
   )
-    .option('--ttl <time>', 'after which time another machine takes over', '10s')
+    .option('--ttl <time>', 'how long after a failure another machine takes over', '10s')
     .addOption(
       new StrictOption(
         '--value <text>',
-        'the value of the key; the name of this machine unless given',
+        'the value of the key (default: the hostname)',
       ).allowEmpty(),
     );
   runs(elect, async () => (await import('./coordination/elect.ts')).elect);
 
   const lease = declare(program, {
     usage: 'lease grant|renew|...',
-    summary: 'let keys end together, unless they are renewed',
+    summary: 'manage leases, whose keys expire together',
     examples: [
       ['lease grant 30s', 'prints its id'],
       ['put worker/7 busy --lease 12', ''],
@@ -71,20 +71,20 @@ export function addCoordinationCommands(program: StrictCommand): void {
     lease,
     {
       usage: 'grant TTL',
-      summary: 'begin a lease, and print its id',
+      summary: 'grant a lease, and print its id',
       examples: [
         ['lease grant 30s', ''],
         ['lease grant 30s --id 4711', 'fails if that lease exists'],
       ],
     },
     '<ttl>',
-  ).option('--id <N>', 'the id that it should have; the store chooses one unless given');
+  ).option('--id <N>', 'the lease id (default: assigned by the server)');
   runs(grant, async () => (await import('./coordination/lease.ts')).grant);
   const renew = declare(
     lease,
     {
       usage: 'renew ID',
-      summary: 'give it its full time again',
+      summary: 'reset a lease to its full TTL',
       examples: [['lease renew 12', '']],
     },
     '<id>',
@@ -94,7 +94,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     lease,
     {
       usage: 'revoke ID',
-      summary: 'end it, and delete its keys',
+      summary: 'revoke a lease, and delete its keys',
       examples: [['lease revoke 12', '']],
     },
     '<id>',

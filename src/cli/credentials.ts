@@ -109,7 +109,7 @@ export class Credentials {
         value = read();
       } catch (error) {
         const why = messageOf(error);
-        this.#note(`synod: ${why}; what was read before stays in use`);
+        this.#note(`synod: ${why}; still using the previous credentials`);
       }
       return value;
     };
@@ -133,7 +133,7 @@ function readToken(name: string, file: string): string {
   if (token === '') throw new UsageError(`the token file ${file} is empty`);
   // Validate here, or a private key passed by mistake could leak in an error from `fetch`.
   if (!isToken(token)) {
-    throw new UsageError(`${file} is not a token file: a token is one word of ASCII`);
+    throw new UsageError(`${file} is not a token file: a token is ASCII without whitespace`);
   }
   return token;
 }

@@ -44,5 +44,5 @@ export function parseWait(option: string, text: string): number {
 export function parseWhole(option: string, text: string, least = 0): number {
   const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
   if (number >= least && number <= Number.MAX_SAFE_INTEGER) return number;
-  throw new UsageError(`${option}: "${text}" is not a whole number from ${least}`);
+  throw new UsageError(`${option}: "${text}" is not a whole number of at least ${least}`);
 }

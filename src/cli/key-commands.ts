@@ -12,13 +12,13 @@ export function addKeyCommands(program: StrictCommand): void {
       examples: [
         ['get greeting', ''],
         ['get greeting --meta', 'revision, version, type and more'],
-        ['get greeting --revision 42', 'what it was then'],
+        ['get greeting --revision 42', 'the value at that revision'],
         ['get --prefix config/', 'several keys, each with its value'],
       ],
     },
     '<key>',
   )
-    .option('--meta', 'show what is known about the key, too')
+    .option('--meta', "also show the key's metadata")
     .option('--prefix', 'print all keys that begin with KEY, with their values')
     .option('--revision <N>', 'read the store as it was at this revision');
   get.advice.set('--keys-only', 'to list keys:  synod ls PREFIX');
@@ -58,7 +58,7 @@ export function addKeyCommands(program: StrictCommand): void {
       examples: [
         ['del greeting', ''],
         ['del --prefix logs/2024/', 'every key that begins with logs/2024/'],
-        ['del --start logs/2023 --end logs/2025', 'from the first, up to but without the second'],
+        ['del --start logs/2023 --end logs/2025', 'the start is inclusive, the end exclusive'],
         ['del --prefix logs/ --yes', 'for scripts: does not ask'],
       ],
     },
@@ -68,7 +68,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .addOption(
       new StrictOption('--prefix <prefix>', 'delete every key that begins with this').allowEmpty(),
     )
-    .option('-y, --yes', 'do not ask');
+    .option('-y, --yes', 'skip the confirmation prompt');
   runs(
     withKey64(withConditions(withEnds(del))),
     async () => (await import('./keys/delete.ts')).del,
@@ -141,7 +141,7 @@ export function addKeyCommands(program: StrictCommand): void {
       new StrictOption('--prefix <prefix>', 'watch every key that begins with this').allowEmpty(),
     )
     .option('--since <revision>', 'begin after this revision, instead of now')
-    .option('--initial', 'begin with the keys as they are')
+    .option('--initial', 'report the existing keys first')
     .option('--count <N>', 'end after this many changes');
   runs(withKey64(withEnds(watch)), async () => (await import('./keys/watch.ts')).watch);
 
@@ -149,7 +149,7 @@ export function addKeyCommands(program: StrictCommand): void {
     program,
     {
       usage: 'txn [FILE|-]',
-      summary: 'execute a transaction: all of it, or nothing',
+      summary: 'execute a transaction atomically',
       description: 'FILE has the JSON of POST /v1/txn: {"if":[...],"then":[...],"else":[...]}.',
       examples: [
         ['txn transfer.json', ''],
@@ -193,7 +193,7 @@ export function addKeyCommands(program: StrictCommand): void {
         'FILE is from "synod export", "consul kv export" or "etcdctl get -w json". Keys that exist ' +
         'are replaced; others stay as they are. From a running etcd or Consul, ' +
         'a repeated import writes what differs and deletes the copies of deleted keys. It leaves ' +
-        'alone what clients of Synod wrote.',
+        'alone what Synod clients wrote.',
       examples: [
         ['import config.ndjson', ''],
         ['import config.ndjson --dry-run', 'only check the file'],
@@ -204,18 +204,18 @@ export function addKeyCommands(program: StrictCommand): void {
     '[file]',
   )
     .option('--dry-run', 'check and count, and write nothing')
-    .option('--leased <how>', 'keys in FILE with a lease of etcd: skip, keep, or a TTL')
+    .option('--leased <how>', 'keys in FILE with an etcd lease: skip, keep, or a TTL')
     .option('--from-etcd <url>', 'copy the keys and leases of a running etcd')
     .option('--from-consul <url>', 'copy the keys of a running Consul')
     .addOption(
       new StrictOption('--prefix <prefix>', 'copy only the keys that begin with this').allowEmpty(),
     )
-    .option('--overwrite', 'replace values that clients of Synod wrote')
+    .option('--overwrite', 'replace values that Synod clients wrote')
     .option('--skip-too-large', 'leave out keys and values that Synod cannot hold')
     .option('-y, --yes', 'do not ask before deleting copies')
-    .option('--from-user <name>', 'user of etcd')
+    .option('--from-user <name>', 'etcd user name')
     .option('--from-password-file <file>', 'file with the password of that user')
-    .option('--from-token-file <file>', 'file with a token of Consul')
+    .option('--from-token-file <file>', 'file with a Consul token')
     .option('--from-cacert <file>', 'CA that signed the certificate of the source')
     .option('--from-cert <file>', 'client certificate for the source')
     .option('--from-key <file>', 'private key of that certificate');
@@ -228,15 +228,15 @@ function withKey64(command: StrictCommand): StrictCommand {
 
 function withEnds(command: StrictCommand): StrictCommand {
   return command
-    .addOption(new StrictOption('--start <key>', 'the keys from this one on').allowEmpty())
-    .addOption(new StrictOption('--end <key>', 'the keys before this one').allowEmpty());
+    .addOption(new StrictOption('--start <key>', 'start of the key range (inclusive)').allowEmpty())
+    .addOption(new StrictOption('--end <key>', 'end of the key range (exclusive)').allowEmpty());
 }
 
 function withOrderAndFilter(command: StrictCommand): StrictCommand {
   const orders = ['key', 'version', 'createRevision', 'revision', 'value'];
   return command
     .addOption(new StrictOption('--order <by>', 'what to sort by').choices(orders))
-    .option('--descending', 'put the highest first')
+    .option('--descending', 'sort in descending order')
     .option('--min-revision <N>', 'only keys last changed at N or later')
     .option('--max-revision <N>', 'only keys last changed at N or earlier')
     .option('--min-create-revision <N>', 'only keys created at N or later')
@@ -260,5 +260,5 @@ function withFence(command: StrictCommand): StrictCommand {
 }
 
 function withRepeat(command: StrictCommand): StrictCommand {
-  return command.option('--idempotency-key <text>', 'repeat the write that was sent with this key');
+  return command.option('--idempotency-key <text>', 'retry the write that used this key');
 }

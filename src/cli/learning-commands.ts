@@ -1,4 +1,4 @@
-/** The commands for learning: the course, and faults in a local cluster. */
+/** Declares `synod learn` (the Paxos course) and `synod fault` (fault injection). */
 import type { CalledAs } from '../dev/called-as.ts';
 import type { ClusterChoice } from '../dev/local-cluster/cluster-choice.ts';
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
@@ -28,7 +28,7 @@ const FAULTS: Readonly<Record<string, readonly FaultDeclaration[]>> = {
       'Unnamed replicas form another group. This replaces earlier cuts; other actions add to them.',
     ],
     ['isolate REPLICA', 'cut a replica off from all others', 'leader'],
-    ['cut A B', 'lose what A sends to B, but not the reverse', '1 2'],
+    ['cut A B', 'drop messages from A to B, but not the reverse', '1 2'],
     [
       'slow A [B] MS [JITTER]',
       'delay messages by MS to MS+JITTER milliseconds',
@@ -37,21 +37,21 @@ const FAULTS: Readonly<Record<string, readonly FaultDeclaration[]>> = {
     ],
     [
       'drop PERCENT [A [B]]',
-      'lose this share of the messages',
+      'drop this percentage of the messages',
       '10 leader',
-      'Of all, of those of A, or of those between A and B.',
+      'Applies to all links, to the links of A, or to those between A and B.',
     ],
-    ['duplicate PERCENT [A [B]]', 'repeat this share of the messages, some late', '20'],
+    ['duplicate PERCENT [A [B]]', 'duplicate this percentage of messages, some late', '20'],
     ['flap A B PERIOD', 'cut and restore a link every PERIOD ms', '1 2 500'],
   ],
   'Clocks and disks (containers have no clocks of their own):': [
-    ['skew REPLICA MS|xRATE', 'set a clock wrong: 5000, -5000, x1.05; 0 ends it', '2 -5000'],
-    ['fill-disk REPLICA', 'let the disk seem full; nothing is written', '2'],
+    ['skew REPLICA MS|xRATE', 'skew a clock: 5000, -5000, x1.05; 0 resets it', '2 -5000'],
+    ['fill-disk REPLICA', 'simulate a full disk; nothing is written', '2'],
     [
       'corrupt REPLICA',
-      'damage a file of its data, one replica at a time',
+      'corrupt a data file, one replica at a time',
       '2',
-      'It is stopped for that, and started again.',
+      'The replica is stopped first, and restarted afterwards.',
     ],
   ],
   'The whole cluster:': [
@@ -75,7 +75,7 @@ export function addLearningCommands(program: StrictCommand, calledAs: CalledAs):
 function addLearn(program: StrictCommand): void {
   const language = new StrictOption(
     '--lang <language>',
-    'of --print (default: that of your locale)',
+    'language for --print (default: your locale)',
   );
   const learn = declare(
     program,
@@ -145,7 +145,7 @@ function declareFault(
   [usage, summary, example, description]: FaultDeclaration,
 ): StrictCommand {
   const [name = '', ...words] = usage.toLowerCase().split(' ');
-  // commander only counts the arguments, and needs the required ones first.
+  // Declare required arguments first, as commander demands. It only checks their count.
   const parameters = [
     ...words.filter((word) => !word.startsWith('[')).map((word) => `<${word}>`),
     ...words.filter((word) => word.startsWith('[')).map((word) => word.replace(/]*$/, ']')),

@@ -1,4 +1,4 @@
-/** The whole CLI as one tree of commands, and how it shows help. */
+/** Builds the CLI's command tree and formats its help. */
 import { readFileSync } from 'node:fs';
 import { Help } from 'commander';
 import { type CalledAs, INSTALLED } from '../dev/called-as.ts';
@@ -82,7 +82,7 @@ export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string)
     program,
     {
       usage: 'completion bash|zsh|fish',
-      summary: 'print a script that completes words with Tab',
+      summary: 'print a shell completion script',
       examples: [
         ['completion bash > ~/.local/share/bash-completion/completions/synod', ''],
         ['completion fish > ~/.config/fish/completions/synod.fish', ''],
@@ -108,17 +108,17 @@ function withOptionsLast(help: string): string {
 function addGlobalOptions(program: StrictCommand): void {
   const endpoints = new StrictOption(
     '--endpoints <urls>',
-    'URLs of replicas, with commas (SYNOD_ENDPOINTS)',
+    'comma-separated replica URLs (SYNOD_ENDPOINTS)',
   );
   program
     .addOption(endpoints.repeatable().argParser(addEndpoints))
     .option('--context <name>', 'a cluster that you have saved (SYNOD_CONTEXT)')
     .option('--token-file <file>', 'the file with your token (SYNOD_TOKEN_FILE)')
     .option('--timeout <time>', 'when to give up, such as 10s (SYNOD_TIMEOUT)')
-    .option('--cacert <file>', 'the CA of their certificates (SYNOD_CACERT)')
-    .option('--cert <file>', 'your own certificate, if they ask (SYNOD_CERT)')
+    .option('--cacert <file>', 'the CA certificate to trust (SYNOD_CACERT)')
+    .option('--cert <file>', 'your TLS client certificate (SYNOD_CERT)')
     .option('--key <file>', 'the key of your certificate (SYNOD_CERT_KEY)')
-    .option('--json', 'print the JSON of the API')
+    .option('--json', "print the API's JSON response")
     .option('--curl', 'print the request for curl instead of sending it')
     .option('-V, --version', 'print the version');
 }

@@ -40,7 +40,7 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
       'replicas and ports. In a checkout, "npm run cluster" does the same.',
     examples: [
       ['dev', ''],
-      ['dev --etcd', 'also for clients of etcd, at 7602'],
+      ['dev --etcd', 'also for etcd clients, at 7602'],
     ],
   })
     .standalone()
@@ -60,7 +60,7 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
     .option('--restore <backup>', 'begin a new cluster with the keys of this backup')
     .option(
       '--etcd',
-      'also serve clients of etcd, at each client port plus 2; the cluster keeps these ports',
+      'also serve etcd clients, at each client port plus 2; the cluster keeps these ports',
     )
     .addHelpText('after', DEV_SETTINGS);
   dev.action(async (flags: ClusterFlags) => {

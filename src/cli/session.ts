@@ -23,7 +23,7 @@ import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
 import { shellCommand } from './shell-words.ts';
 
-/** The options of `synod` itself, which each client command takes. */
+/** The global options that every client command accepts. */
 export interface SessionOptions extends DestinationOptions {
   readonly timeout?: string;
   readonly json?: boolean;
@@ -386,7 +386,7 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   if (outcome === 'applied') return failed(EXIT.failed, detail);
   if (isFromOtherPort(error)) {
     return failed(EXIT.failed, `${undone}: ${detail}: this is not a client port of a replica`, [
-      'replicas have another port for each other; name the one for clients:  --endpoints URL',
+      'this may be a peer port; specify the client port:  --endpoints URL',
     ]);
   }
   if (status === 401) {

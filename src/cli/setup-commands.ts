@@ -24,8 +24,8 @@ export function addSetupCommands(program: StrictCommand): void {
   )
     .standalone()
     .option('--dir <dir>', 'the folder of the cluster', 'synod-cluster')
-    .option('--name <name>', 'of the context (default: that of the folder)')
-    .option('--etcd', 'also serve clients of etcd, at each client port plus 2')
+    .option('--name <name>', 'context name (default: the folder name)')
+    .option('--etcd', 'also serve etcd clients, at each client port plus 2')
     .option('--add <host>', 'write the folder of one more machine')
     .addOption(
       new StrictOption('--renew <what>', 'replace these in all folders').choices([
@@ -42,7 +42,7 @@ export function addSetupCommands(program: StrictCommand): void {
 function addContextCommands(program: StrictCommand): void {
   const context = local('list', program, {
     usage: 'context [add|use|...]',
-    summary: 'remember clusters, and choose one',
+    summary: 'save clusters, and switch between them',
     examples: [
       ['context add prod --endpoints db1,db2,db3 --cacert ca.crt --token-file my.token', ''],
       ['context use prod', ''],
@@ -77,7 +77,7 @@ function addContextCommands(program: StrictCommand): void {
   }).alias('rm');
   const sync = declare(context, {
     usage: 'sync',
-    summary: 'take the endpoints from the present members',
+    summary: 'update the endpoints from the current members',
     examples: [['context sync', 'after a replica was added, removed or moved']],
   });
   runs(sync, async () => (await import('./cluster/context.ts')).sync);

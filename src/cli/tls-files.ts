@@ -1,4 +1,4 @@
-/** The files of `--cacert`, `--cert` and `--key`. */
+/** Loads the TLS files named by `--cacert`, `--cert` and `--key`. */
 import { messageOf } from '../config/unknown-values.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { readNamed } from './input.ts';
@@ -28,7 +28,7 @@ export function readTlsFiles({ cacert, cert, key }: TlsFiles, named: string | Tl
       ? { cacert: `${named}cacert`, cert: `${named}cert`, key: `${named}key` }
       : named;
   if ((cert === undefined) !== (key === undefined)) {
-    throw new UsageError(`${names.cert} and ${names.key} belong together: give both`);
+    throw new UsageError(`${names.cert} and ${names.key} must be given together`);
   }
   return {
     ...(cacert !== undefined && { ca: readCertificate(names.cacert, cacert) }),

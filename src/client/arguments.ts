@@ -41,7 +41,7 @@ export function isNumeric(value: unknown): boolean {
   return typeof value === 'bigint' || Number.isFinite(value);
 }
 
-/** Names go into URLs through `String()`, which also works for numbers and most Buffers. */
+/** Whether a value can be used as a name in a URL: a string, a number or a UTF-8 Buffer. */
 function isName(value: unknown): boolean {
   if (!isBytes(value)) return isText(value) || isNumeric(value);
   return String(value) === textOf(value) && !textOf(value).includes('\uFFFD');

@@ -43,7 +43,7 @@ export function failureOf(
   const common = { isSilent: true, retryAfterMs: 0, cause: error, retryable: true } as const;
   const isUnsent = unsent.has(cutoff.signal);
   if (cutoff.signal.aborted) {
-    const detail = `${endpoint} did not answer within ${Math.round(limitMs)} ms`;
+    const detail = `${endpoint} did not respond within ${Math.round(limitMs)} ms`;
     return { ...common, code: 'no_answer', detail, outcome: isUnsent ? 'not_applied' : 'unknown' };
   }
   const reason = error instanceof Error && error.cause instanceof Error ? error.cause : error;
@@ -92,7 +92,7 @@ export function refusalOf(response: BufferedResponse, endpoint: string, isFirst:
     revision,
     problem,
     code: typeof code === 'string' ? code : `status_${status}`,
-    detail: typeof detail === 'string' ? detail : `${endpoint} answered with status ${status}`,
+    detail: typeof detail === 'string' ? detail : `${endpoint} responded with status ${status}`,
     outcome: outcomeOf(isFirst ? (attempt ?? outcome) : outcome, status),
     retryable: retryable === true || status === 429,
     isSilent: false,

@@ -7,7 +7,7 @@ export function bytesOf(value: string | Uint8Array): Uint8Array {
   return typeof value === 'string' ? new TextEncoder().encode(value) : value;
 }
 
-/** Bytes that are not UTF-8 become U+FFFD. */
+/** Decodes UTF-8, replacing invalid bytes with U+FFFD. */
 export function textOf(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
 }

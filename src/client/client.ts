@@ -144,10 +144,10 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
   check('connect: the first argument', endpoints, URLS);
   checkOptions('connect', options, CONNECT);
   if (Boolean(options.cert) !== Boolean(options.key)) {
-    throw new TypeError('connect: cert and key belong together: give both');
+    throw new TypeError('connect: cert and key must be given together');
   }
   if (options.fetch !== undefined && (options.ca ?? options.cert)) {
-    throw new TypeError('connect: ca, cert and key do not reach your own fetch: set them there');
+    throw new TypeError('connect: ca, cert and key do not apply to a custom fetch: set them there');
   }
   const { timeoutMs = TIMEOUT_MS, token, tokenGraceMs = 0 } = options;
   const node = options.fetch === undefined ? nodeFetch(options) : undefined;

@@ -33,7 +33,7 @@ export class Cutoff {
     const { signal } = this.#controller;
     let end: (() => void) | undefined;
     const ended = new Promise<never>((_, reject) => {
-      end = () => reject(new Error('the request was ended'));
+      end = () => reject(new Error('the request was aborted'));
       if (signal.aborted) end();
       else signal.addEventListener('abort', end);
     });

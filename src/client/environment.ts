@@ -75,7 +75,7 @@ function tokenOf(read: () => string | undefined): (() => string) | undefined {
   const first = read()?.trim();
   if (first === undefined) return undefined;
   if (!isToken(first)) {
-    throw new TypeError('connect: SYNOD_TOKEN_FILE must name a file with one word of ASCII');
+    throw new TypeError('connect: SYNOD_TOKEN_FILE must name a file with one ASCII token');
   }
   let token = first;
   return () => {

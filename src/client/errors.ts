@@ -59,7 +59,7 @@ export class ConditionFailed extends SynodError {
   }
 }
 
-/** The token is missing or wrong (401), or does not allow this (403). */
+/** Thrown when the token is missing or invalid (401), or lacks permission (403). */
 export class NotAllowed extends SynodError {
   override readonly name = 'NotAllowed';
 }
@@ -74,7 +74,7 @@ export class HistoryGone extends SynodError {
   }
 }
 
-/** Another client holds the lock. */
+/** Thrown when another client holds the lock. */
 export class LockHeld extends SynodError {
   override readonly name = 'LockHeld';
 }
@@ -84,12 +84,12 @@ export class LeaseLost extends SynodError {
   override readonly name = 'LeaseLost';
 }
 
-/** None of the attempts had an effect, so the call can be retried safely. */
+/** Thrown when no attempt had any effect, so the call can be retried safely. */
 export class Unavailable extends SynodError {
   override readonly name = 'Unavailable';
 }
 
-/** The write may have happened, or may still happen. */
+/** Thrown when a write's outcome is unknown: it may have been applied, or may be applied later. */
 export class UnknownOutcome extends SynodError {
   override readonly name = 'UnknownOutcome';
 }

@@ -48,7 +48,7 @@ export function keyField(key: Key): { readonly key: string } | { readonly key64:
 
 /** Base class for results that carry a key, such as items and watch events. */
 export class Keyed {
-  /** A key that is not UTF-8 has U+FFFD in it. Use `keyBytes` if you have such keys. */
+  /** The key as a string. Invalid UTF-8 becomes U+FFFD, so use `keyBytes` for binary keys. */
   readonly key: string;
   readonly #key64: string | undefined;
 

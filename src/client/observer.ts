@@ -71,11 +71,11 @@ async function keyStatus(
   try {
     const { fence, lease } = await send(requests, LOCKS.get(lock, call));
     if (lease === item.lease) return 'attached';
-    // A fence is the revision in which the lock was granted.
+    // The fencing token equals the revision at which the lock was granted.
     return fence < item.revision ? 'detached' : 'stale';
   } catch (error) {
     if (error instanceof SynodError && error.code === 'lock_free') return 'stale';
-    // Without permission to read the lock, trust the key alone.
+    // If the token may not read the lock, assume that the election key is current.
     if (error instanceof SynodError && error.code === 'forbidden') return 'attached';
     throw error;
   }

@@ -70,7 +70,7 @@ export interface ConditionOptions extends WriteOptions {
 }
 
 export interface PutOptions extends ConditionOptions {
-  /** The write is executed only if the key does not exist, else `ConditionFailed` is thrown. */
+  /** Writes only if the key does not exist, and throws `ConditionFailed` if it does. */
   readonly ifAbsent?: boolean | undefined;
   /** The content type. Defaults to `text/plain`, or `application/octet-stream` for bytes. */
   readonly contentType?: string | undefined;
@@ -78,7 +78,7 @@ export interface PutOptions extends ConditionOptions {
   readonly ttlMs?: number | undefined;
   /** The id of a lease. The key is deleted when that lease ends. */
   readonly lease?: string | undefined;
-  /** Adds `prev` to the result. */
+  /** Returns the key's previous item in the result's `prev`. */
   readonly prev?: boolean | undefined;
 }
 
@@ -93,7 +93,7 @@ export function contentTypeOf(value: string | Uint8Array): string {
 }
 
 export interface DeleteOptions extends ConditionOptions {
-  /** Adds `prev` to the result. */
+  /** Returns the deleted item in the result's `prev`. */
   readonly prev?: boolean | undefined;
 }
 
@@ -165,7 +165,7 @@ export const READ: Kinds<ReadOptions> = {
 };
 export const PAGE: Kinds<PageOptions> = { limit: NUMBER, cursor: TEXT, ...READ };
 export const READ_AT: Kinds<RevisionOptions> = { revision: NUMBER, ...READ };
-export const LIMIT = kind('a whole number from 1', (value) => /^[1-9]\d*$/.test(String(value)));
+export const LIMIT = kind('a positive integer', (value) => /^[1-9]\d*$/.test(String(value)));
 export const LIST: Kinds<ListOptions> = { limit: LIMIT, ...READ_AT };
 
 export const WRITE: Kinds<WriteOptions> = {

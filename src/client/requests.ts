@@ -370,7 +370,7 @@ function throwIfEnded(signals: Endings, outcome: Outcome): void {
   if (ended === undefined) return;
   const detail =
     outcome === 'unknown'
-      ? 'the call was ended; the write may have happened'
-      : 'the call was ended';
+      ? 'the call was aborted; the write may have happened'
+      : 'the call was aborted';
   throw new Aborted({ code: 'aborted', detail, outcome, retryable: false, cause: ended.reason });
 }

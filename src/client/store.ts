@@ -102,7 +102,7 @@ export interface DeleteRangeDone {
   readonly prev: readonly Item[];
 }
 
-/** What `elect` resolves to. */
+/** The result of winning an election with `elect`: the held lock. */
 export type Elected = Lock & {
   /** The previous item under the election key, if there was one. */
   readonly prev: Item | undefined;
@@ -432,7 +432,7 @@ function wholeJsonOf(response: BufferedResponse): JsonObject {
   if (!isObject(json) || json['truncated'] !== true) return objectOf(json);
   throw new SynodError({
     code: 'answer_lost',
-    detail: 'the write was done, but its response was lost on the way and is too long to be kept',
+    detail: 'the write was applied, but its response was lost and is too large to replay',
     revision: response.revision,
     outcome: 'applied',
     retryable: false,

@@ -60,7 +60,7 @@ export function nodeFetch({ ca, cert, key }: TlsOptions): NodeFetch | undefined 
     new Promise((resolve, reject) => {
       const request = requestTo(url, { method, headers });
       if (signal) markUntilConnected(request, signal);
-      const abort = (): void => void request.destroy(new Error('the request was ended'));
+      const abort = (): void => void request.destroy(new Error('the request was aborted'));
       if (signal?.aborted === true) abort();
       signal?.addEventListener('abort', abort);
       request.once('close', () => signal?.removeEventListener('abort', abort));
@@ -94,7 +94,7 @@ export function fetchWith(options: TlsOptions): Fetch {
   return node.fetch;
 }
 
-/** The statuses that have no body. */
+/** HTTP statuses whose responses have no body. */
 const EMPTY: ReadonlySet<number> = new Set([204, 304]);
 
 function responseOf(message: IncomingMessage): PlainResponse {

@@ -151,7 +151,7 @@ const PREFIXED = { prefix: TEXT, prefix64: TEXT };
 const RANGED = { ...PREFIXED, start: TEXT, start64: TEXT, end: TEXT, end64: TEXT };
 const VALUED = { value: VALUE, encoding: oneOf('utf8', 'base64'), lease: LEASE };
 const BRANCH = kind('an array', (list) => list === null || Array.isArray(list));
-// oxlint-disable-next-line no-thenable -- the name is the API's
+// oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
 const BRANCHES = { if: BRANCH, then: LIST, else: BRANCH };
 const GUARD: Kinds = {
   ...KEYED,
@@ -209,7 +209,7 @@ function branchesJson(transaction: Transaction, where: string, space: KeySpace):
     checkOptions(`${where}if[${at}]`, guard, GUARD, 'field');
     return partJson(space.part(guard));
   });
-  // oxlint-disable-next-line no-thenable -- the name is the API's
+  // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   return { if: guards, then: actions('then'), else: actions('else') };
 }
 

@@ -73,7 +73,7 @@ async function replace(
   // Only a transaction can keep the time at which a key expires.
   const { revision } =
     keeps && lease === undefined && ttlMs !== undefined
-      ? // oxlint-disable-next-line no-thenable -- the name is the API's
+      ? // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
         await store.transaction({ if: [{ key, revision: ifRevision }], then: [put] }, call)
       : await store.put(key, value, {
           ...call,

@@ -22,7 +22,7 @@ import { get, send } from './routes/call.ts';
 import { KV, rangeQuery } from './routes/kv.ts';
 
 export interface WatchOptions extends CallOptions {
-  /** Watches all keys that begin with this; every key, if it is empty. */
+  /** Watches all keys with this prefix. An empty prefix matches every key. */
   readonly prefix?: string | undefined;
   /** The inclusive start of the key range to watch. Can be combined with `prefix` and `end`. */
   readonly start?: string | undefined;
@@ -232,7 +232,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   async *#changes(): AsyncGenerator<WatchEvent, void, undefined> {
     for await (const event of this.#serverEvents()) {
       const found = this.#take(event);
-      // Not ready until the revision is known: a reconnect before that could skip changes.
+      // Signal readiness only once the revision is known, or a reconnect could skip changes.
       if (this.#revision !== undefined) this.#onReady();
       if (found !== undefined) yield found;
     }
@@ -305,7 +305,7 @@ export function watchRequest(options: WatchOptions): Request {
 function historyGone(problem: JsonObject): HistoryGone {
   const detail =
     'the history that this watch needs is no longer kept, or the store was restored: read the ' +
-    'present, and watch from its revision on';
+    'current state, and watch from its revision';
   const outcome = 'not_applied';
   return new HistoryGone({ code: 'compacted', detail, outcome, retryable: false, problem });
 }

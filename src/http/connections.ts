@@ -29,9 +29,9 @@ export class Connection {
   response: ServerResponse | undefined;
   /** The latest request's exchange; `undefined` if it was refused before reaching its route. */
   exchange: HttpExchange | undefined;
-  /** The client sent something that is not HTTP. Whatever follows on the connection is ignored. */
+  /** Set once the client sends invalid HTTP. Further input on the connection is ignored. */
   failure: Problem | undefined;
-  /** The client has not sent a complete request head yet. */
+  /** True until the client has sent the complete headers of its first request. */
   isSilent = true;
   /** The socket's `bytesRead` when `Connections.sweep` last saw activity. */
   sweptBytes = 0;
@@ -49,7 +49,7 @@ export class Connection {
     return !this.isSilent && !this.isBusy && this.waiting.length === 0;
   }
 
-  /** The client is still sending the body of the current request. */
+  /** Whether the client is still sending the body of the current request. */
   get isReadingBody(): boolean {
     const { exchange } = this;
     if (exchange === undefined || exchange.isDone) return false;

@@ -45,7 +45,7 @@ export interface HttpOptions {
   readonly version: string;
   /** The API documentation pages. By default they are generated on first request. */
   readonly pages?: ApiPages;
-  /** The folder of the web UI at `/ui/`; if absent, there is none. */
+  /** The folder of the web UI's files, served at `/ui/`. If absent, the web UI is unavailable. */
   readonly webUiFolder?: string;
   /** Returns the URL of the etcd port. Absent if that port is off. */
   readonly etcdUrl?: (() => string) | undefined;
@@ -180,7 +180,7 @@ export class HttpContext implements ApiContext {
     return ['Cache-Control', caching, ...replica];
   }
 
-  /** The headers that every response has, as name, value, name, value. */
+  /** Builds the headers common to all responses, as a flat array of names and values. */
   headOf(requestId: string, revision: number, caching: Caching = 'no-store'): string[] {
     const head = [
       'Cache-Control',

@@ -199,7 +199,7 @@ export class HttpExchange {
     context.streams.add(this);
     response.once('close', () => context.streams.delete(this));
     response.writeHead(200, head);
-    // The headers are still buffered, so a caller who has lost access receives nothing.
+    // Disconnect a caller who has lost access, before the buffered headers are sent.
     if (this.caller.hasLostAccess()) response.destroy();
   }
 
@@ -226,7 +226,7 @@ export class HttpExchange {
     else this.respond(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
   }
 
-  /** Replays a stored response that was too long to keep. The body has only the revision. */
+  /** Responds to a retry whose original response was too large to store, with only the revision. */
   #respondCut(status: number, revision: number, headers: readonly string[]): void {
     const json = `{"revision":${revision},"truncated":true}`;
     this.respond(status, revision, ['Content-Type', 'application/json', ...headers], json);

@@ -46,17 +46,17 @@ const KINDS = {
   not_a_number: [409, 'The value is not a number'],
   compacted: [410, 'This part of the history is no longer kept'],
   condition_failed: [412, 'The condition does not hold'],
-  stale_fence: [412, 'The fence is not the current one of the lock'],
+  stale_fence: [412, 'The fencing token is not current'],
   guards_failed: [412, 'A guard does not hold'],
   value_too_large: [413, 'The body is too large'],
   too_many_keys: [413, 'The request would change too many keys'],
-  too_many_scanned: [413, 'The transaction would look at too many keys'],
+  too_many_scanned: [413, 'The transaction would scan too many keys'],
   transaction_too_large: [413, 'The transaction has too many parts'],
   result_too_large: [413, 'The transaction would read too much'],
   unsupported_media_type: [415, 'The content type is not supported'],
   content_encoding: [415, 'Encoded bodies are not supported'],
   expectation_failed: [417, 'The expectation is not supported'],
-  foreign_host: [421, 'A browser may not use this name'],
+  foreign_host: [421, 'This host name is not allowed for browsers'],
   idempotency_mismatch: [422, 'The `Idempotency-Key` was used for a different request'],
   too_many_requests: [429, 'The token has sent too many requests'],
   headers_too_large: [431, 'The headers are too large'],
@@ -92,7 +92,7 @@ export type Json =
 interface ProblemOptions {
   /** Extra fields for the error's JSON body. */
   readonly extra?: Readonly<Record<string, Json>>;
-  /** More headers for the response, as name, value, name, value. */
+  /** Extra response headers, as a flat array of names and values. */
   readonly headers?: readonly string[];
   /**
    * Set to hide cluster details from the caller. The response omits the revision and the leader,

@@ -105,7 +105,7 @@ export interface ResponseSpec {
 export interface Example {
   /** The example's query string, including the question mark. */
   readonly query?: string;
-  /** The variable part of the path. */
+  /** The value of the path parameter in the example. */
   readonly rest?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
@@ -122,7 +122,7 @@ export interface RouteSpec {
   /** Marks a health check, which is served even under overload and over HTTP/1.0. */
   readonly isProbe?: true;
   readonly isServedUnderOverload?: true;
-  /** Counts as a read or a write in `GET /v1/traffic`. */
+  /** Whether the route's requests are counted in the statistics of `GET /v1/traffic`. */
   readonly isTraffic?: true;
   readonly pathParameter?: PathParameter;
   readonly query: Parameters;
@@ -237,7 +237,7 @@ export const WRITE_HEADERS = ['Fence', 'Idempotency-Key', 'Prefer'] as const;
 /** Request headers that a single-key write supports. */
 export const KEY_WRITE_HEADERS = ['If-Match', 'If-None-Match', ...WRITE_HEADERS] as const;
 
-/** The headers that say how consistent a read was. */
+/** Response headers that report a read's consistency. */
 export const CONSISTENCY_HEADERS = ['Synod-Consistency', 'Synod-Staleness'] as const;
 
 export const NDJSON = 'application/x-ndjson';

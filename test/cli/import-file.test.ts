@@ -181,7 +181,7 @@ test.each(
     [third('"value":"1","lease":"7"'), 'line 3: a lease is not imported'],
     [third('"value":"1","contentType":"json"'), 'line 3: "contentType" must be a media type'],
     [third('"value":"a b","encoding":"base64"'), 'line 3: "value" must be base64'],
-    [third(String.raw`"value":"\ud800"`), 'line 3: "value" must be a string of whole characters'],
+    [third(String.raw`"value":"\ud800"`), 'line 3: "value" must be a valid Unicode string'],
     [`{"key":"${'k'.repeat(1025)}","value":""}`, 'line 1: the key has 1025 bytes'],
     [
       `\r\n${CONSUL.replace('"ODQ0Mw=="', '"8443!"').replaceAll('\n', '\r\n')}`,
@@ -198,8 +198,8 @@ test.each(
     [range([kv('YQ=='), kv('Yg==')]), '--keys-only'],
     [`{${HEADER},"count":3}`, 'etcd only counted the keys'],
     [Buffer.from(third('"value":"é"'), 'latin1'), 'line 3 is not UTF-8'],
-    [utf16.subarray(0, -1), 'begins as UTF-16, but is not'],
-    [gzipSync(text).subarray(0, -9), 'the compressed file is not whole'],
+    [utf16.subarray(0, -1), 'is not valid UTF-16'],
+    [gzipSync(text).subarray(0, -9), 'the compressed file is corrupt'],
   ].map(([content = '', message]) => ({ content, message: String(message) })),
 )('a wrong file is refused: $message', async ({ content, message }) => {
   await expect(read(content)).rejects.toThrow(message);

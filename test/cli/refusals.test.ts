@@ -70,7 +70,7 @@ describe('a refusal says what to do', () => {
     const [exit, said] = await readWith({ endpoints });
     expect(exit).toBe(1);
     expect(said).toContain(
-      `${endpoints} answered with status ${status}: this is not a client port`,
+      `${endpoints} responded with status ${status}: this is not a client port`,
     );
   });
 });

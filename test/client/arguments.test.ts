@@ -37,7 +37,7 @@ test.each<[Call, string]>([
   [(s) => s.get('a', { timeoutMs: '500' }), 'timeoutMs must be a number'],
   [(s) => s.get('a', { consistency: 'stale' }), 'one of linearizable lease local'],
   [(s) => s.history('a', { revision: 3 }), 'history: unknown option "revision"'],
-  [(s) => s.list({ prefix: 'a', limit: 0 }), 'list: limit must be a whole number from 1'],
+  [(s) => s.list({ prefix: 'a', limit: 0 }), 'list: limit must be a positive integer'],
   [(s) => s.keys(Buffer.from('a')), 'keys: expected an object with prefix'],
   [(s) => s.count({ prefix: Uint8Array.of(1) }), 'count: prefix must be a string'],
   [(s) => s.delete('a', 'b'), 'delete: expected an object'],
@@ -81,8 +81,8 @@ test.each<[Call, string]>([
   [() => open({ hosts: A }), 'pass the hosts as the first argument'],
   [() => open(A, { timeout: 5 }), 'use timeoutMs'],
   [() => open(A, { ca: '/etc/ca.pem' }), 'ca must be the content of a PEM file'],
-  [() => open(A, { cert: PEM }), 'cert and key belong together'],
-  [() => open(A, { ca: PEM, fetch }), 'do not reach your own fetch'],
+  [() => open(A, { cert: PEM }), 'cert and key must be given together'],
+  [() => open(A, { ca: PEM, fetch }), 'do not apply to a custom fetch'],
 ])('%s throws a TypeError, and sends nothing', async (call, message) => {
   const { seen, store } = replicas({ [A]: written });
   const called = (async () => call(store))();

@@ -162,8 +162,8 @@ describe('a watch with `initial`', () => {
   test('is not ready if it ends before', async () => {
     const { store } = await startStore();
     const watch = store.watch({ key: 'a', initial: true, signal: AbortSignal.abort() });
-    await expect(watch[Symbol.asyncIterator]().next()).rejects.toThrow('was ended');
-    await expect(watch.ready).rejects.toThrow('was ended');
+    await expect(watch[Symbol.asyncIterator]().next()).rejects.toThrow('was aborted');
+    await expect(watch.ready).rejects.toThrow('was aborted');
     expect(() => store.watch({ key: 'a', initial: true, since: 1 })).toThrow('either');
   });
 });

@@ -130,7 +130,7 @@ test('a replica that is silent costs two seconds, and then is avoided', async ()
 test('the time limit and the signal end a call, and say what may have happened', async () => {
   const { store } = replicas({ [A]: silent });
   const late = store.put('a', '1', { timeoutMs: 20 });
-  await expect(late).rejects.toThrow('http://a:7600 did not answer within 20 ms');
+  await expect(late).rejects.toThrow('http://a:7600 did not respond within 20 ms');
   await expect(late).rejects.toMatchObject({ outcome: 'unknown' });
   const stopping = new AbortController();
   const ended = store.put('a', '1', { signal: stopping.signal });

@@ -58,7 +58,7 @@ test('the signal ends a watch with an error, and `close` without', async () => {
   const closed = store.watch({ prefix: '' })[Symbol.asyncIterator]().next();
   await store.close();
   expect(await closed).toEqual({ done: true, value: undefined });
-  await expect(store.get('a')).rejects.toThrow('the call was ended');
+  await expect(store.get('a')).rejects.toThrow('the call was aborted');
 });
 
 test.each([

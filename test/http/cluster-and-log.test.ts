@@ -102,7 +102,7 @@ test('only explains a transfer with ?dryRun', async () => {
   expect(JSON.parse(own.body).warnings).toEqual(['replica 1 is already the leader']);
   const unheard = await lead('{"to":3}', '?dryRun');
   expect(JSON.parse(unheard.body).warnings).toEqual([
-    'this replica cannot reach replica 3, so that the transfer may fail',
+    'this replica cannot reach replica 3, so the transfer may fail',
   ]);
   const refused = await lead('{"to":4}', '?dryRun');
   expect([refused.status, JSON.parse(refused.body).code]).toEqual([409, 'transfer_refused']);

@@ -88,7 +88,7 @@ test('commands continue with a token that is renewed first, and then written to 
   const renewed = await admin.output('access', 'renew', 'web');
   await events.printed('connecting again');
   writeFileSync(file, '');
-  await watch.printed('is empty; what was read before stays in use');
+  await watch.printed('is empty; still using the previous credentials');
   writeFileSync(file, renewed);
   const { revision } = JSON.parse(await admin.output('put', 'a', 'after', '--json'));
   await Promise.all([watch.printed('after'), backup.printed(`revision ${revision}`)]);

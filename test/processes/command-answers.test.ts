@@ -57,7 +57,7 @@ test('a backup that arrives damaged replaces no good one', async () => {
   const synod = new SynodCommand([await listen((_, response) => response.end('{"format":"syn'))]);
   expect(await synod.run(['backup', file, '--force'])).toMatchObject({
     status: 5,
-    stderr: expect.stringContaining('the backup that arrived is not whole'),
+    stderr: expect.stringContaining('the downloaded backup is corrupt'),
   });
   expect(readFileSync(file, 'utf8')).toBe('the good one');
   expect(readdirSync(folder)).toEqual(['a.backup']);

@@ -99,7 +99,7 @@ test('says what is wrong with the source or the options', { tags: 'long' }, asyn
   const cases: readonly (readonly [line: string, status: number, text: string])[] = [
     [`--from-etcd http://127.0.0.1:${port}`, 5, 'ECONNREFUSED'],
     [`--from-etcd ${url}`, 1, 'the client port of etcd'],
-    [`--from-consul ${url}`, 1, 'answers 404'],
+    [`--from-consul ${url}`, 1, 'responded with 404'],
     ['--from-etcd localhost:1', 2, 'write it like http://'],
     [`--from-etcd ${url} --from-user anna`, 2, '--from-password-file'],
     ['- --skip-too-large', 2, '--skip-too-large needs --from-etcd'],

@@ -131,7 +131,7 @@ test.for([
   ['init db1 DB1 db2', 'the same ports'],
   ['init localhost db1 db2', 'cannot reach localhost'],
   ['init db1 --add db2', 'give the hosts'],
-  ['init --add db4', 'is not a folder of "synod init"'],
+  ['init --add db4', 'was not created by "synod init"'],
   ['context add prod', 'give --endpoints'],
   ['context add prod --endpoints db1 --token-file none', '--token-file'],
   ['context use prod', 'there is no context "prod"'],

@@ -108,7 +108,7 @@ describe('backup', () => {
 
   test.each(['copy', '- > /dev/null'])('to %s fails if the replica hangs up', async (place) => {
     const ended = await shell(`synod --endpoints ${await halfway('hangsUp')} backup ${place}`);
-    expect(ended).toMatchObject(failure(5, /broke off/));
+    expect(ended).toMatchObject(failure(5, /the backup from \S+ failed/));
     expect(newFiles()).toEqual([]);
   });
 

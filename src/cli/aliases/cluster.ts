@@ -1,4 +1,4 @@
-/** `npm run cluster` is `synod dev`. */
+/** Entry point of `npm run cluster`, an alias of `synod dev`. */
 import { launchCli } from '../launch.ts';
 
 launchCli('dev');

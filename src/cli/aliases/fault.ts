@@ -1,4 +1,4 @@
-/** `scripts/fault` is `synod fault`. */
+/** Entry point of `scripts/fault`, an alias of `synod fault`. */
 import { launchCli } from '../launch.ts';
 
 launchCli('fault');

@@ -1,4 +1,4 @@
-/** `npm run recover` is `synod recover`. */
+/** Entry point of `npm run recover`, an alias of `synod recover`. */
 import { launchCli } from '../launch.ts';
 
 launchCli('recover');

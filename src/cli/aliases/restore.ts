@@ -1,4 +1,4 @@
-/** `npm run restore` is `synod restore`. */
+/** Entry point of `npm run restore`, an alias of `synod restore`. */
 import { launchCli } from '../launch.ts';
 
 launchCli('restore');

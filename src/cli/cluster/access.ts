@@ -70,7 +70,7 @@ export async function addToken(call: Call<RuleOptions & TokenFileOptions>): Prom
   const [name = ''] = args;
   refuseExisting(options);
   const token = { name, ...rulesAndRate(options) };
-  const write = { undone: 'no token was made', check: CHECK };
+  const write = { undone: 'no token was created', check: CHECK };
   showToken(call, await session.write(write, ({ auth }, given) => auth.tokenAdd(token, given)));
 }
 
@@ -96,7 +96,7 @@ export async function renewToken(call: Call<TokenFileOptions>): Promise<void> {
 export async function removeToken({ args, options, session }: Call<RemoveOptions>): Promise<void> {
   const name = tokenName(args);
   await session.confirm(
-    `Remove the token "${name}"? Whoever uses it is shut out at once.`,
+    `Remove the token "${name}"? Its clients lose access immediately.`,
     options,
   );
   const result = await session.write({ undone: 'not removed', check: CHECK }, ({ auth }, call) =>
@@ -124,7 +124,7 @@ function showToken({ options, session }: Call<TokenFileOptions>, issued: IssuedT
       session.out.line(token);
       const why = messageOf(error);
       const hint = 'it is printed instead: keep it, because it cannot be shown again';
-      throw new CommandError(EXIT.failed, `there is a new token, but no file: ${why}`, [hint]);
+      throw new CommandError(EXIT.failed, `token created, but not saved: ${why}`, [hint]);
     }
     session.out.note(`The token is in ${output}. Use it with --token-file or SYNOD_TOKEN_FILE.`);
     if (session.isJson) session.out.json({ ...issued, token: undefined, file: output });
@@ -158,7 +158,7 @@ function ruleOf(allow: 'read' | 'write', what: string): Rule {
   if (kind !== undefined) return { allow, [kind]: prefix };
   if (WHOLE.test(what)) return { allow, [what]: true };
   throw new UsageError(
-    `--${allow}: "${what}" is none of keys:PREFIX, locks:PREFIX, leases, cluster and access`,
+    `--${allow}: "${what}" must be keys:PREFIX, locks:PREFIX, leases, cluster or access`,
   );
 }
 

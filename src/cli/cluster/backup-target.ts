@@ -152,7 +152,7 @@ async function verified(stream: Download): Promise<CheckedBackup> {
     return await checkBackup(stream);
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    throw new CommandError(EXIT.notDone, `the backup that arrived is not whole: ${error.message}`);
+    throw new CommandError(EXIT.notDone, `the downloaded backup is corrupt: ${error.message}`);
   }
 }
 
@@ -168,7 +168,5 @@ function isSameFile(one: Stats, other: Stats): boolean {
 
 function refuseTerminal(fd: number): void {
   if (!isatty(fd)) return;
-  throw new UsageError(
-    'a backup is not written to a terminal: name a FILE, or pipe it to a program',
-  );
+  throw new UsageError('cannot write a backup to a terminal: name a FILE, or pipe it to a program');
 }

@@ -29,7 +29,7 @@ export async function backup(call: Call<BackupOptions>): Promise<void> {
   const { args, options, session } = call;
   const [place = ''] = args;
   if (options.every !== undefined) return backupBySchedule(call);
-  if (options.keep !== undefined) throw new UsageError('--keep belongs to --every');
+  if (options.keep !== undefined) throw new UsageError('--keep requires --every');
   if (place === '')
     throw new UsageError('name the file, or - for standard output: synod backup FILE');
   if (session.isCurl) return void (await openSnapshot(session));
@@ -96,7 +96,7 @@ async function* download(session: Session): AsyncGenerator<Uint8Array, void, und
     yield* response;
   } catch (error) {
     const why = messageOf(error);
-    throw new CommandError(EXIT.notDone, `the backup from ${response.endpoint} broke off: ${why}`, [
+    throw new CommandError(EXIT.notDone, `the backup from ${response.endpoint} failed: ${why}`, [
       'take another; if that fails too, see the log of the replica',
     ]);
   }

@@ -1,4 +1,4 @@
-/** `synod certs`. */
+/** `synod certs`: issues TLS certificates for replicas and clients. */
 import { makeCertificates } from '../../certificates/certificate-issuing.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';

@@ -1,4 +1,4 @@
-/** The cluster as one of its replicas sees it. */
+/** Fetches and summarizes the cluster status that the replicas report. */
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { SynodError } from '../../client/client.ts';
 import { CommandError } from '../../process/exit-status.ts';

@@ -1,12 +1,11 @@
-/** `synod compact`. */
+/** `synod compact`: discards the key history before a revision. */
 import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 
 export async function compact({ args, session }: Call<object>): Promise<void> {
   const [given = ''] = args;
-  if (given === 'now' && session.isCurl)
-    throw new UsageError('--curl needs the number of a revision');
+  if (given === 'now' && session.isCurl) throw new UsageError('--curl requires a revision number');
   const revision =
     given === 'now'
       ? (await session.read(({ cluster }, call) => cluster.status(call))).revision

@@ -55,7 +55,7 @@ export function add({ name, options, out }: LocalCall): void {
   );
   const endpoints = endpointsOf(given, credentials.hasTls);
   const context = { name, endpoints, ...Object.fromEntries(files) };
-  // Switch only to the very first context, so commands never reach another cluster by surprise.
+  // Only the first context becomes current automatically, so the target never changes by surprise.
   const current = saved.contexts.length === 0 ? name : saved.current;
   writeContexts(process.env, { current, contexts: withContext(saved, context) });
   if (options.json === true) return out.json(context);
@@ -97,6 +97,6 @@ export async function sync({ session }: Call<object>): Promise<void> {
 
 export function noteVariables(out: Output): void {
   for (const variable of ['SYNOD_CONTEXT', 'SYNOD_ENDPOINTS']) {
-    if (process.env[variable]) out.note(`Warning: ${variable} is set, and wins over the context.`);
+    if (process.env[variable]) out.note(`Warning: ${variable} is set, and overrides the context.`);
   }
 }

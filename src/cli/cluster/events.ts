@@ -30,7 +30,7 @@ async function* eventsOf(session: Session): AsyncGenerator<ReplicaEvent, never, 
     try {
       yield* stream;
     } catch (error) {
-      why = `broke off (${messageOf(error instanceof Error ? (error.cause ?? error) : error)})`;
+      why = `were interrupted (${messageOf(error instanceof Error ? (error.cause ?? error) : error)})`;
     }
     session.out.note(
       `synod: the events of ${stream.endpoint} ${why}; connecting again, some may be missed`,

@@ -56,7 +56,7 @@ function sameClusterChecks(
   const groups = [...ids].map(
     (id) => `${endpoints.filter((_, at) => views[at]?.clusterId === id).join(', ')} in ${id}`,
   );
-  const detail = `the endpoints belong to different clusters (${groups.join('; ')}): give clients those of one only`;
+  const detail = `the endpoints belong to different clusters (${groups.join('; ')}): give clients the endpoints of a single cluster`;
   return [{ check: 'cluster', ok: false, detail }];
 }
 

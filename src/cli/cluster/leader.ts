@@ -20,7 +20,7 @@ export async function transfer({ args, options, session }: Call<ChangeOptions>):
     args[0] === undefined
       ? successorIn(await viewCluster(session))
       : parseWhole('the replica', args[0], 1);
-  const write = { undone: 'leadership was not moved', check: ['leader'] };
+  const write = { undone: 'leadership was not transferred', check: ['leader'] };
   const moved = await change({ options, session }, write, ({ cluster }, call) =>
     cluster.moveLeader(to, call),
   );

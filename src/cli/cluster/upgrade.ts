@@ -21,7 +21,7 @@ export async function finish(
 ): Promise<void> {
   const { options, session } = call;
   if (options.dryRun !== true) {
-    const question = 'Finish the upgrade? Afterwards only a backup leads back to an older version.';
+    const question = 'Finish the upgrade? After that, downgrading requires restoring a backup.';
     await session.confirm(question, options);
   }
   const write = { undone: 'the upgrade was not finished', check: ['upgrade'] };

@@ -50,7 +50,7 @@ async function stand(
       held,
     );
     if (!held.signal.aborted) {
-      // In etcdctl, the argument after the name is the value rather than a command.
+      // Hint for etcdctl users: `etcdctl elect` takes a value where we expect a command.
       if (status === NOT_FOUND && program.length === 1)
         out.note("  etcdctl's proposal is --value TEXT");
       await held[Symbol.asyncDispose]();

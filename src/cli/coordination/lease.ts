@@ -65,7 +65,7 @@ async function noLease<T>(id: string, request: () => Promise<T>): Promise<T> {
     if (!(reason instanceof Error && 'code' in reason && reason.code === 'lease_expired')) {
       throw error;
     }
-    throw new CommandError(EXIT.noKey, `there is no lease ${id}: it has ended, or never was`);
+    throw new CommandError(EXIT.noKey, `there is no lease ${id}: it has ended, or never existed`);
   }
 }
 

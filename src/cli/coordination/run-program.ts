@@ -167,7 +167,7 @@ class Run {
         if (error.code === 'ENOENT') {
           this.#out.note(`synod: there is no command "${command}"`);
           const shell = shellCommand(['sh', '-c', command]);
-          if (/\s/.test(command)) this.#out.note(`  a line for the shell needs one:  ${shell}`);
+          if (/\s/.test(command)) this.#out.note(`  to run a shell command line, use:  ${shell}`);
           resolve(NOT_FOUND);
         } else if (error.code === 'EACCES') {
           this.#out.note(`synod: "${command}" cannot be run: it is not executable`);

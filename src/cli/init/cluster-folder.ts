@@ -75,8 +75,8 @@ export class ClusterFolder {
   read(): ReadonlyMap<string, Config> {
     if (!existsSync(this.operatorFile('ca.key'))) {
       throw new UsageError(
-        `${this.path} is not a folder of "synod init"`,
-        'name the one of this cluster:  --dir DIR',
+        `${this.path} was not created by "synod init"`,
+        "specify this cluster's folder:  --dir DIR",
       );
     }
     const configs = new Map<string, Config>();

@@ -1,4 +1,4 @@
-/** The machines that `synod init` is given, and the configuration of each. */
+/** Parses the hosts passed to `synod init`, and builds each machine's configuration. */
 import { isIP } from 'node:net';
 import { isLoopback } from '../../config/loopback.ts';
 import { UsageError } from '../../process/exit-status.ts';

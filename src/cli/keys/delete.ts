@@ -1,4 +1,4 @@
-/** `synod del`. */
+/** `synod del`: deletes keys by name, prefix or range. */
 import { type Range, SynodError } from '../../client/client.ts';
 import { isObject, listIn, numberIn, objectOf } from '../../client/json.ts';
 import { keyField } from '../../client/names.ts';
@@ -56,7 +56,7 @@ async function deleteOne({ options, session }: Call<DeleteOptions>, key: string)
 
 /** Builds the JSON of a transaction that deletes `keys`. Each has a `key` or `key64` field. */
 function deletionOf(keys: readonly object[]): string {
-  // oxlint-disable-next-line no-thenable -- the name is the API's
+  // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   return JSON.stringify({ then: keys.map((key) => ({ op: 'delete', ...key })) });
 }
 

@@ -24,7 +24,7 @@ export async function exportKeys({ args, options, session }: Call<ExportOptions>
     await out.bytes(items.map((item) => `${JSON.stringify(item)}\n`).join(''));
     keys += items.length;
     at = page.revision;
-    // On a terminal, the printed keys already show progress.
+    // Skip the progress line on a terminal, where the printed keys already show progress.
     if (!out.isTerminal) progress.at(keys);
   }
   if (!out.isTerminal) progress.end();

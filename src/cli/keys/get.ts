@@ -1,4 +1,4 @@
-/** `synod get`. */
+/** `synod get`: prints the value or metadata of one or more keys. */
 import { isUtf8 } from 'node:buffer';
 import { isObject } from '../../client/json.ts';
 import type { ReadOptions } from '../../client/options.ts';

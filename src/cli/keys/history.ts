@@ -1,4 +1,4 @@
-/** `synod history`. */
+/** `synod history`: prints a key's earlier values, newest first. */
 import type { HistoryJson } from '../../client/routes/kv.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';

@@ -133,7 +133,7 @@ export class ImportFile {
         'export them without --limit; to import only these, remove "more"',
       ]);
     }
-    // etcd omits empty values, so a single key without a value is plausible.
+    // Detect a `--keys-only` export. One key is not enough evidence: etcd omits empty values.
     if (this.#first !== undefined && this.#keys > 1 && !this.#hasValue) {
       throw refusal(this.#first.place, 'no key has a value, as after "etcdctl get --keys-only"', [
         'export them without it; if all values are empty, add "value":"" to one key',
@@ -144,7 +144,7 @@ export class ImportFile {
     if (this.#hasNextPage) this.#notes.add('the file is one page of a list, and more keys follow');
     if (this.#leased === 'skip') this.#notes.add(`left out for their leases: ${this.#leasedKeys}`);
     else if (this.#leased !== undefined && this.#leasedKeys === 0) {
-      this.#notes.add('--leased has no effect: no key has a lease of etcd');
+      this.#notes.add('--leased has no effect: no key has an etcd lease');
     }
   }
 }

@@ -15,7 +15,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 
 const ANY: Rule = [() => true, ''];
 const LIST: Rule = [Array.isArray, 'a list'];
-const TEXT = text((one) => !LONE_SURROGATE.test(one), 'a string of whole characters');
+const TEXT = text((one) => !LONE_SURROGATE.test(one), 'a valid Unicode string');
 const BASE64 = text((one) => isExactly(one, 'base64'), 'a string in base64');
 /** An integer. etcd's gateway writes integers as strings, and those above 2^53 are `bigint`. */
 const WHOLE: Rule = [

@@ -109,7 +109,7 @@ async function* uncompressed(source: Chunks): AsyncGenerator<Buffer, void, undef
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')))
       throw error;
-    throw new CommandError(EXIT.failed, `the compressed file is not whole: ${error.message}`);
+    throw new CommandError(EXIT.failed, `the compressed file is corrupt: ${error.message}`);
   }
 }
 
@@ -131,7 +131,7 @@ async function* transcoded(
     try {
       return Buffer.from(decoder.decode(chunk, { stream: chunk !== undefined }));
     } catch {
-      throw new CommandError(EXIT.failed, 'the file begins as UTF-16, but is not', [FORMS]);
+      throw new CommandError(EXIT.failed, 'the file is not valid UTF-16', [FORMS]);
     }
   };
   for await (const chunk of all) yield decoded(chunk);

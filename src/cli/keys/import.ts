@@ -180,7 +180,7 @@ class Batch {
         kv.put(key, body, { contentType, ttl, ...call }),
       );
     }
-    // oxlint-disable-next-line no-thenable -- the name is the API's
+    // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
     const json = JSON.stringify({ then: all.map(({ put }) => put) });
     return this.#session.write({ undone }, ({ kv }, call) => kv.txn(json, call));
   }

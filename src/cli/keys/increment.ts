@@ -1,4 +1,4 @@
-/** `synod incr`. */
+/** `synod incr`: atomically increments a numeric value. */
 import type { Call } from '../command-tree.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import { type KeyOptions, keyArgument } from './key-argument.ts';

@@ -1,4 +1,4 @@
-/** `synod ls`. */
+/** `synod ls`: lists or counts keys. */
 import type { Selection } from '../../client/client.ts';
 import { isObject } from '../../client/json.ts';
 import type { ReadOptions } from '../../client/options.ts';

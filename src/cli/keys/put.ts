@@ -1,4 +1,4 @@
-/** `synod put`. */
+/** `synod put`: writes a value from an argument, a file or standard input. */
 import { readFileSync } from 'node:fs';
 import { apiDuration } from '../../client/item.ts';
 import { messageOf } from '../../config/unknown-values.ts';
@@ -27,7 +27,7 @@ export async function put({ args, options, session }: Call<PutOptions>): Promise
   const target = keyArgument(key, options);
   const { lease, ttl } = options;
   if (lease !== undefined && ttl !== undefined) {
-    throw new UsageError('--ttl and --lease contradict each other: the key ends with its lease');
+    throw new UsageError('--ttl and --lease cannot be combined: the key expires with its lease');
   }
   const conditions = conditionsOf(options);
   const lifetime = {

@@ -1,4 +1,4 @@
-/** `synod txn`. */
+/** `synod txn`: runs a transaction given as JSON. */
 import { ConditionFailed } from '../../client/client.ts';
 import { subjectOf } from '../../client/command-text.ts';
 import { isObject, type JsonObject, listIn, objectOf } from '../../client/json.ts';

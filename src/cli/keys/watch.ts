@@ -1,4 +1,4 @@
-/** `synod watch`. */
+/** `synod watch`: prints key changes, or runs a command for each one. */
 import { isUtf8 } from 'node:buffer';
 import type { Item, WatchEvent } from '../../client/client.ts';
 import type { JsonObject } from '../../client/json.ts';
@@ -66,7 +66,7 @@ async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void
   }
   refuseBeside(options, 'key64', ['prefix', 'start', 'end']);
   if (initial && options.since !== undefined) {
-    throw new UsageError('--initial and --since contradict each other');
+    throw new UsageError('--initial and --since cannot be combined');
   }
   const range = isRange ? { prefix, start, end } : { key: keyArgument(args[0], options) };
   const since = options.since === undefined ? undefined : parseWhole('--since', options.since);
@@ -122,7 +122,7 @@ function runForEach(call: Call<WatchOptions>, changes: AsyncIterable<Change>): P
       const { endedBy, status } = await run(programFor(call, change));
       if (endedBy !== undefined) return statusOf(endedBy);
       if (status === EXIT.done) continue;
-      throw new CommandError(status, `the command ended with status ${status}`, [
+      throw new CommandError(status, `the command exited with status ${status}`, [
         `continue after this change:  --since ${change.revision}`,
       ]);
     }

@@ -1,4 +1,4 @@
-/** Options that several writes share. */
+/** Parses the command-line options shared by the write commands. */
 import type { ConditionOptions } from '../../client/options.ts';
 import type { Fence } from '../../client/write.ts';
 import { UsageError } from '../../process/exit-status.ts';
@@ -14,7 +14,7 @@ export interface WriteOptions {
 
 export function conditionsOf({ fence, ifAbsent, ifRevision }: WriteOptions): ConditionOptions {
   if (ifAbsent === true && ifRevision !== undefined) {
-    throw new UsageError('--if-absent and --if-revision contradict each other');
+    throw new UsageError('--if-absent and --if-revision cannot be combined');
   }
   return {
     fence: fenceOf(fence),

@@ -113,7 +113,7 @@ export interface ReplicaReport {
 export interface MemberReport {
   readonly id: number;
   readonly report: ReplicaReport | null;
-  /** Why there is no report. */
+  /** Why the replica's report is missing. */
   readonly missing?: 'noAnswer' | 'oldVersion';
 }
 

@@ -57,7 +57,7 @@ export interface LogEntry {
 
 export interface LogPage {
   readonly items: readonly LogEntry[];
-  /** The `from` of the next page. */
+  /** The slot to pass as `from` to get the next page; `null` on the last page. */
   readonly next: number | null;
 }
 

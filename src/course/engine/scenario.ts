@@ -33,7 +33,7 @@ export function readStory({ script, ...story }: Story): Scenario {
   const opened = networkAtStart(setting, 'en');
   const actions: Action[] = [];
   const notes: Note[] = [];
-  /** Idle ticks so far. They are merged into one `wait` instead of becoming separate steps. */
+  /** Counts ticks without events, which are merged into a single `wait` step. */
   let silentTicks = 0;
   for (const [index, line] of lines.entries()) {
     const text = textAt(lines, index);

@@ -16,7 +16,7 @@ export function withRight(exchange: HttpExchange, right: Right, serve: () => voi
   });
 }
 
-/** The right to read at least part of a range. The response omits the unreadable keys. */
+/** Requires read access to at least part of a range. The response omits unreadable keys. */
 export function mayReadSome(range: KeyRange): Right {
   return (rules) => mayReadRange(rules, range) !== 'none';
 }

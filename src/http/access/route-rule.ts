@@ -68,7 +68,7 @@ export function isAllowed(rule: RouteRule, rules: Rules, target: Target): boolea
   }
 }
 
-/** The key, range, lock, lease, member or slot that a refused request names, for the audit. */
+/** Extracts the resource names (key, lock, lease, etc.) of a denied request for the audit log. */
 export function namesInTarget(rule: RouteRule, target: Target): readonly string[] {
   if (rule === 'readKeys' || rule === 'writeKeys') return [keysIn(target.query)];
   const bytes = bytesIn(target);

@@ -99,7 +99,7 @@ const ACCESS = {
   tag: 'Access',
   summary: 'List the tokens',
   description:
-    'Whether clients need a token, and what each token may do. The texts are not kept. ' +
+    'Whether clients need a token, and what each token may do. Secrets are not stored. ' +
     'A page ends at `listBytes`, and shows its tokens as they are when it is read.',
   access: 'readAccess',
   query: { cursor: CURSOR, ...READ_PARAMETERS },
@@ -145,7 +145,7 @@ const SWITCH = {
   body: { type: 'json', schema: switchAccessSchema, limit: 'jsonBytes' },
   responses: {
     200: {
-      description: 'Done, now or earlier.',
+      description: 'Access control is in the requested state.',
       content: { 'application/json': { type: 'json', schema: accessSwitchedSchema } },
     },
   },
@@ -157,7 +157,7 @@ const CREATE_TOKEN = {
   ...change,
   id: 'createToken',
   summary: 'Create a token',
-  description: 'The response is the only one that ever contains the text of the token.',
+  description: "The token's secret is returned only in this response.",
   body: { type: 'json', schema: createTokenSchema, limit: 'jsonBytes' },
   responses: {
     201: {
@@ -174,7 +174,7 @@ const CHANGE_TOKEN = {
   id: 'changeToken',
   summary: 'Change what a token may do',
   description:
-    'Replaces all rules and the rate. It holds at once: also for open watches, and for writes that ' +
+    'Replaces all rules and the rate. Applies immediately, even to open watches and to writes that ' +
     'are under way.',
   pathParameter: TOKEN_IN_PATH,
   body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
@@ -191,13 +191,12 @@ const CHANGE_TOKEN = {
 const RENEW_TOKEN = {
   ...change,
   id: 'renewToken',
-  summary: 'Give a token a new text',
-  description:
-    'The earlier text ends at once. The response is the only one that contains the new one.',
+  summary: "Rotate a token's secret",
+  description: 'Revokes the old secret immediately. The new one is returned only in this response.',
   pathParameter: TOKEN_IN_PATH,
   responses: {
     200: {
-      description: 'The token with its new text.',
+      description: 'The token with its new secret.',
       content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
     },
   },

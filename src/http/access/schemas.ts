@@ -61,9 +61,9 @@ const ownRules = z.array(
       range: z
         .object({ start: bound, start64: prefix64, end: bound, end64: prefix64 })
         .optional()
-        .describe("only of etcd's users: keys from `start`, up to but without `end`"),
+        .describe('etcd users only: keys from `start` (inclusive) to `end` (exclusive)'),
       withoutRead: all.describe('with `range`: `write` does not include `read`'),
-      ownKeysOnly: all.describe('with `leases`: only those whose keys the user may all write'),
+      ownKeysOnly: all.describe('with `leases`: only if the user may write all their keys'),
     }),
     [exactlyOne(...THINGS, 'range')],
   ),
@@ -77,7 +77,7 @@ const ratePerSecond = z
   .min(1)
   .max(MAX_RATE_PER_SECOND)
   .optional()
-  .describe('how many requests a second the token may send to each replica; absent: any number');
+  .describe('the rate limit, in requests per second to each replica; unlimited if absent');
 
 export const createTokenSchema = closedObject({ name, rules, ratePerSecond })
   .describe('The token to create.')
@@ -106,7 +106,7 @@ export const accessSchema = z
     ),
     next: z.string().optional().describe('the `cursor` of the next page; absent on the last one'),
   })
-  .describe('Access control, with the tokens sorted by name. Their texts are not kept.')
+  .describe('Access control, with the tokens sorted by name. Their secrets are not stored.')
   .register(COMPONENTS, { id: 'Access' });
 
 export const accessSwitchedSchema = z
@@ -121,7 +121,7 @@ export const issuedTokenSchema = z
     revision,
     ...TRACE_FIELD,
   })
-  .describe('A token with its text. This is the only response that ever contains it.')
+  .describe('A token with its secret. This is the only response that ever contains it.')
   .register(COMPONENTS, { id: 'IssuedToken' });
 
 export const changedTokenSchema = z
@@ -139,7 +139,7 @@ export const selfSchema = z
     enabled: z.boolean().describe('whether clients need a token'),
     name: z
       .union([z.string(), z.null()])
-      .describe('the name of the token, or `user:` and that of a user; null if clients need none'),
+      .describe('the token name, or `user:NAME` for a user; null if access control is off'),
     rules: ownRules,
     ratePerSecond,
   })

@@ -73,7 +73,7 @@ const change = {
 } as const;
 
 const CHANGED = {
-  200: { description: 'The change was made; with `dryRun`, it could be.', content: reportContent },
+  200: { description: 'The change was made, or the dry run succeeded.', content: reportContent },
 } as const;
 const STARTED = {
   ...CHANGED,
@@ -111,7 +111,7 @@ const LEVEL = {
     'After this, the only way back to an older version is a backup.',
   responses: {
     200: {
-      description: 'The upgrade is finished, now or earlier; with `dryRun`, it could be.',
+      description: 'The upgrade is finished (possibly earlier), or the dry run succeeded.',
       content: { 'application/json': { type: 'json', schema: levelReportSchema } },
     },
   },

@@ -67,7 +67,7 @@ const CLUSTER = {
 const REPORTS = {
   id: 'clusterReports',
   tag: 'Cluster',
-  summary: 'Figures and events of every replica',
+  summary: 'Statistics and events of every replica',
   description:
     'The keys, sizes, free disk space, sync times, traffic and latest events of each replica. ' +
     'This replica asks the others, waits up to two seconds for them, and reuses their reports for ' +
@@ -96,7 +96,7 @@ const TRANSFER = {
   body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
   responses: {
     200: {
-      description: 'The voter leads; with `dryRun`, it could.',
+      description: 'The voter is now the leader, or the dry run succeeded.',
       content: { 'application/json': { type: 'json', schema: transferResponseSchema } },
     },
   },
@@ -200,7 +200,7 @@ function explainTransfer(exchange: HttpExchange, to: ReplicaId, status: ReplicaS
   const warnings: string[] = [];
   if (to === leader) warnings.push(`replica ${to} is already the leader`);
   else if (!deciders.reachable.includes(to)) {
-    warnings.push(`this replica cannot reach replica ${to}, so that the transfer may fail`);
+    warnings.push(`this replica cannot reach replica ${to}, so the transfer may fail`);
   }
   const report = { epoch, before: deciders, after: deciders, warnings };
   exchange.respondJson(200, revision, JSON.stringify({ dryRun: true, leader, to, ...report }));

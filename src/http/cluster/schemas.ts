@@ -26,7 +26,7 @@ const Member = z.object({
   lag: z.int().min(0).describe('how many chosen slots it has not applied yet'),
   stateHash: z.union([z.string(), z.null()]),
   disk: z.enum(['ok', 'low', 'full']),
-  memory: z.enum(['ok', 'low', 'full']).describe('its room for more keys'),
+  memory: z.enum(['ok', 'low', 'full']).describe('whether it has enough memory for more keys'),
   version: z.string(),
   reachable: z.boolean(),
 });
@@ -37,7 +37,7 @@ const Transfer = z.object({
   slot,
   records: z.int().min(0),
   bytes: z.int().min(0),
-  expectedBytes: z.int().min(0).optional().describe('an estimate of `bytes` at the end'),
+  expectedBytes: z.int().min(0).optional().describe('the estimated total size of the snapshot'),
 });
 
 export const quorums = z.object({ phase1: z.int().min(1), phase2: z.int().min(1) });
@@ -75,7 +75,7 @@ const MemberReport = z.object({
   missing: z
     .enum(['noAnswer', 'oldVersion'])
     .optional()
-    .describe('why `report` is null: the replica did not answer, or is older than 0.4.0'),
+    .describe('why `report` is null: the replica did not respond, or is older than 0.4.0'),
 });
 
 export const reportsSchema = z
@@ -203,5 +203,5 @@ export const compactDoneSchema = z
     revision,
     ...TRACE_FIELD,
   })
-  .describe('What a compaction did.')
+  .describe('The result of a compaction.')
   .register(COMPONENTS, { id: 'CompactDone' });

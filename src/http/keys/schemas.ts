@@ -71,12 +71,12 @@ export const putDoneSchema = keyed({
   prev: prevSchema.optional(),
   ...TRACE_FIELD,
 })
-  .describe('What a put did.')
+  .describe('The result of a put.')
   .register(COMPONENTS, { id: 'PutDone' });
 
 export const deleteDoneSchema = z
   .object({ deleted: z.int().min(0), revision, prev: prevSchema.optional(), ...TRACE_FIELD })
-  .describe('What a delete did.')
+  .describe('The result of a delete.')
   .register(COMPONENTS, { id: 'DeleteDone' });
 
 export const putResponseSchema = z

@@ -78,7 +78,7 @@ const LIMIT = {
   type: 'whole',
   min: 1,
   max: 'leaseItems',
-  description: 'The most leases in one response; `leaseItems` unless given.',
+  description: 'Maximum number of leases per page. Defaults to `leaseItems`.',
 } as const satisfies Parameter;
 
 const GRANT = {
@@ -174,7 +174,7 @@ const RENEW = {
 const REVOKE = {
   id: 'revokeLease',
   tag: 'Leases',
-  summary: 'End a lease',
+  summary: 'Revoke a lease',
   description: 'Deletes the keys of the lease, and releases the lock that it holds.',
   access: 'useLeases',
   pathParameter: LEASE_IN_PATH,

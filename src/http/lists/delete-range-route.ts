@@ -32,7 +32,7 @@ export const DELETE_RANGE = {
     ...RANGE_PARAMETERS,
     all: {
       type: 'flag',
-      description: 'Required with an empty `prefix` or `start`, which every key passes.',
+      description: 'Required with an empty `prefix` or `start`, which matches every key.',
     },
     prev: {
       ...PREV,

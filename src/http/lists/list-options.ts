@@ -11,10 +11,9 @@ export const LIST_OPTION_PARAMETERS = {
   order: {
     type: 'choice',
     values: ORDERS,
-    description:
-      'What to sort by; `key` unless given. Items that are equal in it come by their keys.',
+    description: 'The field to sort by. Defaults to `key`. Ties are ordered by key.',
   },
-  descending: { type: 'flag', description: 'Puts the highest first.' },
+  descending: { type: 'flag', description: 'Sorts in descending order.' },
   minRevision: {
     ...BOUND,
     description: 'Only keys that were last changed at this revision or later.',

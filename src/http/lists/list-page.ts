@@ -273,7 +273,7 @@ class ListPage {
     this.#bytes += json.length;
   }
 
-  /** Returns `at` as the next key to scan, or saves it as the cursor if the page is full. */
+  /** Returns the next key to scan. If the page is full, saves that key as the cursor instead. */
   #resume(at: Key | undefined): Key | undefined {
     if (!this.#isFull) return at;
     this.#next = at;

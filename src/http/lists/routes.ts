@@ -63,7 +63,7 @@ const LIST = {
     withCount: {
       type: 'flag',
       description:
-        'Adds `count` to the page: all keys of the range, whatever the limit and the filter.',
+        'Adds `count` to the page: the number of keys in the range, ignoring limit and filters.',
     },
     ...LIST_OPTION_PARAMETERS,
     revision: REVISION,

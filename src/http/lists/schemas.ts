@@ -20,7 +20,7 @@ export const deleteRangeResponseSchema = z
 export const count = z
   .int()
   .min(0)
-  .describe('all keys of the range, whatever the limit and the filter');
+  .describe('the number of keys in the range, ignoring limit and filters');
 
 export const listLineSchema = z
   .union([itemSchema, keyNameSchema])

@@ -44,7 +44,7 @@ export const LOCKS = {
       type: 'whole',
       min: 1,
       max: 'leaseItems',
-      description: 'The most locks in one response; `leaseItems` unless given.',
+      description: 'Maximum number of locks per page. Defaults to `leaseItems`.',
     },
     cursor: CURSOR,
     ...READ_PARAMETERS,

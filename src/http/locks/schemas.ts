@@ -38,7 +38,7 @@ export const acquireLockSchema = closedObject({
 })
   .describe(
     'How long to hold the lock after each renewal (`ttl`), and how long to wait for it ' +
-      '(`wait`): not at all unless given, and never longer than the limit `waitMs`. A `ticket` ' +
+      '(`wait`): no wait by default, and at most the limit `waitMs`. A `ticket` ' +
       'continues an earlier wait at the same position.',
   )
   .register(COMPONENTS, { id: 'AcquireLock' });

@@ -120,7 +120,7 @@ function serveSlot(exchange: HttpExchange): void {
 function parseSlot(rest: string): Slot {
   const slot = parseWhole(rest);
   if (slot === undefined || slot < 1)
-    throw invalid('slot', `must be a whole number from 1, not ${quoteBytes(rest)}`);
+    throw invalid('slot', `must be a whole number of at least 1, not ${quoteBytes(rest)}`);
   return slot;
 }
 

@@ -15,7 +15,7 @@ function textOf(element) {
   return element.textContent.toLowerCase();
 }
 
-// Parameters and errors count only if no heading or description has the words: most are everywhere.
+// Search parameters and errors only if no heading or description matches: most routes share them.
 function filter() {
   const words = search.value.toLowerCase().split(/\s+/).filter((word) => word !== '');
   const has = (text) => words.every((word) => text.includes(word));

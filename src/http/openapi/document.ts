@@ -46,7 +46,7 @@ const TAGS: Readonly<Record<Tag, string>> = {
   Access: 'Tokens, and what each of them may do.',
   Cluster: 'The leader, the members and the quorums.',
   Log: 'The commands that Paxos chose, slot by slot.',
-  Server: 'The health, figures and limits of one replica.',
+  Server: 'The health, metrics and limits of one replica.',
 };
 
 const ABOUT = `A strongly consistent, replicated key-value server on Multi-Paxos.
@@ -271,7 +271,7 @@ const STATUSES: Readonly<
   413: ['The request or its result is too large'],
   415: ['The content type is not supported'],
   417: ['The expectation is not supported'],
-  421: ['A browser used a name that is not in `allowedHosts`'],
+  421: ['A browser used a host name that is not in `allowedHosts`'],
   422: ['The `Idempotency-Key` was used for a different request'],
   429: ['The token has sent too many requests', 'Retry-After'],
   431: ['The headers are too large'],

@@ -72,7 +72,7 @@ export const COMMON_HEADERS = [
 ] as const;
 /** Response headers for callers who are not allowed to learn anything about the store. */
 export const PRIVATE_HEADERS = ['Synod-Replica', 'Request-Id', 'Cache-Control'] as const;
-/** A header of every response from a replica that knows the leader. */
+/** The response header that names the leader. Sent whenever the replica knows the leader. */
 export const LEADER_HEADER = 'Synod-Leader';
 
 export const RESPONSE_HEADERS = {
@@ -103,7 +103,7 @@ export const RESPONSE_HEADERS = {
     schema: TEXT,
   },
   'Cross-Origin-Opener-Policy': {
-    description: 'Keeps windows of other sites apart from the web UI.',
+    description: 'Isolates the web UI from cross-origin windows.',
     schema: TEXT,
   },
   'Cross-Origin-Resource-Policy': {
@@ -126,7 +126,7 @@ export const RESPONSE_HEADERS = {
   },
   'Preference-Applied': { description: 'The preference that was applied.', schema: TEXT },
   'Referrer-Policy': {
-    description: 'What a link on the web UI tells other sites.',
+    description: 'The referrer policy for links in the web UI.',
     schema: TEXT,
   },
   'Retry-After': { description: 'How many seconds to wait before trying again.', schema: WHOLE },
@@ -139,7 +139,7 @@ export const RESPONSE_HEADERS = {
     schema: { type: 'string', enum: ['linearizable', 'lease', 'local'] },
   },
   'Synod-Create-Revision': { description: 'The revision that created the key.', schema: WHOLE },
-  'Synod-Lease': { description: 'The id of the lease that the key ends with.', schema: WHOLE },
+  'Synod-Lease': { description: 'The id of the lease that the key is attached to.', schema: WHOLE },
   'Synod-Staleness': {
     description: 'The age of the data of a local read: a duration, or `unknown`.',
     schema: { type: 'string', pattern: '^(\\d+ms|unknown)$' },

@@ -54,7 +54,7 @@ export function writeWhenRoom(
 function noRoom(): Problem {
   return new Problem(
     'overloaded',
-    'clients have not read their responses, which fill the memory for them (`unsentBytes`): try ' +
+    'responses that clients have not read have reached the memory limit (`unsentBytes`): try ' +
       'again later',
   );
 }

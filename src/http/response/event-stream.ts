@@ -23,7 +23,7 @@ interface StreamOptions {
   readonly format: StreamFormat;
   /** All open streams of this kind. The server ends them when it closes. */
   readonly among: Set<{ end(): void }>;
-  /** More headers for the response. */
+  /** Extra response headers. */
   readonly headers: readonly string[];
 }
 
@@ -93,7 +93,7 @@ export class EventStream {
     if (this.#write(text)) this.#source.pull(this);
   }
 
-  /** Sends a heartbeat, unless the client is behind with reading. */
+  /** Sends a heartbeat, unless the stream has ended or is blocked by backpressure. */
   beat(): void {
     if (this.#isOver || this.#isStalled) return;
     const comment = this.format === 'events' ? ':\n\n' : '';

@@ -41,7 +41,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   diskFull: [
     'disk_full',
     'too many replicas have a nearly full disk: delete keys to make room (deletes still work; ' +
-      '`synod del` deletes in steps a range that is too large for the space left)',
+      '`synod del` deletes a range in batches if it is too large for the space left)',
   ],
   memoryFull: ['memory_full', MEMORY_REFUSAL],
   responsesFull: ['idempotency_full', RESPONSE_REFUSAL],
@@ -259,7 +259,7 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
 const TOKEN_PROBLEMS = {
   tokenExists: [
     'token_exists',
-    'there is a token with this name: choose another name, or give that token a new text with ' +
+    "there is a token with this name: choose another name, or rotate that token's secret with " +
       'POST /v1/access/tokens/NAME/renew',
   ],
   tokenAbsent: ['token_not_found', 'there is no token with this name'],
@@ -312,7 +312,7 @@ function keyAbsent(action: number): Problem {
 function tooManyScanned(max: number, actual: number): Problem {
   const limit = max === MAX_DELETED_KEYS ? 'deletedKeys' : 'scannedKeys';
   const detail =
-    `the guards and lists of the transaction would look at more than ${max} keys ` +
+    `the guards and lists of the transaction would scan more than ${max} keys ` +
     `(\`${limit}\`): use smaller ranges`;
   return new Problem('too_many_scanned', detail, { extra: { limit, max, actual } });
 }

@@ -8,7 +8,7 @@ const Accepted = z.object({
   id: replicaId,
   atMs: ms.describe('when the leader received the response'),
   heldMs: ms.optional().describe('how long the replica took, by its own clock'),
-  networkMs: ms.optional().describe('the time on the network, there and back'),
+  networkMs: ms.optional().describe('the network round-trip time'),
 });
 
 export const traceSchema = z

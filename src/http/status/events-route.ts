@@ -26,7 +26,7 @@ export const EVENTS = {
     kinds: {
       type: 'choices',
       values: EVENT_KINDS,
-      description: 'Only events of these kinds, separated by commas; all kinds unless given.',
+      description: 'Only events of these kinds, separated by commas; all kinds by default.',
     },
   },
   headers: ['Accept'],

@@ -71,7 +71,7 @@ export const happeningSchema = z
     ...EVENTS,
     z
       .object({ event: z.literal('heartbeat') })
-      .describe('sent while nothing else happens, in lines of JSON only'),
+      .describe('sent while the stream is idle; NDJSON only'),
   ])
   .describe('An event of a replica. The first one of a stream is `standing`: its current state.')
   .register(COMPONENTS, { id: 'Happening' });

@@ -35,7 +35,7 @@ const TRANSACT = {
   description:
     'If all guards under `if` hold, the actions under `then` are done, otherwise those ' +
     'under `else`: in order, all or none, in one revision. Two writes to the same key are ' +
-    'refused. An action can be a transaction too; all guards are judged before the first write.',
+    'refused. An action can be a transaction too; all guards are evaluated before the first write.',
   access: 'transact',
   isTraffic: true,
   query: WRITE_PARAMETERS,

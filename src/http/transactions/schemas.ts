@@ -64,7 +64,7 @@ const content = {
   encoding: z
     .enum(['utf8', 'base64'])
     .optional()
-    .describe('the encoding of `value`; utf8 unless given'),
+    .describe('the encoding of `value`; defaults to utf8'),
 };
 
 /** Documents the base64 rule in the JSON Schema. It is enforced when the value is decoded. */
@@ -72,7 +72,7 @@ const valueInBase64: Rule = {
   breach: () => undefined,
   schema: {
     if: { required: ['encoding'], properties: { encoding: { const: 'base64' } } },
-    // oxlint-disable-next-line no-thenable -- the name is JSON Schema's
+    // oxlint-disable-next-line no-thenable -- `then` is a JSON Schema keyword
     then: { properties: { value: { pattern: BASE64 } } },
   },
 };
@@ -84,7 +84,7 @@ const existsCompared: Rule = {
       : undefined,
   schema: {
     if: { required: ['exists'] },
-    // oxlint-disable-next-line no-thenable -- the name is JSON Schema's
+    // oxlint-disable-next-line no-thenable -- `then` is a JSON Schema keyword
     then: { properties: { op: { enum: ['=', '!='] } } },
   },
 };
@@ -103,7 +103,7 @@ const guardShape = closedObject({
   op: z
     .enum(['=', '!=', '<', '>'])
     .optional()
-    .describe('how to compare the key with the given value; = unless given'),
+    .describe('how to compare the key with the given value; defaults to ='),
 });
 
 export const guardSchema = withRules(guardShape, [
@@ -191,7 +191,7 @@ const START_FIELDS = ['prefix', 'prefix64', 'start', 'start64'];
 const allWithEmptyStart: Rule = {
   breach: (json) =>
     json['all'] !== true && START_FIELDS.some((name) => json[name] === '')
-      ? 'has an empty prefix or start, which every key passes: confirm that with "all": true'
+      ? 'has an empty prefix or start, which matches every key: confirm that with "all": true'
       : undefined,
   schema: {
     anyOf: [
@@ -225,7 +225,7 @@ const list = withRules(
       .boolean()
       .optional()
       .describe(
-        'adds `count` to the result: all keys of the range, whatever the limit and the filter',
+        'adds `count` to the result: the number of keys in the range, ignoring limit and filters',
       ),
     order: z.enum(ORDERS).optional().describe(LIST_OPTION_PARAMETERS.order.description),
     descending: z.boolean().optional().describe(LIST_OPTION_PARAMETERS.descending.description),
@@ -246,10 +246,10 @@ const innerActions = z.array(z.lazy((): z.ZodType<ActionJson> => actionSchema));
 
 const txn = closedObject({
   op: z.literal('txn'),
-  // oxlint-disable-next-line no-thenable -- the name is the API's
+  // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   then: innerActions.describe('the actions if all guards hold'),
-  if: z.array(guardSchema).optional().describe('judged before the outermost transaction writes'),
-  else: innerActions.optional().describe('the actions if a guard does not hold; none unless given'),
+  if: z.array(guardSchema).optional().describe('evaluated before the outermost transaction writes'),
+  else: innerActions.optional().describe('the actions if a guard does not hold; none by default'),
 });
 
 const OPS = 'must be put, delete, deletePrefix, deleteRange, get, list, incr or txn';
@@ -263,7 +263,7 @@ export const actionSchema: z.ZodType<ActionJson> = z
   .register(COMPONENTS, { id: 'Action' });
 
 export const transactionSchema = closedObject({
-  // oxlint-disable-next-line no-thenable -- the name is the API's
+  // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   then: z.array(actionSchema).describe('the actions if all guards hold'),
   if: z.array(guardSchema).optional(),
   else: z
@@ -304,7 +304,7 @@ export const actionResultSchema: z.ZodType = z
     listed,
     z.object({ succeeded: z.boolean(), results: z.array(z.lazy(() => actionResultSchema)) }),
   ])
-  .describe('What one action of a transaction did or found.')
+  .describe('The result of one action of a transaction.')
   .register(COMPONENTS, { id: 'ActionResult' });
 
 export const transactionDoneSchema = z
@@ -314,7 +314,7 @@ export const transactionDoneSchema = z
     results: z.array(actionResultSchema).describe('one for each action, in the same order'),
     ...TRACE_FIELD,
   })
-  .describe('What a transaction did.')
+  .describe('The result of a transaction.')
   .register(COMPONENTS, { id: 'TransactionDone' });
 
 export const transactionResponseSchema = z

@@ -186,7 +186,7 @@ interface ReadLimits {
   readonly contentTypeBytes: number;
 }
 
-/** One guard or action, such as `then[2]`. */
+/** Validates the fields of one guard or action, and names it in errors, such as `then[2]`. */
 class Part {
   readonly #place: string;
   readonly #limits: ReadLimits;

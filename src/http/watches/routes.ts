@@ -192,7 +192,7 @@ function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
   });
 }
 
-/** The consistency to report in headers that are sent before any read has been granted. */
+/** The consistency to report when a watch sends its headers before its first read completes. */
 function unreadConsistency({
   consistency,
 }: ConsistencyOptions): Pick<Granted, 'consistency' | 'stalenessMs'> {

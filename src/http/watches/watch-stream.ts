@@ -169,7 +169,7 @@ class WatchedChanges implements StreamSource, Resumable {
     this.#watch.pull((error, result) => {
       if (stream.isOver) return;
       if (error !== undefined) {
-        this.#exchange.context.logger?.error({ err: error }, 'a watch could not be read on');
+        this.#exchange.context.logger?.error({ err: error }, 'reading watch events failed');
         stream.cut();
       } else if (result.type === 'compacted') {
         const { revision } = this.#exchange.context.replica.store;

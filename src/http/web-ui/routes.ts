@@ -38,7 +38,7 @@ const REDIRECT = {
 const HOME = {
   ...REDIRECT,
   id: 'home',
-  summary: 'Lead a browser to the web UI',
+  summary: 'Redirect a browser to the web UI',
   description:
     'Redirects to `/ui/` if `Accept` has `text/html`. For programs, there is nothing here.',
   responses: { 302: REDIRECT.responses[308] },
@@ -54,7 +54,7 @@ const FILE = {
   summary: 'See the cluster, and learn Paxos',
   description:
     'The web UI, and the files that it loads, all from this replica. It needs no token; ' +
-    'what it shows of the cluster does. Responses are compressed if the client takes that, and ' +
+    'what it shows of the cluster does. Responses are compressed if the client accepts that, and ' +
     '`If-None-Match` with the `ETag` of a file gets a 304 while it is the same.',
   access: 'anyone',
   pathParameter: FILE_IN_PATH,
@@ -74,8 +74,8 @@ const FILE = {
       optionalHeaders: ['Content-Disposition', 'Content-Encoding'],
       content: {
         'text/html': { type: 'text', description: 'The web UI.' },
-        'text/css': { type: 'text', description: 'How it looks.' },
-        'text/javascript': { type: 'text', description: 'What it does.' },
+        'text/css': { type: 'text', description: 'A style sheet.' },
+        'text/javascript': { type: 'text', description: 'A script.' },
       },
     },
     304: { description: 'The file has not changed.', headers: FILE_HEADERS },

@@ -41,7 +41,7 @@ export function ChangeForm<Change extends ShownCall>(props: ChangeFormProps<Chan
         </button>
         {onCancel !== undefined && (
           <button type="button" onClick={onCancel}>
-            {/* A request that was sent cannot be taken back. */}
+            {/* Offer Close instead of Cancel, because a sent request cannot be cancelled. */}
             {action.isBusy ? TEXT.value.close : TEXT.value.cancel}
           </button>
         )}

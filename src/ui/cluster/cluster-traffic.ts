@@ -6,7 +6,7 @@ type Span = Traffic['spans'][number];
 
 export interface Moment {
   readonly agoMs: number;
-  /** One traffic span from each replica that was running at this time. */
+  /** The traffic statistics for this interval, from each replica that was running. */
   readonly spans: readonly Span[];
 }
 

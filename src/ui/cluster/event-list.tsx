@@ -164,7 +164,7 @@ function Row({ happening }: { readonly happening: Happening }): JSX.Element {
     <li class={isGood ? 'good' : PLAIN.has(event) ? 'info' : 'warn'}>
       <time dateTime={at}>{momentText(atMs)}</time>
       <span>
-        {/* A replica of a later version may have other events. */}
+        {/* Fall back to the raw name for unknown event types from newer replicas. */}
         {text.events[event]?.(facts) ?? `${event} (${facts.own})`}{' '}
         {reason !== undefined && <small lang="en">{reason}</small>}{' '}
         {WITH_WITNESS.has(event) && <small>{text.seenBy(by)}</small>}

@@ -25,7 +25,7 @@ const TEXT = texts(
     slowDisk: (id: number) =>
       `The disk of replica ${id} is too slow, and writes wait for it. Give the replica a faster disk, or move other programs off this one.`,
     slowProcessor: (id: number) =>
-      `Replica ${id} is short of processor time, and stands still again and again. Give it more processor time or fewer requests, and check that its machine does not swap.`,
+      `Replica ${id} is short of CPU time, and stalls repeatedly. Give it more CPU time or fewer requests, and check that its machine does not swap.`,
     level:
       'The upgrade is not finished: every replica runs the new version, but the cluster does not use its new features yet.',
     finish: 'Finish the upgrade',

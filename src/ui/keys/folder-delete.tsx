@@ -124,7 +124,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
 function deletionOf(prefix: Key, revision: number): Call<TransactionJson | Truncated> {
   const range = rangeQuery({ prefix });
   const guard = { ...range, createRevision: revision + 1, op: '<' };
-  // oxlint-disable-next-line no-thenable -- the name is the API's
+  // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   return KV.txn(JSON.stringify({ if: [guard], then: [{ op: 'deletePrefix', ...range }] }));
 }
 

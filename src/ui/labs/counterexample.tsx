@@ -72,7 +72,7 @@ function drawn(step: Step, index: number): DrawnEvent {
     on: to,
     from,
     text,
-    // Pass the result as `reason`, because `facts` are hidden on narrow screens.
+    // Show the step's result as the arrow's `reason`, which stays visible on narrow screens.
     ...(result !== undefined && { reason: result }),
     ...(phase !== undefined && { phase }),
     ...(sentAt !== undefined && { sentAt }),

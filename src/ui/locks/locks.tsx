@@ -39,7 +39,7 @@ export function Locks(): JSX.Element {
   };
   return (
     <Screen title={TEXT.value.title} needs={[READ_LOCKS, READ_LEASES]}>
-      {/* The key remounts this section after each change, which refetches its data. */}
+      {/* Changing the `key` prop remounts this section, which refetches its data. */}
       <div key={done.value}>
         {done.value !== undefined && (
           <Outcome>{wordsOf(done.value.change).done(done.value.result)}</Outcome>

@@ -64,7 +64,7 @@ export function bytesOf(change: Change): number {
 
 function transaction(batch: readonly Change[]): Send<unknown> {
   const guards = batch.map(({ key, revision }) => ({ key64: key64Of(key), revision }));
-  // oxlint-disable-next-line no-thenable -- the name is the API's
+  // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   const json = JSON.stringify({ if: guards, then: batch.map(actionOf) });
   return ({ kv }, call) => kv.txn(json, call);
 }

@@ -88,7 +88,7 @@ export class ConsulSource implements Source {
 
   #parsed<T>({ status, text }: ConsulResponse, schema: z.ZodType<T>): T {
     const { origin } = this.#place.url;
-    const says = `Consul at ${origin} answers ${status}: ${JSON.stringify(text.trim().slice(0, 200))}`;
+    const says = `Consul at ${origin} responded with ${status}: ${JSON.stringify(text.trim().slice(0, 200))}`;
     if (status === 401 || status === 403) {
       const hint = 'name a token that may read the keys:  --from-token-file FILE';
       throw new CommandError(EXIT.notAllowed, says, [hint]);
@@ -97,7 +97,7 @@ export class ConsulSource implements Source {
     try {
       return schema.parse(JSON.parse(text));
     } catch (error) {
-      throw new CommandError(EXIT.failed, `${origin} does not answer as Consul does`, [], error);
+      throw new CommandError(EXIT.failed, `${origin} is not a Consul HTTP API`, [], error);
     }
   }
 
@@ -130,7 +130,7 @@ async function textOf({ body }: Response, onChunk: () => void): Promise<string> 
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes <= RESPONSE_BYTES) continue;
-    const message = `the response of Consul is above ${amount(RESPONSE_BYTES, 'bytes')}`;
+    const message = `Consul's response exceeds ${amount(RESPONSE_BYTES, 'bytes')}`;
     throw new CommandError(EXIT.failed, message, ['copy a part at a time:  --prefix P']);
   }
   return Buffer.concat(chunks).toString();

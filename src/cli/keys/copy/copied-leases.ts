@@ -95,7 +95,7 @@ export class CopiedLeases {
     if (this.#failure !== undefined) throw this.#failure;
     if (!this.#hasLostOne) return;
     this.#hasLostOne = false;
-    throw new Outdated('a copied lease ran out, and took its keys with it');
+    throw new Outdated('a copied lease expired, and its keys were deleted');
   }
 
   async #lookUp(original: string): Promise<CopiedLease | undefined> {

@@ -68,7 +68,7 @@ function sourceAddress(
 function userOf({ fromPasswordFile: file, fromUser: name }: CopyOptions): EtcdUser | undefined {
   if (name === undefined && file === undefined) return undefined;
   if (name === undefined || file === undefined) {
-    throw new UsageError('--from-user and --from-password-file belong together: give both');
+    throw new UsageError('--from-user and --from-password-file must be given together');
   }
   return { name, password: readNamed('--from-password-file', file).replace(/\r?\n$/, '') };
 }
@@ -77,6 +77,6 @@ function tokenIn(file: string): string {
   const token = readNamed('--from-token-file', file).trim();
   if (/^[!-~]+$/.test(token)) return token;
   throw new UsageError(
-    `--from-token-file: ${file} is not a token file: a token is one word of ASCII`,
+    `--from-token-file: ${file} is not a token file: a token is ASCII without whitespace`,
   );
 }

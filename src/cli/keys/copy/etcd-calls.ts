@@ -150,9 +150,7 @@ export class EtcdCalls {
         chunks.push(chunk);
         bytes += chunk.length;
         if (bytes <= RESPONSE_BYTES) return;
-        fail(
-          new EtcdRefusal(GRPC.resourceExhausted, `a response is above ${RESPONSE_BYTES} bytes`),
-        );
+        fail(new EtcdRefusal(GRPC.resourceExhausted, `a response exceeds ${RESPONSE_BYTES} bytes`));
       });
       stream.on('error', (error) => fail(connectionFailure('etcd', url, error)));
       stream.on('close', () => {
@@ -171,6 +169,6 @@ function failureIn(fields: IncomingHttpHeaders, url: URL): Error | undefined {
   const { 'grpc-message': text = '', 'grpc-status': status } = fields;
   if (status === '0') return undefined;
   if (status === undefined)
-    return connectionFailure('etcd', url, new Error('no gRPC response came'));
+    return connectionFailure('etcd', url, new Error('no gRPC response was received'));
   return new EtcdRefusal(Number(status), unescape(String(text)));
 }

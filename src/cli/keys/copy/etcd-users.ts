@@ -94,7 +94,7 @@ async function copyTo(
   const added = changes.filter(([method]) => method === 'UserAdd').length;
   if (added > 0) {
     out.note(
-      `${amount(added, added === 1 ? 'new user has' : 'new users have')} no password, because etcd does not give them away. ` +
+      `${amount(added, added === 1 ? 'new user has' : 'new users have')} no password, because etcd does not export passwords. ` +
         'Client certificates work; for the others:  etcdctl user passwd NAME',
     );
   }

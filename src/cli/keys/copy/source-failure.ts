@@ -29,6 +29,6 @@ function hintsFor(product: string, url: URL, code: string): readonly string[] {
 }
 
 export function noResponse(product: string, url: URL, timeoutMs: number): CommandError {
-  const message = `${product} at ${url.origin} did not answer within ${timeoutMs} ms`;
+  const message = `${product} at ${url.origin} did not respond within ${timeoutMs} ms`;
   return new CommandError(EXIT.notDone, message, ['give it more time:  --timeout 1m']);
 }

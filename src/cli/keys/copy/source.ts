@@ -15,7 +15,7 @@ export interface SourceKey {
 export interface SourceView {
   /** Identifies the source cluster, whichever member is asked: `etcd-8e9e05c52164694d`. */
   readonly origin: string;
-  /** The view's point in time, for messages: `revision 42`. */
+  /** Describes when the snapshot was taken, for messages. For example, `revision 42`. */
   readonly moment: string;
   readonly count: number;
   /** Notes about this snapshot to show to the user. */

@@ -40,7 +40,7 @@ export function Sandbox(): JSX.Element {
 }
 
 function Rules({ player }: { readonly player: LivePlayer }): JSX.Element {
-  // Each frame has a new array, so subscribe to the joined string to avoid needless renders.
+  // Subscribe to the broken rules as a string: the array changes identity on every frame.
   void useComputed(() => player.frame.value.broken.join()).value;
   const { broken } = player.frame.peek();
   return <RuleSwitches broken={broken} perform={(action) => player.perform(action)} />;

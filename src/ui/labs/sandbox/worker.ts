@@ -42,7 +42,7 @@ function compile(source: string): Compiled {
     disableESTransforms: true,
   });
   const script = `(function (exports, require, console) {${code}\n})\n//# sourceURL=${COMPILED}`;
-  // oxlint-disable-next-line no-eval -- To run the reader's code is what the sandbox is for.
+  // oxlint-disable-next-line no-eval -- the sandbox exists to run the user's code
   const module: (...args: readonly unknown[]) => void = globalThis.eval(script);
   return {
     load: (exports, console) => module(exports, refuseImport, console),
