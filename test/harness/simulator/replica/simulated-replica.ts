@@ -246,8 +246,12 @@ export class SimulatedReplica {
     return damage !== undefined;
   }
 
-  /** Runs `use` within the process, if that is running and has a state. */
+  /**
+   * Runs `use` within the process, if that is running and has a state. A paused process is skipped:
+   * these calls bypass every limit, so thousands could pile up and then block its disk.
+   */
   withState(use: (store: State) => void): void {
+    if (this.#processor?.isStopped === true) return;
     this.#processor?.take(() => {
       const store = this.host?.replica?.store;
       if (store !== undefined) use(store);
