@@ -92,7 +92,11 @@ function Heading({ player }: { readonly player: Player }): JSX.Element {
       <div class="row fine">
         <a href={linkTo(['learn'])}>{words.course}</a>
         <a href={linkTo(['learn'], { at: 'scenarios' })}>{words.all}</a>
-        {next !== undefined && <a href={linkTo(['learn', next.name])}>{words.next}</a>}
+        {next !== undefined && (
+          <a href={linkTo(['learn', next.name], next.actions.length === 0 ? { step: '0' } : {})}>
+            {words.next}
+          </a>
+        )}
         <Share player={player} />
       </div>
       <p>{scenario.sentence[language.value]}</p>
