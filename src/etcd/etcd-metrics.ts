@@ -2,10 +2,10 @@
  * Exports metrics under the names and labels that etcd's dashboard and alerts use, wherever Synod
  * has an equivalent. They appear only on the etcd port's `/metrics` page.
  */
-import type { Labels } from '../api/metrics/histogram.ts';
 import {
   counter,
   gauge,
+  type Labels,
   type Metric,
   type MetricTable,
   MetricSet,

@@ -44,13 +44,13 @@ export function causeOf(holdups: Holdups, { hasPeers, isLeaderNew }: ClusterFact
 export function causeText(cause: Cause, follows?: ReplicaId): string {
   const peer =
     follows === undefined
-      ? 'it waited for the other replicas: their disks, their processors or the network are slow'
+      ? 'it waited for the other replicas: their disks, their CPUs or the network are slow'
       : `it waited for the leader, replica ${follows}: see its log, or check the network to it`;
   return {
     disk: 'the disk was slow to sync',
-    processor: 'the process was busy, paused or short of processor time',
+    processor: 'the process was busy, paused or short of CPU time',
     noLeader: 'there was no leader',
     peer,
-    request: 'nothing else held it up, so it had much to read or to change',
+    request: 'no other delay was found, so the request itself was expensive',
   }[cause];
 }

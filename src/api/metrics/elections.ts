@@ -19,7 +19,7 @@ const HANDED_OVER = 'the leader handed over';
 const OVERTAKEN = 'another replica campaigned, because it did not hear the leader';
 
 export class Elections {
-  /** New ballots with a leader, apart from the first one since the start. */
+  /** Number of elections seen since startup, not counting the first. */
   count = 0;
   /** When this replica last found a leader after it had none. */
   foundAtMs = Number.NEGATIVE_INFINITY;

@@ -1,7 +1,11 @@
 /** The metrics of one replica, in the text format of Prometheus. Both ports serve the same ones. */
-import { Counter, Gauge, Registry } from 'prom-client';
-import { Histogram, type Labels, type Line, type Series } from './histogram.ts';
+import { AggregatorRegistry, Counter, Gauge, Histogram, Registry } from 'prom-client';
 
+export const MS_PER_S = 1000;
+/** Upper bounds of the histogram buckets, in seconds. Alert rules refer to some of them. */
+const BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+
+export type Labels = Readonly<Record<string, string | number>>;
 type Sample = readonly [labels: Labels, value: number];
 
 /** A metric whose values are kept elsewhere, and are read at each scrape. */
@@ -33,7 +37,6 @@ export interface Renaming {
 
 export class MetricSet {
   readonly #registry = new Registry();
-  readonly #histograms = new Map<string, Histogram>();
 
   get contentType(): string {
     return this.#registry.contentType;
@@ -54,58 +57,36 @@ export class MetricSet {
     }
   }
 
-  histogram(name: string, help: string): Histogram {
-    const histogram = new Histogram(help);
-    this.#histograms.set(name, histogram);
-    return histogram;
+  /** Registers a histogram of durations in seconds. */
+  histogram(name: string, help: string, labelNames: readonly string[] = []): Histogram {
+    return new Histogram({ name, help, labelNames, buckets: BUCKETS, registers: [this.#registry] });
   }
 
-  async text(): Promise<string> {
-    const histograms = [...this.#histograms].map(([name, { help, lines }]) =>
-      textOf(name, { help, lines, type: 'histogram' }),
-    );
-    return [...histograms, await this.#registry.metrics()].join('\n');
+  text(): Promise<string> {
+    return this.#registry.metrics();
   }
 
   /** Renders only the given metrics, under their aliases. */
   async textOfRenamed(renamings: Readonly<Record<string, Renaming>>): Promise<string> {
-    const texts: string[] = [];
+    const aliases: object[] = [];
     for (const [name, { from, labelsOf = () => ({}) }] of Object.entries(renamings)) {
-      const metric = await this.#read(from);
+      const metric = await this.#registry.getSingleMetric(from)?.get();
       if (metric === undefined) continue;
-      const lines = metric.lines.flatMap((line): Line[] => {
-        const labels = labelsOf(line.labels);
+      const values = metric.values.flatMap((sample) => {
+        const labels = labelsOf(sample.labels);
         if (labels === undefined) return [];
-        const { le } = line.labels;
-        return [{ ...line, labels: le === undefined ? labels : { ...labels, le } }];
+        const { le } = sample.labels;
+        return {
+          metricName: 'metricName' in sample ? String(sample.metricName).replace(from, name) : name,
+          labels: le === undefined ? labels : { ...labels, le },
+          value: sample.value,
+        };
       });
-      texts.push(textOf(name, { help: `The same as ${from}.`, lines, type: metric.type }));
+      aliases.push({ ...metric, name, help: `The same as ${from}.`, values });
     }
-    return texts.join('');
+    // `aggregate` is prom-client's public way to build a registry from collected samples.
+    return AggregatorRegistry.aggregate([aliases]).metrics();
   }
-
-  async #read(name: string): Promise<Omit<Scraped, 'help'> | undefined> {
-    const histogram = this.#histograms.get(name);
-    if (histogram !== undefined) return { type: 'histogram', lines: histogram.lines };
-    const metric = await this.#registry.getSingleMetric(name)?.get();
-    if (metric === undefined) return undefined;
-    const lines = metric.values.map(({ labels, value }) => ({ suffix: '', labels, value }));
-    return { type: String(metric.type), lines };
-  }
-}
-
-interface Scraped {
-  readonly type: string;
-  readonly help: string;
-  readonly lines: readonly Line[];
-}
-
-function textOf(name: string, { help, lines, type }: Scraped): string {
-  const samples = lines.map(({ labels, suffix, value }) => {
-    const texts = Object.entries(labels).map(([label, text]) => `${label}="${text}"`);
-    return `${name}${suffix}${texts.length === 0 ? '' : `{${texts.join(',')}}`} ${value}\n`;
-  });
-  return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${samples.join('')}`;
 }
 
 export class Metrics extends MetricSet {
@@ -114,9 +95,8 @@ export class Metrics extends MetricSet {
     'synod_request_duration_seconds',
     'Time from the last byte of a request to its response, by port and kind. ' +
       'Streams, and requests that wait for a change or a lock, are left out.',
+    ['port', 'kind'],
   );
-  /** Request duration series, cached by port and kind. */
-  readonly #series = { client: new Map<string, Series>(), etcd: new Map<string, Series>() };
 
   constructor(onRequest?: (request: TimedRequest) => void) {
     super();
@@ -126,12 +106,7 @@ export class Metrics extends MetricSet {
   /** Records a request's latency. Not for requests whose duration the client controls. */
   timeRequest(request: TimedRequest): void {
     const { fromMs, kind, port, toMs } = request;
-    let series = this.#series[port].get(kind);
-    if (series === undefined) {
-      series = this.#requests.series({ port, kind });
-      this.#series[port].set(kind, series);
-    }
-    series.add(toMs - fromMs);
+    this.#requests.observe({ port, kind }, (toMs - fromMs) / MS_PER_S);
     this.#onRequest?.(request);
   }
 }

@@ -12,7 +12,7 @@ import { causeOf, causeText } from './causes.ts';
 import { type Elected, Elections } from './elections.ts';
 import { type EventLoopOptions, MeasuredScheduler } from './event-loop.ts';
 import { LimitWarnings, type OnLimit } from './limit-warnings.ts';
-import { counter, labelled, Metrics, type TimedRequest } from './metrics.ts';
+import { counter, labelled, Metrics, MS_PER_S, type TimedRequest } from './metrics.ts';
 import { isTooSlow, type Resource, slowWarning, WINDOW_MS } from './slow-warnings.ts';
 import { Spans } from './spans.ts';
 import { RecentTimes } from './traffic.ts';
@@ -41,22 +41,19 @@ export class Monitor implements Meter {
   readonly #elections: Elections;
   readonly #limits: LimitWarnings;
   readonly #logs: Readonly<Record<'requests' | 'syncs' | 'elections', BoundedLog>>;
-  readonly #syncs = this.metrics
-    .histogram(
-      'synod_log_sync_seconds',
-      'Time from the start of a write of the log until the replica knows that it is synced.',
-    )
-    .series();
+  readonly #syncs = this.metrics.histogram(
+    'synod_log_sync_seconds',
+    'Latency of a write to the log, including its fsync.',
+  );
   readonly #roundTrips = this.metrics.histogram(
     'synod_peer_round_trip_seconds',
     'Time from a heartbeat to the response of a member. Only the leader measures it.',
+    ['member'],
   );
-  readonly #delays = this.metrics
-    .histogram(
-      'synod_event_loop_delay_seconds',
-      "How late the replica's timers fire. They are exact to about a millisecond.",
-    )
-    .series();
+  readonly #delays = this.metrics.histogram(
+    'synod_event_loop_delay_seconds',
+    "Event loop delay: how late the replica's timers fire, accurate to about a millisecond.",
+  );
   readonly #longSyncs = new Spans();
   readonly #longStalls = new Spans();
   readonly #longWaits = new Spans();
@@ -86,7 +83,7 @@ export class Monitor implements Meter {
       ),
       synod_limit_refusals_total: labelled(
         { type: 'counter', label: 'limit' },
-        'Connections, requests and streams that a limit on load has turned away.',
+        'Connections, requests and streams rejected by a load limit.',
         () => [...this.#limits.totals],
       ),
     });
@@ -109,13 +106,13 @@ export class Monitor implements Meter {
     const tookMs = nowMs - (this.#syncBeganAtMs ?? nowMs);
     const diskMs = this.#noteSync(nowMs);
     this.#syncBeganAtMs = undefined;
-    this.#syncs.add(tookMs);
+    this.#syncs.observe(tookMs / MS_PER_S);
     this.recentSyncs.add(nowMs - tookMs, nowMs);
     if (tookMs < SLOW_SYNC_MS) return;
     this.#logs.syncs.add(nowMs, () => {
       const cause = diskMs >= tookMs / 2 ? 'disk' : 'processor';
       const times = rounded({ tookMs, stalledMs: tookMs - diskMs });
-      const text = `slow sync: a write of the log took ${Math.round(tookMs)} ms`;
+      const text = `slow sync: a write to the log took ${Math.round(tookMs)} ms`;
       return { fields: { cause, ...times }, text: `${text}: ${causeText(cause)}` };
     });
   }
@@ -133,7 +130,8 @@ export class Monitor implements Meter {
     if (core?.role.name !== 'leader' || core.membership.epoch !== message.epoch) return;
     const sentAtMs = core.role.beats.sentAtMs.get(message.beat);
     if (sentAtMs === undefined || !isSame(core.role.ballot, message.ballot)) return;
-    this.#roundTrips.series({ member: from }).add(this.#options.clock.nowMs() - sentAtMs);
+    const tookMs = this.#options.clock.nowMs() - sentAtMs;
+    this.#roundTrips.observe({ member: from }, tookMs / MS_PER_S);
   }
 
   observe(event: ReplicaEvent): void {
@@ -155,7 +153,7 @@ export class Monitor implements Meter {
     const stalledMs = this.#longStalls.msSince(sinceMs);
     const text = [
       `election: replica ${leader} leads in ballot ${ballot} after replica ${before}: ${cause}`,
-      ...(stalledMs > 0 ? [`this process stood still for ${Math.round(stalledMs)} ms`] : []),
+      ...(stalledMs > 0 ? [`this process stalled for ${Math.round(stalledMs)} ms`] : []),
       ...(diskMs > 0 ? [`slow syncs took ${Math.round(diskMs)} ms here`] : []),
     ].join('; ');
     return { fields: { ...elected, ...rounded({ stalledMs, diskMs }) }, text };
@@ -203,7 +201,7 @@ export class Monitor implements Meter {
   }
 
   #onDelay(delayMs: number, nowMs: number): void {
-    this.#delays.add(delayMs);
+    this.#delays.observe(delayMs / MS_PER_S);
     if (delayMs >= LONG_MS) this.#longStalls.add(nowMs - delayMs, nowMs);
     if (nowMs - this.#reviewedAtMs < REVIEW_MS) return;
     this.#reviewedAtMs = nowMs;

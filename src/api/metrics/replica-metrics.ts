@@ -2,8 +2,7 @@
 import type { Validity } from '../../certificates/validity.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { MS_PER_S } from './histogram.ts';
-import { counter, gauge, labelled, type MetricTable } from './metrics.ts';
+import { counter, gauge, labelled, type MetricTable, MS_PER_S } from './metrics.ts';
 
 const US_PER_S = 1_000_000;
 const BY_MEMBER = { type: 'gauge', label: 'member' } as const;
@@ -52,7 +51,7 @@ export function statusMetrics(replica: ReplicaApi): MetricTable {
     process_resident_memory_bytes: gauge('Resident memory of the process.', () =>
       process.memoryUsage.rss(),
     ),
-    process_cpu_seconds_total: counter('Processor time used by the process.', () => {
+    process_cpu_seconds_total: counter('CPU time used by the process.', () => {
       const { system, user } = process.cpuUsage();
       return (system + user) / US_PER_S;
     }),
@@ -66,7 +65,7 @@ export function certificateMetrics(read: () => Readonly<Record<string, Validity>
   const date = (field: keyof Validity, what: string) =>
     labelled(
       { type: 'gauge', label: 'port' },
-      `When the certificate of a port ${what}, in seconds since 1970. If that of a CA that the port needs expires earlier, its date.`,
+      `When the certificate of a port ${what}, in seconds since 1970. If a CA that the port needs expires earlier, this is the CA's date.`,
       () => Object.entries(read()).map(([port, dates]) => [port, dates[field] / MS_PER_S]),
     );
   return {
@@ -84,14 +83,14 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
       () => host.replica?.resubmittedWrites,
     ),
     synod_leader_timeout_seconds: gauge(
-      'How long this replica waits for a silent leader. It grows while things are slow.',
+      'Adaptive election timeout: how long this replica waits for a silent leader.',
       () =>
         host.replica === undefined ? undefined : host.replica.adaptiveTimeout.timeoutMs / MS_PER_S,
     ),
     synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size?.keys),
     synod_data_bytes: gauge(
       'Size of all keys with their current values and metadata. An estimate of their disk ' +
-        `space, which compression lowers. ${late}`,
+        `space. ${late}`,
       () => host.replica?.store.size?.bytes,
     ),
     synod_history_bytes: gauge(
@@ -99,11 +98,11 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
       () => host.replica?.store.historyBytes,
     ),
     synod_key_memory_bytes: gauge(
-      'Memory that the keys take, with the deleted ones that the history still has.',
+      'Memory used by keys, including deleted keys that are still in the history.',
       () => host.replica?.memoryPressure.shares.keyBytes,
     ),
     synod_key_memory_limit_bytes: gauge(
-      'Memory that the keys may take. New keys are refused at nine tenths of it.',
+      'Memory limit for keys. New keys are refused at 90% of it.',
       () => host.replica?.memoryPressure.limitBytes,
     ),
     synod_stored_responses: gauge(
@@ -111,11 +110,11 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
       () => host.replica?.memoryPressure.shares.responses,
     ),
     synod_response_memory_bytes: gauge(
-      'Memory that the stored responses take.',
+      'Memory used by stored responses.',
       () => host.replica?.memoryPressure.shares.responseBytes,
     ),
     synod_response_memory_limit_bytes: gauge(
-      'Memory that the stored responses may take before puts with a new Idempotency-Key are refused.',
+      'Memory limit for stored responses. Above it, puts with a new Idempotency-Key are refused.',
       () => host.replica?.memoryPressure.shares.responseLimitBytes,
     ),
     synod_log_bytes: gauge(

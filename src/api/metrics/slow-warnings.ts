@@ -7,13 +7,13 @@ export type Resource = 'disk' | 'processor';
 export const LOST_MS = 3_000;
 export const WINDOW_MS = 30_000;
 
-/** The warning for a slow disk or CPU. The web UI recognizes it by its first words. */
+/** The warning for a slow disk or CPU. Web UIs of all versions match its first words. */
 export function slowWarning(resource: Resource, self: ReplicaId): string {
   return resource === 'disk'
     ? `the disk of replica ${self} is too slow: syncs of its log take 100 ms or more, and ` +
         'writes wait for them. Give it a faster disk, or move other programs off this one'
-    : `the processor of replica ${self} is too slow: it stands still for 100 ms or more at a ` +
-        'time. Give it more processor time or fewer requests, and check that its machine does not swap';
+    : `the processor of replica ${self} is too slow: the process stalls for 100 ms or more at a ` +
+        'time. Give it more CPU time or fewer requests, and check that its machine does not swap';
 }
 
 export function isTooSlow(lostMs: number, wasTooSlow: boolean): boolean {

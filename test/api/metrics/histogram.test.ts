@@ -1,46 +1,24 @@
-import { Histogram as Reference, Registry } from 'prom-client';
 import { expect, test } from 'vitest';
-import { BUCKETS, MS_PER_S } from '../../../src/api/metrics/histogram.ts';
 import { Metrics, MetricSet } from '../../../src/api/metrics/metrics.ts';
 
-/** Each bound, a time just below and above it, and times outside of all bounds. */
-const TIMES_MS = [
-  0,
-  60_000,
-  ...BUCKETS.flatMap((bound) => [0.999, 1, 1.001].map((factor) => factor * bound * MS_PER_S)),
-];
+const BOUNDS = '0.0005 0.001 0.0025 0.005 0.01 0.025 0.05 0.1 0.25 0.5 1 2.5 5 10 +Inf'.split(' ');
 
-function reference(name: string, help: string, labelNames: string[] = []) {
-  const registry = new Registry();
-  const settings = { name, help, labelNames, buckets: [...BUCKETS], registers: [registry] };
-  return { registry, histogram: new Reference(settings) };
-}
-
-test("the times of requests are shown as prom-client's histogram shows them", async () => {
+test('request durations are exported in seconds, with the released buckets', async () => {
   const metrics = new Metrics();
-  const [, name = '', help = ''] = /^# HELP (\S+) (.*)/.exec(await metrics.text()) ?? [];
-  const { histogram, registry } = reference(name, help, ['port', 'kind']);
-  const kinds = [
-    { port: 'client', kind: 'put' },
-    { port: 'etcd', kind: 'put' },
-    { port: 'client', kind: 'get' },
-  ] as const;
-  for (const [at, toMs] of TIMES_MS.entries()) {
-    for (const labels of kinds.slice(0, 1 + (at % kinds.length))) {
-      metrics.timeRequest({ ...labels, fromMs: 0, toMs });
-      histogram.observe(labels, toMs / MS_PER_S);
-    }
-  }
-  expect((await metrics.text()).trim()).toBe((await registry.metrics()).trim());
+  metrics.timeRequest({ port: 'client', kind: 'put', fromMs: 10, toMs: 15 });
+  const [name, labels] = ['synod_request_duration_seconds', 'port="client",kind="put"'];
+  expect((await metrics.text()).trim().split('\n').slice(2)).toEqual([
+    ...BOUNDS.map((le, at) => `${name}_bucket{le="${le}",${labels}} ${Number(at >= 3)}`),
+    `${name}_sum{${labels}} 0.005`,
+    `${name}_count{${labels}} 1`,
+  ]);
 });
 
-test('a histogram without labels is shown before its first time, and after each', async () => {
+test('an empty histogram without labels is exported, also under an alias', async () => {
   const metrics = new MetricSet();
-  const series = metrics.histogram('sync_seconds', 'Syncs.').series();
-  const { histogram, registry } = reference('sync_seconds', 'Syncs.');
-  for (const ms of TIMES_MS) {
-    expect((await metrics.text()).trim()).toBe((await registry.metrics()).trim());
-    series.add(ms);
-    histogram.observe(ms / MS_PER_S);
-  }
+  metrics.histogram('sync_seconds', 'Syncs.');
+  expect(await metrics.text()).toContain('sync_seconds_count 0');
+  expect(await metrics.textOfRenamed({ wal: { from: 'sync_seconds' } })).toContain(
+    'wal_bucket{le="+Inf"} 0\nwal_sum 0\nwal_count 0\n',
+  );
 });

@@ -233,7 +233,7 @@ test('elections are counted and logged with their cause; a leader that is heard 
   bench.monitor.observe({ type: 'epoch', epoch: 2, from: 9, isRemoved: false });
   bench.role(3, 2, 'heard a leader');
   expect(bench.lines.map(({ text }) => text)).toEqual([
-    'election: replica 3 leads in ballot 2.3 after replica 2: the leader is silent; this process stood still for 400 ms',
+    'election: replica 3 leads in ballot 2.3 after replica 2: the leader is silent; this process stalled for 400 ms',
     'election: replica 2 leads in ballot 3.2 after replica 3: the leader handed over',
     'election: replica 2 leads in ballot 3.2 after replica 2: epoch 2 began',
   ]);
