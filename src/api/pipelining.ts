@@ -1,24 +1,33 @@
 /** Keeps a connection that pipelines many HTTP/1.1 requests from blocking the event loop. */
-import type { IncomingMessage } from 'node:http';
+import { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Intake } from './intake.ts';
 
 /** Pipelined requests between two pauses: about as many short ones as one socket read holds. */
 const PIPELINED_IN_TURN = 256;
-const flooded = new WeakSet<Socket>();
+const pipelining = new WeakMap<Socket, Intake>();
 const paused = new WeakSet<Socket>();
 const closing = new WeakSet<Socket>();
 
-/** The requests of a connection that wait behind another. */
-interface Waiting {
-  readonly count: number;
-  readonly requests: () => readonly IncomingMessage[];
+/**
+ * The `IncomingMessage` class of both ports. When a connection closes, Node destroys all its queued
+ * requests at once, and thousands of them would delay heartbeats. This class time-slices that work.
+ */
+export class PacedRequest extends IncomingMessage {
+  override destroy(error?: Error): this {
+    const intake = pipelining.get(this.socket);
+    if (intake === undefined || !this.socket.destroyed) return super.destroy(error);
+    // Without a listener Node discards the error, but only after formatting its stack trace.
+    const reported = this.listenerCount('error') > 0 ? error : undefined;
+    intake.run(this.socket, () => super.destroy(reported));
+    return this;
+  }
 }
 
 /** Backpressure, called per pipelined request. Node would otherwise parse 2 MB in one turn. */
-export function pacePipelined(intake: Intake, socket: Socket, { count, requests }: Waiting): void {
+export function pacePipelined(intake: Intake, socket: Socket, count: number): void {
+  pipelining.set(socket, intake);
   if (count % PIPELINED_IN_TURN !== 0) return;
-  if (!flooded.has(socket)) closeCheaply(socket, requests);
   if (paused.has(socket)) return;
   paused.add(socket);
   pauseBefore(intake, socket, () => {
@@ -28,12 +37,13 @@ export function pacePipelined(intake: Intake, socket: Socket, { count, requests 
 }
 
 /**
- * Closes a connection that has pipelined too many requests, in a later turn: this one has parsed
- * hundreds of them, and Node ends all that wait at once. Serve none that arrives until then.
+ * Closes a connection that has pipelined too many requests. The close is deferred, because this
+ * event loop turn has already parsed hundreds. Callers must drop requests while `isClosing`.
  */
 export function closeFlooded(intake: Intake, socket: Socket): void {
   if (closing.has(socket)) return;
   closing.add(socket);
+  pipelining.set(socket, intake);
   pauseBefore(intake, socket, () => socket.destroy());
 }
 
@@ -52,18 +62,4 @@ function pauseBefore(intake: Intake, socket: Socket, next: () => void): void {
   socket.on('resume', pause);
   process.nextTick(pause);
   setTimeout(() => intake.run(socket, () => void setTimeout(end)));
-}
-
-/**
- * When a connection closes, Node makes an error for each request that waits, and destroys the
- * request with it. That would take more than a turn may, and nobody listens for these errors.
- */
-function closeCheaply(socket: Socket, requests: Waiting['requests']): void {
-  const { stackTraceLimit } = Error;
-  flooded.add(socket);
-  socket.prependOnceListener('close', () => {
-    Error.stackTraceLimit = 0;
-    for (const request of requests()) request.destroyed = true;
-  });
-  socket.once('close', () => (Error.stackTraceLimit = stackTraceLimit));
 }

@@ -162,8 +162,7 @@ export class Connections {
     this.#waiting += 1;
     const { waiting } = connection;
     waiting.push({ request, response });
-    const requests = (): IncomingMessage[] => waiting.map((one) => one.request);
-    pacePipelined(this.#intake, socket, { count: waiting.length, requests });
+    pacePipelined(this.#intake, socket, waiting.length);
     if (waiting.length === 1) this.#serveNextAfter(connection, serve);
   }
 

@@ -15,6 +15,7 @@ import { randomUUID } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { PacedRequest } from '../api/pipelining.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import {
   addressOf,
@@ -127,7 +128,7 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
 
 /** A stub for fastify's schema compilers, which we do not use and which would slow startup. */
 function noSchemas(): never {
-  throw new Error('a route has a schema of fastify');
+  throw new Error('routes must not declare fastify schemas');
 }
 
 /** Runs `admit` before every route's handler, and for requests that match no route. */
@@ -178,6 +179,7 @@ function buildNodeServer(
 ): Server {
   const { limits } = context;
   const server = createServer({
+    IncomingMessage: PacedRequest,
     headersTimeout: limits.headersMs,
     requestTimeout: limits.receiveMs,
     connectionsCheckingInterval: CONNECTIONS_CHECK_MS,
@@ -248,7 +250,8 @@ function setLimits(server: Server, limits: HttpLimits): void {
   server.maxRequestsPerSocket = 0;
   // Node would silently drop headers above this count. `headerFields` refuses the request instead.
   server.maxHeadersCount = 0;
-  // Still respond to clients that half-close after the request. Node's types lack this option.
+  // Still respond to clients that half-close after the request. Node has no public option for
+  // this. If it ever ignores this property, those clients just see the connection close.
   Object.assign(server, { httpAllowHalfOpen: true });
 }
 

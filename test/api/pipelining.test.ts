@@ -4,7 +4,8 @@ import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { Intake } from '../../src/api/intake.ts';
-import { closeFlooded, isClosing, pacePipelined } from '../../src/api/pipelining.ts';
+import { closeFlooded, isClosing, PacedRequest, pacePipelined } from '../../src/api/pipelining.ts';
+import { until } from '../support/until.ts';
 
 const REQUEST = `GET / HTTP/1.1\r\nHost: a\r\nFill: ${'x'.repeat(100)}\r\n\r\n`;
 const IN_A_READ = Math.ceil((64 * 1024) / REQUEST.length);
@@ -14,7 +15,9 @@ async function flood(
   count: number,
   serve: (socket: Socket, request: IncomingMessage, response: ServerResponse) => void,
 ): Promise<void> {
-  const server = createServer((request, response) => serve(request.socket, request, response));
+  const server = createServer({ IncomingMessage: PacedRequest }, (request, response) =>
+    serve(request.socket, request, response),
+  );
   onTestFinished(() => void server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = z.object({ port: z.number() }).parse(server.address());
@@ -34,7 +37,7 @@ test('all pipelined requests arrive, at most two reads of them in a turn', async
     inTurn += 1;
     most = Math.max(most, inTurn);
     if (inTurn === 1) setImmediate(() => (inTurn = 0));
-    pacePipelined(intake, socket, { count, requests: () => [] });
+    pacePipelined(intake, socket, count);
     if (count === 5_000) socket.destroy();
   });
   expect(count).toBe(5_000);
@@ -53,14 +56,19 @@ test('nothing more is read from a flooded connection, whoever resumes it', async
   expect(count).toBeLessThanOrEqual(IN_A_READ);
 });
 
-test('requests that still wait get no error, and errors keep their stack traces', async () => {
-  const intake = new Intake();
-  const { stackTraceLimit } = Error;
+test('the queued requests of a closed connection are destroyed over several turns', async () => {
+  let nowMs = 0;
+  const intake = new Intake(() => (nowMs += 0.1));
   const waiting: IncomingMessage[] = [];
+  const errors: string[] = [];
   await flood(1_000, (socket, request) => {
-    pacePipelined(intake, socket, { count: waiting.push(request), requests: () => waiting });
-    if (waiting.length === 1_000) closeFlooded(intake, socket);
+    pacePipelined(intake, socket, waiting.push(request));
+    if (waiting.length < 1_000) return;
+    request.on('error', ({ message }) => errors.push(message));
+    closeFlooded(intake, socket);
   });
-  expect(waiting.filter(({ destroyed, errored }) => !destroyed || errored)).toHaveLength(0);
-  expect(Error.stackTraceLimit).toBe(stackTraceLimit);
+  expect(waiting.filter(({ destroyed }) => destroyed).length).toBeLessThan(100);
+  await until(() => waiting.every(({ closed }) => closed));
+  expect(errors).toEqual(['aborted']);
+  expect(waiting.filter(({ errored }) => errored)).toHaveLength(1);
 });

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { closeFlooded, isClosing, pacePipelined } from '../../api/pipelining.ts';
+import { closeFlooded, isClosing, PacedRequest, pacePipelined } from '../../api/pipelining.ts';
 import { keepAddress } from '../../api/access/audit.ts';
 import { PROBE_CONNECTIONS, ProbeConnections } from '../../api/probe-connections.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
@@ -161,6 +161,7 @@ export class Listener {
   #buildHttp1(): Server {
     const { api, limits } = this.#context.port;
     const options = {
+      IncomingMessage: PacedRequest,
       headersTimeout: limits.headersMs,
       // A streaming body may never end, so exchange.ts applies `receiveMs` per message instead.
       requestTimeout: 0,
@@ -183,8 +184,7 @@ export class Listener {
         api.onLimit('pipelinedRequests', 'etcd');
         return closeFlooded(api.intake, socket);
       }
-      const requests = (): IncomingMessage[] => [...waiting].map(({ req }) => req);
-      pacePipelined(api.intake, socket, { count: waiting.add(response).size, requests });
+      pacePipelined(api.intake, socket, waiting.add(response).size);
       response.once('socket', () => waiting.delete(response));
       api.intake.run(socket, () => {
         if (!socket.destroyed) serveHttp(this.#context, request, response);

@@ -1,6 +1,5 @@
 /** The components of `/openapi.json`: schemas, headers, and parameters that are headers. */
 import { z } from 'zod';
-import type { Steps } from '../../api/turns.ts';
 import { RESPONSE_HEADERS, type ResponseHeader, REQUEST_HEADERS } from './headers.ts';
 import type { HeaderJson, Json, ParameterJson, RefJson } from './openapi-types.ts';
 import { COMPONENTS } from './building-blocks.ts';
@@ -8,22 +7,11 @@ import { COMPONENTS } from './building-blocks.ts';
 /**
  * Converts the registered schemas to JSON Schema. Request objects forbid unknown fields. Response
  * objects allow them, because later versions may add fields.
- *
- * Equivalent to `z.toJSONSchema(COMPONENTS)`, but incremental, so as not to block the event loop.
  */
-function* jsonSchemas(): Steps<Readonly<Record<string, Json>>> {
-  const context = z.core.initializeContext({ io: 'input', processors: {} });
-  // oxlint-disable-next-line no-underscore-dangle -- a registry has no other list of its schemas
-  const named = [...COMPONENTS._idmap].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  for (const [, schema] of named) yield z.core.processSchema(schema, context);
-  context.external = { registry: COMPONENTS, uri: schemaUri, defs: {} };
-  const schemas: Record<string, Json> = {};
-  for (const [name, schema] of named) {
-    z.core.extractDefs(context, schema);
-    schemas[name] = withoutIds(z.core.finalize(context, schema));
-    yield;
-  }
-  return schemas;
+function jsonSchemas(): Readonly<Record<string, Json>> {
+  const { schemas } = z.toJSONSchema(COMPONENTS, { io: 'input', uri: schemaUri });
+  const named = Object.entries(schemas).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(named.map(([name, schema]) => [name, withoutIds(schema)]));
 }
 
 function schemaUri(name: string): string {
@@ -66,5 +54,9 @@ function headerParameters(): Readonly<Record<string, ParameterJson>> {
 
 /** Builds the OpenAPI components. Called lazily, as it costs a tenth of the program's load time. */
 export function* makeComponents() {
-  return { schemas: yield* jsonSchemas(), headers: headers(), parameters: headerParameters() };
+  // Converting the schemas is the longest step, so yield before and after it.
+  yield;
+  const schemas = jsonSchemas();
+  yield;
+  return { schemas, headers: headers(), parameters: headerParameters() };
 }

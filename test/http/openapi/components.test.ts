@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { COMPONENTS } from '../../../src/http/openapi/building-blocks.ts';
 import { API } from './api-document.ts';
 
-test('the schemas that are made one at a time are those that zod makes at once', () => {
+test('the document has every registered schema', () => {
   const { schemas } = z.toJSONSchema(COMPONENTS, {
     uri: (name) => `#/components/schemas/${name}`,
     io: 'input',
