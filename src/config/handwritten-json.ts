@@ -5,6 +5,7 @@
  *
  * Requests are parsed by `http/request/strict-json.ts` instead, which enforces size limits.
  */
+import { type JSONVisitor, printParseErrorCode, visit } from 'jsonc-parser';
 
 type ReadJson<T = unknown> =
   | { readonly type: 'json'; readonly value: T }
@@ -45,13 +46,12 @@ function attempt<T>(read: () => T): ReadJson<T> {
 
 class WrongJson extends Error {}
 
+/** Thrown to stop jsonc-parser after one top-level value. It has no other way to stop early. */
+const VALUE_COMPLETE = new Error('the value is complete');
+
 const MAX_DEPTH = 32;
 const SPACE = /[ \t\n\r]*/y;
-/** Finds a quote, line break or escape. Matching a whole long string would overflow the stack. */
-const STRING_MARK = /["\n\r]|\\[^\n\r]/g;
-const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?(?![\w.+-])/y;
 const WORD = /(?:true|false|null)(?!\w)/y;
-const WORDS: Readonly<Record<string, boolean | null>> = { true: true, false: false, null: null };
 const LINE_BREAK = /\r\n|\r|\n/g;
 
 const MISPLACED: readonly (readonly [pattern: RegExp, problem: string])[] = [
@@ -73,10 +73,24 @@ interface ReaderOptions {
   readonly onValue?: (path: readonly string[], at: number) => void;
 }
 
+/** An object or array whose closing bracket has not been read yet. */
+interface Container {
+  readonly at: number;
+  readonly close: '}' | ']';
+  /** The offset of each field name. */
+  readonly names: Map<string, number>;
+  readonly entries: [name: string, value: unknown][];
+  /** The name of the current field. Arrays have none. */
+  name?: string;
+}
+
+/** Builds values from jsonc-parser's events, and turns its first error into a hint. */
 class JsonReader {
   readonly #text: string;
   readonly #options: ReaderOptions;
-  #at = 0;
+  readonly #open: Container[] = [];
+  #expected: 'member' | 'colon' | 'value' | 'comma' = 'value';
+  #result: { readonly value?: unknown; readonly end: number } = { end: 0 };
 
   constructor(text: string, options: ReaderOptions = {}) {
     this.#text = text;
@@ -84,141 +98,129 @@ class JsonReader {
   }
 
   *readEach(): Generator {
-    for (this.#skipSpace(); !this.#isAtEnd; this.#skipSpace()) yield this.#readValue([]);
+    while (this.#next < this.#text.length) yield this.#readValue(this.#next);
   }
 
   readAll(): unknown {
-    this.#skipSpace();
-    if (this.#isAtEnd) return this.#refuse('there is no value');
-    const value = this.#readValue([]);
-    this.#skipSpace();
-    if (this.#isAtEnd) return value;
-    return this.#refuse(this.#found(MISPLACED) ?? 'there is more text after the end of the value');
+    if (this.#next === this.#text.length) this.#refuse('there is no value', this.#next);
+    const value = this.#readValue(0);
+    if (this.#next === this.#text.length) return value;
+    return this.#hint(MISPLACED, 'there is more text after the end of the value', this.#next);
   }
 
-  get #isAtEnd(): boolean {
-    return this.#at === this.#text.length;
+  /** The offset of the next top-level value. */
+  get #next(): number {
+    return this.#result.end + (matchAt(SPACE, this.#text, this.#result.end)?.length ?? 0);
   }
 
-  #readValue(path: readonly string[]): unknown {
-    this.#skipSpace();
-    if (path.length > MAX_DEPTH) return this.#refuse(`more than ${MAX_DEPTH} levels deep`);
-    this.#options.onValue?.(path, this.#at);
-    const first = this.#text.charAt(this.#at);
-    if (first === '{') return this.#readObject(path);
-    if (first === '[') return this.#readList(path);
-    if (first === '"') return this.#readString();
-    const word = this.#match(WORD);
-    if (word !== undefined) return WORDS[word];
-    const number = this.#match(NUMBER);
-    if (number !== undefined) {
-      const isLarge = !Number.isSafeInteger(Number(number)) && /^-?\d+$/.test(number);
-      return isLarge && this.#options.isExact === true ? BigInt(number) : Number(number);
+  get #path(): readonly string[] {
+    return this.#open.map(({ entries, name }) => name ?? String(entries.length));
+  }
+
+  #readValue(from: number): unknown {
+    const visitor: JSONVisitor = {
+      onObjectBegin: (at) => this.#begin(from + at, '}'),
+      onArrayBegin: (at) => this.#begin(from + at, ']'),
+      onObjectEnd: (at) => this.#close(from + at),
+      onArrayEnd: (at) => this.#close(from + at),
+      onObjectProperty: (name, at) => this.#name(name, from + at),
+      onSeparator: (separator) => void (this.#expected = separator === ':' ? 'value' : 'member'),
+      onLiteralValue: (value, at, length) => this.#literal(value, from + at, from + at + length),
+      onError: (code, at) => this.#explain(printParseErrorCode(code), from + at),
+    };
+    try {
+      this.#expected = 'value';
+      visit(this.#text.slice(from), visitor, { disallowComments: true });
+    } catch (error) {
+      if (error !== VALUE_COMPLETE) throw error;
     }
-    return this.#refuse(this.#found(MISWRITTEN) ?? 'a value is missing');
+    return this.#result.value;
   }
 
-  #readObject(path: readonly string[]): unknown {
-    const begin = this.#at;
-    this.#at += 1;
-    const places = new Map<string, number>();
-    const fields: [name: string, value: unknown][] = [];
-    if (this.#takes('}')) return {};
-    for (;;) {
-      const at = this.#at;
-      const name = this.#readName(begin);
-      const here = [...path, name];
-      const earlier = places.get(name);
-      if (earlier !== undefined) this.#refuseRepeated(here, earlier, at);
-      places.set(name, at);
-      if (!this.#takes(':')) {
-        this.#refuse(this.#found(MISPLACED) ?? 'a colon is missing after the name');
-      }
-      fields.push([name, this.#readValue(here)]);
-      // `Object.fromEntries` turns `__proto__` into an ordinary field.
-      if (this.#endsAfterItem('}', begin)) return Object.fromEntries(fields);
+  #begin(at: number, close?: '}' | ']'): void {
+    // jsonc-parser is recursive, so this limit also prevents a stack overflow.
+    if (this.#open.length > MAX_DEPTH) this.#refuse(`more than ${MAX_DEPTH} levels deep`, at);
+    this.#options.onValue?.(this.#path, at);
+    if (close !== undefined) this.#open.push({ at, close, names: new Map(), entries: [] });
+    this.#expected = 'member';
+  }
+
+  #name(name: string, at: number): void {
+    const object = this.#open.at(-1);
+    if (object === undefined) return;
+    object.name = name;
+    const earlier = object.names.get(name);
+    if (earlier !== undefined) this.#refuseRepeated(this.#path, earlier, at);
+    object.names.set(name, at);
+    this.#expected = 'colon';
+  }
+
+  #literal(value: unknown, at: number, end: number): void {
+    this.#begin(at);
+    if (typeof value !== 'number') return this.#add(value, end);
+    if (/[\w.+-]/.test(this.#text.charAt(end))) this.#hint(MISWRITTEN, 'not a JSON number', at);
+    const source = this.#text.slice(at, end);
+    const isLarge = !Number.isSafeInteger(value) && /^-?\d+$/.test(source);
+    this.#add(isLarge && this.#options.isExact === true ? BigInt(source) : value, end);
+  }
+
+  #close(at: number): void {
+    // At the end of the input, jsonc-parser closes a container before it reports the error.
+    if (at === this.#text.length) return;
+    const { close, entries = [] } = this.#open.pop() ?? {};
+    // `Object.fromEntries` turns `__proto__` into an ordinary field.
+    this.#add(close === '}' ? Object.fromEntries(entries) : entries.map(([, one]) => one), at + 1);
+  }
+
+  #add(value: unknown, end: number): void {
+    this.#expected = 'comma';
+    const parent = this.#open.at(-1);
+    if (parent !== undefined) return void parent.entries.push([parent.name ?? '', value]);
+    this.#result = { value, end };
+    throw VALUE_COMPLETE;
+  }
+
+  #explain(code: ReturnType<typeof printParseErrorCode>, at: number): never {
+    const parent = this.#open.at(-1);
+    if (this.#expected === 'colon') this.#hint(MISPLACED, 'a colon is missing after the name', at);
+    if (parent !== undefined && this.#expected !== 'value') this.#explainMember(parent, at);
+    if (code === 'UnexpectedEndOfString')
+      this.#refuse('a string without its closing double quote', at);
+    if (this.#text[at] === '"') {
+      this.#refuse(
+        'a string with a tab or a single \\: write \\t for a tab, and \\\\ for each \\',
+        at,
+      );
     }
+    const word = matchAt(WORD, this.#text, at);
+    if (word === undefined) return this.#hint(MISWRITTEN, 'a value is missing', at);
+    // jsonc-parser reads `true;` as one unknown token, but the mistake comes after the keyword.
+    this.#literal(JSON.parse(word), at, at + word.length);
+    return this.#explain(code, at + word.length);
   }
 
-  #readName(begin: number): string {
-    if (this.#isAtEnd) return this.#refuseOpen('}', begin);
-    if (this.#text.charAt(this.#at) === '"') return this.#readString();
-    return this.#refuse(this.#found(MISPLACED) ?? 'a name in double quotes is missing');
-  }
-
-  #readList(path: readonly string[]): unknown {
-    const begin = this.#at;
-    this.#at += 1;
-    const items: unknown[] = [];
-    if (this.#takes(']')) return items;
-    for (;;) {
-      if (this.#isAtEnd) return this.#refuseOpen(']', begin);
-      items.push(this.#readValue([...path, String(items.length)]));
-      if (this.#endsAfterItem(']', begin)) return items;
-    }
-  }
-
-  /** After a field or element, consumes the closing bracket (returns true) or a comma (false). */
-  #endsAfterItem(close: '}' | ']', begin: number): boolean {
-    if (this.#takes(close)) return true;
-    if (this.#isAtEnd) return this.#refuseOpen(close, begin);
-    const comma = this.#at;
-    if (!this.#takes(',')) {
-      const { line } = this.#positionOf(begin);
-      const missing = `a comma is missing before this, or the ${close} that closes line ${line}`;
-      return this.#refuse(this.#found(MISPLACED) ?? missing);
-    }
-    if (this.#text.charAt(this.#at) !== close) return false;
-    this.#at = comma;
-    return this.#refuse(`a comma before the closing ${close}: remove it`);
-  }
-
-  #readString(): string {
-    STRING_MARK.lastIndex = this.#at + 1;
-    let mark = STRING_MARK.exec(this.#text)?.[0];
-    while (mark?.length === 2) mark = STRING_MARK.exec(this.#text)?.[0];
-    if (mark !== '"') return this.#refuse('a string without its closing double quote');
-    const end = STRING_MARK.lastIndex;
-    const text = parseString(this.#text.slice(this.#at, end));
-    if (text !== undefined) {
-      this.#at = end;
-      return text;
-    }
-    return this.#refuse(
-      'a string with a tab or a single \\: write \\t for a tab, and \\\\ for each \\',
-    );
-  }
-
-  /** Describes a common mistake at the current position, if there is one. */
-  #found(mistakes: typeof MISPLACED): string | undefined {
-    return mistakes.find(([pattern]) => matchAt(pattern, this.#text, this.#at) !== undefined)?.[1];
-  }
-
-  #takes(character: string): boolean {
-    this.#skipSpace();
-    if (this.#text.charAt(this.#at) !== character) return false;
-    this.#at += 1;
-    this.#skipSpace();
-    return true;
-  }
-
-  #skipSpace(): void {
-    this.#match(SPACE);
-  }
-
-  #match(pattern: RegExp): string | undefined {
-    const token = matchAt(pattern, this.#text, this.#at);
-    this.#at += token?.length ?? 0;
-    return token;
-  }
-
-  #refuseOpen(close: '}' | ']', begin: number): never {
+  /** Throws if the error is in the container's own syntax, and not in one of its values. */
+  #explainMember({ at: begin, close }: Container, at: number): void {
     const { line, column } = this.#positionOf(begin);
-    const open = close === '}' ? '{' : '[';
-    return this.#refuse(
-      `the text ends here, but a ${close} is missing for the ${open} in line ${line}, column ` +
-        `${column}`,
-    );
+    const found = this.#text[at];
+    if (found === undefined) {
+      const open = `${this.#text[begin]} in line ${line}, column ${column}`;
+      this.#refuse(`the text ends here, but a ${close} is missing for the ${open}`, at);
+    } else if (this.#expected === 'comma') {
+      const missing = `a comma is missing before this, or the ${close} that closes line ${line}`;
+      this.#hint(MISPLACED, missing, at);
+    } else if (found === close) {
+      const comma = this.#text.lastIndexOf(',', at);
+      this.#refuse(`a comma before the closing ${close}: remove it`, comma);
+    } else if (close === '}' && found !== '"') {
+      this.#hint(MISPLACED, 'a name in double quotes is missing', at);
+    }
+  }
+
+  /** Throws the message of the common mistake found at this offset, or else `fallback`. */
+  #hint(mistakes: typeof MISPLACED, fallback: string, at: number): never {
+    const mistake = mistakes.find(([pattern]) => matchAt(pattern, this.#text, at) !== undefined);
+    return this.#refuse(mistake?.[1] ?? fallback, at);
   }
 
   #refuseRepeated(path: readonly string[], earlier: number, at: number): never {
@@ -226,8 +228,8 @@ class JsonReader {
     throw new WrongJson(`${path.join('.')} is given twice, in ${lines.join(' and ')}: keep one`);
   }
 
-  #refuse(problem: string): never {
-    const { line, column } = this.#positionOf(this.#at);
+  #refuse(problem: string, at: number): never {
+    const { line, column } = this.#positionOf(at);
     throw new WrongJson(`is not JSON: line ${line}, column ${column}: ${problem}`);
   }
 
@@ -241,13 +243,4 @@ class JsonReader {
 function matchAt(pattern: RegExp, text: string, at: number): string | undefined {
   pattern.lastIndex = at;
   return pattern.exec(text)?.[0];
-}
-
-function parseString(token: string): string | undefined {
-  try {
-    const text: unknown = JSON.parse(token);
-    return typeof text === 'string' ? text : undefined;
-  } catch {
-    return undefined;
-  }
 }

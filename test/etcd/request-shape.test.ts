@@ -6,7 +6,7 @@ import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
 import { ETCD_LIMITS } from '../../src/etcd/limits.ts';
 import { binaryCodecOf, countBinary } from '../../src/etcd/protocol/binary.ts';
 import { fromJson } from '../../src/etcd/protocol/json-reader.ts';
-import { STEP_CHARS } from '../../src/etcd/protocol/json-tokens.ts';
+import { STEP_CHARS } from '../../src/api/json-tokenizer.ts';
 import { toJson } from '../../src/etcd/protocol/json.ts';
 import type { MessageName, Incoming, Outgoing } from '../../src/etcd/protocol/messages.ts';
 import { MAX_FIELDS, MAX_MESSAGES, PartCount } from '../../src/etcd/protocol/part-count.ts';

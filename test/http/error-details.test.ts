@@ -1,5 +1,7 @@
 /** Errors say what is wrong with the request, and what to do about it. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { z } from 'zod';
+import { describeIssue } from '../../src/http/request/body.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { call, type CallOptions } from './raw-client.ts';
 
@@ -100,4 +102,10 @@ test.each<[string, string, CallOptions, string]>([
 ])('%s %s', async (method, target, options, detail) => {
   const { body } = await call(http.port, method, target, options);
   expect(JSON.parse(body).detail).toBe(detail);
+});
+
+test('an error about a long list gives both lengths', () => {
+  const schema = z.object({ rules: z.array(z.int()).max(2) });
+  const { error } = schema.safeParse({ rules: [1, 2, 3] }, { reportInput: true });
+  expect(error?.issues.map(describeIssue)).toEqual(['`rules` must have at most 2 elements, not 3']);
 });

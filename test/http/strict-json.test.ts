@@ -14,13 +14,9 @@ import {
   tuple,
 } from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { endOfString, SCANNED_CHARS } from '../../src/api/json-tokenizer.ts';
 import { asProblem, Problem } from '../../src/http/problem.ts';
-import {
-  endOfString,
-  MalformedJson,
-  readJsonTokens,
-  SCANNED_CHARS,
-} from '../../src/http/request/json-tokens.ts';
+import { MalformedJson, readJsonTokens } from '../../src/http/request/json-reader.ts';
 import { parseJson, parseJsonInSteps } from '../../src/http/request/strict-json.ts';
 import { runToEnd } from '../../src/kv/pausable.ts';
 

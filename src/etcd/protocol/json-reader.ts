@@ -3,8 +3,9 @@
  * fields as it goes, and skips unknown fields. `JSON.parse` would allocate them all, which takes
  * half a second for a request with the maximum number of fields and no repeated names.
  */
+import { STEP_CHARS } from '../../api/json-tokenizer.ts';
 import type { Steps } from '../../api/turns.ts';
-import { JsonTokens, STEP_CHARS } from './json-tokens.ts';
+import { JsonTokens } from './json-tokens.ts';
 import { ENUM_NAMES, type NamedField, namedFieldsOf } from './json.ts';
 import { type Field, MESSAGES, type MessageName, type Incoming } from './messages.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
@@ -84,7 +85,7 @@ function* readMessage(json: JsonTokens, { empty, fields }: Layout, depth: number
   json.count.addMessage(depth);
   const message = { ...empty };
   let alternative: string | undefined;
-  for (let isMore = !json.takes('}'); isMore; isMore = json.goesOn('}')) {
+  for (let isMore = !json.takes('}'); isMore; isMore = json.hasMore('}')) {
     if (json.isPauseDue()) yield;
     const field = fields.get(yield* json.name());
     if (field === undefined) yield* json.scalar(depth + 1);
@@ -103,7 +104,7 @@ function* readMessage(json: JsonTokens, { empty, fields }: Layout, depth: number
 function* readList(json: JsonTokens, field: NamedField, depth: number): Steps<unknown> {
   if (!json.takes('[')) return refuse(field.name, 'a list');
   const list: unknown[] = [];
-  for (let isMore = !json.takes(']'); isMore; isMore = json.goesOn(']')) {
+  for (let isMore = !json.takes(']'); isMore; isMore = json.hasMore(']')) {
     if (json.isPauseDue()) yield;
     list.push(yield* readValue(json, field, depth));
   }

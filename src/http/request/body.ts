@@ -4,7 +4,7 @@ import type { Steps } from '../../api/turns.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { describeValue, quoteName, quoteText } from './quoting.ts';
-import type { JsonLimits } from './json-tokens.ts';
+import type { JsonLimits } from './json-reader.ts';
 import { invalidJson, parseJsonInSteps } from './strict-json.ts';
 import { parseQuery } from './query.ts';
 
@@ -210,6 +210,9 @@ export function describeIssue(issue: Issue): string {
       if (issue.origin === 'string') return `${subject} must not be empty`;
       return `${subject} must be at least ${issue.minimum}, not ${describeValue(issue.input)}`;
     case 'too_big':
+      if (Array.isArray(issue.input)) {
+        return `${subject} must have at most ${issue.maximum} elements, not ${issue.input.length}`;
+      }
       return `${subject} must be at most ${issue.maximum}, not ${describeValue(issue.input)}`;
     default:
       return `${subject} ${issue.message}`;

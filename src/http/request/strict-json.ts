@@ -7,19 +7,16 @@
  * too long, it falls back to `readJsonTokens`.
  */
 import { isUtf8 } from 'node:buffer';
+import { endOfPlainString, endOfString, parsed, SCANNED_CHARS } from '../../api/json-tokenizer.ts';
 import type { Steps } from '../../api/turns.ts';
 import { runToEnd } from '../../kv/pausable.ts';
 import { Problem } from '../problem.ts';
 import {
-  endOfPlainString,
-  endOfString,
   type JsonLimits,
   MalformedJson,
   MAX_DIFFERENT_NAMES,
-  parsed,
   readJsonTokens,
-  SCANNED_CHARS,
-} from './json-tokens.ts';
+} from './json-reader.ts';
 
 /** Maximum escapes to give JSON.parse: a million would take up a whole event loop turn. */
 const MAX_ESCAPES = 250_000;

@@ -2,6 +2,7 @@
  * Validates and formats JSON as text. `JSON.parse` would round big numbers, reorder and merge keys,
  * and rewrite escapes. Browsers also differ in how they report an error's position.
  */
+import { createScanner, type JSONVisitor, visit } from 'jsonc-parser';
 
 export type Expected =
   | 'value'
@@ -22,16 +23,16 @@ export interface JsonProblem {
   readonly column: number;
 }
 
-const SPACE = /[ \t\n\r]*/y;
 /** Matches a JSON string up to its closing quote or its first invalid character. */
-const OPEN_STRING = /"(?:[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*/y;
-const OTHER_TOKEN = /[{}[\]:,]|(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)\b/y;
+const OPEN_STRING = /^"(?:[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*/;
 /** Matches a likely start of JSON, but not `{{template}}`, `[section]` or `[2025-01-01] text`. */
 const JSON_START =
   /^\s*(?:\{(?![{%])|\[\s*(?:[{"\]]|\[(?![a-z])|$|(?:-?[\d.]+|true|false|null)\s*,))/;
 /** Default content types, which clients send when the user has not chosen one. */
 const VAGUE_TYPE =
   /^(?:text\/plain|application\/(?:octet-stream|x-www-form-urlencoded))\s*(?:;|$)/i;
+/** Maximum nesting to search for an error, because jsonc-parser is recursive. */
+const MAX_DEPTH = 1000;
 const INDENT = '  ';
 /** Maximum length of formatted JSON, which grows quadratically with nesting depth. */
 const FORMATTED_CHARACTERS = 4_194_304;
@@ -46,14 +47,21 @@ export function isMeantAsJson(text: string, contentType: string): boolean {
 }
 
 export function jsonProblem(text: string): JsonProblem | undefined {
-  return scan(text, () => undefined);
+  try {
+    JSON.parse(text);
+    return undefined;
+  } catch {
+    return firstProblem(text);
+  }
 }
 
 /** Pretty-prints JSON, changing only whitespace. Returns `undefined` if invalid or too long. */
 export function formatJson(text: string): string | undefined {
+  if (jsonProblem(text) !== undefined) return undefined;
+  const scanner = createScanner(text, true);
   let [formatted, depth, before] = ['', 0, ''];
-  const problem = scan(text, (token) => {
-    if (formatted.length > FORMATTED_CHARACTERS) return;
+  for (scanner.scan(); scanner.getTokenOffset() < text.length; scanner.scan()) {
+    const token = text.slice(scanner.getTokenOffset(), scanner.getPosition());
     const [wasOpened, isClosed] = [
       before === '{' || before === '[',
       token === '}' || token === ']',
@@ -62,57 +70,60 @@ export function formatJson(text: string): string | undefined {
     if (wasOpened !== isClosed || before === ',') formatted += `\n${INDENT.repeat(depth)}`;
     formatted += token === ':' ? ': ' : token;
     before = token;
-  });
-  if (problem !== undefined || formatted.length > FORMATTED_CHARACTERS) return undefined;
+    if (formatted.length > FORMATTED_CHARACTERS) return undefined;
+  }
   return text.endsWith('\n') ? `${formatted}\n` : formatted;
 }
 
-/** Visits each JSON token in order, stopping at the first syntax error. */
-function scan(text: string, visit: (token: string) => void): JsonProblem | undefined {
+/** Locates the first syntax error in invalid JSON. Gives up at the bracket beyond `MAX_DEPTH`. */
+function firstProblem(text: string): JsonProblem {
   const open: Expected[] = [];
   let expected: Expected = 'value';
-  let [before, end] = ['', 0];
-  for (;;) {
-    const at = end + matchAt(SPACE, text, end).length;
-    if (at === text.length) return expected === 'end' ? undefined : problemAt(text, end, expected);
-    const string = matchAt(OPEN_STRING, text, at);
-    const stop = at + string.length;
-    if (string !== '' && text[stop] !== '"') {
-      return problemAt(text, stop, text[stop] === '\\' ? 'escape' : 'quote');
-    }
-    const token = string === '' ? matchAt(OTHER_TOKEN, text, at) : `${string}"`;
-    const isEmpty = (before === '{' && token === '}') || (before === '[' && token === ']');
-    const next: Expected | undefined = isEmpty ? close(open) : after(expected, token, open);
-    if (next === undefined) return problemAt(text, at, expected);
-    visit(token);
-    [expected, before, end] = [next, token, at + token.length];
+  let problem: JsonProblem | undefined;
+  const stop = (at: number): never => {
+    problem = problemInToken(text, at, expected);
+    // Throwing is the only way to stop jsonc-parser.
+    throw new SyntaxError('invalid JSON');
+  };
+  const begin = (first: Expected, rest: Expected) => (at: number) => {
+    expected = open.push(rest) > MAX_DEPTH ? stop(at) : first;
+  };
+  const close = (at: number): void => {
+    open.pop();
+    expected = at === text.length ? stop(at) : (open.at(-1) ?? 'end');
+  };
+  const visitor: JSONVisitor = {
+    onObjectBegin: begin('name', 'restOfObject'),
+    onArrayBegin: begin('value', 'restOfArray'),
+    onObjectEnd: close,
+    onArrayEnd: close,
+    onObjectProperty: () => void (expected = 'colon'),
+    onSeparator: () => void (expected = expected === 'restOfObject' ? 'name' : 'value'),
+    onLiteralValue(value, at, length) {
+      const isBadNumber = typeof value === 'number' && /\w/.test(text.charAt(at + length));
+      expected = isBadNumber ? stop(at) : (open.at(-1) ?? 'end');
+    },
+    onError(_code, at) {
+      // jsonc-parser reads `true;` as one unknown token, but the mistake comes after the keyword.
+      const word = expected === 'value' ? /^(?:true|false|null)\b/.exec(text.slice(at)) : null;
+      if (word !== null) expected = open.at(-1) ?? 'end';
+      stop(at + (word?.[0].length ?? 0));
+    },
+  };
+  try {
+    visit(text, visitor, { disallowComments: true });
+  } catch (error) {
+    if (problem === undefined) throw error;
   }
+  return problem ?? problemAt(text, 0, 'value');
 }
 
-/** Returns what must follow `token`, or `undefined` on an error. `open` is the bracket stack. */
-function after(expected: Expected, token: string, open: Expected[]): Expected | undefined {
-  if (expected === 'name') return token.startsWith('"') ? 'colon' : undefined;
-  if (expected === 'colon') return token === ':' ? 'value' : undefined;
-  if (expected === 'restOfObject' || expected === 'restOfArray') {
-    const [next, closing] =
-      expected === 'restOfObject' ? (['name', '}'] as const) : (['value', ']'] as const);
-    if (token === ',') return next;
-    return token === closing ? close(open) : undefined;
-  }
-  if (expected === 'end' || ['', '}', ']', ':', ','].includes(token)) return undefined;
-  if (token !== '{' && token !== '[') return open.at(-1) ?? 'end';
-  open.push(token === '{' ? 'restOfObject' : 'restOfArray');
-  return token === '{' ? 'name' : 'value';
-}
-
-function close(open: Expected[]): Expected {
-  open.pop();
-  return open.at(-1) ?? 'end';
-}
-
-function matchAt(pattern: RegExp, text: string, at: number): string {
-  pattern.lastIndex = at;
-  return pattern.exec(text)?.[0] ?? '';
+/** Narrows an error in a string to the offending character. jsonc-parser reports whole tokens. */
+function problemInToken(text: string, at: number, expected: Expected): JsonProblem {
+  if (at === text.length) return problemAt(text, text.trimEnd().length, expected);
+  const end = at + (OPEN_STRING.exec(text.slice(at))?.[0].length ?? 0);
+  if (end === at || text[end] === '"') return problemAt(text, at, expected);
+  return problemAt(text, end, text[end] === '\\' ? 'escape' : 'quote');
 }
 
 function problemAt(text: string, at: number, expected: Expected): JsonProblem {

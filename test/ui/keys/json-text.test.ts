@@ -44,6 +44,7 @@ test.each([
   ['[01]', 'value', 1, 2],
   ['["a\n"]', 'quote', 1, 4],
   [String.raw`"C:\dir"`, 'escape', 1, 4],
+  ['[true，1]', 'restOfArray', 1, 6],
   ['{} {}', 'end', 1, 4],
 ])('finds what %j lacks', (text, expected, line, column) => {
   expect(jsonProblem(text)).toMatchObject({ expected, line, column });
@@ -72,6 +73,7 @@ test('keeps numbers, the order of names, duplicates, escapes and the last line e
 test('checks the deepest nesting and the longest string', () => {
   const deep = `${'['.repeat(130_000)}${']'.repeat(130_000)}`;
   expect([jsonProblem(deep), formatJson(deep)]).toEqual([undefined, undefined]);
+  expect(jsonProblem(deep.slice(0, -1))).toBeDefined();
   expect(jsonProblem(`"${'\\n'.repeat(2 ** 21)}`)?.expected).toBe('quote');
 });
 
