@@ -1,6 +1,6 @@
 /**
- * Measures a string's width in terminal columns. Regexes with Unicode properties are created inside
- * functions, because they take milliseconds to compile and most commands never need them.
+ * Measures a string's width in terminal columns. Unicode regexes are slow to compile, so they are
+ * created on first use. string-width does that on import, which would slow down every command.
  */
 
 /** Fast path for printable ASCII, the most common case. */

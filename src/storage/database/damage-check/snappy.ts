@@ -1,10 +1,11 @@
 /**
  * Decompresses snappy's raw format, which LevelDB uses for blocks: literals, and copies of earlier
- * output.
+ * output. The input may be damaged, which rules out snappyjs: it accepts output of the wrong
+ * length, and loops forever on some literal lengths.
  */
 import { ByteReader, FormatError } from './byte-reader.ts';
 
-/** Maximum output size. Generous: only index blocks are decompressed, and a table is 2 MiB. */
+/** Maximum output size. Generous, because a whole table is normally 2 MiB. */
 const MAX_BYTES = 256 * 1024 * 1024;
 /** Longest literal whose length fits in its tag. Longer ones use 1 to 4 extra length bytes. */
 const LONGEST_SHORT_LITERAL = 60;
