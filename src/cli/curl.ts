@@ -1,8 +1,9 @@
-/** Formats a request as a curl command, for `--curl`. */
+/** Chooses the options and headers of the command that `--curl` prints. */
 import { isUtf8 } from 'node:buffer';
 import { onTerminal } from '../process/terminal-text.ts';
+import { formatCurl } from '../client/curl.ts';
 import { msIn } from '../client/environment.ts';
-import { shellCommand, shellWord } from './shell-words.ts';
+import { shellWord } from '../client/shell-words.ts';
 
 export interface CurlOptions {
   /** The printed command reads the token from this file, so the token is never shown. */
@@ -21,31 +22,26 @@ const IDEMPOTENCY_KEY = 'idempotency-key';
 
 export function curlCommand(url: string, init: RequestInit, options: CurlOptions): string {
   const { body, method = 'GET' } = init;
-  const words = ['curl', '-sS', '--fail-with-body'];
-  if (method !== 'GET') words.push('-X', method);
+  const words: string[] = [];
   for (const name of ['cacert', 'cert', 'key'] as const) {
     const file = options[name];
     if (file !== undefined) words.push(`--${name}`, file);
   }
   if (options.timeout !== undefined) words.push('--max-time', `${msIn(options.timeout) / 1000}`);
   for (const [name, value] of new Headers(init.headers)) {
-    const isDrawn = name === IDEMPOTENCY_KEY && options.idempotencyKey === undefined;
-    if (name !== TOKEN && !isDrawn) words.push('-H', `${name}: ${value}`);
+    const isGenerated = name === IDEMPOTENCY_KEY && options.idempotencyKey === undefined;
+    if (name !== TOKEN && !isGenerated) words.push('-H', `${name}: ${value}`);
   }
-  const token =
-    options.tokenFile === undefined
-      ? ''
-      : ` -H "Authorization: Bearer $(cat ${shellWord(options.tokenFile)})"`;
-  const bytes = bytesOf(body);
-  if (bytes === undefined) return `${shellCommand(words)}${token} ${shellWord(url)}`;
-  if (isUtf8(bytes) && onTerminal(bytes.toString()) === bytes.toString()) {
-    return `${shellCommand([...words, '--data-raw', bytes.toString()])}${token} ${shellWord(url)}`;
-  }
-  const source = `echo ${bytes.toString('base64')} | base64 -d | `;
-  return `${source}${shellCommand([...words, '--data-binary', '@-'])}${token} ${shellWord(url)}`;
+  const { tokenFile } = options;
+  const token = tokenFile === undefined ? undefined : `$(cat ${shellWord(tokenFile)})`;
+  const flags = '-sS --fail-with-body';
+  return formatCurl({ url, method, flags, options: words, token, body: bodyOf(body) });
 }
 
-function bytesOf(body: unknown): Buffer | undefined {
-  if (typeof body === 'string') return Buffer.from(body);
-  return body instanceof Uint8Array ? Buffer.from(body) : undefined;
+/** Returns the body as a string if a terminal can show it unchanged, and otherwise as bytes. */
+function bodyOf(body: unknown): string | Uint8Array | undefined {
+  if (typeof body !== 'string' && !(body instanceof Uint8Array)) return undefined;
+  const bytes = Buffer.from(body);
+  const text = bytes.toString();
+  return isUtf8(bytes) && onTerminal(text) === text ? text : bytes;
 }

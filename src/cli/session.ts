@@ -21,7 +21,7 @@ import { parseDuration } from './durations.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
 import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
-import { shellCommand } from './shell-words.ts';
+import { shellCommand } from '../client/shell-words.ts';
 
 /** The options of `synod` itself, which each client command takes. */
 export interface SessionOptions extends DestinationOptions {

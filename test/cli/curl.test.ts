@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { curlCommand } from '../../src/cli/curl.ts';
-import { shellCommand } from '../../src/cli/shell-words.ts';
+import { shellCommand } from '../../src/client/shell-words.ts';
 
 test('a shell takes the words back as they were', () => {
   const words = ['a b', "it's", '$HOME', '"', '', '中', '`x`', 'a\nb', '-n'];

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { shellCommand } from '../../src/cli/shell-words.ts';
+import { shellCommand } from '../../src/client/shell-words.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { type Ended, MAIN, type RunOptions, SynodCommand } from './synod-command.ts';
 

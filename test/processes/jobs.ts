@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { onTestFinished } from 'vitest';
-import { shellCommand } from '../../src/cli/shell-words.ts';
+import { shellCommand } from '../../src/client/shell-words.ts';
 import { connect } from '../../src/client/client.ts';
 import { makeFolder } from '../support/pipe.ts';
 import { MAIN } from './synod-command.ts';

@@ -5,7 +5,7 @@ import { type Elected, SynodError } from '../../client/client.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { shellCommand } from '../shell-words.ts';
+import { shellCommand } from '../../client/shell-words.ts';
 import { fenceOf, heldJson, lostBy, untilSignal } from './lock.ts';
 import { NOT_FOUND, type Program, type Ran, withPrograms } from './run-program.ts';
 

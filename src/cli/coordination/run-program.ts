@@ -5,7 +5,7 @@
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Output } from '../output.ts';
-import { shellCommand } from '../shell-words.ts';
+import { shellCommand } from '../../client/shell-words.ts';
 import { ProcessFamily } from './process-family.ts';
 
 export interface Program {

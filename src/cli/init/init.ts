@@ -13,7 +13,7 @@ import { noteVariables } from '../cluster/context.ts';
 import { checkContextName, readContexts, withContext, writeContexts } from '../contexts.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
-import { shellCommand } from '../shell-words.ts';
+import { shellCommand } from '../../client/shell-words.ts';
 import { ClusterFolder } from './cluster-folder.ts';
 import { checkMachines, type Machine, machineOf, memberOf, parseMachine } from './machines.ts';
 

@@ -9,7 +9,7 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
 import type { Session } from '../session.ts';
-import { shellCommand } from '../shell-words.ts';
+import { shellCommand } from '../../client/shell-words.ts';
 import { type KeyOptions, keyArgument, keyWords, shownKey } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
 

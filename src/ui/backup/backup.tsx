@@ -9,7 +9,7 @@ import { Outcome } from '../app/outcome.tsx';
 import { useAction } from '../cluster/action.ts';
 import { Command } from '../cluster/command.tsx';
 import { client } from '../cluster/connection.ts';
-import { shellWord } from '../cluster/curl.ts';
+import { shellWord } from '../../client/shell-words.ts';
 import { UiError } from '../cluster/explain.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { Screen, WRITE_CLUSTER } from '../cluster/screen.tsx';

@@ -1,5 +1,6 @@
-/** Formats a request as a curl command. */
-import { bytesOf, toBase64 } from '../../client/bytes.ts';
+/** Chooses the URL, headers and body of the curl commands that the web UI shows. */
+import { bytesOf } from '../../client/bytes.ts';
+import { type CurlRequest, formatCurl } from '../../client/curl.ts';
 import { queryText, type Request } from '../../client/requests.ts';
 import { KEYS } from '../../client/routes/kv.ts';
 import { plainTextOf } from './plain-text.ts';
@@ -24,18 +25,14 @@ const INLINE_BYTES = 2_048;
 export function curlOf(request: ShownCall, options: CurlOptions): string {
   const { headers = {}, method } = request;
   const { flags = '--fail-with-body', needsToken, replicaUrl } = options;
-  const { data, pipe } = bodyOf(request);
-  return [
-    pipe,
-    `curl ${flags}`,
-    method === 'GET' ? undefined : `-X ${method}`,
-    shellWord(`${replicaUrl}${readableTarget(request)}`),
-    needsToken ? '-H "Authorization: Bearer $SYNOD_TOKEN"' : undefined,
-    ...Object.entries(headers).map(headerOption),
-    data,
-  ]
-    .filter((part) => part !== undefined)
-    .join(' ');
+  return formatCurl({
+    url: `${replicaUrl}${readableTarget(request)}`,
+    method,
+    flags,
+    options: Object.entries(headers).flatMap(headerOption),
+    token: needsToken ? '$SYNOD_TOKEN' : undefined,
+    body: bodyOf(request),
+  });
 }
 
 /** Returns the path and query, leaving slashes in keys unescaped where that is safe. */
@@ -46,23 +43,18 @@ export function readableTarget({ path, query }: Request): string {
   return `${isSafe ? readable : path}${queryText(query).replaceAll('%2F', '/')}`;
 }
 
-function headerOption([name, value]: readonly [string, string | undefined]): string | undefined {
+function headerOption([name, value]: readonly [string, string | undefined]): readonly string[] {
   const usual = name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase());
-  return value === undefined ? undefined : `-H ${shellWord(`${usual}: ${value}`)}`;
+  return value === undefined ? [] : ['-H', `${usual}: ${value}`];
 }
 
-function bodyOf({ body, file }: ShownCall): { readonly pipe?: string; readonly data?: string } {
-  if (body === undefined) return {};
+function bodyOf({ body, file }: ShownCall): CurlRequest['body'] {
+  if (body === undefined) return undefined;
   const bytes = bytesOf(body);
   if (file !== undefined || bytes.length > INLINE_BYTES) {
-    return { data: `--data-binary ${shellWord(`@${file ?? 'FILE_WITH_THE_VALUE'}`)}` };
+    return { file: file ?? 'FILE_WITH_THE_VALUE' };
   }
   const text = plainTextOf(bytes);
   // Use base64 for text with carriage returns or tabs, because terminals alter them on paste.
-  if (text !== undefined && !/[\r\t]/.test(text)) return { data: `--data-raw ${shellWord(text)}` };
-  return { pipe: `echo ${toBase64(bytes)} | base64 -d |`, data: '--data-binary @-' };
-}
-
-export function shellWord(text: string): string {
-  return /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+  return text === undefined || /[\r\t]/.test(text) ? bytes : text;
 }

@@ -13,7 +13,7 @@ import { useAction } from '../cluster/action.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
 import { Command } from '../cluster/command.tsx';
 import { client, send } from '../cluster/connection.ts';
-import { shellWord } from '../cluster/curl.ts';
+import { shellWord } from '../../client/shell-words.ts';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import { keysText } from './folder-counts.ts';

@@ -8,7 +8,7 @@ import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { client } from '../cluster/connection.ts';
-import { shellWord } from '../cluster/curl.ts';
+import { shellWord } from '../../client/shell-words.ts';
 import { UiError } from '../cluster/explain.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { sizeText } from '../cluster/size.ts';
