@@ -5,6 +5,12 @@ const LONG_MS = 600_000;
 /** Its 64 clients and three replicas fill two cores, and it limits how long a restart may take. */
 const UPGRADE = 'test/long/rolling-upgrade.test.ts';
 
+/** The layers that replicate and store data, below the APIs. */
+const CORE = 'test/{paxos,kv,storage,transport,replica,host}/**/*.test.ts';
+
+/** Real clusters that serve clients, and whose leader is killed or paused. */
+const CLUSTER = 'test/processes/{any-replica,crash,paused-leader}.test.ts';
+
 const common = {
   exclude: ['test/data/**', 'node_modules/**', 'dist/**'],
   // The contexts of whoever runs the tests must not send a command to their cluster.
@@ -18,10 +24,19 @@ const common = {
   tags: [
     {
       name: 'long',
-      description: 'run by `npm run test:long`, and not by `npm test`',
+      description: 'run only by `npm run test:long`',
       timeout: LONG_MS,
     },
   ],
+};
+
+const processes = {
+  ...common,
+  globalSetup: ['test/processes/build.ts'],
+  maxWorkers: 2,
+  sequence: { groupOrder: 1 },
+  testTimeout: 120_000,
+  hookTimeout: 120_000,
 };
 
 const slow = {
@@ -32,19 +47,26 @@ const slow = {
 };
 
 /**
- * `unit` is quick, and so is `http`, which checks every response against the OpenAPI document;
- * `simulation` runs worlds by seed; `processes` starts real replicas.
+ * Each test file is in exactly one project: `unit` takes those that no other project includes.
+ * `http` checks every response against the OpenAPI document. scripts/check.mjs assigns the projects
+ * to the npm scripts.
  *
- * `npm test` leaves to `npm run test:long` what is slow and rarely finds anything: the projects
- * `long` and `upgrade`, and the tests of the other projects that have the tag `long`. A test or a
- * suite gets it by `{ tags: 'long' }`, and a whole file by the line `@module-tag` with that name in
- * a comment.
+ * `npm run test:long` runs what is slow and rarely finds anything: the projects `long` and
+ * `upgrade`, and the tests of the other projects that have the tag `long`. A test or a suite gets it
+ * by `{ tags: 'long' }`, and a whole file by the line `@module-tag` with that name in a comment.
  */
 export default defineConfig({
   test: {
-    // The first three projects share these workers. The third uses the time in which two wait.
+    // The in-process projects share these workers: three for two cores, because tests often wait.
     maxWorkers: 3,
+    coverage: {
+      include: ['src/**/*.ts'],
+      reporter: ['text-summary', 'html'],
+      reportsDirectory: 'runs/coverage',
+      reportOnFailure: true,
+    },
     projects: [
+      { test: { ...common, name: 'core', include: [CORE] } },
       {
         test: {
           ...common,
@@ -52,6 +74,7 @@ export default defineConfig({
           include: ['test/**/*.test.ts'],
           exclude: [
             ...common.exclude,
+            CORE,
             'test/http/**',
             'test/processes/**',
             'test/harness/simulator/tests/**',
@@ -76,16 +99,13 @@ export default defineConfig({
           testTimeout: 120_000,
         },
       },
+      { test: { ...processes, name: 'cluster', include: [CLUSTER] } },
       {
         test: {
-          ...common,
+          ...processes,
           name: 'processes',
           include: ['test/processes/**/*.test.ts'],
-          globalSetup: ['test/processes/build.ts'],
-          maxWorkers: 2,
-          sequence: { groupOrder: 1 },
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
+          exclude: [...common.exclude, CLUSTER],
         },
       },
       {

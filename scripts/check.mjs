@@ -1,6 +1,5 @@
 /**
- * Runs the checks and tests of `npm run check`, `npm test` and `npm run test:long`. This is plain
- * JavaScript because it runs before anything is built.
+ * Runs the checks and tests. This is plain JavaScript because it runs before anything is built.
  *
  * The last line is `N passed, N failed`. The tests are counted from the reports of vitest, and each
  * other step counts as one. A missing report counts as a failure.
@@ -10,17 +9,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-const HELP = `usage: npm run check
-       npm test
-       npm run test:long
+const HELP = `usage: node scripts/check.mjs [OPTION]
 
-npm run check       checks types, lint and format, and runs the tests that need no real processes
-npm test            does the same, and then tests simulated clusters and real replicas
-npm run test:long   runs only the tests that take too long for npm test
-
-  --all    run all tests, as npm test does
-  --long   run the long tests, as npm run test:long does
-  --help   print this help
+  (none)      npm run check      types, lint, format, and the unit tests
+  --quick     npm test           the replication core, simulated clusters, and real clusters that lose their leader
+  --rest      npm run test:rest  types, lint, format, and all other tests but the long ones
+  --all                          --quick and --rest together
+  --long      npm run test:long  slow tests that rarely find anything
+  --coverage  npm run coverage   the in-process tests; writes runs/coverage/index.html
 
 The last line is "N passed, N failed". The exit status is 0 if nothing failed, 1 if something did, and 2
 if an option is wrong.`;
@@ -32,24 +28,34 @@ const CHECKS = {
   lint: ['oxlint', '--type-aware', '--quiet'],
   format: ['oxfmt', '--check'],
 };
-/** See vitest.config.ts. */
-const QUICK_PROJECTS = ['unit', 'http'];
-const ALL_PROJECTS = [...QUICK_PROJECTS, 'simulation', 'processes'];
+/** The projects of vitest.config.ts, except for the long ones. */
+const UNIT = ['core', 'unit', 'http'];
+const ALL = [...UNIT, 'simulation', 'cluster', 'processes'];
+const QUICK = ['core', 'simulation', 'cluster'];
+const REST = ALL.filter((project) => !QUICK.includes(project));
+
+/** Instrumented code runs several times slower. */
+const COVERAGE = ['--coverage', '--testTimeout=600000'];
+
+const MODES = {
+  '--quick': () => countTests('tests', QUICK, false),
+  '--rest': () => countChecksAndTests(REST),
+  '--all': () => countChecksAndTests(ALL),
+  '--long': async () => {
+    await countTests('tests with the tag long', ALL, true);
+    await countTests('tests of test/long and test/browser', ['long', 'upgrade']);
+  },
+  '--coverage': () => countTests('coverage', [...UNIT, 'simulation'], false, COVERAGE),
+};
 
 const options = process.argv.slice(2);
-const unknown = options.find((option) => !['--all', '--long', '--help', '-h'].includes(option));
 if (options.includes('--help') || options.includes('-h')) {
   console.log(HELP);
   process.exit(0);
 }
-if (unknown !== undefined) {
-  console.error(`check: unknown option ${unknown}; the options are --all, --long and --help`);
-  process.exit(2);
-}
-if (options.includes('--all') && options.includes('--long')) {
-  console.error(
-    'check: --long runs only the long tests; run npm test and npm run test:long in turn',
-  );
+if (options.length > 1 || options.some((option) => !Object.hasOwn(MODES, option))) {
+  const known = Object.keys(MODES).join(', ');
+  console.error(`check: expected one of ${known} or --help, got ${options.join(' ')}`);
   process.exit(2);
 }
 
@@ -64,14 +70,10 @@ const total = { passed: 0, failed: 0, skipped: [] };
 /** @type {string[]} */
 const failedSteps = [];
 
-if (options.includes('--long')) {
-  await countTests('tests with the tag long', ALL_PROJECTS, { isLong: true });
-  await countTests('tests of test/long and test/browser', ['long', 'upgrade']);
-} else {
-  // Many tests wait for timers and sockets. The checks use the processors in the meantime.
-  const projects = options.includes('--all') ? ALL_PROJECTS : QUICK_PROJECTS;
-  await Promise.all([countChecks(), countTests('tests', projects, { isLong: false })]);
-}
+// vitest colours its output even in a pipe.
+if (!process.stdout.isTTY && !process.env.FORCE_COLOR) process.env.NO_COLOR = '1';
+
+await (MODES[options[0]]?.() ?? countChecksAndTests(UNIT));
 
 rmSync(reports, { recursive: true, force: true });
 for (const name of total.skipped) console.log(`SKIPPED: ${name}`);
@@ -81,13 +83,11 @@ console.log(`${total.passed} passed, ${total.failed} failed`);
 process.exitCode = total.failed === 0 ? 0 : 1;
 
 /**
- * Resolves with whether the command succeeded. With `isBuffered`, its output appears in one piece at
- * its end, so that it does not mix with that of the tests.
+ * Resolves with whether the command succeeded. With `isBuffered`, its output appears only if it
+ * fails, and in one piece, so that it does not mix with that of the tests.
  */
 async function run(name, [command, ...args], { isBuffered }) {
   const started = Date.now();
-  const heading = `--- ${name}: ${command} ${args.join(' ')}`;
-  if (!isBuffered) console.log(heading);
   const child = spawn(path.join('node_modules', '.bin', command), args, {
     stdio: isBuffered ? ['ignore', 'pipe', 'pipe'] : 'inherit',
   });
@@ -96,29 +96,36 @@ async function run(name, [command, ...args], { isBuffered }) {
     stream?.on('data', (data) => output.push(data));
   child.on('error', (error) => console.error(`check: ${error.message}; run npm ci`));
   const isOk = (await new Promise((resolve) => child.on('close', resolve))) === 0;
-  if (isBuffered) process.stdout.write(`${heading}\n${Buffer.concat(output).toString()}`);
+  if (isBuffered && !isOk)
+    console.log(`$ ${command} ${args.join(' ')}\n${Buffer.concat(output).toString()}`);
   const seconds = ((Date.now() - started) / 1000).toFixed(1);
   console.log(`--- ${name}: ${isOk ? 'ok' : 'FAILED'} in ${seconds} s`);
   if (!isOk) failedSteps.push(name);
   return isOk;
 }
 
-async function countChecks() {
+async function countChecksAndTests(projects) {
+  // Many tests wait for timers and sockets. The checks use the CPU in the meantime.
+  const tests = countTests('tests', projects, false);
   for (const [name, command] of Object.entries(CHECKS)) {
     if (await run(name, command, { isBuffered: true })) total.passed += 1;
     else total.failed += 1;
   }
+  await tests;
 }
 
 /** `isLong` selects the tests with the tag `long`, or those without it. By default, all run. */
-async function countTests(name, projects, { isLong } = {}) {
+async function countTests(name, projects, isLong, flags = []) {
+  console.log(`--- ${name}: ${projects.join(', ')}`);
   const file = path.join(reports, `${projects.join('-')}.json`);
   const command = [
     'vitest',
     'run',
     ...projects.map((project) => `--project=${project}`),
     ...(isLong === undefined ? [] : [`--tags-filter=${isLong ? 'long' : '!long'}`]),
-    '--reporter=default',
+    ...flags,
+    '--reporter=minimal',
+    '--reporter=./test/support/progress-reporter.ts',
     '--reporter=json',
     `--outputFile.json=${file}`,
   ];

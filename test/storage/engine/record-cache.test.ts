@@ -5,7 +5,7 @@ import { RecordCache } from '../../../src/storage/engine/record-cache.ts';
 
 const recordAt = (offset: number, length: number) => Buffer.alloc(length, `${offset};`);
 
-test('gives the bytes that were added at a place, or nothing', () => {
+test('gives the bytes that were added at an offset, or nothing', () => {
   const adds = array(tuple(nat(7), integer({ min: 1, max: 260 })), { size: 'large' });
   const isExact = property(adds, (all) => {
     const cache = new RecordCache(1024);
@@ -17,7 +17,7 @@ test('gives the bytes that were added at a place, or nothing', () => {
     });
     for (const span of spans) {
       const bytes = recordAt(span.offset, span.length);
-      expect(cache.peek(span) ?? bytes).toEqual(bytes);
+      expect(Buffer.compare(cache.peek(span) ?? bytes, bytes)).toBe(0);
     }
   });
   assert(isExact);
