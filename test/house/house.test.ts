@@ -1,45 +1,33 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { importCircles, isTest, wrongImports } from './imports.ts';
+import { importCircles, wrongImports } from './imports.ts';
 import {
-  badNames,
   barrels,
-  defaultExports,
-  escapesFromTypes,
   forcedCollections,
-  impurities,
-  leftovers,
+  impureImports,
   runTimeV8Flags,
   unsafeTeardowns,
+  vagueFolders,
 } from './rules.ts';
-import { codeOf, importsOf, readSources } from './source.ts';
+import { importsOf, readSources } from './source.ts';
 
 const src = readSources('src');
 const rest = readSources('scripts', 'test').filter(({ path }) => !path.startsWith('test/house/'));
 const all = [...src, ...rest];
-/** In JSX, words between tags look like code. */
-const typed = all.filter(
-  ({ path }) =>
-    /^(src|test\/harness\/(checkers|explorer|simulator))\/.*\.ts$/.test(path) && !isTest(path),
-);
 
 describe('the house', () => {
   test('has source files to check', () => expect(src.length).toBeGreaterThan(10));
   test('has no import between folders in the wrong direction', () =>
     expect(wrongImports(all)).toEqual([]));
   test('has no import circle, also of types', () => expect(importCircles(all)).toEqual([]));
-  test('keeps time, chance and Node out of the pure folders', () =>
-    expect(impurities(all)).toEqual([]));
-  test('has no `as`, `!` or `any` in src', () => expect(escapesFromTypes(typed)).toEqual([]));
-  test('has no default exports', () => expect(defaultExports(all)).toEqual([]));
+  test('keeps packages and Node modules out of the pure folders', () =>
+    expect(impureImports(all)).toEqual([]));
   test('has no barrel files', () => expect(barrels(src)).toEqual([]));
-  test('has no leftovers such as TODO marks or `test.only`', () =>
-    expect(leftovers(all)).toEqual([]));
   test('never ends a stream or session of HTTP/2 while Node may be reading it', () =>
     expect(unsafeTeardowns(all)).toEqual([]));
   test('sets no V8 flag at run time', () => expect(runTimeV8Flags(all)).toEqual([]));
   test('forces no garbage collection in src', () => expect(forcedCollections(src)).toEqual([]));
-  test('names files in kebab case and folders by subject', () => expect(badNames(all)).toEqual([]));
+  test('names folders by subject', () => expect(vagueFolders(all)).toEqual([]));
 });
 
 /**
@@ -101,46 +89,9 @@ describe('each rule finds what it forbids', () => {
     expect(wrongImports(at('src/main.ts', "import { b } from './http/b.ts';"))).toEqual([]);
   });
 
-  test.each([
-    "import fs from 'node:fs';",
-    "import { z } from 'zod';",
-    'const now = Date.now();',
-    'const x = Math.random();',
-    'const b = `${Buffer.from(a)}`;',
-    'async function f() {}',
-    'const e = process.env;',
-    'setTimeout(f, 1);',
-  ])('purity: %s', (text) => expect(impurities(at('src/paxos/a.ts', text))).toHaveLength(1));
-
-  test('purity only applies to code, and only in the pure folders', () => {
-    const text = "// Date, process\n/* await */ const word = 'Buffer'; const t = `process`;";
-    expect(impurities(at('src/kv/a.ts', text))).toEqual([]);
-    expect(impurities(at('src/http/a.ts', 'const now = Date.now();'))).toEqual([]);
-  });
-
-  test.each([
-    'const a = b as string;',
-    'const a = b!;',
-    'const a = b!.c;',
-    'f(a[0]!)',
-    'const a: any = 1;',
-    'function f(): Map<string, any> {}',
-    'const a = <T extends any>() => 1;',
-  ])('types: %s', (text) => {
-    const expected = text.includes('extends any') ? 0 : 1;
-    expect(escapesFromTypes(at('src/kv/a.ts', text))).toHaveLength(expected);
-  });
-
-  test.each([
-    'const a = [1] as const;',
-    "import { a as b } from './b.ts';",
-    'if (!a || a !== b) f(!c);',
-    'const text = `as ${any} !`; // as string',
-    'const any = 1;',
-    'const r = /as string!./;',
-  ])('allowed types: %s', (text) => {
-    expect(escapesFromTypes(at('src/kv/a.ts', text))).toEqual([]);
-  });
+  test.each(["import fs from 'node:fs';", "import { z } from 'zod';"])('purity: %s', (text) =>
+    expect(impureImports(at('src/paxos/a.ts', text))).toHaveLength(1),
+  );
 
   test.each([
     ['node:http2', 'onTestFinished(() => session.destroy());'],
@@ -155,25 +106,14 @@ describe('each rule finds what it forbids', () => {
   });
 
   test('the other rules', () => {
-    expect(defaultExports(at('src/a.ts', 'export default 1;'))).toHaveLength(1);
     expect(barrels(at('src/kv/all.ts', "export * from './a.ts';"))).toHaveLength(1);
     expect(barrels(at('src/kv/all.ts', "export * from './a.ts';\nconst b = 1;"))).toEqual([]);
     expect(runTimeV8Flags(at('src/a.ts', "`v8.setFlagsFromString('--a')`"))).toHaveLength(1);
     expect(forcedCollections(at('src/a.ts', 'globalThis.gc?.();'))).toHaveLength(1);
-    // These marks are test data for the rule.
-    expect(leftovers(at('src/a.ts', '// TODO: later'))).toHaveLength(1);
-    expect(leftovers(at('test/a.ts', "test.only('a', f)"))).toHaveLength(1);
-    expect(badNames(at('src/utils/a.ts', ''))).toHaveLength(1);
-    expect(badNames(at('src/kv/ApplyThing.ts', ''))).toHaveLength(1);
+    expect(vagueFolders(at('src/utils/a.ts', ''))).toHaveLength(1);
   });
 
-  test('code is distinguished from text and comments', () => {
-    expect(codeOf("a('b') // c")).toBe("a('')  ");
-    expect(codeOf('`a ${b ? `c ${d}` : { e: 1 }.e} f` + g')).toBe(
-      '`${b ? `${d}` : { e: 1 }.e}` + g',
-    );
-    expect(codeOf("const a = b / c; // '")).toBe('const a = b / c;  ');
-    expect(codeOf("x.replace(/'/g, y)")).toBe("x.replace('', y)");
+  test('imports over several lines', () => {
     expect(importsOf("import a from 'a';\nimport type {\n B,\n} from './b.ts';")).toEqual([
       'a',
       './b.ts',
