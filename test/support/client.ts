@@ -1,10 +1,5 @@
-/**
- * A client of one replica that never retries. The `outcome` of a problem tells what happened to a
- * request. If the connection breaks or times out, the outcome of a write is `unknown`, unless there
- * never was a connection.
- */
-import { errors, Pool } from 'undici';
-import { z } from 'zod';
+/** Key-value calls on top of the harness's HTTP client, which never retries. */
+import { ReplicaClient, type Request, WrongResponse } from '../harness/torture/client.ts';
 
 export type Outcome =
   | {
@@ -27,54 +22,41 @@ export interface Conditions {
 const CONNECTIONS = 64;
 const REQUEST_LIMIT_MS = 1_500;
 
-const PROBLEM = z.looseObject({ code: z.string(), outcome: z.string() });
-
-export class KvClient {
-  readonly url: string;
-  readonly #pool: Pool;
-
-  constructor(url: string) {
-    this.url = url;
-    this.#pool = new Pool(url, { connections: CONNECTIONS, pipelining: 1 });
+export class KvClient extends ReplicaClient {
+  constructor(replica: number, url: string) {
+    super(replica, url, REQUEST_LIMIT_MS, CONNECTIONS);
   }
 
   put(key: string, value: string, conditions: Conditions = {}): Promise<Outcome> {
     const headers = { 'content-type': 'text/plain', ...conditionHeaders(conditions) };
-    return this.#request('PUT', pathOf(key), headers, value);
+    return this.#request({ method: 'PUT', path: pathOf(key), headers, body: value });
   }
 
   get(key: string, query = ''): Promise<Outcome> {
-    return this.#request('GET', pathOf(key) + query, {});
+    return this.#request({ method: 'GET', path: pathOf(key) + query });
   }
 
   delete(key: string, conditions: Conditions = {}): Promise<Outcome> {
-    return this.#request('DELETE', pathOf(key), conditionHeaders(conditions));
+    return this.#request({
+      method: 'DELETE',
+      path: pathOf(key),
+      headers: conditionHeaders(conditions),
+    });
   }
 
-  async close(): Promise<void> {
-    await this.#pool.destroy();
-  }
-
-  async #request(
-    method: 'GET' | 'PUT' | 'DELETE',
-    path: string,
-    headers: Record<string, string>,
-    body?: string,
-  ): Promise<Outcome> {
-    try {
-      const signal = AbortSignal.timeout(REQUEST_LIMIT_MS);
-      const response = await this.#pool.request({
-        method,
-        path,
-        headers,
-        body: body ?? null,
-        signal,
-      });
-      const text = await response.body.text();
-      return outcomeOf(response.statusCode, response.headers['etag'], text);
-    } catch (error) {
-      return neverSent(error) ? { type: 'fail', why: String(error) } : unknown(error);
+  /** Stricter than torture: these tests expect no error status but 404, 412 and 503. */
+  async #request(request: Request): Promise<Outcome> {
+    const outcome = await this.ask(request);
+    if (outcome.type === 'ok') {
+      const { status, headers, body } = outcome;
+      const revision = Number(/^"([0-9]+)"$/.exec(headers['etag'] ?? '')?.[1]);
+      return { type: 'ok', status, revision, body };
     }
+    if (outcome.type === 'refused') {
+      const { status, body } = outcome;
+      if (status === 404 || status === 412) return { type: 'refused', status, body };
+    } else if (outcome.type === 'unknown' || !/^(?!503)\d{3} /.test(outcome.why)) return outcome;
+    throw new WrongResponse(`${request.method} ${request.path}: ${JSON.stringify(outcome)}`);
   }
 }
 
@@ -85,36 +67,4 @@ function pathOf(key: string): string {
 function conditionHeaders({ ifMatch, ifNoneMatch }: Conditions): Record<string, string> {
   if (ifMatch !== undefined) return { 'if-match': `"${ifMatch}"` };
   return ifNoneMatch === undefined ? {} : { 'if-none-match': ifNoneMatch };
-}
-
-function outcomeOf(status: number, etag: unknown, body: string): Outcome {
-  if (status >= 200 && status < 300) {
-    const revision = Number(/^"([0-9]+)"$/.exec(String(etag))?.[1] ?? Number.NaN);
-    return { type: 'ok', status, revision, body };
-  }
-  if (status === 404 || status === 412) return { type: 'refused', status, body };
-  const problem = PROBLEM.parse(JSON.parse(body));
-  const why = `${status} ${problem.code}`;
-  switch (problem.outcome) {
-    case 'not_applied':
-      if (status !== 503) throw new Error(`the replica answered ${body}`);
-      return { type: 'fail', why };
-    case 'unknown':
-      return { type: 'unknown', why };
-    default:
-      throw new Error(`the replica answered ${body}`);
-  }
-}
-
-/** Whether the connection was never established, so that no byte of the request was sent. */
-function neverSent(error: unknown): boolean {
-  if (error instanceof errors.ConnectTimeoutError) return true;
-  return error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED';
-}
-
-/** An unexpected response fails the test, and does not count as an unknown outcome. */
-function unknown(error: unknown): Outcome {
-  if (error instanceof Error && /the replica answered/.test(error.message)) throw error;
-  if (error instanceof z.ZodError || error instanceof SyntaxError) throw error;
-  return { type: 'unknown', why: String(error) };
 }

@@ -79,7 +79,7 @@ export function sharedCluster(
 
 /** The clients are in the order of the replicas, and close with the test. */
 export function clientsOf(cluster: ReplicaCluster): readonly KvClient[] {
-  const clients = cluster.replicas.map((replica) => new KvClient(replica.clientUrl));
+  const clients = cluster.replicas.map((replica) => new KvClient(replica.id, replica.clientUrl));
   onTestFinished(async () => {
     await Promise.all(clients.map((client) => client.close()));
   });

@@ -79,12 +79,12 @@ export class ReplicaClient implements Respondent {
   readonly #pool: Pool;
   readonly #limitMs: number;
 
-  constructor(replica: number, url: string, limitMs = DEFAULT_LIMIT_MS) {
+  constructor(replica: number, url: string, limitMs = DEFAULT_LIMIT_MS, connections = CONNECTIONS) {
     this.replica = replica;
     this.url = url;
     this.#limitMs = limitMs;
     this.#pool = new Pool(url, {
-      connections: CONNECTIONS,
+      connections,
       pipelining: 1,
       connect: { timeout: CONNECT_MS },
       factory: (origin, options) => new Client(origin, options),
