@@ -36,7 +36,7 @@ async function run(options: TortureOptions): Promise<number> {
 
 function list(): number {
   for (const { id, name, title } of [...WORKLOADS, ...FAULTS]) {
-    say(`${id.padEnd(5)} ${name.padEnd(18)} ${title}`);
+    say(`${name.padEnd(15)} ${title} (${id})`);
   }
   return STATUS.asExpected;
 }

@@ -202,7 +202,7 @@ describe.skipIf(!hasBrowser)('a run of torture', () => {
     const options = '--workload W1 --fault N5 --minutes 0.15 --seed 1 --network loopback';
     const command = [join(DIST, 'scripts/torture.js'), '--name', name, ...options.split(' ')];
     const ran = spawnSync(process.execPath, command, { encoding: 'utf8' });
-    if (!ran.stdout.includes('+ N5'))
+    if (!ran.stdout.includes('+ partition'))
       throw new Error(`no fault began:\n${ran.stdout}${ran.stderr}`);
     file = fileIn(ran, '.');
   });

@@ -28,7 +28,7 @@ it('partitions a cluster under load, heals it, and passes', () => {
     stderr: '',
     red: undefined,
   });
-  expect(stdout).toMatch(/\+ N5 /);
+  expect(stdout).toMatch(/\+ partition /);
   expect(stdout).toMatch(/all faults are healed/);
   expect(stdout).toMatch(/passed +the etcd port is used: over grpc [1-9].*over json [1-9]/);
   const folder = resolve('runs', readlinkSync(join('runs', 'latest')));
@@ -54,8 +54,8 @@ it('partitions a cluster under load, heals it, and passes', () => {
 });
 
 it.each([
-  [['--workload', 'W99'], /must be one of W1/],
-  [['--fault', 'rain'], /must be one of N1/],
+  [['--workload', 'W99'], /must be one of register/],
+  [['--fault', 'rain'], /must be one of kill/],
   [['--minutes', '0'], /--minutes/],
 ])('refuses %j with status 2, and says why', (args, why) => {
   const { status, stderr } = torture(...args);

@@ -5,6 +5,7 @@ import type { EtcdShare } from './etcd/share.ts';
 import type { Fault } from './fault.ts';
 import type { Needs } from './needs.ts';
 import { openNetwork, type NetworkChoice } from './network.ts';
+import { faultName, workloadName } from './plan.ts';
 import { RunLog } from './run-log.ts';
 import { renderReport } from './report/render.ts';
 import { execute, type RunResult } from './run.ts';
@@ -71,10 +72,10 @@ async function sortOut(faults: readonly Fault[]) {
     faults.map(async (fault) => ({ fault, why: await fault.missing?.() })),
   );
   const able = asked.filter(({ why }) => why === undefined).map(({ fault }) => fault);
-  const skipped = asked.flatMap(({ fault: { id, title }, why }): Check[] =>
+  const skipped = asked.flatMap(({ fault: { name, title }, why }): Check[] =>
     why === undefined
       ? []
-      : [{ name: `${id}: ${title}`, result: 'skipped', text: why, findings: [] }],
+      : [{ name: `${name}: ${title}`, result: 'skipped', text: why, findings: [] }],
   );
   return { able, skipped };
 }
@@ -124,7 +125,12 @@ function verdictOf(
 async function conclude(folder: RunFolder, verdict: Verdict, result: RunResult): Promise<void> {
   const { histories, faults, samples } = result;
   folder.writeVerdict(verdict);
-  const record = { verdict, histories, faults, samples };
+  // verdict.json keeps the numbers, for programs. The report and the trace show names.
+  const names = {
+    workloads: verdict.workloads.map(workloadName),
+    faults: verdict.faults.map(faultName),
+  };
+  const record = { verdict: { ...verdict, ...names }, histories, faults, samples };
   folder.writeTrace(traceOf(record));
   folder.writeReport(await renderReport(record));
 }

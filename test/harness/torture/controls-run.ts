@@ -93,7 +93,7 @@ async function runDamaged(
   if (tried.verdict.result !== 'green')
     return new Map([['none', 'the run is red even without a changed response']]);
   return new Map(
-    workloads.map((workload) => [workload.id, checkDamaged(workload, tried.folder)] as const),
+    workloads.map((workload) => [workload.name, checkDamaged(workload, tried.folder)] as const),
   );
 }
 

@@ -40,7 +40,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'sync-off',
     title: 'replicas that do not sync, and a power cut of all of them',
-    workloads: ['W1', 'W3'],
+    workloads: ['register', 'set'],
     faults: ['power-cut-of-all'],
     minutes: 1,
     planted: 'M14',
@@ -50,7 +50,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'lying-disks',
     title: 'disks that ignore syncs, and a power cut of all replicas',
-    workloads: ['W1', 'W3'],
+    workloads: ['register', 'set'],
     faults: ['lying-disks'],
     minutes: 1,
     mustFail: [REGISTERS, SETS, HASHES],
@@ -58,8 +58,8 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'local-reads',
     title: 'clients that take local reads for linearizable ones',
-    workloads: ['W1'],
-    faults: ['N3', 'N5'],
+    workloads: ['register'],
+    faults: ['pause', 'partition'],
     minutes: 1,
     sabotage: 'localReads',
     mustFail: [REGISTERS],
@@ -67,8 +67,8 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'serializable-reads',
     title: 'clients of the etcd port that take serializable reads for linearizable ones',
-    workloads: ['W1'],
-    faults: ['N3', 'N5'],
+    workloads: ['register'],
+    faults: ['pause', 'partition'],
     minutes: 1,
     etcd: 'all',
     sabotage: 'localReads',
@@ -77,7 +77,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'overdue-lease',
     title: 'an isolated leader that answers reads by a clock which is almost stopped',
-    workloads: ['W1'],
+    workloads: ['register'],
     faults: ['overdue-lease'],
     minutes: 1,
     mustFail: [REGISTERS],
@@ -85,8 +85,8 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'no-idempotency',
     title: 'clients that repeat requests without an idempotency key',
-    workloads: ['W4'],
-    faults: ['N1', 'N7'],
+    workloads: ['counter'],
+    faults: ['kill', 'flap'],
     minutes: 1,
     sabotage: 'noIdempotency',
     mustFail: [COUNTERS],
@@ -94,7 +94,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'leader-alone',
     title: 'replicas that apply what only the leader has accepted',
-    workloads: ['W1', 'W3'],
+    workloads: ['register', 'set'],
     faults: ['leader-apart'],
     minutes: 1,
     planted: 'M61',
@@ -103,8 +103,8 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'applied-again',
     title: 'repeated requests that another leader applies a second time',
-    workloads: ['W4'],
-    faults: ['N1', 'N3'],
+    workloads: ['counter'],
+    faults: ['kill', 'pause'],
     minutes: 1,
     planted: 'M63',
     mustFail: [COUNTERS],
@@ -114,7 +114,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'quorum-of-reachable',
     title: 'replicas that take a majority of the reachable ones for a quorum',
-    workloads: ['W1', 'W3'],
+    workloads: ['register', 'set'],
     faults: ['leader-apart'],
     minutes: 1,
     planted: 'M23b',

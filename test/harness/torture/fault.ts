@@ -40,7 +40,7 @@ export interface FaultContext {
 export interface Fault {
   /** In the style of file names, for instance `partition`. */
   readonly name: string;
-  /** As in docs/internals/fault-injection.md: `N5`. */
+  /** A stable number such as `N5`, for verdict.json. Options accept it in place of the name. */
   readonly id: string;
   readonly title: string;
   readonly needs?: Needs;

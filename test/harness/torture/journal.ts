@@ -94,9 +94,9 @@ export function checkOccurrence(faults: readonly Fault[], marks: readonly FaultM
   const vain = new Set(marks.filter(({ isVain }) => isVain).map(({ id }) => id));
   const occurred = new Set(marks.filter(({ id }) => !vain.has(id)).map(({ fault }) => fault));
   return faults
-    .filter(({ id }) => !occurred.has(id))
-    .map(({ id, title }) => ({
-      name: `${id}: ${title}`,
+    .filter(({ name }) => !occurred.has(name))
+    .map(({ name, title }) => ({
+      name: `${name}: ${title}`,
       result: 'skipped',
       text: `${NEVER_OCCURRED}: there was no time or no occasion for it, or it had no effect`,
       findings: [],

@@ -10,6 +10,7 @@ import { atExit } from '../../../src/dev/processes/at-exit.ts';
 import { matrixCells, noteInMatrix, openCells, type MatrixCell, verdictSchema } from './matrix.ts';
 import { UsageError } from '../../../src/process/exit-status.ts';
 import { MAX_SEED, type TortureOptions } from './options.ts';
+import { faultName, workloadName } from './plan.ts';
 import { RUNS } from './run-folder.ts';
 
 type Outcome = 'green' | 'red' | 'skipped';
@@ -35,20 +36,21 @@ export async function runMatrix(
 }
 
 function chosen(options: TortureOptions): MatrixCell[] {
-  const { workloads, faults } = options;
-  const cells = openCells(options.again).filter(
+  const workloads = options.workloads?.map(workloadName);
+  const faults = options.faults?.map(faultName);
+  const cells = openCells(options.again.map(faultName)).filter(
     (cell) => isRequested(workloads, [cell.workload]) && isRequested(faults, cell.faults),
   );
   if (cells.length === 0 && (workloads ?? faults) !== undefined) {
     throw new UsageError(
-      'the matrix has no open run with these workloads and faults; name them by number, such as W1 and N5',
+      'the matrix has no open run with these workloads and faults; --list shows their names',
     );
   }
   return cells;
 }
 
-function isRequested(names: readonly string[] | undefined, ids: readonly string[]): boolean {
-  return names === undefined || ids.some((id) => names.includes(id));
+function isRequested(names: readonly string[] | undefined, inCell: readonly string[]): boolean {
+  return names === undefined || inCell.some((name) => names.includes(name));
 }
 
 async function runCell(
@@ -64,7 +66,7 @@ async function runCell(
   if (folder === undefined || folder === before)
     throw new Error(`the run ${name} created no folder`);
   const verdict = readVerdict(name, folder);
-  noteInMatrix(cell.name, verdict);
+  noteInMatrix(cell.key, verdict);
   return verdict.skipped === null ? verdict.result : 'skipped';
 }
 

@@ -10,7 +10,7 @@ export function matrixTable(entries: ReadonlyMap<string, MatrixEntry>): string {
   const rows = [...new Set(cells.map(({ workload }) => workload))].map((workload) => {
     const texts = columns.map((column) => {
       const cell = cells.find((one) => one.workload === workload && one.column === column);
-      return cell === undefined ? '-' : textOf(entries.get(cell.name));
+      return cell === undefined ? '-' : textOf(entries.get(cell.key));
     });
     return `| ${[workload, ...texts].join(' | ')} |`;
   });

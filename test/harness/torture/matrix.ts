@@ -6,39 +6,53 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { findFault } from './faults/catalogue.ts';
+import { findWorkload } from './workloads/catalogue.ts';
 import { RUNS } from './run-folder.ts';
 import { saysNeverOccurred } from './journal.ts';
 
 /** The columns: the faults of one cell, which occur one after another or at the same time. */
 export const COLUMNS: ReadonlyMap<string, readonly string[]> = new Map([
-  ['N1-2', ['N1', 'N2']],
-  ['N3-4', ['N3', 'N4']],
-  ['N5-7', ['N5', 'N6', 'N7']],
-  ['N8-11', ['N8', 'N9', 'N10', 'N11']],
-  ['N13', ['N13']],
-  ['N14-16', ['N14', 'N15', 'N16']],
-  ['N17-21', ['N17', 'N18', 'N19', 'N20', 'N21']],
-  ['N22', ['N22']],
-  ['N24', ['N24']],
-  ['N25', ['N25']],
-  ['N31', ['N31']],
-  ['N23-34', ['N23', 'N27', 'N29', 'N32', 'N34']],
+  ['restarts', ['kill', 'stop']],
+  ['pauses', ['pause', 'stall']],
+  ['partitions', ['partition', 'lopsided', 'flap']],
+  ['messages', ['slow', 'repeat', 'damage', 'foreign']],
+  ['clocks', ['clocks']],
+  ['failing-disks', ['full-disk', 'disk-errors', 'lying-disk']],
+  ['lost-data', ['damaged-files', 'short-files', 'three-damaged', 'lost-disk', 'old-copy']],
+  ['slow-disk', ['slow-disk']],
+  ['membership', ['membership']],
+  ['snapshot', ['snapshot']],
+  ['exact-kills', ['exact-kills']],
+  ['misuse', ['second-process', 'overload', 'slow-clients', 'retries', 'bootstrap']],
 ]);
 
 /** Cells that are left out, because the workload cannot show anything new under these faults. */
 const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
-  W2: ['N23-34'],
-  W3: ['N13', 'N23-34'],
-  W5: ['N3-4', 'N13', 'N17-21', 'N22', 'N23-34'],
-  W6: ['N14-16', 'N17-21', 'N23-34'],
-  W7: ['N14-16', 'N17-21', 'N22'],
-  W8: ['N13', 'N14-16', 'N17-21', 'N22', 'N31', 'N23-34'],
+  transactions: ['misuse'],
+  set: ['clocks', 'misuse'],
+  bank: ['pauses', 'clocks', 'lost-data', 'slow-disk', 'misuse'],
+  locks: ['failing-disks', 'lost-data', 'misuse'],
+  watch: ['failing-disks', 'lost-data', 'slow-disk'],
+  'stale-reads': ['clocks', 'failing-disks', 'lost-data', 'slow-disk', 'exact-kills', 'misuse'],
 };
-const WORKLOADS = ['W1', 'W2', 'W3', 'W4', 'W5', 'W6', 'W7', 'W8', 'W10'];
+const WORKLOADS = [
+  'register',
+  'transactions',
+  'set',
+  'counter',
+  'bank',
+  'locks',
+  'watch',
+  'stale-reads',
+  'mix',
+];
 
 export interface MatrixCell {
-  /** For instance `w1-n5-7`. Also the name of the folder. */
+  /** For instance `register-partitions`. Also the name of the folder. */
   readonly name: string;
+  /** The cell's key in `runs/matrix.json`, such as `w1-n5-7`. */
+  readonly key: string;
   readonly workload: string;
   readonly column: string;
   readonly faults: readonly string[];
@@ -50,19 +64,24 @@ export interface MatrixCell {
 
 const FAULTS_PER_MINUTE = 3;
 /** A bridge needs four replicas, and a ring of majorities needs five. */
-const MORE_REPLICAS = { column: 'N5-7', replicas: 5 } as const;
+const MORE_REPLICAS = { column: 'partitions', replicas: 5 } as const;
 
 export function matrixCells(): readonly MatrixCell[] {
   return WORKLOADS.flatMap((workload) =>
     [...COLUMNS]
       .filter(([column]) => !(LEFT_OUT[workload] ?? []).includes(column))
       .map(([column, faults]) => {
-        const name = `${workload}-${column}`.toLowerCase();
+        const name = `${workload}-${column}`;
         const minutes = Math.ceil(faults.length / FAULTS_PER_MINUTE);
         const replicas = column === MORE_REPLICAS.column ? MORE_REPLICAS.replicas : 3;
-        return { name, workload, column, faults, minutes, replicas };
+        return { name, key: keyOf(workload, faults), workload, column, faults, minutes, replicas };
       }),
   );
+}
+
+function keyOf(workload: string, faults: readonly string[]): string {
+  const [first, ...others] = faults.map((name) => findFault(name)?.id.slice(1));
+  return [findWorkload(workload)?.id.toLowerCase(), `n${first}`, ...others.slice(-1)].join('-');
 }
 
 const entrySchema = z.strictObject({
@@ -98,15 +117,15 @@ type NotedVerdict = z.infer<typeof verdictSchema>;
 const matrixSchema = z.record(z.string(), entrySchema);
 const FILE = join(RUNS, 'matrix.json');
 
-/** By cell name. */
+/** By the key of the cell. */
 export function readMatrix(): ReadonlyMap<string, MatrixEntry> {
   if (!existsSync(FILE)) return new Map();
   return new Map(Object.entries(matrixSchema.parse(JSON.parse(readFileSync(FILE, 'utf8')))));
 }
 
 /** Only one process may write the file. The file is always complete. */
-export function noteInMatrix(name: string, verdict: NotedVerdict): void {
-  const all = new Map(readMatrix()).set(name, entryOf(verdict));
+export function noteInMatrix(key: string, verdict: NotedVerdict): void {
+  const all = new Map(readMatrix()).set(key, entryOf(verdict));
   const sorted = [...all].toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
   mkdirSync(RUNS, { recursive: true });
   writeFileSync(`${FILE}.tmp`, `${JSON.stringify(Object.fromEntries(sorted), null, 1)}\n`);
@@ -133,8 +152,8 @@ function entryOf(verdict: NotedVerdict): MatrixEntry {
 /** The cells to run: all but those that were green under every fault, unless requested again. */
 export function openCells(again: readonly string[]): readonly MatrixCell[] {
   const known = readMatrix();
-  return matrixCells().filter(({ name, faults }) => {
-    const entry = known.get(name);
+  return matrixCells().filter(({ key, faults }) => {
+    const entry = known.get(key);
     const isDone = entry?.result === 'green' && !entry.notes.some(saysNeverOccurred);
     return !isDone || faults.some((fault) => again.includes(fault));
   });

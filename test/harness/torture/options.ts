@@ -74,10 +74,14 @@ function tortureCommand(): StrictCommand {
   return scriptCommand('npm run torture --', ABOUT, EPILOGUE)
     .option(
       '--workload <list>',
-      'numbers or names, or "all", which is W10: all workloads at once, each slower (default: W1,W4)',
+      'names or numbers, or "all", which is the mix: all workloads at once, each slower (default: register,counter)',
       names,
     )
-    .option('--fault <list>', 'numbers or names, "all", or "none" (default: N1,N3,N5,N8)', names)
+    .option(
+      '--fault <list>',
+      'names or numbers, "all", or "none" (default: kill,pause,partition,slow)',
+      names,
+    )
     .option('--minutes <M>', 'how long faults occur (default: 1)', positiveNumber(MAX_MINUTES))
     .option(
       '--seed <N>',

@@ -18,10 +18,10 @@ export interface RequestedRun {
 const QUICK_MINUTES = 3;
 const SOAK_MINUTES = 60;
 const DEFAULT_MINUTES = 1;
-const QUICK_FAULTS = ['N1', 'N3', 'N5', 'N8', 'N15', 'N17'];
+const QUICK_FAULTS = ['kill', 'pause', 'partition', 'slow', 'disk-errors', 'damaged-files'];
 /**
  * In an hour with all faults, the state grows. With the usual history and the low transfer rate of
- * N25, a snapshot would take longer than the time until the next fault. So history is kept for a
+ * `snapshot`, a snapshot would take longer than the time until the next fault. So history is kept for a
  * shorter time, and snapshots are sent faster.
  */
 const SOAK_NEEDS: Needs = {
@@ -30,8 +30,8 @@ const SOAK_NEEDS: Needs = {
     limits: { snapshotBytesPerSecond: 8_388_608, snapshotChunkBytes: 262_144 },
   },
 };
-const DEFAULT_WORKLOADS = ['W1', 'W4'];
-const DEFAULT_FAULTS = ['N1', 'N3', 'N5', 'N8'];
+const DEFAULT_WORKLOADS = ['register', 'counter'];
+const DEFAULT_FAULTS = ['kill', 'pause', 'partition', 'slow'];
 
 /** Throws a `UsageError` if a workload or fault does not exist. */
 export function requestedRun(options: TortureOptions): RequestedRun {
@@ -42,22 +42,22 @@ export function requestedRun(options: TortureOptions): RequestedRun {
   const usualFaults = isLong ? ['all'] : profile === 'quick' ? QUICK_FAULTS : DEFAULT_FAULTS;
   const workloads = workloadsOf(options.workloads ?? usual);
   const faults = faultsOf(options.faults ?? usualFaults);
-  const ids = [...(options.workloads ?? usual), ...(options.faults ?? usualFaults)];
+  const asked = [...(options.workloads ?? usual), ...(options.faults ?? usualFaults)];
   return {
     workloads,
     faults,
     minutes: options.minutes ?? minutes,
-    name: options.name ?? profile ?? ids.join('-').toLowerCase(),
+    name: options.name ?? profile ?? asked.join('-').toLowerCase(),
     needs: isLong ? SOAK_NEEDS : {},
   };
 }
 
-/** `all` stands for the mix, W10. A mix is replaced by its parts. */
+/** `all` stands for `mix`. A mix is replaced by its parts. */
 export function workloadsOf(names: readonly string[]): readonly Workload[] {
   return names.flatMap((name) => {
-    const found = findWorkload(name === 'all' ? 'W10' : name);
+    const found = findWorkload(name === 'all' ? 'mix' : name);
     if (found === undefined) {
-      throw new UsageError(`--workload: must be one of ${idsOf(WORKLOADS)}, not "${name}"`);
+      throw new UsageError(`--workload: must be one of ${namesOf(WORKLOADS)}, not "${name}"`);
     }
     return partsOf(found);
   });
@@ -69,11 +69,20 @@ export function faultsOf(names: readonly string[]): readonly Fault[] {
     if (name === 'none') return [];
     const found = findFault(name);
     if (found === undefined)
-      throw new UsageError(`--fault: must be one of ${idsOf(FAULTS)}, not "${name}"`);
+      throw new UsageError(`--fault: must be one of ${namesOf(FAULTS)}, not "${name}"`);
     return [found];
   });
 }
 
-function idsOf(known: readonly { readonly id: string }[]): string {
-  return known.map(({ id }) => id).join(', ');
+/** Turns a number such as `N5` into the fault's name. Unknown strings are returned unchanged. */
+export function faultName(nameOrId: string): string {
+  return findFault(nameOrId)?.name ?? nameOrId;
+}
+
+export function workloadName(nameOrId: string): string {
+  return findWorkload(nameOrId)?.name ?? nameOrId;
+}
+
+function namesOf(known: readonly { readonly name: string }[]): string {
+  return known.map(({ name }) => name).join(', ');
 }

@@ -25,8 +25,8 @@ const CAUSES: ReadonlyMap<string, RegExp> = new Map([
   ['N23', OCCUPIED],
 ]);
 /**
- * Faults that kill a process by a signal, so that it cannot log anything: N31 kills it from within,
- * and N4 sends a signal that a process does not handle yet when it has just started.
+ * Faults that kill a process by a signal, so that it cannot log anything: `exact-kills` kills it from within,
+ * and `stall` sends a signal that a process does not handle yet when it has just started.
  */
 const KILLERS: ReadonlyMap<string, string> = new Map([
   ['SIGKILL', 'N31'],

@@ -109,7 +109,7 @@ export class RunContext {
       isOver,
       isAlone: lanesOf(this.plan.faults).length === 1,
       lasts: (ms) => pauseUnless(isOver, ms),
-      ...this.journal.reporterFor(fault.id),
+      ...this.journal.reporterFor(fault.name),
     };
   }
 

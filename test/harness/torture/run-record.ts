@@ -42,7 +42,7 @@ export interface FaultMark {
   readonly type: 'begin' | 'end' | 'once';
   /** Pairs `begin` and `end`. */
   readonly id: number;
-  /** As in docs/internals/fault-injection.md: `N5`. */
+  /** The fault's name, such as `partition`. */
   readonly fault: string;
   /** For people: `isolate replica 2`. */
   readonly text: string;

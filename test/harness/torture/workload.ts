@@ -28,8 +28,8 @@ export interface WorkloadContext {
   /** How many replicas the cluster has; workloads have twice as many clients. */
   readonly replicas: number;
   /**
-   * What the clients should do wrong for a negative control: `noIdempotency` (W4), `localReads`
-   * (W1, W3).
+   * What the clients should do wrong for a negative control: `noIdempotency` (`counter`), `localReads`
+   * (`register`, `set`).
    */
   readonly sabotage: ReadonlySet<string>;
 }
@@ -40,7 +40,7 @@ export const UNDISTURBED: Circumstances = { ...DEFAULT_CLOCKS, keepsHistory: tru
 export interface Workload {
   /** In the style of file names, for instance `register`. */
   readonly name: string;
-  /** As in docs/internals/fault-injection.md: `W1`. */
+  /** A stable number such as `W1`, for verdict.json. Options accept it in place of the name. */
   readonly id: string;
   readonly title: string;
   /**

@@ -1,4 +1,4 @@
-/** N8, N9 and N10: lost, late, repeated, reordered, damaged or fragmented messages. */
+/** Lost, late, repeated, reordered, damaged or fragmented messages. */
 import { type Link, linksOf } from '../../simulator/faults/partition-shapes.ts';
 import type { Random } from '../../simulator/random.ts';
 import type { LinkRules } from '../../../../src/dev/links/link-rules.ts';
@@ -97,7 +97,7 @@ async function drawLinks(context: FaultContext): Promise<BadLinks> {
   return { text: `links ${way} ${namesOf(ids)}`, ids, links };
 }
 
-/** N8: a bad network with loss, delay, jitter and little bandwidth. */
+/** A bad network with loss, delay, jitter and little bandwidth. */
 export const SLOW: Fault = {
   name: 'slow',
   id: 'N8',
@@ -118,7 +118,7 @@ function drawSlowness({ random }: FaultContext) {
   }
 }
 
-/** N9: repeated messages, some of them much later and in other streams, and reordered ones. */
+/** Repeated messages, some of them much later and in other streams, and reordered ones. */
 export const REPEAT: Fault = {
   name: 'repeat',
   id: 'N9',

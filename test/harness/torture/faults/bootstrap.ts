@@ -1,5 +1,5 @@
 /**
- * N34: additional clusters that are founded while their replicas are killed, and two clusters that
+ * Additional clusters that are founded while their replicas are killed, and two clusters that
  * claim the same replica. The result must be one cluster or none, but never a replica that belongs
  * to two.
  */

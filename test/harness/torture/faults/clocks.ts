@@ -1,5 +1,5 @@
 /**
- * N13: wall clocks that are set, once or repeatedly, and clocks that run too fast or too slow. The
+ * Wall clocks that are set, once or repeatedly, and clocks that run too fast or too slow. The
  * wall clock and the monotonic clock are changed separately. A monotonic clock is never set,
  * because leases would then expire rightly.
  */

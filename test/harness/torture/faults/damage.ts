@@ -1,4 +1,4 @@
-/** N10: damaged, truncated or fragmented messages, and garbage at the peer ports. */
+/** Damaged, truncated or fragmented messages, and garbage at the peer ports. */
 import type { Fault, FaultContext } from '../fault.ts';
 import { type Badness, both, drawCorruption, inPieces, makeBad } from './bad-links.ts';
 import { endedByItselfSince, countEnds } from './unexpected-ends.ts';

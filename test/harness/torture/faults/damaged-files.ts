@@ -1,5 +1,5 @@
 /**
- * N17 and N18: damaged, truncated or deleted files in the data directory of a replica, while it
+ * Damaged, truncated or deleted files in the data directory of a replica, while it
  * runs or while it is stopped. The replica must notice and repair itself, or say why it cannot. It
  * must never serve wrong data.
  */

@@ -1,5 +1,5 @@
 /**
- * N15: errors of the disk, once or for a while. If a write or a sync of the log fails, the replica
+ * Errors of the disk, once or for a while. If a write or a sync of the log fails, the replica
  * must end before it acknowledges the write, and may not vote after its restart.
  */
 import type { Random } from '../../simulator/random.ts';

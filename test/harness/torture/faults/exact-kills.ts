@@ -1,5 +1,5 @@
 /**
- * N31: kills the process right before or after the n-th write, sync or rename of a file. The file
+ * Kills the process right before or after the n-th write, sync or rename of a file. The file
  * may contain votes, the state or the witness, or belong to a snapshot or to the trimming of the
  * log. Sometimes the power fails at the same time.
  */

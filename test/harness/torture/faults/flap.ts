@@ -1,4 +1,4 @@
-/** N7: links that are cut and healed repeatedly. */
+/** Links that are cut and healed repeatedly. */
 import { type Link, linksOf } from '../../simulator/faults/partition-shapes.ts';
 import type { Random } from '../../simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';

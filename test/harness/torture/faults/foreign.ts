@@ -1,5 +1,5 @@
 /**
- * N11: messages from another cluster, from an earlier incarnation, from a replica that is not a
+ * Messages from another cluster, from an earlier incarnation, from a replica that is not a
  * member, and from past or future epochs. All are signed with the secret of the cluster, so the
  * replicas must refuse them because of their content.
  */

@@ -1,4 +1,4 @@
-/** N1: kills processes at any moment, and starts them again at once or later. */
+/** Kills processes at any moment, and starts them again at once or later. */
 import type { Fault, FaultContext } from '../fault.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawPeriodMs, revive } from './recovery.ts';

@@ -11,7 +11,7 @@ const CUT_MS = 4_000;
 
 /**
  * Isolates the leader while all other replicas run. Only then is anything
- * lost that a leader has decided alone. N5 together with N1 rarely creates this situation.
+ * lost that a leader has decided alone. `partition` together with `kill` rarely creates this situation.
  */
 export const LEADER_APART: Fault = {
   name: 'leader-apart',

@@ -1,4 +1,4 @@
-/** N6: partial partitions: links that are cut in one direction, or between some replicas only. */
+/** Partial partitions: links that are cut in one direction, or between some replicas only. */
 import { type CutShape, cutsOf } from '../../simulator/faults/partition-shapes.ts';
 import type { Random } from '../../simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';

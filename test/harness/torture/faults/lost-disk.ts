@@ -1,6 +1,6 @@
 /**
- * N20: a replica loses its disk, and comes back with an empty one and the same id. The cluster must
- * not accept it as the old member. An operator then replaces the member by this replica. N21: it
+ * A replica loses its disk, and comes back with an empty one and the same id. The cluster must
+ * not accept it as the old member. An operator then replaces the member by this replica. `old-copy`: it
  * comes back with an older copy of its disk.
  */
 import { cpSync, rmSync } from 'node:fs';

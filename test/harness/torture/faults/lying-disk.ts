@@ -1,5 +1,5 @@
 /**
- * N16: power cuts. Either the disks of a minority have ignored syncs. Or all disks work correctly,
+ * Power cuts. Either the disks of a minority have ignored syncs. Or all disks work correctly,
  * and the power fails for any number of replicas at once. No acknowledged write may be lost.
  */
 import type { Fault, FaultContext } from '../fault.ts';

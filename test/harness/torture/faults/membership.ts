@@ -1,4 +1,4 @@
-/** N24: replicas are added, removed and replaced, under load and together with other faults. */
+/** Replicas are added, removed and replaced, under load and together with other faults. */
 import { unreachable } from '../../../../src/kv/unreachable.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
@@ -51,7 +51,7 @@ async function changeMembership(context: FaultContext): Promise<void> {
   const story = random.pick(STORIES);
   const isDisturbed = random.chance(DISTURBED_CHANCE);
   const disturbance = isDisturbed ? random.pick([KILL, PAUSE, PARTITION]) : undefined;
-  const also = disturbance === undefined ? '' : `, with ${disturbance.id} ${disturbance.name}`;
+  const also = disturbance === undefined ? '' : `, with ${disturbance.name}`;
   const end = context.begin(wordsOf(story) + also, idsOf(cluster.members()));
   // The majority may change during the disturbance, so skip the checks that rely on it.
   const disturbed = { ...context, isAlone: false };

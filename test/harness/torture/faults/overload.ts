@@ -1,4 +1,4 @@
-/** N27: many times the usual load, one hot key, and watchers that never read. */
+/** Many times the usual load, one hot key, and watchers that never read. */
 import { connect, type Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { z } from 'zod';

@@ -1,4 +1,4 @@
-/** N5: groups of replicas that cannot reach each other. */
+/** Groups of replicas that cannot reach each other. */
 import { type Link, linksOf } from '../../simulator/faults/partition-shapes.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { cut, recut } from './cut-links.ts';

@@ -1,4 +1,4 @@
-/** N3: pauses processes, often for longer than any lease or election, and resumes them. */
+/** Pauses processes, often for longer than any lease or election, and resumes them. */
 import type { Fault, FaultContext } from '../fault.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeHealthy, drawScaledMs } from './recovery.ts';

@@ -1,5 +1,5 @@
 /**
- * N32: clients that abandon requests and repeat them at other replicas. Each must take effect once.
+ * Clients that abandon requests and repeat them at other replicas. Each must take effect once.
  */
 import { Random } from '../../simulator/random.ts';
 import type { Fault, FaultContext } from '../fault.ts';

@@ -1,4 +1,4 @@
-/** N23: a replica is started a second time, with the same data or at the same ports. */
+/** A replica is started a second time, with the same data or at the same ports. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';

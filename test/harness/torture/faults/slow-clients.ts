@@ -1,4 +1,4 @@
-/** N29: thousands of idle or slow connections at both ports. Other clients must not notice them. */
+/** Thousands of idle or slow connections at both ports. Other clients must not notice them. */
 import { request } from 'undici';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';

@@ -1,4 +1,4 @@
-/** N22: syncs that take 10 to 1000 times as long, or never return. */
+/** Syncs that take 10 to 1000 times as long, or never return. */
 import { waitFor } from '../../../../src/dev/processes/wait.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import { underRule, UNDER_SHIM } from './disk-episode.ts';

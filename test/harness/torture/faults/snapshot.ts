@@ -1,5 +1,5 @@
 /**
- * N25: very short logs, so that a replica needs the state of a peer after a short absence.
+ * Very short logs, so that a replica needs the state of a peer after a short absence.
  * Processes are killed while the snapshot is transferred, while it is installed, and right after
  * that.
  */

@@ -1,5 +1,5 @@
 /**
- * N4: blocks the event loop with a long computation or with garbage collection, with little memory.
+ * Blocks the event loop with a long computation or with garbage collection, with little memory.
  */
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';

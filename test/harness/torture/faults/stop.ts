@@ -1,5 +1,5 @@
 /**
- * N2: SIGTERM. A replica must hand over leadership, answer pending requests, and end with status 0.
+ * SIGTERM. A replica must hand over leadership, answer pending requests, and end with status 0.
  */
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';

@@ -1,5 +1,5 @@
 /**
- * N19: damages each of three replicas in another place. The first loses its log, and so its votes.
+ * Damages each of three replicas in another place. The first loses its log, and so its votes.
  * The second loses its state, including what is already trimmed from its log. The third loses its
  * witness. Everything that was chosen is still intact somewhere, so the cluster must recover by
  * itself.

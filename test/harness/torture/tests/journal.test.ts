@@ -4,28 +4,28 @@ import { RunClock } from '../recorder.ts';
 import { checkOccurrence, Journal, saysNeverOccurred } from '../journal.ts';
 
 it('reports each fault that left no mark', () => {
-  const faults = faultsOf(['N1', 'N5']);
+  const faults = faultsOf(['kill', 'partition']);
   const mark = {
     time: 1,
     id: 1,
     type: 'once',
-    fault: 'N1',
+    fault: 'kill',
     text: 'SIGKILL',
     replicas: [1],
   } as const;
   const [check, ...others] = checkOccurrence(faults, [mark]);
   expect(others).toEqual([]);
   expect(check?.result).toBe('skipped');
-  expect(check?.name).toMatch(/^N5: /);
+  expect(check?.name).toMatch(/^partition: /);
   expect(saysNeverOccurred(check?.text ?? '')).toBe(true);
-  expect(checkOccurrence(faults, [mark, { ...mark, fault: 'N5' }])).toEqual([]);
+  expect(checkOccurrence(faults, [mark, { ...mark, fault: 'partition' }])).toEqual([]);
 });
 
 it('ignores attempts that had no effect', () => {
-  const [fault] = faultsOf(['N31']);
-  if (fault === undefined) throw new Error('there is no N31');
+  const [fault] = faultsOf(['exact-kills']);
+  if (fault === undefined) throw new Error('there is no exact-kills');
   const journal = new Journal({ clock: new RunClock(), onMark: () => undefined });
-  const reporter = journal.reporterFor(fault.id);
+  const reporter = journal.reporterFor(fault.name);
   const resultsNow = () => checkOccurrence([fault], journal.marks).map(({ result }) => result);
   reporter.begin('SIGKILL before read 2', [1])('killed: none', true);
   reporter.once('installed 0 snapshots', [1], true);
@@ -37,9 +37,9 @@ it('ignores attempts that had no effect', () => {
 it('records the start and end of each fault, and failed expectations', () => {
   const told: string[] = [];
   const journal = new Journal({ clock: new RunClock(), onMark: ({ type }) => told.push(type) });
-  const reporter = journal.reporterFor('N5');
+  const reporter = journal.reporterFor('partition');
   const end = reporter.begin('cut off 2', [2]);
-  expect(journal.now).toEqual(['N5 cut off 2']);
+  expect(journal.now).toEqual(['partition cut off 2']);
   end();
   end();
   reporter.once('a note', []);
@@ -50,6 +50,6 @@ it('records the start and end of each fault, and failed expectations', () => {
   reporter.expect('a leader', undefined);
   reporter.expect('a leader', 'there were two');
   expect(journal.checks()).toMatchObject([
-    { name: 'N5: a leader', result: 'failed', findings: [{ text: 'there were two' }] },
+    { name: 'partition: a leader', result: 'failed', findings: [{ text: 'there were two' }] },
   ]);
 });

@@ -1,5 +1,5 @@
 /**
- * W5: banks. A transaction moves money between two accounts, if both balances are still the ones
+ * Banks. A transaction moves money between two accounts, if both balances are still the ones
  * that were read before. All accounts are read at one revision, in one of three ways. The total
  * must never change.
  */

@@ -12,7 +12,7 @@ import type { Pace } from './pace.ts';
 
 const MIX_PACE: Pace = { prefix: 'mix-', callsPerSecond: 30, isSkewed: true };
 
-/** W10: all other workloads at once, each slower, with most calls on a few keys. */
+/** All other workloads at once, each slower, with most calls on a few keys. */
 function mixWorkload(): Workload {
   return {
     name: 'mix',

@@ -1,5 +1,5 @@
 /**
- * W4: counters. Each addition has an `Idempotency-Key`, and is repeated at other replicas until its
+ * Counters. Each addition has an `Idempotency-Key`, and is repeated at other replicas until its
  * outcome is known. It must take effect exactly once. Now and then an addition that was already
  * answered is repeated, and must get the same response. Through the etcd port, an addition is a
  * compare-and-swap with a receipt.

@@ -1,5 +1,5 @@
 /**
- * W6: locks and leases. Half of the clients use locks, and half of them leases with keys. Each
+ * Locks and leases. Half of the clients use locks, and half of them leases with keys. Each
  * holder of a lock must get a higher fence than all before it. Leases and locks that are renewed in
  * time must not expire. When all faults are healed, those that are not renewed must expire.
  */

@@ -1,5 +1,5 @@
 /**
- * W1: registers. Each one is a key with reads, writes, creations and compare-and-set operations,
+ * Registers. Each one is a key with reads, writes, creations and compare-and-set operations,
  * and must be linearizable. Half of the clients only read. After some calls the clients move on to
  * a new register, so that each history is short enough to be checked, and has many overlapping
  * calls.

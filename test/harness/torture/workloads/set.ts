@@ -1,5 +1,5 @@
 /**
- * W3: sets. Each set is a JSON list in one key. To add an element, a client reads the list and puts
+ * Sets. Each set is a JSON list in one key. To add an element, a client reads the list and puts
  * it back with one element more (compare-and-set). Added elements must never disappear. The clients
  * move on to new sets, so that none grows large.
  */

@@ -1,5 +1,5 @@
 /**
- * W8: reads that may return old values. Half of the clients write. The others read the local state
+ * Reads that may return old values. Half of the clients write. The others read the local state
  * of a replica, with and without a limit on its age, and older revisions. A value must have existed
  * at the revision that the response names. And revisions must never go back within a session:
  * neither on one connection, nor for a client that changes replicas and sends the last revision

@@ -1,5 +1,5 @@
 /**
- * W2: transactions with guards on small groups of keys, and reads of whole groups. There must be a
+ * Transactions with guards on small groups of keys, and reads of whole groups. There must be a
  * single order of all of them (strict serializability). A group is replaced after some calls, so
  * that its history stays short enough to be checked.
  */

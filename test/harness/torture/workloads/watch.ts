@@ -1,5 +1,5 @@
 /**
- * W7: watches. Clients write and delete keys and let them expire. Watchers at all replicas follow a
+ * Watches. Clients write and delete keys and let them expire. Watchers at all replicas follow a
  * key or a prefix. After each broken connection, and now and then on purpose, they continue at
  * another replica. Each watcher must get all changes once and in order, and must reach the end when
  * all faults are healed.

@@ -1,4 +1,4 @@
-/** N24 needs the current membership, even if no replica answers at first. */
+/** `membership` needs the current membership, even if no replica answers at first. */
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../../../src/dev/processes/ports.ts';

@@ -1,4 +1,4 @@
-/** N19 damages each of three replicas in another place, but only if no chosen slot is lost. */
+/** `three-damaged` damages each of three replicas in another place, but only if no chosen slot is lost. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';

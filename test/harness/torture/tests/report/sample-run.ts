@@ -102,7 +102,7 @@ function outagesOf({ seconds }: SampleOptions, random: Random): readonly Outage[
 
 function faultMarks({ fromUs, toUs, replica }: Outage, id: number): readonly FaultMark[] {
   const kind = id % 3;
-  const fault = ['N5', 'N3', 'N1'][kind] ?? '';
+  const fault = ['partition', 'pause', 'kill'][kind] ?? '';
   const text = [`isolate replica ${replica}`, `pause replica ${replica}`][kind];
   const replicas = [replica];
   if (text === undefined) {
@@ -231,7 +231,7 @@ function verdictOf(
     result: isGreen ? 'green' : 'red',
     skipped: null,
     workloads: Object.keys(WORKLOADS),
-    faults: ['N1', 'N3', 'N5'],
+    faults: ['kill', 'pause', 'partition'],
     replicas: 3,
     seed: 4711,
     minutes: seconds / 60,
