@@ -690,3 +690,41 @@ test('expired leases are deleted in parts if they hold more bytes than one comma
   bench.settle();
   expect(bench.answers.at(-1)?.answer).toMatchObject({ type: 'expired', deleted: 17 });
 });
+
+test.each([
+  ['own', false],
+  ['foreign', true],
+])('a user who revokes a lease with the key "%s" is forbidden: %s', (key, isForbidden) => {
+  const bench = new Bench();
+  const permission = { allow: 'readwrite', key: 'own', rangeEnd: '' } as const;
+  bench.push(
+    1,
+    usersChange({ type: 'roleAdd', role: 'r' }),
+    usersChange({ type: 'roleGrant', role: 'r', permission }),
+    usersChange({ type: 'userAdd', user: 'u' }),
+    usersChange({ type: 'userGrant', user: 'u', role: 'r' }),
+    { type: 'leaseGrant', ttlMs: 60_000, lease: 7 },
+    {
+      type: 'put',
+      key,
+      value: new Uint8Array(),
+      contentType: '',
+      prev: false,
+      lifetime: { type: 'lease', lease: 7 },
+    },
+  );
+  bench.settle();
+  const by = {
+    name: 'user:u',
+    issuedRevision: bench.applier.access.users.get('u')?.issuedRevision ?? 0,
+  };
+  const revoke = encodeCommand({
+    id: 'f'.repeat(32),
+    by,
+    operation: { type: 'leaseRevoke', lease: 7 },
+  });
+  bench.applier.push(2, { type: 'batch', timeMs: 2, bytes: encodeBatch([revoke]) });
+  bench.settle();
+  expect(bench.answers.at(-1)?.answer.type === 'forbidden').toBe(isForbidden);
+  expect(bench.store.items.has(key)).toBe(isForbidden);
+});

@@ -92,3 +92,26 @@ describe('the loop', () => {
     expect(bench.log.sequence).toBe(0);
   });
 });
+
+describe('a loop that is stopped', () => {
+  it('drops the remaining events of its turn', () => {
+    const bench = new LoopBench();
+    bench.loop.post(() => bench.loop.stop());
+    postAccept(bench, 1, 100);
+    finish(bench);
+    expect(bench.loop.core.acceptor.accepted.size).toBe(0);
+  });
+
+  it('becomes idle when its write has ended, and sends no vote for it', () => {
+    const bench = new LoopBench();
+    postAccept(bench, 1, 100);
+    bench.turn();
+    bench.loop.stop();
+    const results: unknown[] = [];
+    bench.loop.whenIdle((error) => results.push(error));
+    expect(results).toEqual([]);
+    finish(bench);
+    expect(results).toEqual([undefined]);
+    expect(votesOf(bench)).toEqual([]);
+  });
+});

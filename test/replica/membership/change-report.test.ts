@@ -68,3 +68,20 @@ test.each([
 ])('warns about the quorums %j', (quorums, warning) => {
   expect(checked([1, 2, 3], OWN, quorums)).toMatchObject({ warnings: [warning] });
 });
+
+test.each([
+  [{ clusterId: 'd'.repeat(32) }, /belongs to cluster d+.*empty data directory/],
+  [{ disk: 'full' }, /disk of replica 3 is full/],
+] as const)('refuses a replica that reports %j', (reported, reason) => {
+  expect(checked([1, 2, 3], { ...OWN, ...reported })).toMatch(reason);
+});
+
+test.each([
+  [{ disk: 'low' }, /nearly full/],
+  [{ version: '9.0.0' }, /runs version 9.0.0/],
+  [{ wallMs: -3_000 }, /clock .* by 3 s/],
+] as const)('warns about a replica that reports %j', (reported, warning) => {
+  expect(checked([1, 2, 3], { ...OWN, ...reported })).toMatchObject({
+    warnings: [expect.stringMatching(warning)],
+  });
+});

@@ -169,3 +169,50 @@ describe('after a restart', () => {
     lead(world, all, 4);
   });
 });
+
+/** Starts two changes that cannot be chosen: the first is proposed, and the second is queued. */
+function stuckChanges() {
+  const world = new CalmWorld().start();
+  const next = nextOf(world, [1, 2]);
+  for (const id of world.followers) world.replica(id).pause(5_000);
+  const both = [change(world, next), change(world, next)] as const;
+  world.runMs(5);
+  return { world, both, changes: world.host(world.leader).replica?.change };
+}
+
+describe('a proposed change may still happen, but a queued one will not,', () => {
+  test('after their deadline', () => {
+    const { both, changes } = stuckChanges();
+    changes?.tick(Number.MAX_SAFE_INTEGER);
+    expect(both.map(({ answer }) => answer)).toEqual([
+      { type: 'unknown', reason: 'deadline' },
+      { type: 'notApplied', reason: 'deadline' },
+    ]);
+  });
+
+  test('after a shutdown', () => {
+    const { both, changes } = stuckChanges();
+    changes?.close();
+    expect(both.map(({ answer }) => answer)).toEqual([
+      { type: 'unknown', reason: 'steppedDown' },
+      { type: 'notApplied', reason: 'closing' },
+    ]);
+  });
+});
+
+test('a change is refused if another one ends the epoch', () => {
+  const { world, both, changes } = stuckChanges();
+  changes?.onEpochEnded(nextOf(world, [2, 3]));
+  expect(both[0].answer).toEqual({
+    type: 'refused',
+    reason: expect.stringContaining('came first'),
+  });
+});
+
+test('a closed replica starts no change', () => {
+  const world = new CalmWorld().start();
+  const { leader } = world;
+  const next = nextOf(world, [1, 2]);
+  world.host(leader).replica?.close();
+  expect(change(world, next, leader).answer).toEqual({ type: 'notApplied', reason: 'closing' });
+});

@@ -175,3 +175,13 @@ describe('a request is refused if', () => {
     expect(planChange(THREE, order, undefined)).toMatch(/did not answer/);
   });
 });
+
+test.each<[RequestedChange, RegExp]>([
+  [{ type: 'add', id: 4, address: addressOf(4), role: 'joining' }, /replica 4 did not/],
+  [{ type: 'promote', id: 9 }, /9 is not a member/],
+  [{ type: 'move', id: 9, address: addressOf(9) }, /9 is not a member/],
+  [{ type: 'replace', id: 9, by: 4, address: addressOf(4) }, /9 is not a member/],
+  [{ type: 'level', level: 2 }, /already at level 3/],
+])('refuses the impossible change %j', (order, reason) => {
+  expect(planChange({ ...THREE, level: 3 }, order, undefined)).toMatch(reason);
+});

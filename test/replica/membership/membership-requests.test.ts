@@ -293,3 +293,25 @@ describe('requests', () => {
     expect(member).toMatchObject(address);
   });
 });
+
+test('a replica whose version lacks the cluster level is not added', () => {
+  const world = new CalmWorld(3, {}, 1).start();
+  world.replica(4).version = '0.3.0';
+  world.replica(4).start();
+  world.runMs(2_000);
+  expect(ordered(world, addOf(4))).toEqual({
+    type: 'refused',
+    reason: expect.stringContaining('does not support level'),
+  });
+});
+
+test('a change is not applied while there is no leader', () => {
+  const world = new CalmWorld().start();
+  const { leader, followers } = world;
+  for (const id of followers) world.replica(id).pause(60_000);
+  world.runMs(5_000);
+  expect(ordered(world, { type: 'remove', id: 3 }, { at: leader })).toEqual({
+    type: 'notApplied',
+    reason: 'noLeader',
+  });
+});

@@ -36,3 +36,11 @@ test('forgotten commands are not accepted again', () => {
 test('an id has 32 hexadecimal digits: the boot nonce and the counter', () => {
   expect(commandId(BOOT, 255)).toBe(`${BOOT}00000000000000ff`);
 });
+
+test('the number of remembered refusals is bounded', () => {
+  const filter = new ForwardFilter();
+  for (let counter = 0; counter <= 65_536; counter += 1)
+    filter.refuse(commandId(BOOT, counter), 'diskFull');
+  expect(filter.refusalOf(commandId(BOOT, 0))).toBeUndefined();
+  expect(filter.refusalOf(commandId(BOOT, 65_536))).toBe('diskFull');
+});

@@ -1,0 +1,101 @@
+import { expect, test, vi } from 'vitest';
+import { bestSuccessor } from '../../src/replica/membership/leadership-transfer.ts';
+import type { Replica } from '../../src/replica/replica.ts';
+import { CalmWorld, put } from './calm-world.ts';
+
+function replicaOf(world: CalmWorld, id = world.leader): Replica {
+  const { replica } = world.host(id);
+  if (replica === undefined) throw new Error(`replica ${id} is not running`);
+  return replica;
+}
+
+test('late heartbeats raise the reported election timeout, and are named as its cause', () => {
+  const world = new CalmWorld().start();
+  world.runMs(3_000);
+  const [follower = 0] = world.followers;
+  const { adaptiveTimeout } = replicaOf(world, follower);
+  const { timeoutMs, cause } = adaptiveTimeout;
+  expect(cause).toBeUndefined();
+  world.replica(world.leader).pause(0.7 * timeoutMs);
+  world.runMs(2 * timeoutMs);
+  expect(adaptiveTimeout.timeoutMs).toBeGreaterThan(timeoutMs);
+  expect(adaptiveTimeout.cause).toBe('heartbeats came late');
+});
+
+test("an idle follower's cluster time keeps up with the leader's", () => {
+  const world = new CalmWorld().start();
+  world.runMs(2_000);
+  const follower = replicaOf(world, world.followers[0]);
+  expect(Math.abs(follower.clusterTimeMs() - replicaOf(world).clusterTimeMs())).toBeLessThan(100);
+});
+
+test('an applied write becomes readable from the log', () => {
+  const world = new CalmWorld().start();
+  world.runMs(100);
+  const before = replicaOf(world).settledUpTo();
+  world.answered(world.write(world.leader, put('a')));
+  world.runMs(100);
+  expect(replicaOf(world).settledUpTo()).toBe(before + 1);
+});
+
+test('a lone read after a burst is answered although its batch never fills', () => {
+  const world = new CalmWorld().start();
+  const [follower = 0] = world.followers;
+  const [first] = world.answered(...Array.from({ length: 64 }, () => world.read(follower)));
+  const lone = world.read(follower);
+  world.runMs(20);
+  expect(lone.answer).toEqual(first);
+});
+
+test('only a leader has a successor', () => {
+  const world = new CalmWorld().start();
+  world.runMs(1_000);
+  const [leader, follower] = [replicaOf(world), replicaOf(world, world.followers[0])];
+  expect(world.followers).toContain(bestSuccessor(leader.core, leader.peers, () => true));
+  expect(bestSuccessor(follower.core, follower.peers, () => true)).toBeUndefined();
+});
+
+test('users cannot be changed below level 4', () => {
+  const world = new CalmWorld(3, {}, 0, '0.3.0').start();
+  const write = world.write(world.leader, {
+    type: 'usersChange',
+    change: { type: 'roleAdd', role: 'r' },
+  });
+  expect(world.answered(write)).toEqual([{ type: 'notApplied', reason: 'levelTooLow' }]);
+});
+
+test('lock tickets are refused below level 5', () => {
+  const world = new CalmWorld(3, {}, 0, '0.4.0').start();
+  const ticket = { position: 1, waiter: '1'.repeat(32) };
+  const write = world.write(world.leader, {
+    type: 'lockAcquire',
+    name: 'a',
+    ttlMs: 1_000,
+    waitMs: 1_000,
+    ticket,
+  });
+  expect(world.answered(write)).toEqual([{ type: 'notApplied', reason: 'levelTooLow' }]);
+});
+
+test('at level 4, a leader that is short of memory advances cluster time so that history ages', () => {
+  const world = new CalmWorld(3, {}, 0, '0.4.0').start();
+  const { store, memoryPressure } = replicaOf(world);
+  const { timeMs, revision } = store;
+  world.runMs(3_000);
+  expect(store.timeMs).toBe(timeMs);
+  vi.spyOn(memoryPressure, 'level', 'get').mockReturnValue('low');
+  world.runMs(3_000);
+  expect(store.timeMs).toBeGreaterThan(timeMs + 4_500);
+  expect(store.revision).toBe(revision);
+});
+
+test("a peer that uses another replica's ballot raises an alarm", () => {
+  const world = new CalmWorld().start();
+  const [from = 0, other = 0] = world.followers;
+  const ballot = { round: 9, leader: other };
+  const command = { type: 'noop', timeMs: 0, ballot } as const;
+  const accept = { type: 'accept', epoch: 1, ballot, slot: 9, command, chosenUpTo: 0 } as const;
+  replicaOf(world).onMessage(from, accept, { sequence: 0, witnessed: 0 });
+  // The simulator's observer throws on every alarm.
+  expect(() => world.runMs(10)).toThrow('used the ballot of another replica');
+});
