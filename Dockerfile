@@ -8,14 +8,14 @@ COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY tsconfig.json tsconfig.build.json tsconfig.client.json ./
 COPY src src
-COPY scripts scripts
-COPY test/harness test/harness
+COPY scripts/*.mjs scripts/
 RUN npm pack --silent && tar -xzf synod-*.tgz
 
 FROM ${NODE_IMAGE}
 ENV NODE_ENV=production
 WORKDIR /app
-# The files of the package, which needs no other packages.
+# The packed file includes the run-time dependencies.
+COPY --from=build /app/package/node_modules node_modules
 COPY --from=build /app/package/dist dist
 COPY config/install.sh config/synod.service config/
 COPY package.json LICENSE scripts/container-ready ./
@@ -28,7 +28,7 @@ ENV SYNOD_DATA_DIR=/data/replica
 
 EXPOSE 7600 7601
 STOPSIGNAL SIGTERM
-# Not more often, because Docker starts a process in the container for each check.
+# The interval is long because Docker starts a process in the container for each check.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 \
   CMD ["bash", "/app/container-ready"]
 CMD ["node", "--disable-proto=delete", "dist/src/main.js"]

@@ -1,14 +1,12 @@
 /**
- * `npm run build` compiles into `dist`, bundles the package there (bundle.mjs), and stores a hash of
- * the source. `npm start` and the other commands call it with `--if-needed`, which builds only if the
- * source has changed. So they need no compiler after a build, and never run an old build after an
- * update.
+ * Builds `dist` from scratch: runs tsc, then bundle.mjs, and stores a hash of the source. Type
+ * checking is left to `npm run check`.
  *
- * npm calls it with `--if-possible` after `npm ci`, and so to install Synod from a git repository.
- * That does the same, but nothing where there is no compiler. The script in package.json is called
- * `postprepare`, because npm warns of a `prepare` whenever it installs the package from a file.
- *
- * This is plain JavaScript because it runs before anything is built.
+ *   --if-needed     Builds only if the source has changed. `npm start` and the other commands use
+ *                   this, so they never run a stale build, and need no compiler for a current one.
+ *   --if-possible   The same, but does nothing without a compiler. npm runs this after `npm ci` and
+ *                   to install from a git URL. The script is `postprepare`, because npm warns about
+ *                   a `prepare` script whenever it installs the packed file.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -24,37 +22,20 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 
-const ROOT = path.join(import.meta.dirname, '..');
-const DIST = path.join(ROOT, 'dist');
-const MAIN = path.join(DIST, 'src', 'main.js');
-const NOTE = path.join(DIST, 'built-from');
-/** Every build changes this file, even one by version 0.1.0, which does not update the note. */
-const COMPILED = path.join(DIST, '.tsbuildinfo');
-/** A symbolic link to the id of the building process. It appears with its content in one step. */
-const LOCK = path.join(DIST, 'builder');
-const COMPILER = path.join(ROOT, 'node_modules', '.bin', 'tsc');
-const PROJECTS = ['tsconfig.build.json', 'tsconfig.client.json'];
-const BUNDLER = path.join(ROOT, 'scripts', 'bundle.mjs');
-/** What the bundler makes, and `../lib`, where version 0.3 had it. */
-const BUNDLED = [
-  'bundle',
-  'cli',
-  'compile-cache',
-  'shared',
-  'client',
-  'embed',
-  'native',
-  'paxos',
-  'ui',
-  'src/cli/main.js',
-  '../lib',
+const MAIN = 'dist/src/main.js';
+const STAMP = 'dist/built-from';
+/** A symbolic link to the builder's process id. Unlike a file, it gets its content atomically. */
+const LOCK = 'dist/builder';
+const COMPILER = 'node_modules/.bin/tsc';
+const STEPS = [
+  [COMPILER, '-p', 'tsconfig.build.json'],
+  [COMPILER, '-p', 'tsconfig.client.json'],
+  [process.execPath, 'scripts/bundle.mjs'],
 ];
-const BUNDLE = path.join(DIST, 'bundle', 'replica-process.js');
-/** Beside the source. The lock file has the versions of the packages that go into the bundle. */
+/** The harness is compiled for tools such as `npm run simulate`. The package builds without it. */
+const SOURCE_FOLDERS = ['src', 'scripts', 'test/harness'];
 const SETTINGS = [
   'package-lock.json',
-  'scripts/bundle.mjs',
-  'scripts/bundle-ui.mjs',
   'tsconfig.json',
   'tsconfig.build.json',
   'tsconfig.client.json',
@@ -73,17 +54,18 @@ if (process.platform === 'win32') {
   console.error('Synod cannot be built or run on Windows itself: use WSL (wsl --install).');
   process.exit(1);
 }
+process.chdir(path.join(import.meta.dirname, '..'));
 const source = hashOfSource();
 if (!isOnlyIfNeeded || !isCurrent()) {
-  if (existsSync(COMPILER)) process.exitCode = hasPackages() ? buildAlone() : 1;
+  if (existsSync(COMPILER)) process.exitCode = hasPackages() ? buildWithLock() : 1;
   else if (!isOnlyIfPossible) process.exitCode = refuseWithoutCompiler();
 }
 
 /** An update may need packages that are not installed yet. */
 function hasPackages() {
-  const { devDependencies } = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8'));
-  const missing = Object.keys(devDependencies).filter(
-    (name) => !existsSync(path.join(ROOT, 'node_modules', name, 'package.json')),
+  const { dependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+  const missing = Object.keys({ ...dependencies, ...devDependencies }).filter(
+    (name) => !existsSync(`node_modules/${name}/package.json`),
   );
   if (missing.length > 0) {
     console.error(`Packages are missing: ${missing.join(', ')}. Install them:\n  npm ci`);
@@ -91,43 +73,32 @@ function hasPackages() {
   return missing.length === 0;
 }
 
-/**
- * An old build must not run as the new version, because peers would expect the features of that
- * version.
- */
 function isCurrent() {
-  const isWhole = [MAIN, BUNDLE, NOTE, COMPILED].every((file) => existsSync(file));
-  return isWhole && readFileSync(NOTE, 'utf8') === noteOfBuild();
+  // A build by version 0.1.0, after a downgrade, leaves this file and does not update the stamp.
+  if (existsSync('dist/.tsbuildinfo')) return false;
+  const isComplete = [MAIN, 'dist/bundle/replica-process.js', STAMP].every(existsSync);
+  return isComplete && readFileSync(STAMP, 'utf8') === source;
 }
 
-function noteOfBuild() {
-  const compiled = createHash('sha256').update(readFileSync(COMPILED)).digest('hex');
-  return `${source} ${compiled}`;
-}
-
-/** Covers everything that the compiler and the bundler read. */
 function hashOfSource() {
-  const files = ['src', 'scripts', 'test/harness'].flatMap((folder) =>
-    readdirSync(path.join(ROOT, folder), { recursive: true })
-      .filter((name) => /\.(?:tsx?|css|html|sh|c|h)$/.test(name) && !/(?:^|\/)tests\//.test(name))
-      .map((name) => `${folder}/${name}`),
-  );
+  const files = SOURCE_FOLDERS.filter(existsSync)
+    .flatMap((folder) =>
+      readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`),
+    )
+    .filter(
+      (name) => /\.(?:tsx?|mjs|jsonl|css|html|sh|c|h)$/.test(name) && !name.includes('/tests/'),
+    );
   const hash = createHash('sha256');
-  const settings = SETTINGS.filter((name) => existsSync(path.join(ROOT, name)));
-  for (const name of [...settings, ...files.toSorted(byName)]) {
-    const text = readFileSync(path.join(ROOT, name));
+  for (const name of [...SETTINGS.filter(existsSync), ...files.toSorted()]) {
+    const text = readFileSync(name);
     hash.update(`${name} ${text.length}\n`).update(text);
   }
   return hash.digest('hex');
 }
 
-function byName(a, b) {
-  return a < b ? -1 : 1;
-}
-
 /** When several replicas start at once, one builds and the others wait. */
-function buildAlone() {
-  mkdirSync(DIST, { recursive: true });
+function buildWithLock() {
+  mkdirSync('dist', { recursive: true });
   while (!lock()) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
   try {
     return isOnlyIfNeeded && isCurrent() ? 0 : build();
@@ -157,16 +128,15 @@ function isBuilderAlive() {
 
 function build() {
   if (isOnlyIfNeeded) console.error('Building Synod, because its source has changed.');
-  rmSync(NOTE, { force: true });
-  // If a later step fails, nothing may run the earlier version.
-  for (const name of BUNDLED) rmSync(path.join(DIST, name), { recursive: true, force: true });
-  for (const project of PROJECTS) {
-    const { status } = spawnSync(COMPILER, ['-p', project], { cwd: ROOT, stdio: 'inherit' });
+  // Delete the old build first, so that a failed step cannot leave it runnable. 0.3 built into `lib`.
+  for (const old of [STAMP, 'lib', ...readdirSync('dist').map((name) => `dist/${name}`)]) {
+    if (old !== LOCK) rmSync(old, { recursive: true, force: true });
+  }
+  for (const [program, ...args] of STEPS) {
+    const { status } = spawnSync(program, args, { stdio: 'inherit' });
     if (status !== 0) return status ?? 1;
   }
-  const { status } = spawnSync(process.execPath, [BUNDLER], { cwd: ROOT, stdio: 'inherit' });
-  if (status !== 0) return status ?? 1;
-  writeFileSync(NOTE, noteOfBuild());
+  writeFileSync(STAMP, source);
   return 0;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Makes the web UI that every replica serves at `/ui/`, and the course as one file:
+ * Bundles the web UI that every replica serves at `/ui/`, and the course as one file:
  *
  *   index.html         loads the others
  *   first-HASH.js      runs before the browser paints
@@ -8,96 +8,83 @@
  *   sandbox-HASH.html  the frame in which the labs run a reader's code
  *   learn.html         the course alone, with its scripts and style inside
  *
- * A script that both pages use is only in `learn.html`, so that the package does not have it twice.
- * The server serves it from there (src/http/web-ui/files.ts).
+ * Scripts that both pages use are stored only in `learn.html`, and served from there
+ * (src/http/web-ui/files.ts). `dist/LICENSES` lists the packages in these files.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { rolldown } from 'rolldown';
+import { build } from 'rolldown';
+import { SOURCE_LINES } from '../dist/src/course/engine/source-lines.js';
 
-const SOURCE = path.join(import.meta.dirname, '..', 'src', 'ui');
-const EXERCISES = path.join(SOURCE, '..', 'course', 'labs', 'exercises');
-/** The compiler has made it by the time that this runs. */
-const SAMPLE_RUN = new URL('../dist/test/harness/simulator/sample-trace.js', import.meta.url);
+const SOURCE = 'src/ui';
+const TARGET = 'dist/ui';
+const EXERCISES = 'src/course/labs/exercises';
 const HASH_LENGTH = 8;
-const COMMENTS = /\/\*.*?\*\//gs;
-const FILES_HERE = /<!--[^>]*-->/;
-/** In the one-file course, no header says this. `src/http/web-ui/routes.ts` has the same. */
+const PLACEHOLDER = /<!--[^>]*-->/;
+/** The sandbox's CSP, as in `src/http/web-ui/routes.ts`. A page opened from disk has no headers. */
 const SANDBOX_POLICY =
   "default-src 'none'; script-src 'unsafe-inline' 'unsafe-eval'; worker-src blob:";
-/** What sucrase needs for JSX, Flow, Jest and source maps, and to check its options. */
-const UNUSED_OF_SUCRASE =
-  /^\.\/(?:(?:Flow|JestHoist|JSX|React\w+)Transformer|computeSourceMap|Options)$/;
 
-const smallerSucrase = {
-  name: 'smaller-sucrase',
-  resolveId: (id, importer = '') =>
-    /sucrase.*\/(?:index|RootTransformer)\.js$/.test(importer) && UNUSED_OF_SUCRASE.test(id)
-      ? '\0unused'
-      : undefined,
-  load: (id) =>
-    id === '\0unused' ? 'export default null; export function validateOptions() {}' : undefined,
-};
+/** The folders of the packages that have been bundled so far. */
+const packages = new Set();
 
-export async function bundleUi({ plugins, target }) {
-  mkdirSync(target, { recursive: true });
-  const write = (name, extension, text) => {
-    const file = hashedName(name, extension, text);
-    writeFileSync(path.join(target, file), text);
-    return file;
-  };
+export async function bundleUi() {
+  mkdirSync(TARGET, { recursive: true });
   const style = readStyle();
-  const first = await scriptOf('first-paint.ts', plugins);
-  const sandbox = sandboxPage(await scriptOf('labs/sandbox/frame.ts', plugins));
-  const chunks = await chunksOf(plugins, {
+  const first = await scriptOf('first-paint.ts');
+  const sandbox = sandboxPage(await scriptOf('labs/sandbox/frame.ts'));
+  const chunks = await chunksOf({
     LAB_EXERCISES: readExercises(),
-    LAB_SANDBOX: { src: write('sandbox', 'html', sandbox), srcdoc: sandbox },
-    LAB_WORKER: await scriptOf('labs/sandbox/worker.ts', [...plugins, smallerSucrase]),
-    SAMPLE_RUN: (await import(SAMPLE_RUN.href)).sampleRun(),
+    LAB_SANDBOX: { src: writeHashed('sandbox', 'html', sandbox), srcdoc: sandbox },
+    LAB_WORKER: await scriptOf('labs/sandbox/worker.ts'),
+    SAMPLE_RUN: read(SOURCE, 'runs/sample-run.jsonl'),
+    LINE_NUMBERS: quotedLineNumbers(),
   });
   const entry = (wanted) => chunks.find(({ isEntry, name }) => isEntry && name === wanted);
 
   const inCourse = neededBy(entry('learn'), chunks);
-  writeHtml(target, 'learn.html', [
+  writeHtml('learn.html', [
     `<style>${style}</style>`,
     `<script>${insideHtml(first)}</script>`,
     ...inCourse.map(
       ({ code, fileName }) =>
         `<script type="text/plain" data-file="${fileName}">${insideHtml(code)}</script>`,
     ),
-    `<script>${insideHtml(await scriptOf('inner-modules.ts', plugins))}</script>`,
+    `<script>${insideHtml(await scriptOf('inner-modules.ts'))}</script>`,
     `<script type="module">import '${entry('learn').fileName}';</script>`,
   ]);
 
   for (const { code, fileName } of chunks.filter((chunk) => !inCourse.includes(chunk))) {
-    writeFileSync(path.join(target, fileName), code);
+    writeFileSync(path.join(TARGET, fileName), code);
   }
-  // The server takes the folder for whole when it has this file.
-  writeHtml(target, 'index.html', [
-    `<script src="${write('first', 'js', first)}"></script>`,
-    `<link rel="stylesheet" href="${write('page', 'css', style)}">`,
+  // index.html comes last, because the server takes it as the sign of a complete build.
+  writeHtml('index.html', [
+    `<script src="${writeHashed('first', 'js', first)}"></script>`,
+    `<link rel="stylesheet" href="${writeHashed('page', 'css', style)}">`,
     `<script type="module" src="${entry('page').fileName}"></script>`,
   ]);
+  writeFileSync('dist/LICENSES', [...packages].map(licenseOf).toSorted().join('\n'));
 }
 
-/** Each view is a chunk of its own. The source declares the `constants`, and gets them here. */
-async function chunksOf(plugins, constants) {
-  const define = Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]);
-  const pages = await rolldown({
-    input: { page: path.join(SOURCE, 'main.tsx'), learn: path.join(SOURCE, 'learn.tsx') },
-    platform: 'browser',
-    plugins,
-    transform: { define: Object.fromEntries(define) },
-  });
-  const { output } = await pages.generate({
-    format: 'esm',
-    minify: true,
-    // The names change with the content, so that browsers can keep the files for ever.
-    entryFileNames: '[name]-[hash].js',
-    chunkFileNames: '[name]-[hash].js',
-  });
+async function bundle(options) {
+  const { output } = await build({ ...options, platform: 'browser', write: false });
+  for (const id of output.flatMap(({ moduleIds }) => moduleIds)) {
+    const [folder] = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? [];
+    if (folder !== undefined) packages.add(folder);
+  }
   return output;
+}
+
+/** Bundles both pages, with one chunk per view. The source has a `declare const` per constant. */
+function chunksOf(constants) {
+  const define = Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]);
+  return bundle({
+    input: { page: `${SOURCE}/main.tsx`, learn: `${SOURCE}/learn.tsx` },
+    transform: { define: Object.fromEntries(define) },
+    // Content hashes in the names let browsers cache the files forever.
+    output: { format: 'esm', minify: true, entryFileNames: '[name]-[hash].js' },
+  });
 }
 
 function neededBy(entry, chunks) {
@@ -109,15 +96,30 @@ function neededBy(entry, chunks) {
   return [...needed];
 }
 
-/** One script with everything that it needs. */
-async function scriptOf(file, plugins) {
-  const bundle = await rolldown({
-    input: path.join(SOURCE, file),
-    platform: 'browser',
-    plugins,
-  });
-  const { output } = await bundle.generate({ format: 'iife', minify: true, codeSplitting: false });
-  return output[0].code;
+/** Bundles a file into one self-contained script. */
+async function scriptOf(file) {
+  const output = { format: 'iife', minify: true, codeSplitting: false };
+  const [{ code }] = await bundle({ input: `${SOURCE}/${file}`, output });
+  return code;
+}
+
+/** Finds the lines that the course quotes. A stale quotation fails a test, not the build. */
+function quotedLineNumbers() {
+  const numbers = {};
+  for (const { code, file } of Object.values(SOURCE_LINES)) {
+    const index = read(file)
+      .split('\n')
+      .findIndex((line) => line.trim() === code);
+    if (index !== -1) (numbers[file] ??= {})[code] = index + 1;
+  }
+  return numbers;
+}
+
+function licenseOf(folder) {
+  const { name, version } = JSON.parse(read(folder, 'package.json'));
+  const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
+  if (file === undefined) throw new Error(`${name} is in the web UI, but has no licence file`);
+  return `--- ${name} ${version}\n\n${read(folder, file).trim()}\n`;
 }
 
 function sandboxPage(frame) {
@@ -127,8 +129,8 @@ function sandboxPage(frame) {
 }
 
 function readExercises() {
-  const read = (name) => [name, readFileSync(path.join(EXERCISES, name), 'utf8')];
-  return Object.fromEntries(readdirSync(EXERCISES).toSorted().map(read));
+  const names = readdirSync(EXERCISES).toSorted();
+  return Object.fromEntries(names.map((name) => [name, read(EXERCISES, name)]));
 }
 
 /** `base.css` and `frame.css` first, and then the styles of the views. */
@@ -136,26 +138,26 @@ function readStyle() {
   const folder = path.join(SOURCE, 'style');
   const first = ['base.css', 'frame.css'];
   const others = readdirSync(folder).filter((name) => !first.includes(name));
-  return [...first, ...others.toSorted()]
-    .map((name) => readFileSync(path.join(folder, name), 'utf8'))
-    .join('\n')
-    .replaceAll(COMMENTS, '');
+  return [...first, ...others.toSorted()].map((name) => read(folder, name)).join('\n');
 }
 
-function hashedName(name, extension, text) {
+function writeHashed(name, extension, text) {
   const hash = createHash('sha256').update(text).digest('hex').slice(0, HASH_LENGTH);
-  return `${name}-${hash}.${extension}`;
+  const file = `${name}-${hash}.${extension}`;
+  writeFileSync(path.join(TARGET, file), text);
+  return file;
 }
 
-/** In a script, these mean the same with a backslash, and HTML does not see them. */
+/** Escapes the sequences that would end an inline `<script>` early. */
 function insideHtml(script) {
   return script.replaceAll(/<(?=\/script|!--)/gi, String.raw`\x3c`);
 }
 
-function writeHtml(target, name, files) {
-  const html = readFileSync(path.join(SOURCE, 'index.html'), 'utf8');
-  writeFileSync(
-    path.join(target, name),
-    html.replace(FILES_HERE, () => files.join('\n    ')),
-  );
+function writeHtml(name, files) {
+  const html = read(SOURCE, 'index.html').replace(PLACEHOLDER, () => files.join('\n    '));
+  writeFileSync(path.join(TARGET, name), html);
+}
+
+function read(...parts) {
+  return readFileSync(path.join(...parts), 'utf8');
 }

@@ -16,7 +16,6 @@ import { type Config, describeConfig, loadConfig, type RunnableConfig } from './
 import { type ConfigSources, secretVariablesOf } from './config/setting-sources.ts';
 import { toError } from './config/unknown-values.ts';
 import { Credentials } from './process/credentials.ts';
-import { rehearseElection } from './process/election-rehearsal.ts';
 import { PendingRestart } from './process/pending-restart.ts';
 import { openTls, ownAddresses, tlsValidationErrors } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
@@ -34,8 +33,6 @@ import { loadXxh64 } from './storage/xxh64.ts';
 
 /** Maximum duration of an immediate exit, even if the disk hangs. */
 const END_NOW_MS = 1800;
-/** A handover that takes longer than this may be waiting for the disk. */
-const UNGUARDED_MS = 250;
 const KILLED = 'the disk does not respond, so the process kills itself\n';
 const NO_REOPENING =
   'SIGUSR1 is ignored: the log is standard output, which cannot be opened again; with logrotate, ' +
@@ -154,7 +151,6 @@ async function run(
   const etcd = address === undefined ? undefined : addressText(address);
   if (etcd !== undefined) logger.info({ etcd }, `serving clients of etcd on ${etcd}`);
   onListening?.();
-  rehearseElection();
 }
 
 /** A replica that has rejoined the cluster restarts within the same process. */
@@ -174,10 +170,10 @@ class RestartableServer {
     await this.#server.catch(this.#onFailed);
   }
 
-  async close(onHandedOver: () => void): Promise<void> {
+  async close(): Promise<void> {
     this.#isClosing = true;
     const server = await this.#server;
-    await server?.close(onHandedOver);
+    await server?.close();
   }
 
   #open(): Promise<Server> {
@@ -213,15 +209,10 @@ function endOnSignals(server: RestartableServer, config: Config, log: Log): void
     const untilMs = performance.now() + closeMs;
     const late = `did not shut down within ${closeMs} ms`;
     setTimeout(() => endNow(log, new Error(late), 'exiting at once'), closeMs).unref();
-    // The shutdown timer cannot fire while this thread is blocked on the disk, so `killLater` backs
-    // it up. Start that lazily: its thread is slow to start, and writes pause during the handover.
-    let cancelKill: (() => void) | undefined;
-    const guard = (): void => {
-      cancelKill ??= killLater(untilMs - performance.now() + END_NOW_MS, `${late}: ${KILLED}`);
-    };
-    setTimeout(guard, UNGUARDED_MS).unref();
+    // The shutdown timer cannot fire while this thread is blocked on the disk.
+    killLater(closeMs + END_NOW_MS, `${late}: ${KILLED}`);
     server
-      .close(guard)
+      .close()
       .then(async () => {
         log.logger.info('shut down');
         await log.drain(untilMs - performance.now() - END_NOW_MS);

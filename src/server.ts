@@ -30,7 +30,6 @@ import { maxConnectionsOf } from './config/connection-limit.ts';
 import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
 import { memoryWarnings } from './config/memory-warnings.ts';
 import type { Credentials } from './process/credentials.ts';
-import { withLateRoles } from './process/late-roles.ts';
 import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
 import { linkLine, replicaLine } from './process/replica-log-lines.ts';
 import { openDataDirectory, type DataDirectory } from './storage/directory/data-directory.ts';
@@ -54,9 +53,9 @@ export interface ServerOptions {
   readonly version: string;
   /** The folder with the web UI's files. */
   readonly webUiFolder: string;
-  /** The replica was suspect and has rejoined the cluster. It must be closed and opened again. */
+  /** Called when a replica that may have lost data has rejoined. The caller must reopen it. */
   readonly onRejoined: () => void;
-  /** A bug or a failed disk. Nothing may be acknowledged after this. */
+  /** Called on a bug or a disk failure. Nothing may be acknowledged after this. */
   readonly onFatal: (error: Error) => void;
 }
 
@@ -65,7 +64,7 @@ export interface Server {
    * Transfers leadership, answers the requests in flight, writes the state to disk, and closes
    * everything.
    */
-  close(onHandedOver?: () => void): Promise<void>;
+  close(): Promise<void>;
 }
 
 /**
@@ -132,7 +131,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     opened.push(async () => stopFollowing());
     const host = buildHost(parts, network);
     parts.host = host;
-    // The engine writes a checkpoint of its index before it removes the last one.
+    // The engine writes a checkpoint of its index before it removes the previous one.
     diskSpace.neededBytes = () => host.replica?.store.memoryBytes ?? 0;
     monitor.metrics.add(runningMetrics(host));
     const stopMs = STOP_SHARE * config.timing.closeMs;
@@ -183,12 +182,11 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     });
     host.start();
     return {
-      async close(onHandedOver) {
+      async close() {
         // The replica keeps working while requests in flight are answered, but no longer leads.
         const isLeader = host.status().role === 'leader';
         await new Promise<void>((done) => host.handOver(done));
         if (isLeader) await new Promise((done) => setTimeout(done, SUCCESSOR_MS));
-        onHandedOver?.();
         await Promise.all([http.close(), etcd?.close()]);
         await closeAll();
         api.audit.flush();
@@ -363,7 +361,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
     drawInteger,
     version,
     wallMs: () => Date.now(),
-    observe: withLateRoles((event) => {
+    observe: (event) => {
       const { level, fields, text } = replicaLine(event);
       logger[level](fields, text);
       monitor.observe(event);
@@ -372,7 +370,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       if (!('role' in event) || isPortReported) return;
       isPortReported = true;
       for (const warning of openPort()) logger.warn(warning);
-    }, setImmediate),
+    },
     onRejoined,
     onCopy: onFatal,
     onFatal,

@@ -34,16 +34,16 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
   // Without /proc, as on macOS, the threads cannot be inspected.
   if (!fs.existsSync(TASKS)) killFromOutside();
   const untilMs = performance.now() + returnMs;
-  const blockedLooks = new Map<string, number>();
-  for (let looks = 1; ; looks += 1) {
+  const blockedPolls = new Map<string, number>();
+  for (let polls = 1; ; polls += 1) {
     const threads = busyThreads();
     if (threads.length === 0) process.exit(status);
     for (const { id, isBlocked } of threads) {
-      if (isBlocked) blockedLooks.set(id, (blockedLooks.get(id) ?? 0) + 1);
+      if (isBlocked) blockedPolls.set(id, (blockedPolls.get(id) ?? 0) + 1);
     }
     if (performance.now() >= untilMs) {
       // Kill if a thread was blocked in most polls. A merely busy one is blocked in only some.
-      if (threads.some(({ id }) => (blockedLooks.get(id) ?? 0) > looks / 2)) killNow();
+      if (threads.some(({ id }) => (blockedPolls.get(id) ?? 0) > polls / 2)) killNow();
       // No thread is stuck, but its next system call may hang, so arrange a delayed kill.
       killFromOutside();
       process.exit(status);
@@ -72,12 +72,12 @@ export function killLater(afterMs: number, lastWords = ''): () => void {
   const source = `
     const fs = require('node:fs');
     const { Worker, workerData } = require('node:worker_threads');
-    ${waitText(afterMs)}
+    ${sleepScript(afterMs)}
     (${closeSockets.toString()})(fs);
     // Standard error may be on the disk that hangs, or its reader may have stopped.
-    new Worker(${JSON.stringify(waitText(LAST_WORDS_MS) + KILL_TEXT)}, { eval: true });
+    new Worker(${JSON.stringify(sleepScript(LAST_WORDS_MS) + KILL_SCRIPT)}, { eval: true });
     try { fs.writeSync(2, workerData); } catch {}
-    ${KILL_TEXT}`;
+    ${KILL_SCRIPT}`;
   try {
     const bare = { eval: true, env: {}, execArgv: [], trackUnmanagedFds: false };
     const worker = new Worker(source, { ...bare, workerData: lastWords });
@@ -94,18 +94,18 @@ export function killLater(afterMs: number, lastWords = ''): () => void {
  * and workers lack `process.abort`, so the fallback makes V8 abort by requesting an impossible
  * amount of address space. It closes stderr first, because V8's crash report could block on it.
  */
-const KILL_TEXT = `
+const KILL_SCRIPT = `
   process.kill(process.pid, 'SIGKILL');
   try { require('node:fs').closeSync(2); } catch {}
   const impossible = { eval: true, resourceLimits: { codeRangeSizeMb: 2 ** 30 } };
   new (require('node:worker_threads').Worker)('', impossible);`;
 
-function waitText(ms: number): string {
+function sleepScript(ms: number): string {
   return `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${ms});`;
 }
 
 /**
- * Closes both ports and all connections. After this, the process sends nothing more, and another
+ * Closes all ports and all connections. After this, the process sends nothing more, and another
  * process can use the ports. The event loop must not run again.
  */
 export function closePorts(): void {

@@ -45,9 +45,9 @@ export class LogOutput {
   readonly #maxBytes: number;
   readonly #waiting: Batch[] = [];
   #waitingBytes = 0;
-  /** How much of the first waiting batch was written. */
+  /** Bytes of the first queued batch that are already written. */
   #writtenBytes = 0;
-  /** Only a part of a line was written, and the rest was dropped. */
+  /** Whether the output ends in a partial line, whose rest was dropped. */
   #isTorn = false;
   /** Whether an asynchronous write is in progress on the thread pool. */
   #isWriting = false;
@@ -180,7 +180,7 @@ export class LogOutput {
     const added = whole.length - bytes.length;
     this.#isWriting = true;
     write(this.#target.fd, whole, (error, count) => {
-      // `finish` did not wait for this write.
+      // Ignore the result of a write that `finish` has already given up on.
       if (!this.#isWriting) return;
       this.#isWriting = false;
       if (error === null) {

@@ -1,11 +1,11 @@
-import { toError } from '../config/unknown-values.ts';
-
 /**
  * Handles write errors on stdout. A full disk fails the command. A pipe closed early, as by `head`,
  * does not: the CLI completes its work, so that nothing is left half done, and exits with the
  * status of that work.
  */
-const { fstatSync, writeFileSync } = process.getBuiltinModule('fs');
+import { fstatSync, writeFileSync } from 'node:fs';
+import { Writable } from 'node:stream';
+import { toError } from '../config/unknown-values.ts';
 
 const STDOUT = 1;
 const FAILED = 1;
@@ -15,6 +15,10 @@ export function guardOutput(): void {
   if (process.stderr.listenerCount('error') > 0) return;
   // Ignore errors on stderr: there is nowhere left to report them.
   process.stderr.on('error', () => undefined);
+  // Use `bigint`: a plain `fstatSync` of a pipe stops `require` from resolving the next symlink.
+  if (fstatSync(STDOUT, { bigint: true }).isFile()) {
+    Object.defineProperty(process, 'stdout', { value: fileOutput() });
+  }
   let hasFailed = false;
   process.stdout.on('error', (error: Error) => {
     if (isClosed(error) || hasFailed) return;
@@ -24,8 +28,6 @@ export function guardOutput(): void {
   process.once('exit', (status) => {
     if (hasFailed && status === 0) process.exitCode = FAILED;
   });
-  // Use `bigint`: a plain `fstatSync` of a pipe stops `require` from resolving the next symlink.
-  if (fstatSync(STDOUT, { bigint: true }).isFile()) noticeShortWrites();
 }
 
 /** Exits when stdout fails or is closed. For commands that only print, possibly forever. */
@@ -53,15 +55,19 @@ function isClosed(error: Error): boolean {
   return 'code' in error && (error.code === 'EPIPE' || error.code === 'ECONNRESET');
 }
 
-/** Detects short writes to a file on a full disk, which Node's stdout reports as successful. */
-function noticeShortWrites(): void {
-  // oxlint-disable-next-line no-underscore-dangle -- the name is Node's
-  process.stdout._write = (chunk: Uint8Array, _encoding, done) => {
-    try {
-      writeFileSync(STDOUT, chunk);
-    } catch (error) {
-      return done(toError(error));
-    }
-    done();
-  };
+/**
+ * A stream for stdout when it is redirected to a file. Node's own stream ignores a short write, so
+ * a full disk could truncate the output without an error.
+ */
+function fileOutput(): Writable {
+  return new Writable({
+    write(chunk: Uint8Array, _encoding, done) {
+      try {
+        writeFileSync(STDOUT, chunk);
+      } catch (error) {
+        return done(toError(error));
+      }
+      done();
+    },
+  });
 }

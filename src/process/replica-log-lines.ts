@@ -121,7 +121,7 @@ function snapshotLine({ fact, from, slot }: Extract<ReplicaEvent, { type: 'snaps
   const text = {
     begun: `fetching a ${what}`,
     resumed: `resumed fetching the ${what}`,
-    begunAnew: `fetching a new ${what}, which no longer has the previous one`,
+    begunAnew: `replica ${from} discarded its snapshot; restarting the download${at}`,
     refusedChunk: `fetching the ${what} again from the start: a chunk was damaged`,
     damagedStaging: `fetching the ${what} again from the start: the stored part was damaged`,
     noSpace: `not enough disk space for the ${what} beside the current state; enlarge the disk or free space on it`,
@@ -140,7 +140,7 @@ function roleLine({ role, ballot, leader, why }: Extract<ReplicaEvent, { type: '
   const text = {
     leader: `leads in ballot ${name}`,
     candidate: `campaigns in ballot ${name}`,
-    checking: `asks the others whether to campaign, above ballot ${name}`,
+    checking: `starts a pre-vote, above ballot ${name}`,
     follower: `${whom}, ballot ${name}`,
   }[role];
   return { level: 'info', fields, text };

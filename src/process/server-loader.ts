@@ -1,17 +1,9 @@
-/**
- * Loads the server and starts a replica. `npm run build` bundles the server into one file, which
- * loads three times as fast as its 500 modules. If the bundle is missing, as in a build with a
- * planted bug, the individual modules are loaded instead.
- *
- * This file has no imports. Importing `node:http` or `node:fs` from an ES module loads all their
- * exports, such as the WebSocket client, which takes 0.1 s. `require` does not, so the bundle is
- * CommonJS.
- */
-const { existsSync } = process.getBuiltinModule('fs');
-const { fileURLToPath } = process.getBuiltinModule('url');
-
-/** Delay before flushing the compile cache. By then all startup code has been compiled. */
-const FLUSH_MS = 3_000;
+/** Loads the server and starts a replica. Importing this file loads none of the server's code. */
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { enableCompileCache, flushCompileCacheSoon } from './compile-cache.ts';
+import { keepDebuggerClosed } from './debugger-signal.ts';
 
 /** Options for a replica launched by `startReplica`: inline settings and a readiness callback. */
 export interface Embedding {
@@ -25,15 +17,11 @@ type RunReplica = (argv: readonly string[], embedding?: Embedding) => Promise<vo
 /** Loads the server and runs a replica with the command-line flags in `argv`. */
 export async function startServer(argv: readonly string[], embedding?: Embedding): Promise<void> {
   refuseWindows();
-  // Ignore SIGUSR1 before the slow load of the server (see debugger-signal.ts).
-  process.on('SIGUSR1', () => undefined);
-  useCompileCache();
+  keepDebuggerClosed();
+  enableCompileCache();
   const { runReplica } = await loadServer();
   void runReplica(argv, embedding);
-  // Flush the compile cache early: Node writes it at exit, which a killed process never reaches.
-  const nodeModule = process.getBuiltinModule('module');
-  const flush = 'flushCompileCache' in nodeModule ? nodeModule.flushCompileCache : undefined;
-  if (typeof flush === 'function') setTimeout(() => void flush(), FLUSH_MS).unref();
+  flushCompileCacheSoon();
 }
 
 /** A replica relies on signals, on Unix sockets, and on syncing directories. */
@@ -45,19 +33,10 @@ export function refuseWindows(): void {
   process.exit(1);
 }
 
-/** Enables the compile cache (absent in Node 20). Other users must not be able to write to it. */
-function useCompileCache(): void {
-  const nodeModule = process.getBuiltinModule('module');
-  if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') {
-    nodeModule.enableCompileCache(fileURLToPath(new URL('../../compile-cache', import.meta.url)));
-  }
-}
-
+/** Prefers the bundle, which loads faster. A build with a planted bug has only tsc's output. */
 async function loadServer(): Promise<{ runReplica: RunReplica }> {
   const bundle = fileURLToPath(new URL('../../bundle/replica-process.js', import.meta.url));
-  if (existsSync(bundle))
-    return process.getBuiltinModule('module').createRequire(import.meta.url)(bundle);
-  // Enable source maps before loading the modules, so that stack traces show TypeScript files.
+  if (existsSync(bundle)) return createRequire(import.meta.url)(bundle);
   process.setSourceMapsEnabled(true);
   return import(new URL('../replica-process.js', import.meta.url).href);
 }

@@ -1,7 +1,7 @@
 /**
- * Maps stack traces to the TypeScript sources on demand. Node's built-in support would read the
- * server's source map at every start, which takes half as long as loading the server, although few
- * processes ever log a stack trace.
+ * Maps logged stack traces to the TypeScript sources. Decoding the server's source map blocks the
+ * event loop for a good part of an election timeout. Node's `--enable-source-maps` would do that
+ * for errors that are never logged too: on Node 20, even for `AbortController.abort()`.
  */
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
@@ -16,18 +16,17 @@ const mapSchema = z.object({
   mappings: z.string(),
 });
 
-/** The path of this module, which in a build is the server bundle. */
-const THIS_FILE = fileURLToPath(import.meta.url);
-/** In a build, the etcd port is in a file of its own. */
-const ETCD_FILE = path.join(path.dirname(THIS_FILE), 'etcd-port.js');
+/** In a build, this is the folder of the server's bundle. */
+const FOLDER = path.dirname(fileURLToPath(import.meta.url));
 const maps = new Map<string, SourceMap | undefined>();
 
 export function nameAllSources(stack: string): string {
-  return nameSources(nameSources(stack, THIS_FILE), ETCD_FILE);
+  const names: string[] = stack.match(/[\w-]+\.js(?=:\d)/g) ?? [];
+  return names.reduce((mapped, name) => nameSources(mapped, path.join(FOLDER, name)), stack);
 }
 
 /** Maps the stack trace's positions in `file` through its source map, if it has one. */
-export function nameSources(stack: string, file = THIS_FILE): string {
+export function nameSources(stack: string, file: string): string {
   if (!stack.includes(file)) return stack;
   if (!maps.has(file)) maps.set(file, readMap(file));
   const map = maps.get(file);
@@ -43,12 +42,12 @@ function withSource(
   part: string,
   { file, map }: { readonly file: string; readonly map: SourceMap },
 ): string {
-  const [place = '', line, column] = /^(\d+):(\d+)/.exec(part) ?? [];
+  const [position = '', line, column] = /^(\d+):(\d+)/.exec(part) ?? [];
   const origin = map.findOrigin(Number(line), Number(column));
   if (!('fileName' in origin)) return `${file}:${part}`;
   const { fileName, lineNumber, columnNumber } = origin;
   const source = path.resolve(path.dirname(file), fileName);
-  return `${source}:${lineNumber}:${columnNumber}${part.slice(place.length)}`;
+  return `${source}:${lineNumber}:${columnNumber}${part.slice(position.length)}`;
 }
 
 function readMap(file: string): SourceMap | undefined {

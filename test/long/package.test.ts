@@ -175,12 +175,15 @@ function folderOfNode(major: number): string | undefined {
 }
 
 describe('installed in an empty folder, a cluster starts, takes a write and returns it', () => {
-  test('from the file of npm pack, without any other package or script', async () => {
+  test('from the file of npm pack, offline and without scripts', async () => {
     const folder = emptyFolder();
     execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]);
     const install = 'npm install --offline --ignore-scripts --no-audit --no-fund ./synod-*.tgz';
     sh(folder, install, { NODE_ENV: 'production', npm_config_cache: path.join(folder, 'cache') });
     expect(sh(folder, 'ls node_modules').trim()).toBe('synod');
+    sh(folder, 'npm pkg set name=app version=1.0.0');
+    expect(sh(folder, 'npm ls --all')).toContain('fastify@');
+    expect(sh(folder, 'npm sbom --sbom-format cyclonedx')).toContain('pkg:npm/fastify@');
     await isUsable(folder);
   });
 

@@ -1,4 +1,3 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
@@ -63,11 +62,4 @@ test('the port reports the version of etcd that is set', async () => {
   const response = await fetch(`${replica.etcdUrl}/version`);
   expect(await response.json()).toMatchObject({ etcdserver: '3.6.7', etcdcluster: '3.6.0' });
   expect((await clientOf(replica).maintenance.status()).version).toBe('3.6.7');
-});
-
-test("the server's bundle does not load Node's HTTP/2", () => {
-  const files = readdirSync('dist/bundle').filter((name) => name.endsWith('.js'));
-  const texts = files.map((name) => readFileSync(`dist/bundle/${name}`, 'latin1'));
-  expect(texts.some((text) => text.includes('node:tls'))).toBe(true);
-  expect(texts.some((text) => /require\("(node:)?http2"\)/.test(text))).toBe(false);
 });

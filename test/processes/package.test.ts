@@ -1,94 +1,117 @@
 /** What `npm pack` puts into the package. `test/long/package.test.ts` installs it. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { freeBasePort, makeFolder } from './launcher.ts';
+import { SingleReplica } from './single-replica.ts';
 
 interface Packed {
   readonly filename: string;
-  readonly size: number;
-  readonly files: readonly { readonly path: string; readonly size: number }[];
+  readonly files: readonly { readonly path: string }[];
 }
 
-/** Without the pictures of the READMEs, which have a limit of their own. */
-const MAX_BYTES = 4_000_000;
-const MAX_FILES = 150;
-/** Counted apart, because each view of the web UI is a script of its own. */
-const MAX_PAGE_FILES = 50;
+const IMPORTED_PACKAGE = /(?<=(?:^import .*|\bimport\()['"])(?:@[\w.-]+\/)?\w[\w.-]*(?=['"/])/gm;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-package-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 function run(program: string, ...args: readonly string[]) {
-  const { status, stderr, stdout } = spawnSync(program, args, { cwd: folder, encoding: 'utf8' });
+  const { status, stderr, stdout } = spawnSync(program, args, {
+    cwd: folder,
+    encoding: 'utf8',
+    maxBuffer: Infinity,
+  });
   return { status, output: stdout + stderr };
 }
 
 // The build is current: build.ts made it for all tests of this folder.
 const pack = ['pack', '--json', '--ignore-scripts', '--pack-destination', folder];
-const [packed]: readonly [Packed] = JSON.parse(execFileSync('npm', pack, { encoding: 'utf8' }));
+const [packed]: readonly [Packed] = JSON.parse(
+  execFileSync('npm', pack, { encoding: 'utf8', maxBuffer: Infinity }),
+);
 const tarball = path.join(folder, packed.filename);
 const unpacked = path.join(folder, 'package');
 const files = packed.files.map((file) => file.path);
 execFileSync('tar', ['-xzf', tarball, '-C', folder]);
 const manifest = JSON.parse(readFileSync(path.join(unpacked, 'package.json'), 'utf8'));
 
-test('it is small, and has nothing for development', () => {
-  const pictures = packed.files.filter((file) => file.path.startsWith('docs/pictures/'));
-  expect(pictures.reduce((left, { size }) => left - size, packed.size)).toBeLessThan(MAX_BYTES);
-  const pageFiles = files.filter((file) => file.startsWith('dist/ui/')).length;
-  expect(pageFiles).toBeLessThan(MAX_PAGE_FILES);
-  const code = files.filter((file) => /^(?:dist|config)\/(?!ui\/)/.test(file));
-  expect(code.length).toBeLessThan(MAX_FILES);
-  expect(
-    files.filter(
-      (file) =>
-        !/^(?:dist|config|docs|examples)\/|^(?:LICENSE|package\.json|[^/]+\.md)$/.test(file),
-    ),
-  ).toEqual([]);
-  // The bundler names the files whose code it puts together.
-  const sources = files
-    .filter((file) => file.endsWith('.js'))
-    .map((file) => readFileSync(path.join(unpacked, file), 'utf8'))
-    .flatMap((text) => text.match(/^\/\/ (?:src|scripts|test)\/\S+\.ts$/gm) ?? []);
-  expect(sources).toContain('// src/server.ts');
-  expect(code.filter((file) => /torture|test/.test(file))).toEqual([]);
-  expect(sources.filter((name) => !name.startsWith('// src/'))).toEqual([]);
+test('it has nothing for development', () => {
+  const expected =
+    /^(?:dist|config|docs|examples|node_modules)\/|^(?:LICENSE|package\.json|[^/]+\.md)$/;
+  expect(files.filter((file) => !expected.test(file))).toEqual([]);
+  expect(files.filter((file) => /^dist\/.*\b(?:torture|tests?)\//.test(file))).toEqual([]);
+  const tools = Object.keys(manifest.devDependencies).filter(isPacked);
+  // fastify depends on ajv.
+  expect(tools).toEqual(['ajv']);
 });
 
-function undiciModulesIn(file: string): readonly string[] {
-  return (
-    readFileSync(path.join(unpacked, file), 'utf8').match(/(?<=^\/\/.*\/undici\/)\S+\.js$/gm) ?? []
-  );
+function isPacked(name: string): boolean {
+  return files.includes(`node_modules/${name}/package.json`);
 }
 
-test('it has the dispatcher of undici, which the server loads at its start, and not its fetch', () => {
-  const server = 'dist/bundle/replica-process.js';
-  expect(files.filter((file) => file.endsWith('.js') && undiciModulesIn(file).length > 0)).toEqual([
-    server,
-  ]);
-  expect(undiciModulesIn(server)).toContain('lib/dispatcher/client-h1.js');
-  const dispatcher =
-    /^lib\/(?:dispatcher\/(?:client|client-h1|dispatcher.*)\.js|core|llhttp|util|handler)/;
-  expect(undiciModulesIn(server).filter((name) => !dispatcher.test(name))).toEqual([]);
+test('its dependencies are in its node_modules, and not in its bundles', () => {
+  expect(Object.keys(manifest.dependencies).filter((name) => !isPacked(name))).toEqual([]);
+  // The bundler marks each source file with a comment.
+  const sources = files
+    .filter((file) => /^dist\/(?:bundle|client|embed)\/.*\.c?js$/.test(file))
+    .map((file) => readFileSync(path.join(unpacked, file), 'utf8'))
+    .flatMap((text) => text.match(/(?<=^\/\/ ?(?:#region )?)[\w.]\S*\/\S+\.[cm]?[jt]s$/gm) ?? []);
+  expect(sources).toContain('src/server.ts');
+  expect(sources.filter((name) => !name.startsWith('src/'))).toEqual([]);
 });
 
-test('nothing else is installed with it, and nothing runs when it is installed', () => {
-  expect(manifest).not.toHaveProperty('dependencies');
+// `npm pack` leaves out a peer dependency unless package.json names it.
+test('no dependency of a dependency is missing', () => {
+  const { output, status } = run('npm', 'ls', '--all', '--omit=dev', '--prefix', unpacked);
+  expect(status, output).toBe(0);
+});
+
+test('its modules import only declared dependencies', () => {
+  const imported = files
+    .filter((file) => /^dist\/src\/.*\.js$/.test(file))
+    .map((file) => readFileSync(path.join(unpacked, file), 'utf8'))
+    .flatMap((text) => text.match(IMPORTED_PACKAGE) ?? []);
+  expect(imported).toContain('fastify');
+  expect(imported.filter((name) => !(name in manifest.dependencies))).toEqual([]);
+});
+
+test("short commands run without the server's packages", async () => {
+  const bare = path.join(folder, 'bare');
+  for (const name of ['package.json', 'dist/src', 'dist/cli']) {
+    cpSync(path.join(unpacked, name), path.join(bare, name), { recursive: true });
+  }
+  mkdirSync(path.join(bare, 'node_modules'));
+  for (const name of ['commander', 'jsonc-parser', 'string-width']) {
+    symlinkSync(path.join(unpacked, 'node_modules', name), path.join(bare, 'node_modules', name));
+  }
+  const { clientUrl } = await new SingleReplica(makeFolder(), await freeBasePort()).ready();
+  for (const words of ['put a 1', 'get a', 'list', 'del a', 'status', 'members', 'health']) {
+    const args = [...words.split(' '), '--endpoints', clientUrl];
+    const { output, status } = run(path.join(bare, manifest.bin.synod), ...args);
+    expect(status, `${words}: ${output}`).toBe(0);
+  }
+});
+
+test('it has no install script of its own', () => {
   const atInstallation = ['preinstall', 'install', 'postinstall', 'prepare'];
   expect(Object.keys(manifest.scripts).filter((name) => atInstallation.includes(name))).toEqual([]);
+});
+
+test("it lists the versions and licences of the web UI's packages", () => {
   const licenses = readFileSync(path.join(unpacked, 'dist', 'LICENSES'), 'utf8');
-  for (const name of [
-    'fastify',
-    'classic-level',
-    'leveldb',
-    'snappy',
-    'commander',
-    'undici',
-    'zod',
-  ]) {
-    expect(licenses).toMatch(new RegExp(`^--- ${name}\\b`, 'm'));
+  for (const name of ['preact', 'uplot', 'sucrase', '@codemirror/view']) {
+    expect(licenses).toMatch(new RegExp(`^--- ${name} \\d+\\.`, 'm'));
   }
   // Each has its terms, and not only their name.
   const texts = licenses.split(/^--- /m).slice(1);

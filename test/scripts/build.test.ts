@@ -22,6 +22,8 @@ const COPIED = [
   'scripts/build.mjs',
   'scripts/bundle.mjs',
   'scripts/bundle-ui.mjs',
+  'src/course/engine/source-lines.ts',
+  'src/ui/runs/sample-run.jsonl',
   'src/ui/index.html',
   'src/ui/style/base.css',
   'src/ui/style/frame.css',
@@ -39,11 +41,8 @@ const SOURCES = [
   'src/ui/inner-modules',
   ...['frame', 'worker'].map((name) => `src/ui/labs/sandbox/${name}`),
   'src/course/labs/exercises/one',
-  'src/dev/damage-data',
-  'src/dev/draw-secret',
   'src/dev/links',
   'scripts/simulate',
-  'test/harness/simulator/world',
 ];
 const ADVICE = 'npm ci --include=dev && npm run build';
 
@@ -53,12 +52,9 @@ class Checkout {
 
   constructor() {
     for (const file of COPIED) cpSync(file, path.join(this.#folder, file));
+    cpSync('src/paxos', path.join(this.#folder, 'src/paxos'), { recursive: true });
     for (const name of SOURCES) this.writeSource(`${name}.ts`, path.basename(name));
     for (const name of ['main', 'learn']) this.writeSource(`src/ui/${name}.tsx`, name);
-    writeFileSync(
-      path.join(this.#folder, 'test/harness/simulator/sample-trace.ts'),
-      "export const sampleRun = (): string => '';\n",
-    );
     for (const name of ['stories', 'shim']) {
       mkdirSync(path.join(this.#folder, 'src', 'dev', name));
     }
@@ -80,7 +76,6 @@ class Checkout {
     }
   }
 
-  /** All of them are for development, so `npm ci --omit=dev` installs none. */
   removePackages(): void {
     rmSync(path.join(this.#folder, 'node_modules'), { recursive: true, force: true });
   }
@@ -92,7 +87,11 @@ class Checkout {
   /** Builds like version 0.1.0, which neither writes nor removes the note about the source. */
   buildAsBefore(): void {
     const compiler = path.resolve('node_modules/.bin/tsc');
-    execFileSync(compiler, ['-p', 'tsconfig.build.json'], { cwd: this.#folder });
+    execFileSync(
+      compiler,
+      ['-p', 'tsconfig.build.json', '--incremental', '--tsBuildInfoFile', 'dist/.tsbuildinfo'],
+      { cwd: this.#folder },
+    );
   }
 
   start(option = '--if-needed'): { readonly status: number | null; readonly said: string } {

@@ -44,7 +44,9 @@ describe('Dockerfile', () => {
     for (const install of dockerfile.matchAll(/^RUN npm ci.*$/gm)) {
       expect(install[0]).toContain('--ignore-scripts');
     }
-    expect(last).not.toMatch(/npm|apt-get|node_modules|COPY src|COPY \. /);
+    expect(last).toContain('COPY --from=build /app/package/node_modules node_modules\n');
+    expect(dockerfile).not.toMatch(/^COPY .*\btest\b/m);
+    expect(last).not.toMatch(/npm|apt-get|\/app\/node_modules|COPY src|COPY \. /);
   });
 
   test('runs as a user other than root, who owns the data', () => {

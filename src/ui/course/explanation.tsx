@@ -5,6 +5,9 @@ import type { Action, Why } from '../../course/engine/run.ts';
 import { PAPERS } from './papers.ts';
 import type { Player } from './player.ts';
 
+/** The numbers of the quoted lines by file and code, injected by `scripts/bundle-ui.mjs`. */
+declare const LINE_NUMBERS: Record<string, Record<string, number>>;
+
 const TEXT = texts(
   {
     rule: 'Rule',
@@ -48,6 +51,7 @@ export function Explanation(props: {
 
 function Sources({ why: { paper, source } }: { readonly why: Why }): JSX.Element {
   const { title, url } = PAPERS.simple;
+  const line = LINE_NUMBERS[source.file]?.[source.code];
   return (
     <div class="course-sources">
       {paper !== undefined && (
@@ -55,7 +59,7 @@ function Sources({ why: { paper, source } }: { readonly why: Why }): JSX.Element
           {paper.replace('PMS ', `${title} §`)}
         </a>
       )}
-      <span>{`${source.file}:${source.line}`}</span>
+      <span>{line === undefined ? source.file : `${source.file}:${line}`}</span>
       <code>{source.code}</code>
     </div>
   );

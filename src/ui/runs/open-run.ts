@@ -14,7 +14,7 @@ export interface OpenRun {
   readonly cursor: Cursor;
 }
 
-/** A trace that the simulator records during the build (`test/harness/simulator/sample-trace.ts`). */
+/** The simulator trace in `sample-run.jsonl`, injected by `scripts/bundle-ui.mjs`. */
 declare const SAMPLE_RUN: string;
 
 export const openRun = signal<OpenRun>();
@@ -47,11 +47,11 @@ export async function openFiles(files: readonly File[]): Promise<void> {
 export async function openSample(): Promise<void> {
   reading.abort();
   const cursor = new Cursor(await readTrace(new Blob([SAMPLE_RUN])));
-  const isCalm = matchMedia('(prefers-reduced-motion: reduce)').matches;
+  const prefersReducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
   // Skip the cluster's bootstrap, and start when the first leader is elected.
   cursor.goTo(
     cursor.recording.steps.findIndex(({ topic }) => topic === 'leader'),
-    !isCalm,
+    !prefersReducedMotion,
   );
   openRun.value = { cursor };
   attempt.value = undefined;

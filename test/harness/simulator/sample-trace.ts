@@ -1,4 +1,4 @@
-/** The sample of the view "Runs". `bundle-ui.mjs` records it with the simulator of the same build. */
+/** Records `src/ui/runs/sample-run.jsonl`, the sample in the view "Runs" (see sample-run.test.ts). */
 import { type Case, runCase } from './case.ts';
 import { SAMPLE_ENDS } from './directed/sample-run.ts';
 import { formatTrace, traceFileOf } from './trace/trace-file.ts';
