@@ -73,8 +73,6 @@ export interface Server {
  */
 const DRAIN_SHARE = 0.5;
 const STOP_SHARE = 0.25;
-/** Pause after a handover, so closing does not slow a successor's first writes on this machine. */
-const SUCCESSOR_MS = 100;
 const BOOT_NONCE_BYTES = 8;
 /** How often to check for unreachable members and record them in the event history. */
 const REVIEW_MS = 500;
@@ -184,9 +182,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     return {
       async close() {
         // The replica keeps working while requests in flight are answered, but no longer leads.
-        const isLeader = host.status().role === 'leader';
         await new Promise<void>((done) => host.handOver(done));
-        if (isLeader) await new Promise((done) => setTimeout(done, SUCCESSOR_MS));
         await Promise.all([http.close(), etcd?.close()]);
         await closeAll();
         api.audit.flush();
