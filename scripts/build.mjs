@@ -89,7 +89,10 @@ function hashOfSource() {
       (name) => /\.(?:tsx?|mjs|jsonl|css|html|sh|c|h)$/.test(name) && !name.includes('/tests/'),
     );
   const hash = createHash('sha256');
-  for (const name of [...SETTINGS.filter(existsSync), ...files.toSorted()]) {
+  for (const name of [
+    ...SETTINGS.filter(existsSync),
+    ...files.toSorted((a, b) => (a < b ? -1 : 1)),
+  ]) {
     const text = readFileSync(name);
     hash.update(`${name} ${text.length}\n`).update(text);
   }

@@ -15,11 +15,12 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { build } from 'rolldown';
-import { SOURCE_LINES } from '../dist/src/course/engine/source-lines.js';
 
 const SOURCE = 'src/ui';
 const TARGET = 'dist/ui';
 const EXERCISES = 'src/course/labs/exercises';
+/** Compiled by tsc, which runs before this script. */
+const QUOTATIONS = '../dist/src/course/engine/source-lines.js';
 const HASH_LENGTH = 8;
 const PLACEHOLDER = /<!--[^>]*-->/;
 /** The sandbox's CSP, as in `src/http/web-ui/routes.ts`. A page opened from disk has no headers. */
@@ -39,7 +40,7 @@ export async function bundleUi() {
     LAB_SANDBOX: { src: writeHashed('sandbox', 'html', sandbox), srcdoc: sandbox },
     LAB_WORKER: await scriptOf('labs/sandbox/worker.ts'),
     SAMPLE_RUN: read(SOURCE, 'runs/sample-run.jsonl'),
-    LINE_NUMBERS: quotedLineNumbers(),
+    LINE_NUMBERS: await quotedLineNumbers(),
   });
   const entry = (wanted) => chunks.find(({ isEntry, name }) => isEntry && name === wanted);
 
@@ -104,7 +105,8 @@ async function scriptOf(file) {
 }
 
 /** Finds the lines that the course quotes. A stale quotation fails a test, not the build. */
-function quotedLineNumbers() {
+async function quotedLineNumbers() {
+  const { SOURCE_LINES } = await import(QUOTATIONS);
   const numbers = {};
   for (const { code, file } of Object.values(SOURCE_LINES)) {
     const index = read(file)

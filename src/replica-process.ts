@@ -100,13 +100,15 @@ async function run(
   onListening?: () => void,
 ): Promise<void> {
   const { adminToken, secrets } = loaded;
-  const config = await withUsableHosts(loaded.config);
   try {
     // Fail now if XXH64 cannot load. Once the cluster level is raised, a downgrade is impossible.
     loadXxh64();
   } catch (error) {
-    return refuse([toError(error).message]);
+    refuse([toError(error).message]);
+    // Exit before Node 20's `fetch`, which undici loads, fails for the same reason with a stack trace.
+    process.exit();
   }
+  const config = await withUsableHosts(loaded.config);
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
   const log = await openLog(config.log, config.replicaId);

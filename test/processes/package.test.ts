@@ -74,7 +74,7 @@ test('its dependencies are in its node_modules, and not in its bundles', () => {
 // `npm pack` leaves out a peer dependency unless package.json names it.
 test('no dependency of a dependency is missing', () => {
   const { output, status } = run('npm', 'ls', '--all', '--omit=dev', '--prefix', unpacked);
-  expect(status, output).toBe(0);
+  expect(status, `npm ls: ${output}`).toBe(0);
 });
 
 test('its modules import only declared dependencies', () => {
