@@ -8,6 +8,7 @@ import { measureCalm } from './bench/calm.ts';
 import { measureCatchUps } from './bench/catch-up.ts';
 import { measureCli } from './bench/cli.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
+import { measureDaily, measureDistance } from './bench/daily/costs.ts';
 import { describeEnvironment } from './bench/environment.ts';
 import { startEtcd } from './bench/etcd.ts';
 import { type Check, runCheck } from './bench/etcdctl-checks.ts';
@@ -49,6 +50,7 @@ class Bench {
 
   async run(): Promise<Report> {
     console.log(environmentText(this.#report));
+    await this.#costs();
     const lines = this.#wants('load') ? linesNamed(this.#options.load) : [];
     const stores = new Set(lines.map(({ row }) => row.store));
     const linesOn = (store: string) => lines.filter(({ row }) => row.store === store);
@@ -73,6 +75,13 @@ class Bench {
     if (this.#wants('turns')) await this.#turns();
     if (this.#wants('cli')) await this.#cli();
     return this.#report;
+  }
+
+  async #costs(): Promise<void> {
+    const directory = join(this.#directory, 'costs');
+    const plan = { ...this.#options, programs: this.#programs, directory };
+    if (this.#wants('daily')) this.#report.daily = await measureDaily(plan);
+    if (this.#wants('distance')) this.#report.distance = await measureDistance(plan);
   }
 
   async #usualStore(lines: readonly Line[]): Promise<void> {

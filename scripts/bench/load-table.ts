@@ -51,6 +51,6 @@ function medianOf(
   return median(samples.map((one) => one[figure]));
 }
 
-function figureText(figure: number): string {
+export function figureText(figure: number): string {
   return figure < 10 ? figure.toFixed(1) : Math.round(figure).toLocaleString('en-US');
 }

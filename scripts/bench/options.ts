@@ -10,6 +10,8 @@ import { linesNamed, ROWS } from './rows.ts';
 import { SYSTEM_NAMES, type SystemName } from './system.ts';
 
 const MEASURES = [
+  'daily',
+  'distance',
   'load',
   'idle',
   'restart',
@@ -30,7 +32,15 @@ const MEASURES = [
   'cli',
 ] as const;
 /** The others need `--only`. */
-const USUAL_MEASURES = ['load', 'idle', 'restart', 'datascale', 'perf'] as const;
+const USUAL_MEASURES = [
+  'daily',
+  'distance',
+  'load',
+  'idle',
+  'restart',
+  'datascale',
+  'perf',
+] as const;
 export type Measure = (typeof MEASURES)[number];
 
 /** The options that only some measures use. */
@@ -46,12 +56,12 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   'catch-up': ['catch-up'],
   'missed-mib': ['catch-up'],
   'missed-value-bytes': ['catch-up'],
-  'round-trip-ms': ['catch-up'],
+  'round-trip-ms': ['catch-up', 'distance'],
   'resumed-watches': ['resumed'],
   'missed-changes': ['resumed'],
   watchers: ['watchers'],
   'stream-keys': ['stream'],
-  rows: ['turns'],
+  rows: ['turns', 'daily', 'distance'],
 };
 
 const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy'] as const;
@@ -78,7 +88,7 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   /** For the measures `watchers` and `stream`. */
   readonly watchers: number;
   readonly streamKeys: number;
-  /** For the measure `turns`: only the rows in which this is found. */
+  /** For `daily`, `distance` and `turns`: only the rows in which this is found. */
   readonly rows: RegExp | undefined;
   readonly directory: string | undefined;
   readonly json: string | undefined;
@@ -103,7 +113,9 @@ const ABOUT =
   'Measures a cluster of Synod on this machine, and one of etcd under the same load if etcd is ' +
   'installed.';
 const EPILOGUE = `Measures:
-  load          the main table, and the leader's memory
+  daily         a few clients at all replicas that watch, lock and update
+  distance      latency with delayed links between three and five replicas
+  load          peak throughput, and the leader's memory
   idle          CPU time of three replicas without clients
   restart       a follower, restarted after SIGKILL
   restart-all   all replicas, restarted after SIGKILL
@@ -187,7 +199,12 @@ function benchCommand(): StrictCommand {
       count,
       DEFAULT_CATCH_UP.missedMiB,
     )
-    .option('--round-trip-ms <N>', 'round trip of those links', count, DEFAULT_CATCH_UP.roundTripMs)
+    .option(
+      '--round-trip-ms <N>',
+      'round trip of delayed links',
+      count,
+      DEFAULT_CATCH_UP.roundTripMs,
+    )
     .option('--missed-value-bytes <N>', 'size of a value for "catch-up"', count, 16_384)
     .option('--resumed-watches <N>', 'number of watches for "resumed"', count, 500)
     .option('--missed-changes <N>', 'changes of other keys for "resumed"', count, 100_000)
@@ -195,7 +212,7 @@ function benchCommand(): StrictCommand {
     .option('--stream-keys <N>', 'number of keys for "stream"', count, 1_000_000)
     .option(
       '--rows <pattern>',
-      `only the rows of "turns" that match, such as 'lease.*gRPC'`,
+      `only the rows of "daily", "distance" or "turns" that match, such as 'lease.*gRPC'`,
       patternOf,
     )
     .option(

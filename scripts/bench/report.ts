@@ -3,6 +3,7 @@ import { calmErrors, type CalmResult, calmTable } from './calm.ts';
 import { catchUpText } from './catch-up.ts';
 import { cliText, type CliTimes } from './cli.ts';
 import { compactionText, type Rewrites, type SnapshotCost } from './compaction.ts';
+import { type Costs, dailyText, distanceText } from './daily/costs.ts';
 import type { Environment } from './environment.ts';
 import { checksText } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
@@ -22,6 +23,8 @@ import { type Delivery, type Streamed, watchersText } from './watchers.ts';
 export interface Report extends Measured {
   readonly environment: Environment;
   readonly options: BenchOptions;
+  daily?: readonly Costs[];
+  distance?: readonly Costs[];
   calm?: readonly CalmResult[];
   rewrites?: readonly Rewrites[];
   snapshot?: SnapshotCost;
@@ -37,7 +40,7 @@ export function environmentText({ environment: on, options }: Report): string {
     `${on.processor}, ${on.cores} cores, ${on.memoryMiB} MiB (${on.freeMiB} free), Linux ${on.kernel}`,
     `load average before: ${on.loadBefore.toFixed(2)}; disk: ${on.disk}`,
     `node ${on.node}, etcd ${on.etcd ?? 'not installed'}, commit ${on.commit}, ${on.started}`,
-    `${options.rounds} rounds of ${options.seconds} s, ${options.keys} keys, ` +
+    `${options.rounds} rounds of ${options.seconds} s; peak load: ${options.keys} keys, ` +
       `values of ${options.valueBytes} random bytes, all clients connected to the leader`,
   ].join('\n');
 }
@@ -53,6 +56,8 @@ export function reportParts(report: Report): Readonly<Record<string, string>> {
   const rival = isAgainstEtcd ? 'etcd' : 'other build';
   return {
     environment: environmentText(report),
+    daily: ifMeasured(report.daily, dailyText),
+    distance: ifMeasured(report.distance, (all) => distanceText(all, report.options.roundTripMs)),
     load: ifMeasured(report.samples, (samples) => loadText(samples, 'Synod', rival)),
     memory: ifMeasured(report.memory, memoryTable),
     failover: ifMeasured(report.failovers, failoverTable),

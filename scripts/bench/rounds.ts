@@ -72,7 +72,7 @@ export async function runRounds(
 /** Sends each kind of request once, with the most clients. */
 async function warmUp(heats: readonly Heat[], seconds: number): Promise<void> {
   const kinds = heats
-    .filter(({ row }) => row.operation !== 'delete')
+    .filter(({ row }) => row.operation !== 'delete' && row.isUnread !== true)
     .toSorted((a, b) => a.row.clients - b.row.clients)
     .map((heat) => [`${heat.contestant.label} ${heat.row.operation} ${heat.api}`, heat] as const);
   for (const heat of new Map(kinds).values()) await measure(heat, seconds);
@@ -82,6 +82,7 @@ async function warmUp(heats: readonly Heat[], seconds: number): Promise<void> {
 async function measure(heat: Heat, seconds: number): Promise<Omit<Sample, 'round'>> {
   const { api, row } = heat;
   const { isRival, system } = heat.contestant;
+  if (row.isUnread === true) await fillStore(heat.contestant);
   const leader = await system.leader();
   const [allMs, leaderS] = [clusterCpuMs(system), processorSeconds(leader.child.pid)];
   const before = process.cpuUsage();
@@ -112,7 +113,7 @@ export async function fillStore({ data, label, system }: Contestant): Promise<vo
 }
 
 /** Otherwise the work that one system has put off would slow down the other. */
-async function comeToRest(system: System): Promise<void> {
+export async function comeToRest(system: System): Promise<void> {
   for (let step = 0; step < REST.steps; step += 1) {
     const beforeMs = clusterCpuMs(system);
     await pause(REST.stepMs);

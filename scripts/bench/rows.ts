@@ -22,6 +22,8 @@ export interface Row {
   readonly label: string;
   readonly operation: 'put' | 'get' | 'transaction' | 'delete' | 'watch';
   readonly clients: number;
+  /** All keys are written again before each measurement, so that no earlier read has cached them. */
+  readonly isUnread?: true;
   readonly store: StoreName;
   /** Those of Synod. etcd has no `v1`, and is measured over gRPC instead. */
   readonly apis: readonly Api[];
@@ -51,6 +53,7 @@ export const ROWS: readonly Row[] = [
   },
   { ...GET, name: 'get-1', label: 'get, 1 client', clients: 1 },
   { ...GET, name: 'get-64', label: 'get, 64 clients' },
+  { ...GET, name: 'get-unread', label: 'get of keys written but not read', isUnread: true },
   { ...PUT, name: 'put-4k', label: 'put of 4 KiB', store: '4k' },
   { ...PUT, name: 'put-64k', label: 'put of 64 KiB', store: '64k' },
   { ...PUT, name: 'put-kubernetes', label: "put, Kubernetes' keys", store: 'kubernetes' },
