@@ -43,6 +43,7 @@ const MESSAGES: Shapes<Message['type']> = {
   accept: { epoch: COUNT, ...PROPOSAL },
   accepted: { slot: COUNT, ...IN_BALLOT },
   rejected: IN_BALLOT,
+  announce: IN_BALLOT,
   heartbeat: IN_BALLOT,
   heard: IN_BALLOT,
   confirmLeader: IN_BALLOT,

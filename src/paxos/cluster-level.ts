@@ -18,6 +18,7 @@
  *      - stored responses that are compact and expire automatically (kv/responses)
  *      - missed slots and snapshots are streamed
  *      - a client keeps its position in the queue of a lock from one request to the next
+ *      - reads and writes at a follower take one round trip
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -69,6 +70,12 @@ export const BULK_DELETES: Level = 5;
 export const RESPONSE_GENERATIONS: Level = 5;
 /** From this level on, a request for a lock can continue the wait of an earlier one. */
 export const LOCK_TICKETS: Level = 5;
+/** From this level on, the leader announces chosen slots without waiting for a heartbeat. */
+export const ANNOUNCEMENTS: Level = 5;
+/** From this level on, a follower's request for a read index also confirms the leader. */
+export const CONFIRMING_READS: Level = 5;
+/** From this level on, a follower can learn from the leader's vote (shared-votes.ts). */
+export const SHARED_VOTES: Level = 5;
 
 /**
  * Level 1 is not written to the record, because version 0.1.0 rejects fields that it does not

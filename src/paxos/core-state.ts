@@ -144,6 +144,8 @@ export interface Candidate {
 export interface InFlight {
   command: Command;
   readonly votes: Set<ReplicaId>;
+  /** The followers whose clients wait for this slot (shared-votes.ts). */
+  readonly awaitedBy: readonly ReplicaId[];
   chosen: boolean;
   wasRepeated: boolean;
   ticks: number;
@@ -202,6 +204,8 @@ export interface Beats {
   sent: number;
   /** Send times of recent heartbeats, by heartbeat number. */
   readonly sentAtMs: Map<number, number>;
+  /** The leader's `readBound` when each of those heartbeats left. */
+  readonly bounds: Map<number, Slot>;
   readonly answers: Map<ReplicaId, BeatReply>;
 }
 
@@ -214,6 +218,10 @@ export interface Leader {
   readonly firstOwnSlot: Slot;
   /** The slot of this leader's stop command, if any. No proposal or read starts after it. */
   stop: Slot | undefined;
+  /** The highest `chosenUpTo` that was sent to all peers. */
+  announcedUpTo: Slot;
+  /** The highest slot for which the leader has sent its own vote to a follower. */
+  sharedUpTo: Slot;
   /** Ticks since each peer's last non-duplicate response in this ballot. */
   readonly ticksSinceHeard: Map<ReplicaId, number>;
   /** Peers whose connection has closed, until they answer a heartbeat again. */
@@ -335,6 +343,11 @@ export function leaderOf({ election, role, self }: CoreState): ReplicaId | undef
 /** Whether this replica leads and its own `NOOP`, and thus every inherited slot, is chosen. */
 export function isNoopChosen({ learner, role }: CoreState): boolean {
   return role.name === 'leader' && learner.chosenUpTo >= role.firstOwnSlot;
+}
+
+/** The slot that a leader's reads must cover: no follower has learned a later one from it. */
+export function readBound({ learner, role }: CoreState): Slot {
+  return Math.max(learner.chosenUpTo, role.name === 'leader' ? role.sharedUpTo : 0);
 }
 
 export function createCoreState(options: CoreOptions): CoreState {

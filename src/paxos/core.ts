@@ -26,13 +26,14 @@ import { type CoreOptions, type CoreState, createCoreState } from './core-state.
 import type { Effect, Input } from './effects.ts';
 import { receiveLinkClosed } from './election.ts';
 import { answerEnded, finishEpoch, noteLaterEpoch, receiveEpochEnded } from './epochs.ts';
-import { receiveHeard } from './heartbeats.ts';
+import { announce, receiveHeard } from './heartbeats.ts';
 import { propose, proposeStop, receiveAccepted, tickLeader } from './leader.ts';
-import { receiveApplied, receiveTrimmed, resumeChosen } from './learner.ts';
+import { learnAnnounced, receiveApplied, receiveTrimmed, resumeChosen } from './learner.ts';
 import { memberOf } from './membership.ts';
 import type { Message } from './messages.ts';
 import { isBoundByLease, voidLease } from './read-lease.ts';
 import { read, receiveLeaderConfirmed, receiveReadIndex, receiveReadIndexed } from './reads.ts';
+import { learnFromVotes } from './shared-votes.ts';
 import { becomeSuspect, mayCampaign } from './suspect.ts';
 import { receiveHandOver, transfer } from './transfer.ts';
 import type { StepContext } from './step-context.ts';
@@ -87,7 +88,10 @@ function handleInput(context: StepContext, input: Input): void {
       tick(context, input.diskStalled, input.isPromisePending ?? false);
       break;
     case 'propose':
-      propose(context, input.bytes);
+      propose(context, input.bytes, input.awaitedBy);
+      break;
+    case 'announce':
+      announce(context);
       break;
     case 'stop':
       proposeStop(context, input.membership);
@@ -174,7 +178,13 @@ function receiveInEpoch(
         ? receiveAccept(context, from, message)
         : undefined;
     case 'accepted':
-      return receiveAccepted(context, from, message);
+      return from === message.ballot.leader && from !== core.self
+        ? learnFromVotes(context, message.ballot, message.slot)
+        : receiveAccepted(context, from, message);
+    case 'announce':
+      return from === core.self || isFromOwner(context, from, message)
+        ? learnAnnounced(context, message.ballot, message.chosenUpTo)
+        : undefined;
     case 'rejected':
       return receiveRejected(context, from, message);
     case 'heartbeat':
@@ -190,7 +200,7 @@ function receiveInEpoch(
     case 'leaderConfirmed':
       return receiveLeaderConfirmed(context, from, message);
     case 'readIndex':
-      return receiveReadIndex(context, from, message.nonce);
+      return receiveReadIndex(context, from, message);
     case 'readIndexed':
       return receiveReadIndexed(context, message);
     case 'handOver':

@@ -28,8 +28,17 @@ export type Input =
       readonly isPromisePending?: boolean;
       readonly isLeaderSending?: boolean;
     }
-  /** Proposes a batch in the next slot. Only allowed while `canPropose` is true. */
-  | { readonly type: 'propose'; readonly bytes: Uint8Array }
+  /**
+   * Proposes a batch in the next slot. Only allowed while `canPropose` is true. `awaitedBy` lists
+   * the followers that forwarded its commands (shared-votes.ts).
+   */
+  | {
+      readonly type: 'propose';
+      readonly bytes: Uint8Array;
+      readonly awaitedBy?: readonly ReplicaId[];
+    }
+  /** Tells the peers of newly chosen slots now. Otherwise the next `accept` or heartbeat does. */
+  | { readonly type: 'announce' }
   /** Ends the epoch and names the next membership. Only allowed while `canStop` is true. */
   | { readonly type: 'stop'; readonly membership: Membership }
   /** Asks for a read index. The nonce must be one that this replica never used before. */

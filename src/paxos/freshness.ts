@@ -13,11 +13,20 @@
  *
  * - The leader sends no age before the `NOOP` of its own ballot is chosen, or after it has proposed
  *   a stop, because the next epoch may have begun.
+ * - A follower may have acknowledged any slot whose vote the leader had shared before m. So m counts
+ *   only once the leader knows those slots to be chosen (shared-votes.ts).
  * - A nonce is the sender's clock plus a random number drawn at its start. So an answer from before
  *   a restart proves nothing.
  */
 import type { ReplicaId } from './ballot.ts';
-import { type Beats, type CoreState, isNoopChosen, type Known, type Leader } from './core-state.ts';
+import {
+  type Beats,
+  type CoreState,
+  isNoopChosen,
+  type Known,
+  type Leader,
+  readBound,
+} from './core-state.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { Freshness, Heartbeat } from './messages.ts';
 import type { StepContext } from './step-context.ts';
@@ -26,14 +35,16 @@ import type { StepContext } from './step-context.ts';
 const KEPT_BEATS = 64;
 
 export function noBeats(): Beats {
-  return { sent: 0, sentAtMs: new Map(), answers: new Map() };
+  return { sent: 0, sentAtMs: new Map(), bounds: new Map(), answers: new Map() };
 }
 
 /** Counts a heartbeat that is about to leave, and returns its number. */
-export function nextBeat({ nowMs }: StepContext, { beats }: Leader): number {
+export function nextBeat({ core, nowMs }: StepContext, { beats }: Leader): number {
   beats.sent += 1;
   beats.sentAtMs.set(beats.sent, nowMs);
   beats.sentAtMs.delete(beats.sent - KEPT_BEATS);
+  beats.bounds.set(beats.sent, readBound(core));
+  beats.bounds.delete(beats.sent - KEPT_BEATS);
   return beats.sent;
 }
 
@@ -60,7 +71,9 @@ function knownByLeader(core: CoreState, role: Leader, nowMs: number): Known | un
   const upTo = learner.chosenUpTo;
   if (role.stop !== undefined || !isNoopChosen(core)) return undefined;
   if (isPhase2Quorum(membership, new Set([self]))) return { atMs: nowMs, upTo };
-  const atMs = role.beats.sentAtMs.get(confirmedBeat(core, role.beats));
+  let beat = confirmedBeat(core, role.beats);
+  while ((role.beats.bounds.get(beat) ?? 0) > upTo) beat -= 1;
+  const atMs = role.beats.sentAtMs.get(beat);
   return atMs === undefined ? undefined : { atMs, upTo };
 }
 

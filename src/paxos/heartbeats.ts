@@ -1,11 +1,11 @@
 /** Sends the leader's heartbeats and handles their responses. */
 import { isSame, type ReplicaId } from './ballot.ts';
-import { levelOf, TIMED_HEARTBEATS } from './cluster-level.ts';
+import { ANNOUNCEMENTS, levelOf, TIMED_HEARTBEATS } from './cluster-level.ts';
 import { clusterTimeMs } from './cluster-time.ts';
-import { isNoopChosen, type Leader } from './core-state.ts';
+import { type CoreState, isNoopChosen, type Leader } from './core-state.ts';
 import { hearFollower } from './election.ts';
 import { freshnessFor, nextBeat } from './freshness.ts';
-import type { Heard, Heartbeat } from './messages.ts';
+import type { Announce, Heard, Heartbeat } from './messages.ts';
 import { receiveGrant } from './read-lease.ts';
 import { peersOf, sendNow, type StepContext } from './step-context.ts';
 
@@ -20,12 +20,30 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   const heartbeat: Omit<Heartbeat, 'type'> = { epoch, ballot, beat, chosenUpTo };
   const lease = role.lease === undefined ? {} : { sentAtMs: Math.floor(context.nowMs) };
   const time = isTimed ? { timeMs: clusterTimeMs(context) } : {};
+  role.announcedUpTo = chosenUpTo;
   role.heartbeatIn = core.limits.heartbeatTicks;
   for (const peer of peersOf(core)) {
     const fresh = freshnessFor(context, role, peer);
     const own = fresh === undefined ? {} : { fresh };
     sendNow(context, peer, { type: 'heartbeat', ...heartbeat, ...lease, ...time, ...own });
   }
+}
+
+/** Whether this replica leads, and has not told its peers of all chosen slots. */
+export function hasUnannounced({ learner, membership, role }: CoreState): boolean {
+  if (role.name !== 'leader' || levelOf(membership) < ANNOUNCEMENTS) return false;
+  return role.announcedUpTo < learner.chosenUpTo;
+}
+
+/** Tells all peers of newly chosen slots, so that their watches need not wait for a heartbeat. */
+export function announce(context: StepContext): void {
+  const { core } = context;
+  if (core.role.name !== 'leader' || !hasUnannounced(core)) return;
+  const { epoch } = core.membership;
+  const { chosenUpTo } = core.learner;
+  const message: Announce = { type: 'announce', epoch, ballot: core.role.ballot, chosenUpTo };
+  core.role.announcedUpTo = chosenUpTo;
+  for (const peer of peersOf(core)) sendNow(context, peer, message);
 }
 
 /** Handles a heartbeat response. It proves liveness only if no later heartbeat was answered. */

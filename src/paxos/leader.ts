@@ -30,6 +30,7 @@ import { isPhase2Quorum, isVoter, type Membership, successorProblem } from './me
 import type { Accept, Accepted } from './messages.ts';
 import { newLease } from './read-lease.ts';
 import { startReadRound, tickReads } from './reads.ts';
+import { shareVote } from './shared-votes.ts';
 import { leaderTimeoutTicksOf, retransmitTicksOf } from './timeouts.ts';
 import { endBatches, isHandingOver, offerLeadership, tickTransfer } from './transfer.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type StepContext } from './step-context.ts';
@@ -61,6 +62,8 @@ export function lead(
     inFlight: new Map(),
     firstOwnSlot: lastInherited + 1,
     stop: undefined,
+    announcedUpTo: 0,
+    sharedUpTo: 0,
     ticksSinceHeard: new Map(peersOf(core).map((peer) => [peer, 0])),
     unlinked: new Set(),
     beats: noBeats(),
@@ -111,13 +114,18 @@ export function bytesInFlight({ role }: CoreState): number {
 }
 
 /** Proposes one batch in the next slot. */
-export function propose(context: StepContext, bytes: Uint8Array): void {
+export function propose(
+  context: StepContext,
+  bytes: Uint8Array,
+  awaitedBy?: readonly ReplicaId[],
+): void {
   const { core } = context;
   assert(
     core.role.name === 'leader' && canPropose(core),
     'only a leader within its window proposes',
   );
-  proposeCommand(context, core.role, { type: 'batch', timeMs: clusterTimeMs(context), bytes });
+  const batch: Command = { type: 'batch', timeMs: clusterTimeMs(context), bytes };
+  proposeCommand(context, core.role, batch, awaitedBy);
   endBatches(context, core.role);
 }
 
@@ -143,7 +151,12 @@ export function proposeStop(context: StepContext, membership: Membership): void 
 }
 
 /** Phase 2a. Sends `accept` to the peers at once, in parallel with the leader's own write. */
-function proposeCommand(context: StepContext, role: Leader, command: Command): void {
+function proposeCommand(
+  context: StepContext,
+  role: Leader,
+  command: Command,
+  awaitedBy: readonly ReplicaId[] = [],
+): void {
   const { core } = context;
   const { epoch } = core.membership;
   assert(
@@ -156,6 +169,7 @@ function proposeCommand(context: StepContext, role: Leader, command: Command): v
   const entry: InFlight = {
     command,
     votes: new Set(),
+    awaitedBy,
     chosen: false,
     wasRepeated: false,
     ticks: 0,
@@ -166,6 +180,7 @@ function proposeCommand(context: StepContext, role: Leader, command: Command): v
   accept(context, { slot, ballot: role.ballot, command });
   const vote: Accepted = { type: 'accepted', epoch, ballot: role.ballot, slot };
   sendAfter(context, core.writes, core.self, vote);
+  role.announcedUpTo = core.learner.chosenUpTo;
   role.recentVotes.set(slot, entry.votes);
   role.recentVotes.delete(slot - RECENT_SLOTS);
 }
@@ -203,6 +218,7 @@ export function receiveAccepted(context: StepContext, from: ReplicaId, message: 
   const entry = role.inFlight.get(message.slot);
   if (entry === undefined || entry.chosen) return;
   entry.votes.add(from);
+  if (from === core.self) shareVote(context, role, message);
   if (!isPhase2Quorum(core.membership, entry.votes)) return;
   entry.chosen = true;
   advanceLeader(context, role);

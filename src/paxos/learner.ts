@@ -1,8 +1,9 @@
 /**
  * The learner. It finds out which slots are chosen and hands their commands to the store.
  *
- * - Only a leader announces what is chosen. A replica then treats its own accepted proposal as
+ * - The leader announces what is chosen. A replica then treats its own accepted proposal as
  *   chosen if it accepted that proposal in the leader's ballot. An older proposal may have lost.
+ * - A follower also learns from the leader's vote and its own (shared-votes.ts).
  * - All other chosen slots are fetched from a peer (catch-up.ts).
  * - `chosen` effects are emitted in slot order, once per slot, without gaps (I11), even though a
  *   leader may get slots chosen in any order.

@@ -10,12 +10,14 @@
  *
  *   each slot  leader --accept (2a)--> all           carries the leader's chosenUpTo
  *              leader <--accepted (2b)-- each        or <--rejected--
+ *              leader --accepted--> a follower       the leader's own vote (shared-votes.ts)
+ *              leader --announce--> all              chosenUpTo, if no accept follows
  *
  *   heartbeat  leader --heartbeat--> all             carries chosenUpTo as well
  *              leader <--heard-- each                may grant a read lease (read-lease.ts)
  *
- *   read       follower --readIndex--> leader        the read index is the leader's chosenUpTo
- *              leader --confirmLeader--> all         with a new nonce
+ *   read       follower --readIndex--> leader        answered at once if these two are a quorum
+ *              leader --confirmLeader--> all         otherwise, with a new nonce
  *              leader <--leaderConfirmed-- a phase 2 quorum
  *              follower <--readIndexed-- leader
  *
@@ -102,6 +104,14 @@ export interface Rejected {
   readonly promised: Ballot;
 }
 
+/** The proposals of `ballot` are chosen up to this slot. Not a sign of life, and not answered. */
+export interface Announce {
+  readonly type: 'announce';
+  readonly epoch: Epoch;
+  readonly ballot: Ballot;
+  readonly chosenUpTo: Slot;
+}
+
 export interface Heartbeat {
   readonly type: 'heartbeat';
   readonly epoch: Epoch;
@@ -162,10 +172,12 @@ export interface LeaderConfirmed {
   readonly nonce: number;
 }
 
-interface ReadIndex {
+export interface ReadIndex {
   readonly type: 'readIndex';
   readonly epoch: Epoch;
   readonly nonce: number;
+  /** The sender's highest promise. It confirms a leader of at least this ballot, for this read. */
+  readonly promised?: Ballot;
 }
 
 /** The response to a read index request. `readIndex` is absent if the sender does not lead. */
@@ -175,6 +187,8 @@ export interface ReadIndexed {
   readonly ballot: Ballot;
   readonly nonce: number;
   readonly readIndex?: Slot;
+  /** Present if lower than `readIndex`. The leader has durably voted for the slots in between. */
+  readonly chosenUpTo?: Slot;
 }
 
 /** An operator's request to change the leader, forwarded by a replica that does not lead. */
@@ -252,6 +266,7 @@ export type Message =
   | Accept
   | Accepted
   | Rejected
+  | Announce
   | Heartbeat
   | Heard
   | ConfirmLeader

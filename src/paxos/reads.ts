@@ -1,9 +1,11 @@
 /**
- * Linearizable reads that write nothing to the log. The leader takes its `chosenUpTo` as the read
+ * Linearizable reads that write nothing to the log. The leader takes its `readBound` as the read
  * index, then sends `confirmLeader` with a new nonce. If a phase 2 quorum answers that it has
  * promised no higher ballot, no later leader had chosen anything when `confirmLeader` left. So any
  * replica that has applied the read index may answer the read (I15).
  *
+ * - A follower's request is itself a confirmation, for that read alone. If the two replicas are a
+ *   phase 2 quorum, the leader answers without a round.
  * - The leader gives no read index before the `NOOP` of its own ballot is chosen. Until then it may
  *   not know everything that its predecessors had chosen.
  * - No round starts once the leader has proposed a stop, whether inherited or new. The next epoch
@@ -14,18 +16,24 @@
  * - Every attempt uses a new nonce, so a late answer confirms nothing new. Each retry waits twice
  *   as long as the one before, because otherwise slow answers would always come too late.
  */
-import { isSame, type ReplicaId } from './ballot.ts';
+import { hasOpenStop } from './acceptor.ts';
+import { isHigher, isSame, type ReplicaId } from './ballot.ts';
+import { CONFIRMING_READS, levelOf } from './cluster-level.ts';
+import type { Slot } from './command.ts';
 import {
   type CoreState,
   isNoopChosen,
   type Leader,
+  readBound,
   type ReadRound,
   type ReadWaiter,
 } from './core-state.ts';
 import { hearFollower } from './election.ts';
 import { learnAnnounced } from './learner.ts';
 import { isPhase2Quorum } from './membership.ts';
-import type { LeaderConfirmed, ReadIndexed } from './messages.ts';
+import type { LeaderConfirmed, ReadIndex, ReadIndexed } from './messages.ts';
+import { isQuorumWith, learnFromVotes } from './shared-votes.ts';
+import { mayVote } from './suspect.ts';
 import { retransmitTicksOf } from './timeouts.ts';
 import { peersOf, sendNow, type StepContext } from './step-context.ts';
 
@@ -41,20 +49,36 @@ export function read(context: StepContext, nonce: number): void {
   if (core.role.name === 'leader') {
     addWaiter(context, core.role, { from: core.self, nonce });
   } else if (leader !== undefined) {
-    sendNow(context, leader, { type: 'readIndex', epoch: core.membership.epoch, nonce });
+    sendNow(context, leader, requestOf(core, nonce));
   } else {
     context.effects.push({ type: 'readRefused', nonce });
   }
 }
 
-/** Handles a peer's read index request. Only a round that starts after it arrives may answer it. */
-export function receiveReadIndex(context: StepContext, from: ReplicaId, nonce: number): void {
+function requestOf(core: CoreState, nonce: number): ReadIndex {
+  const { epoch } = core.membership;
+  const { promised } = core.acceptor;
+  const confirms =
+    levelOf(core.membership) >= CONFIRMING_READS && mayVote(core) && !hasOpenStop(core, promised);
+  return { type: 'readIndex', epoch, nonce, ...(confirms ? { promised } : {}) };
+}
+
+/** Answers a peer's request at once, or with a round that starts after the request has arrived. */
+export function receiveReadIndex(context: StepContext, from: ReplicaId, message: ReadIndex): void {
   const { core } = context;
-  if (core.role.name === 'leader') {
-    addWaiter(context, core.role, { from, nonce });
+  const { role } = core;
+  const { nonce, promised } = message;
+  if (role.name !== 'leader') return sendNow(context, from, refusal(core, nonce));
+  const isConfirmed = promised !== undefined && !isHigher(promised, role.ballot);
+  if (isConfirmed && isQuorumWith(core, from) && mayServeReads(core, role)) {
+    giveReadIndex(context, role, { from, nonce }, readBound(core));
   } else {
-    sendNow(context, from, refusal(core, nonce));
+    addWaiter(context, role, { from, nonce });
   }
+}
+
+function mayServeReads(core: CoreState, role: Leader): boolean {
+  return isNoopChosen(core) && role.stop === undefined;
 }
 
 function refusal(core: CoreState, nonce: number): ReadIndexed {
@@ -73,11 +97,10 @@ function addWaiter(context: StepContext, role: Leader, waiter: ReadWaiter): void
 export function startReadRound(context: StepContext, role: Leader): void {
   const { core } = context;
   if (role.round !== undefined || role.readQueue.length === 0) return;
-  if (!isNoopChosen(core)) return;
-  if (role.stop !== undefined) return;
+  if (!mayServeReads(core, role)) return;
   const round: ReadRound = {
     nonce: 0,
-    readIndex: core.learner.chosenUpTo,
+    readIndex: readBound(core),
     confirmed: new Set(),
     isNarrow: false,
     waiters: role.readQueue,
@@ -127,16 +150,25 @@ export function receiveLeaderConfirmed(
 function completeIfConfirmed(context: StepContext, role: Leader, round: ReadRound): void {
   const { core } = context;
   if (!isPhase2Quorum(core.membership, round.confirmed)) return;
-  const { epoch } = core.membership;
-  const { readIndex } = round;
-  const { ballot } = role;
   role.round = undefined;
   if (round.ticks === 0) role.quickest = round.confirmed;
-  for (const { from, nonce } of round.waiters) {
-    if (from === core.self) context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
-    else sendNow(context, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex });
-  }
+  for (const waiter of round.waiters) giveReadIndex(context, role, waiter, round.readIndex);
   startReadRound(context, role);
+}
+
+function giveReadIndex(
+  context: StepContext,
+  { ballot }: Leader,
+  { from, nonce }: ReadWaiter,
+  readIndex: Slot,
+): void {
+  const { core, effects } = context;
+  if (from === core.self)
+    return void effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
+  const { epoch } = core.membership;
+  const { chosenUpTo } = core.learner;
+  const open = chosenUpTo < readIndex ? { chosenUpTo } : {};
+  sendNow(context, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex, ...open });
 }
 
 /** Tries an unconfirmed round again, with a new nonce and a longer wait. */
@@ -159,6 +191,7 @@ export function receiveReadIndexed(context: StepContext, message: ReadIndexed): 
     context.effects.push({ type: 'readRefused', nonce });
     return;
   }
-  learnAnnounced(context, ballot, readIndex);
+  learnAnnounced(context, ballot, message.chosenUpTo ?? readIndex);
+  if (message.chosenUpTo !== undefined) learnFromVotes(context, ballot, readIndex);
   context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
 }

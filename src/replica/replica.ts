@@ -18,6 +18,7 @@ import {
   NEWEST_LEVEL,
   USERS_AND_ROLES,
 } from '../paxos/cluster-level.ts';
+import { hasUnannounced } from '../paxos/heartbeats.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
@@ -448,7 +449,7 @@ export class Replica {
 
   #onRole(change: RoleChange): void {
     this.#proposer.onRole(change);
-    this.#reads.onLeaderChanged();
+    this.#reads.onLeaderChanged(this.core.learner.chosenUpTo);
     this.leadershipTransfer.onRole(change);
     this.change.onRole(change);
     this.#options.observe({ ...change, type: 'role' });
@@ -466,6 +467,7 @@ export class Replica {
     const nowMs = this.#options.clock.nowMs();
     this.#proposer.run(nowMs);
     this.change.run();
+    if (hasUnannounced(this.core)) this.#loop.input({ type: 'announce' });
     this.#reads.startRound(nowMs);
     this.flusher.run();
     this.#housekeeping.onTurnEnd();

@@ -9,6 +9,7 @@ const ENTRY: InFlight = {
   command: { type: 'noop', timeMs: 0, ballot: { round: 1, leader: 1 } },
   votes: new Set(),
   chosen: false,
+  awaitedBy: [],
   wasRepeated: false,
   ticks: 0,
 };
@@ -21,6 +22,8 @@ function leader(inFlight: readonly number[]): Leader {
     inFlight: new Map(inFlight.map((slot) => [slot, ENTRY])),
     firstOwnSlot: 1,
     stop: undefined,
+    announcedUpTo: 0,
+    sharedUpTo: 0,
     ticksSinceHeard: new Map(),
     unlinked: new Set(),
     beats: noBeats(),

@@ -89,12 +89,18 @@ export const SAMPLES: Samples = {
     { type: 'heard', epoch, ballot, beat: 1, nonce: 0 },
     { type: 'heard', epoch, ballot, beat: 1, nonce: 9, lease: { sentAtMs: 17, forMs: 300 } },
   ],
+  announce: [{ type: 'announce', epoch, ballot, chosenUpTo: 4 }],
   confirmLeader: [{ type: 'confirmLeader', epoch, ballot, nonce: 0 }],
   leaderConfirmed: [{ type: 'leaderConfirmed', epoch, ballot, nonce: 5 }],
-  readIndex: [{ type: 'readIndex', epoch, nonce: 6 }],
+  readIndex: [
+    { type: 'readIndex', epoch, nonce: 6 },
+    { type: 'readIndex', epoch, nonce: 6, promised: ballot },
+    { type: 'readIndex', epoch, nonce: 6, promised: { round: 0, leader: 0 } },
+  ],
   readIndexed: [
     { type: 'readIndexed', epoch, ballot, nonce: 6 },
     { type: 'readIndexed', epoch, ballot, nonce: 6, readIndex: 0 },
+    { type: 'readIndexed', epoch, ballot, nonce: 6, readIndex: 5, chosenUpTo: 4 },
   ],
   handOver: [{ type: 'handOver', epoch, ballot, to: 2 }],
   takeOver: [

@@ -140,8 +140,15 @@ export class PendingReads {
     this.#round = undefined;
   }
 
-  /** Restarts the read round after a leader change, since the old leader may never respond. */
-  onLeaderChanged(): void {
+  /**
+   * Asks the new leader at once. The old one may never answer, and a read index from it that is
+   * above `chosenUpTo` may never be filled.
+   */
+  onLeaderChanged(chosenUpTo: Slot): void {
+    for (const { readIndex, request } of this.#waiting) {
+      if (readIndex > chosenUpTo) this.#arrived.push(request);
+    }
+    this.#waiting = this.#waiting.filter(({ readIndex }) => readIndex <= chosenUpTo);
     if (this.#round !== undefined) this.refused(this.#round.nonce);
     this.#pausedUntilMs = 0;
     this.#backoff = 1;

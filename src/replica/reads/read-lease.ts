@@ -8,6 +8,7 @@
  * the same, and drops the lease unnecessarily. A wall clock that is set back while the machine is
  * suspended hides it.
  */
+import { readBound } from '../../paxos/core-state.ts';
 import { holdsLease, maxUnnoticedPauseMs } from '../../paxos/read-lease.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Granted } from '../outcomes.ts';
@@ -46,7 +47,7 @@ export class ReadLease {
     const { loop, store } = this.#options;
     const { appliedUpTo, revision } = store;
     if (revision < minRevision || !this.isHeld) return undefined;
-    if (appliedUpTo < loop.core.learner.chosenUpTo) return undefined;
+    if (appliedUpTo < readBound(loop.core)) return undefined;
     return {
       type: 'granted',
       consistency: 'lease',

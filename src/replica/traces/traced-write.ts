@@ -34,6 +34,11 @@ export class TracedWrite {
     this.#beganAtMs = clock.nowMs();
   }
 
+  /** Whether the write was forwarded, and the leader's part of its trace has not arrived. */
+  get awaitsLeader(): boolean {
+    return this.#forwardedUs !== undefined && this.#leaderTrace === undefined;
+  }
+
   get place(): TracedPlace | undefined {
     return this.#place;
   }

@@ -7,14 +7,17 @@
  * The core knows nothing about this. While a write is traced, the steps of the core are watched
  * from outside. The number of traces at a time is limited; other writes are made without one.
  */
+import type { CommandId } from '../../kv/command-id.ts';
 import { type Ballot, isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import type { Effect, Input } from '../../paxos/effects.ts';
 import { isVoter } from '../../paxos/membership.ts';
 import { peersOf } from '../../paxos/step-context.ts';
+import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
 import type { Trace, Traced } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
+import type { WriteTrace } from '../../transport/write-trace.ts';
 import type { WriteDone, WriteOutcome } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';
 import type { StepWatchers } from './step-watchers.ts';
@@ -27,7 +30,14 @@ export interface WriteTracesOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly stepWatchers: StepWatchers;
-  readonly limits: { readonly tracedWrites: number };
+  readonly limits: { readonly tracedWrites: number; readonly tickMs: number };
+}
+
+/** The result of a forwarded write, held back until the leader's trace arrives. */
+interface HeldResult {
+  readonly write: TracedWrite;
+  readonly untilMs: number;
+  readonly settle: () => void;
 }
 
 export class WriteTraces implements StepWatcher {
@@ -35,6 +45,7 @@ export class WriteTraces implements StepWatcher {
   readonly #accepts: TracedAccepts;
   readonly #open = new Set<TracedWrite>();
   readonly #bySlot = new Map<Slot, readonly TracedWrite[]>();
+  readonly #held = new Map<CommandId, HeldResult>();
 
   constructor(options: WriteTracesOptions) {
     this.#options = options;
@@ -59,6 +70,38 @@ export class WriteTraces implements StepWatcher {
     };
   }
 
+  /**
+   * Like `settling`, for a client of this replica. A follower can know the result before the leader
+   * has sent its trace, and then waits up to a leader timeout for that.
+   */
+  settlingOwn(
+    write: TracedWrite,
+    { deadlineAtMs, id }: { readonly id: CommandId; readonly deadlineAtMs: number },
+    done: WriteDone,
+  ): (outcome: WriteOutcome) => void {
+    const { clock, limits, loop } = this.#options;
+    const settle = this.settling(write, done);
+    return (outcome) => {
+      if (outcome.type !== 'applied' || !write.awaitsLeader) return settle(outcome);
+      const timeoutAtMs = clock.nowMs() + leaderTimeoutTicksOf(loop.core) * limits.tickMs;
+      const untilMs = Math.min(deadlineAtMs, timeoutAtMs);
+      this.#held.set(id, { write, untilMs, settle: () => settle(outcome) });
+    };
+  }
+
+  /** Returns a held result to its client, with the leader's trace if there is one. */
+  release(id: CommandId, leaderTrace?: WriteTrace): void {
+    const held = this.#held.get(id);
+    this.#held.delete(id);
+    if (leaderTrace !== undefined) held?.write.addLeaderTrace(leaderTrace);
+    held?.settle();
+  }
+
+  /** Returns the held results whose wait for the leader's trace is over. */
+  expire(nowMs: number): void {
+    for (const [id, { untilMs }] of this.#held) if (untilMs <= nowMs) this.release(id);
+  }
+
   /** Starts tracing a slot. Call it right before the core proposes the batch with these writes. */
   propose(writes: readonly TracedWrite[], ballot: Ballot, slot: Slot, commands: number): void {
     const { loop, network, stepWatchers } = this.#options;
@@ -80,6 +123,7 @@ export class WriteTraces implements StepWatcher {
 
   /** Stops watching the core's steps when the replica shuts down. */
   close(): void {
+    this.expire(Infinity);
     this.#accepts.close();
     this.#bySlot.clear();
     this.#options.stepWatchers.remove(this);

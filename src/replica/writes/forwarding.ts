@@ -178,13 +178,14 @@ export class Forwarding {
 
   /** Handles the leader's response to a forwarded command. */
   receiveForwarded(from: ReplicaId, { id, outcome, stamp, trace }: Forwarded): void {
-    const { writes } = this.#options;
+    const { traces, writes } = this.#options;
     const request = writes.get(id);
+    if (request === undefined && outcome.type === 'applied') return traces.release(id, trace);
     // Ignore an `unknown` outcome, since this replica may still learn the result from the log.
     if (request?.sent?.to !== from || outcome.type === 'unknown') return;
     if (outcome.type === 'applied') {
-      if (trace !== undefined) request.trace?.addLeaderTrace(trace);
-      return writes.settle(request, outcome);
+      writes.settle(request, outcome);
+      return traces.release(id, trace);
     }
     // Ignore a refusal that belongs to an earlier attempt.
     if (!isSameStamp(stamp, request.sent.stamp)) return;

@@ -73,13 +73,15 @@ export class Proposer {
     const trace = options.trace === true ? this.traces.begin() : undefined;
     const bytes = encodeCommand({ id, operation, idempotency, fence, by });
     loop.noteCommand(bytes.length);
+    const deadlineAtMs = clock.nowMs() + deadlineMs;
     writes.add({
       id,
       bytes,
-      deadlineAtMs: clock.nowMs() + deadlineMs,
+      deadlineAtMs,
       origin: undefined,
       isTimeless: isTimeless({ idempotency, operation }),
-      settle: this.traces.settling(trace, done),
+      settle:
+        trace === undefined ? done : this.traces.settlingOwn(trace, { id, deadlineAtMs }, done),
       sent: undefined,
       requiresLeader,
       trace,
@@ -129,6 +131,7 @@ export class Proposer {
 
   run(nowMs: number): void {
     const { core } = this.#options.loop;
+    this.traces.expire(nowMs);
     if (core.role.name === 'leader') this.#propose(core.role.ballot, nowMs);
     else this.forwarding.run(nowMs);
   }
@@ -140,9 +143,9 @@ export class Proposer {
     const stamp = stampOf(loop.core.membership, ballot);
     const attempt: Attempt = { to: 'log', stamp, sentAtMs: nowMs, repeats: 0 };
     while (this.#next() !== undefined && this.#canPropose()) {
-      const commands = this.#cutBatch(attempt);
+      const { awaitedBy, commands } = this.#cutBatch(attempt);
       if (this.#traced.length > 0) this.#traceNext(commands.length);
-      loop.input({ type: 'propose', bytes: encodeBatch(commands, stamp?.ballot) });
+      loop.input({ type: 'propose', bytes: encodeBatch(commands, stamp?.ballot), awaitedBy });
     }
   }
 
@@ -163,20 +166,22 @@ export class Proposer {
   }
 
   /** Takes as many commands from the queue as fit into one slot, but at least one. */
-  #cutBatch(attempt: Attempt): Uint8Array[] {
+  #cutBatch(attempt: Attempt): { commands: Uint8Array[]; awaitedBy: ReplicaId[] } {
     const { limits, writes } = this.#options;
     const open = writes.size;
     const commands: Uint8Array[] = [];
+    const origins = new Set<ReplicaId>();
     let bytes = 0;
     for (let request = this.#next(); request !== undefined; request = this.#next()) {
       bytes += request.bytes.length;
       if (commands.length > 0 && bytes > limits.slotBytes) break;
       commands.push(request.bytes);
+      if (request.origin !== undefined) origins.add(request.origin);
       if (request.trace !== undefined) this.#traced.push(request.trace);
       writes.take(attempt);
     }
     this.#timing.cut(open, commands.length, bytes);
-    return commands;
+    return { commands, awaitedBy: [...origins] };
   }
 
   /** Traces the batch that gets the next slot. */

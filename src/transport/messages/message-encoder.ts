@@ -25,6 +25,7 @@ export function encodeMessage(message: StreamMessage): string {
     case 'prepare':
     case 'accepted':
     case 'rejected':
+    case 'announce':
     case 'heartbeat':
     case 'heard':
     case 'confirmLeader':

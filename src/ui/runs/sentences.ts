@@ -41,6 +41,10 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
     `${from} refuses ballot ${ballot} of ${on}`,
     `${from} 拒绝了 ${on} 的编号 ${ballot}`,
   ],
+  announce: ({ from, on }) => [
+    `${from} tells ${on} how far the log is chosen`,
+    `${from} 告诉 ${on} 日志已选定到哪里`,
+  ],
   heartbeat: ({ from, on }) => [
     `${from} tells ${on} that it still leads`,
     `${from} 向 ${on} 发送心跳，表明自己仍是领导者`,

@@ -27,6 +27,7 @@ import { RESUBMISSION } from './catalogue/resubmission.ts';
 import { STORAGE } from './catalogue/storage.ts';
 import { QUORUMS } from './catalogue/quorums.ts';
 import { READS } from './catalogue/reads.ts';
+import { SHARED_VOTES } from './catalogue/shared-votes.ts';
 import { STATE } from './catalogue/state.ts';
 import { WATCHES_AND_RETRIES } from './catalogue/watches-and-retries.ts';
 import type { Mutant, Omission } from './mutant.ts';
@@ -40,6 +41,7 @@ const BUGS: readonly Mutant[] = [
   ...NARROW_LINKS,
   ...EPOCHS,
   ...READS,
+  ...SHARED_VOTES,
   ...READ_LEASES,
   ...STATE,
   ...COMPACTION,

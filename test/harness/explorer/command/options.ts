@@ -100,6 +100,7 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
       countOrZero,
       usual.duplicates,
     )
+    .option('--reader <id>', 'this replica makes one read, and followers learn from votes', count)
     .option('--heartbeats', 'also deliver the heartbeats that a new leader sends at once')
     .option('--no-reductions', 'also visit states that are known to make no difference')
     .addOption(without.repeatable());
@@ -117,6 +118,7 @@ export function readRequest(args: readonly string[]): ExplorationRequest {
   if (unknown !== undefined) command.error(`--without: unknown reduction "${unknown}"`);
   const left = { ...ALL_REDUCTIONS, ...Object.fromEntries(without.map((name) => [name, false])) };
   const scope = { ...DEFAULT_CORE_SCOPE, ...sizes, reductions: reductions ? left : NO_REDUCTIONS };
+  if (scope.reader > scope.replicas) command.error('--reader: must not exceed --replicas');
   if (scope.proposers > scope.replicas) command.error('--proposers: must not exceed --replicas');
   return {
     model,

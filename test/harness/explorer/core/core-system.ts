@@ -68,7 +68,9 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
       machines: this.#membership.members.map(({ id }) =>
         this.table.machines.numberOf(newMachine(id, this.scope, isSlow(id))),
       ),
-      ghost: this.table.ghosts.numberOf(newGhost(membershipsOf(this.scope))),
+      ghost: this.table.ghosts.numberOf(
+        newGhost(membershipsOf(this.scope), this.scope.reader !== 0),
+      ),
       victim,
       crashesLeft: crashes,
       lossesLeft: losses,
@@ -97,6 +99,7 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
     switch (action.type) {
       case 'campaign':
       case 'propose':
+      case 'read':
       case 'sync':
         return this.#own(state, action.replica, action.type);
       case 'crash':

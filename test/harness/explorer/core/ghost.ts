@@ -30,7 +30,13 @@ import { Violation } from '../system.ts';
 import { nameProposal } from './state-names.ts';
 
 /** What the observer sees in a step of a replica, in order. */
-export type ObservedEvent = { readonly epoch: Epoch } & EventOfEpoch;
+export type ObservedEvent = LogEvent | ReadEvent;
+
+type LogEvent = { readonly epoch: Epoch } & EventOfEpoch;
+
+type ReadEvent =
+  | { readonly type: 'readStarted' }
+  | { readonly type: 'readIndexed'; readonly readIndex: Slot };
 
 type EventOfEpoch =
   /** An `accept` was sent. */
@@ -57,6 +63,14 @@ export interface Attempt extends Proposal {
 
 export interface Ghost {
   readonly epochs: readonly EpochGhost[];
+  readonly read?: Read;
+}
+
+/** The one read of a run. */
+interface Read {
+  readonly stage: 'before' | 'readStarted' | 'readIndexed';
+  /** The highest slot that any replica had learned, and so could acknowledge, before it started. */
+  readonly mustSee: Slot;
 }
 
 /** What was seen in one epoch. Epochs have their own members, quorums and ballots. */
@@ -70,13 +84,14 @@ export interface EpochGhost {
 }
 
 /** The observer before anything has happened. */
-export function newGhost(memberships: readonly Membership[]): Ghost {
+export function newGhost(memberships: readonly Membership[], hasRead = false): Ghost {
   const none = { attempts: [], prepared: [], promised: new Map() };
-  return { epochs: memberships.map((membership) => ({ membership, ...none })) };
+  const epochs = memberships.map((membership) => ({ membership, ...none }));
+  return hasRead ? { epochs, read: { stage: 'before', mustSee: 0 } } : { epochs };
 }
 
-export function nameGhost({ epochs }: Ghost): string {
-  return epochs.map(nameEpoch).join('||');
+export function nameGhost({ epochs, read }: Ghost): string {
+  return epochs.map(nameEpoch).join('||') + (read ? `||${read.stage} ${read.mustSee}` : '');
 }
 
 function nameEpoch({ attempts, prepared, promised }: EpochGhost): string {
@@ -89,6 +104,22 @@ function nameEpoch({ attempts, prepared, promised }: EpochGhost): string {
 
 /** Throws a `Violation` if the event breaks an invariant. */
 export function observe(ghost: Ghost, event: ObservedEvent): Ghost {
+  const after = 'epoch' in event ? observeLog(ghost, event) : ghost;
+  return ghost.read === undefined ? after : { ...after, read: observeRead(ghost.read, event) };
+}
+
+function observeRead(read: Read, event: ObservedEvent): Read {
+  const { mustSee, stage } = read;
+  if (event.type === 'learned' && stage === 'before') {
+    return { stage, mustSee: Math.max(mustSee, event.slot) };
+  }
+  if (event.type === 'readIndexed') {
+    check(event.readIndex >= mustSee, 'I15: a read sees every earlier write', `slot ${mustSee}`);
+  }
+  return 'epoch' in event ? read : { stage: event.type, mustSee };
+}
+
+function observeLog(ghost: Ghost, event: LogEvent): Ghost {
   const { epoch } = event;
   const before = ghost.epochs[epoch - 1];
   if (before === undefined) throw new Violation('I20: an epoch follows another', `epoch ${epoch}`);

@@ -107,6 +107,7 @@ class MachineStepInProgress {
     const { core } = this.#machine;
     const wasLeader = core.role.name === 'leader';
     const before = core.learner.chosenUpTo;
+    if (input.type === 'read') this.#events.push({ type: 'readStarted' });
     const effects = step(core, 0, input);
     if (!wasLeader && core.role.name === 'leader') this.#takeLeadership(core, core.role);
     this.#execute(effects, before);
@@ -161,8 +162,10 @@ class MachineStepInProgress {
           break;
         case 'alarm':
           throw new Violation('no alarms', effect.reason);
-        case 'roleChanged':
         case 'readIndexed':
+          this.#events.push({ type: 'readIndexed', readIndex: effect.readIndex });
+          break;
+        case 'roleChanged':
         case 'readRefused':
           break;
         default:

@@ -31,6 +31,7 @@ export interface Machine {
   hasSlowDisk: boolean;
   campaignsLeft: number;
   commandsLeft: number;
+  readsLeft: number;
   /** The last epoch in this scope, which does not end. */
   readonly lastEpoch: Epoch;
 }
@@ -79,6 +80,7 @@ export function newMachine(self: ReplicaId, scope: CoreScope, hasSlowDisk: boole
     hasSlowDisk,
     campaignsLeft: isProposer ? scope.campaigns : 0,
     commandsLeft: isProposer ? 1 : 0,
+    readsLeft: self === scope.reader ? 1 : 0,
     lastEpoch: membershipsOf(scope).length,
   };
 }
@@ -176,8 +178,11 @@ function copyRole(role: Role): Role {
         beats: {
           ...role.beats,
           sentAtMs: new Map(role.beats.sentAtMs),
+          bounds: new Map(role.beats.bounds),
           answers: new Map(role.beats.answers),
         },
+        readQueue: [...role.readQueue],
+        round: role.round && { ...role.round, confirmed: new Set(role.round.confirmed) },
         recentVotes: new Map(),
       };
     }

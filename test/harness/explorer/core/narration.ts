@@ -7,7 +7,7 @@ import type { Machine } from './machine.ts';
 import { nameCommand } from './state-names.ts';
 
 /** Actions of a machine that need no message. */
-export type OwnInput = 'campaign' | 'propose' | 'sync' | 'crash';
+export type OwnInput = 'campaign' | 'propose' | 'read' | 'sync' | 'crash';
 
 export type CoreAction =
   | { readonly type: OwnInput; readonly replica: ReplicaId }
@@ -19,6 +19,8 @@ export function describeAction(action: CoreAction, parcels: Interner<Parcel>): s
       return `replica ${action.replica} campaigns`;
     case 'propose':
       return `replica ${action.replica} proposes its command`;
+    case 'read':
+      return `replica ${action.replica} starts a read`;
     case 'sync':
       return `the disk of replica ${action.replica} has written`;
     case 'crash':

@@ -62,6 +62,8 @@ export function isWithoutEffect(parcel: Parcel, receiver: Machine): boolean {
       return !isAwaited && (message.chosenUpTo === 0 || !canFetch(receiver));
     }
     case 'accepted': {
+      const isShared = from === message.ballot.leader && from !== parcel.to;
+      if (isShared) return message.slot <= receiver.core.learner.chosenUpTo;
       if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return true;
       const entry = role.inFlight.get(message.slot);
       return entry === undefined || entry.chosen || entry.votes.has(from);

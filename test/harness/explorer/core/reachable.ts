@@ -4,6 +4,14 @@ import { chosenIn, endOf, type EpochGhost, type Ghost } from './ghost.ts';
 import type { CoreScope } from './scope.ts';
 
 export function reachableProperties(scope: CoreScope): readonly Property<Ghost>[] {
+  const served = {
+    name: 'a read that follows a chosen slot gets its index',
+    holds: ({ read }: Ghost) => read?.stage === 'readIndexed' && read.mustSee > 0,
+  };
+  return [...logProperties(scope), ...(scope.reader === 0 ? [] : [served])];
+}
+
+function logProperties(scope: CoreScope): readonly Property<Ghost>[] {
   if (scope.nextVoters.length > 0) return STOPPED;
   // A leader fills two slots: one with its `NOOP` and one with its command.
   const slotsFilled = Math.min(scope.slots, 2 * scope.proposers);

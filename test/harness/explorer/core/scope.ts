@@ -2,6 +2,7 @@
 import { type CoreLimits, DEFAULT_CORE_LIMITS } from '../../../../src/paxos/core-limits.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { majorities, type Member, type Membership } from '../../../../src/paxos/membership.ts';
+import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 
 export interface CoreScope {
   readonly replicas: number;
@@ -26,6 +27,11 @@ export interface CoreScope {
   readonly duplicates: number;
   /** Whether the heartbeats that a new leader sends at once are delivered. */
   readonly heartbeats: boolean;
+  /**
+   * The replica that makes one linearizable read, or 0 for none. With a reader, the cluster has the
+   * newest level, and leaders share their votes with all followers.
+   */
+  readonly reader: ReplicaId;
   readonly reductions: Reductions;
 }
 
@@ -79,6 +85,7 @@ export const DEFAULT_CORE_SCOPE: CoreScope = {
   losses: 0,
   duplicates: 0,
   heartbeats: false,
+  reader: 0,
   reductions: ALL_REDUCTIONS,
 };
 
@@ -87,11 +94,12 @@ export function limitsOf({ slots }: CoreScope): CoreLimits {
   return { ...DEFAULT_CORE_LIMITS, leaderTimeoutTicks: 0, openSlots: slots };
 }
 
-export function membershipOf({ replicas, nonVoting }: CoreScope): Membership {
+export function membershipOf({ replicas, nonVoting, reader }: CoreScope): Membership {
   const ids = Array.from({ length: replicas }, (_, index) => index + 1);
   const members = ids.map((id) => memberOf(id, nonVoting.includes(id) ? 'nonVoting' : 'voter'));
   const quorums = majorities(replicas - nonVoting.length);
-  return { clusterId: '0'.repeat(32), epoch: 1, members, quorums };
+  const level = reader === 0 ? {} : { level: NEWEST_LEVEL };
+  return { clusterId: '0'.repeat(32), epoch: 1, members, quorums, ...level };
 }
 
 function memberOf(id: ReplicaId, role: Member['role']): Member {

@@ -1,6 +1,6 @@
 /**
  * Names machines so that two have the same name if they behave alike from now on. The name leaves
- * out what has no influence without ticks and reads, such as ticks and random numbers. Writes are
+ * out what has no influence without ticks, such as ticks and random numbers. Writes are
  * counted from the last durable one.
  */
 import { unreachable } from '../../../../src/paxos/assert.ts';
@@ -36,6 +36,7 @@ export function nameMachine(machine: Machine): string {
     canFetch(machine) ? nameSources(core) : '',
     machine.campaignsLeft > 0 ? core.election.highestRound : '',
     nameLeadership(machine),
+    nameReads(machine),
     [...disk.epochs]
       .toSorted(([a], [b]) => a - b)
       .map(nameEpoch)
@@ -62,6 +63,17 @@ function nameLeadership({ commandsLeft, core, lastEpoch }: Machine): string {
   const { membership, role } = core;
   const mayStop = commandsLeft > 0 && membership.epoch < lastEpoch;
   return mayStop && role.name === 'leader' ? `own from ${role.firstOwnSlot}` : '';
+}
+
+/** What decides how a read is served. Only scopes with a reader have a level. */
+function nameReads({ core, readsLeft }: Machine): string {
+  const { election, membership, role } = core;
+  if (membership.level === undefined) return '';
+  const asks = readsLeft > 0 ? `asks ${election.leader} ${formatBallot(election.heard)}` : '';
+  if (role.name !== 'leader') return asks;
+  const { firstOwnSlot, quickest = [], readQueue, round, sharedUpTo } = role;
+  const running = round && [round.nonce, round.readIndex, round.waiters, [...round.confirmed]];
+  return JSON.stringify([asks, firstOwnSlot, sharedUpTo, readQueue, running, [...quickest]]);
 }
 
 function nameEpoch([epoch, { promised, accepted }]: [Epoch, EpochDisk]): string {

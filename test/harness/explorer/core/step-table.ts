@@ -4,6 +4,8 @@
  */
 import { unreachable } from '../../../../src/paxos/assert.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
+import { leaderOf } from '../../../../src/paxos/core-state.ts';
+import { peersOf } from '../../../../src/paxos/step-context.ts';
 import { canPropose, canStop } from '../../../../src/paxos/leader.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
 import { mayCampaign } from '../../../../src/paxos/suspect.ts';
@@ -26,7 +28,7 @@ export interface Outcome {
   readonly events: number;
 }
 
-const OWN_INPUTS: readonly OwnInput[] = ['campaign', 'propose', 'sync', 'crash'];
+const OWN_INPUTS: readonly OwnInput[] = ['campaign', 'propose', 'read', 'sync', 'crash'];
 
 export class StepTable {
   readonly machines = new Interner<Machine>(nameMachine);
@@ -57,13 +59,14 @@ export class StepTable {
   ownInputs(number: number): readonly OwnInput[] {
     const known = this.#allowed[number];
     if (known !== undefined) return known;
-    const { campaignsLeft, commandsLeft, core, hasSlowDisk, pending } =
+    const { campaignsLeft, commandsLeft, core, hasSlowDisk, pending, readsLeft } =
       this.machines.valueOf(number);
     const inputs: OwnInput[] = [];
     const isIdle = core.role.name === 'follower' && mayCampaign(core);
     if (campaignsLeft > 0 && isIdle) inputs.push('campaign');
     const may = this.#isStopper(core.self) ? canStop(core) : canPropose(core);
     if (commandsLeft > 0 && may) inputs.push('propose');
+    if (readsLeft > 0 && leaderOf(core) !== undefined) inputs.push('read');
     if (hasSlowDisk && pending.length > 0) inputs.push('sync');
     this.#allowed[number] = inputs;
     return inputs;
@@ -120,16 +123,18 @@ export class StepTable {
     const { campaignsLeft, commandsLeft } = machine;
     if (input === 'campaign') return { ...machine, campaignsLeft: campaignsLeft - 1 };
     if (input === 'propose') return { ...machine, commandsLeft: commandsLeft - 1 };
-    return machine;
+    return input === 'read' ? { ...machine, readsLeft: 0 } : machine;
   }
 
   #inputOf(number: number, input: OwnInput): MachineInput {
+    if (input === 'read') return { type: 'read', nonce: 1 };
     if (input !== 'propose') return { type: input };
-    const { self } = this.machines.valueOf(number).core;
+    const { core } = this.machines.valueOf(number);
+    const { self } = core;
     if (this.#next !== undefined && this.#isStopper(self)) {
       return { type: 'stop', membership: this.#next };
     }
-    return { type: 'propose', bytes: Uint8Array.of(self) };
+    return { type: 'propose', bytes: Uint8Array.of(self), awaitedBy: peersOf(core) };
   }
 
   #isStopper(replica: ReplicaId): boolean {

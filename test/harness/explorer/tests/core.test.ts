@@ -59,7 +59,7 @@ describe('the core at small scope', () => {
 
 /**
  * Says for every part of a core's state whether it is part of a machine's name, never changes here,
- * or has no influence without ticks, reads and `applied`. A part that is added to the core does not
+ * or has no influence without ticks and `applied`. A part that is added to the core does not
  * compile here until it is classified.
  */
 type Treatment = 'named' | 'constant' | 'decides nothing';
@@ -85,7 +85,7 @@ const CORE: Treatments<CoreState> = {
   role: 'named',
   writes: 'named',
   firstNonce: 'constant',
-  nextNonce: 'constant',
+  nextNonce: 'decides nothing',
   stampMs: 'constant',
   stampBallot: 'decides nothing',
   leadingSince: 'constant',
@@ -143,13 +143,16 @@ const LEADER: Treatments<Leader> = {
   firstOwnSlot: 'named',
   // The stop is in flight, so its slot is already part of the name.
   stop: 'named',
+  // Only the input `announce` reads it.
+  announcedUpTo: 'decides nothing',
+  sharedUpTo: 'named',
   ticksSinceHeard: 'constant',
   unlinked: 'constant',
   beats: 'decides nothing',
   heartbeatIn: 'constant',
-  round: 'constant',
-  readQueue: 'constant',
-  quickest: 'constant',
+  round: 'named',
+  readQueue: 'named',
+  quickest: 'named',
   lease: 'constant',
   transfer: 'constant',
   recentVotes: 'decides nothing',
@@ -157,6 +160,8 @@ const LEADER: Treatments<Leader> = {
 const IN_FLIGHT: Treatments<InFlight> = {
   command: 'named',
   votes: 'named',
+  // All followers for a slot above `firstOwnSlot`, and otherwise none.
+  awaitedBy: 'named',
   chosen: 'named',
   wasRepeated: 'constant',
   ticks: 'constant',

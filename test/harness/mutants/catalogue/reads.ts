@@ -3,8 +3,7 @@ import type { Mutant } from '../mutant.ts';
 import { OVERLAPPING_READS } from '../plans.ts';
 import { ON_ACCEPTED_QUORUM } from './quorums.ts';
 
-const ASK_THE_LEADER =
-  "    sendNow(context, leader, { type: 'readIndex', epoch: core.membership.epoch, nonce });";
+const ASK_THE_LEADER = '    sendNow(context, leader, requestOf(core, nonce));';
 
 export const READS: readonly Mutant[] = [
   {
@@ -29,7 +28,7 @@ export const READS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/reads.ts',
-        find: '  if (!isNoopChosen(core)) return;\n',
+        find: 'isNoopChosen(core) && ',
         replace: '',
       },
     ],
@@ -102,13 +101,13 @@ export const READS: readonly Mutant[] = [
       },
       {
         file: 'paxos/reads.ts',
-        find: '    sendNow(context, from, refusal(core, nonce));',
-        replace: `    const readIndex = core.learner.chosenUpTo;
-    sendNow(context, from, { ...refusal(core, nonce), readIndex });`,
+        find: 'sendNow(context, from, refusal(core, nonce));',
+        replace:
+          'sendNow(context, from, { ...refusal(core, nonce), readIndex: core.learner.chosenUpTo });',
       },
       {
         file: 'paxos/reads.ts',
-        find: '  learnAnnounced(context, ballot, readIndex);\n',
+        find: '  learnAnnounced(context, ballot, message.chosenUpTo ?? readIndex);\n',
         replace: '',
       },
     ],

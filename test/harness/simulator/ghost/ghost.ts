@@ -338,13 +338,14 @@ export class Ghost {
         return acceptors.sentAccepted(from, message.slot, message.ballot);
       case 'leaderConfirmed':
         return acceptors.sentConfirmation(from, message);
+      case 'announce':
       case 'heartbeat':
         acceptors.sentInBallot(from, message.ballot);
         return this.#learners.announced(from, message.chosenUpTo);
       case 'status':
         return this.#learners.announced(from, message.chosenUpTo);
       case 'readIndexed':
-        return this.#learners.announced(from, message.readIndex ?? 0);
+        return this.#learners.announced(from, message.chosenUpTo ?? message.readIndex ?? 0);
       case 'epochEnded':
         this.#probes.reached('epochEndedTold');
         return this.#learners.announced(from, message.slot);

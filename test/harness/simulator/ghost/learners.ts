@@ -107,9 +107,9 @@ export class Learners {
     if (probe?.nonce === nonce) probe.confirmed |= bit;
   }
 
-  /** I15, I9: a leader gives a read index. */
-  readIndexed(id: ReplicaId, voters: Voters): void {
-    const confirmed = this.#probes.get(id)?.confirmed ?? 0;
+  /** I15, I9: a leader gives a read index, confirmed by its last round unless `by` is given. */
+  readIndexed(id: ReplicaId, voters: Voters, by?: Mask): void {
+    const confirmed = by ?? this.#probes.get(id)?.confirmed ?? 0;
     if (voters.isPhase2(confirmed | voters.bitOf(id))) return;
     violate('I15: a read index needs a phase 2 quorum', `replica ${id}`);
   }

@@ -47,6 +47,8 @@ function isVote(message: PeerMessage): boolean {
     case 'leaderConfirmed':
     case 'heartbeat':
       return true;
+    case 'readIndex':
+      return message.promised !== undefined;
     case 'campaignChecked':
       return message.granted;
     default:

@@ -5,7 +5,7 @@ import type { Ballot, ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { CoreState } from '../../../../src/paxos/core-state.ts';
 import type { Effect, Input, LogRecord, RoleName } from '../../../../src/paxos/effects.ts';
-import type { Message, PromiseMessage } from '../../../../src/paxos/messages.ts';
+import type { Message, PromiseMessage, ReadIndexed } from '../../../../src/paxos/messages.ts';
 import type { Clock, StepWatcher } from '../../../../src/replica/ports.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import { type ClusterTimes, mayBeginLifetime } from './cluster-times.ts';
@@ -13,7 +13,7 @@ import type { EpochGhost, Epochs } from './epochs.ts';
 import { violate } from './invariant.ts';
 import type { Learners } from './learners.ts';
 import type { Leases } from './read-leases.ts';
-import { rankOf } from './ranks.ts';
+import { type Mask, rankOf, type Voters } from './ranks.ts';
 import type { Resources } from './resources.ts';
 
 interface RoleSeen {
@@ -116,7 +116,7 @@ export class StepChecks implements StepWatcher {
           break;
         case 'send':
           if (effect.message.type === 'promise') (promises ??= []).push(effect.message);
-          else this.#checkSent(core, effect.message);
+          else this.#checkSent(core, input, effect.message);
           break;
         case 'roleChanged':
           this.#checkRoleChange(core, effect);
@@ -155,7 +155,7 @@ export class StepChecks implements StepWatcher {
     this.#parts.learners.counted(self, { slot, ballot }, this.#epochOf(core));
   }
 
-  #checkSent(core: CoreState, message: Message): void {
+  #checkSent(core: CoreState, input: Input, message: Message): void {
     const { id, learners } = this.#parts;
     const { acceptors, voters } = this.#epochOf(core);
     switch (message.type) {
@@ -164,8 +164,8 @@ export class StepChecks implements StepWatcher {
       case 'confirmLeader':
         return learners.probed(id, message.nonce, this.#steps);
       case 'readIndexed':
-        if (message.readIndex !== undefined) learners.readIndexed(id, voters);
-        return undefined;
+        if (message.readIndex === undefined) return undefined;
+        return learners.readIndexed(id, voters, confirmedByRequest(input, message, voters));
       default:
         return undefined;
     }
@@ -225,4 +225,12 @@ function askedFrom({ role }: CoreState, input: Input): Slot {
 /** Whether the leader has sent this read index. It was checked then. */
 function isTold(input: Input): boolean {
   return input.type === 'message' && input.message.type === 'readIndexed';
+}
+
+/** Who confirms a read that is answered as its request arrives; `undefined` for any other read. */
+function confirmedByRequest(input: Input, response: ReadIndexed, voters: Voters): Mask | undefined {
+  if (input.type !== 'message' || input.message.type !== 'readIndex') return undefined;
+  const { nonce, promised } = input.message;
+  if (promised === undefined || nonce !== response.nonce) return 0;
+  return rankOf(promised) <= rankOf(response.ballot) ? voters.bitOf(input.from) : 0;
 }

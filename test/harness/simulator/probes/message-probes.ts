@@ -38,6 +38,13 @@ export function messageArrives(
       return announcementArrives(probes, core, message);
     case 'readIndex':
       return readArrives(probes, core);
+    case 'readIndexed':
+      if (message.chosenUpTo !== undefined) probes.reached('openReadIndex');
+      return undefined;
+    case 'announce':
+      if (from === core.self && message.chosenUpTo > core.learner.chosenUpTo)
+        probes.reached('learnedFromVotes');
+      return undefined;
     case 'handOver':
       if (!leadsIn(core, message)) probes.reached('handOverLate');
       return undefined;
@@ -83,7 +90,7 @@ function acceptedArrives(
 ): void {
   const { role } = core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) {
-    probes.reached('staleAccepted');
+    if (message.ballot.leader === core.self) probes.reached('staleAccepted');
     return;
   }
   const entry = role.inFlight.get(message.slot);

@@ -119,6 +119,8 @@ export const PROBES = {
   promisedInAdvance: "a leader promised its successor's ballot with its last batch",
   promisedInVain:
     'a leader that had promised in advance needed a new ballot, because nobody took over',
+  learnedFromVotes: "a follower learned a slot from the leader's vote and its own",
+  openReadIndex: 'a read index was above the slots that the leader knew to be chosen',
   handOverLate: 'a request to transfer the leadership arrived for a ballot that is over',
   takeOverLate: 'a successor was called in a ballot that it does not follow',
   // Forwarding

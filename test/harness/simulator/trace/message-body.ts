@@ -50,6 +50,7 @@ export function messageBody(message: PeerMessage): MessageBody {
     case 'rejected':
       return refusalBody(message);
     case 'heartbeat':
+    case 'announce':
     case 'takeOver':
       return { ...balloted(message), chosenUpTo: message.chosenUpTo };
     case 'checkCampaign':

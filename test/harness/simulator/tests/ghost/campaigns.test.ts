@@ -38,6 +38,8 @@ function leaderOf(ballot = FIRST, inFlight: Leader['inFlight'] = new Map()): Lea
     inFlight,
     firstOwnSlot: inFlight.size + 1,
     stop: undefined,
+    announcedUpTo: 0,
+    sharedUpTo: 0,
     ticksSinceHeard: new Map(),
     unlinked: new Set(),
     beats: noBeats(),
@@ -121,7 +123,13 @@ describe('a campaign', () => {
     const told = promiseOf(SECOND, { accepted: [proposalOf(1, FIRST, X)] });
     const leads = (role: Leader) =>
       violated(() => campaigned(proposals, SECOND, told, told).won(learnerOf(), role, THREE));
-    const entry = { votes: new Set<number>(), chosen: false, wasRepeated: false, ticks: 0 };
+    const entry = {
+      votes: new Set<number>(),
+      chosen: false,
+      awaitedBy: [],
+      wasRepeated: false,
+      ticks: 0,
+    };
     expect(leads(leaderOf(SECOND))).toBe('I10');
     expect(leads(leaderOf(SECOND, new Map([[1, { ...entry, command: Y }]])))).toBe('I10');
     expect(leads(leaderOf(SECOND, new Map([[1, { ...entry, command: X }]])))).toBeUndefined();

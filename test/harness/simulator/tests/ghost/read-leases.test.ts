@@ -16,6 +16,8 @@ function leaderOf(leader: number): Leader {
     inFlight: new Map(),
     firstOwnSlot: 1,
     stop: undefined,
+    announcedUpTo: 0,
+    sharedUpTo: 0,
     ticksSinceHeard: new Map(),
     unlinked: new Set(),
     beats: noBeats(),

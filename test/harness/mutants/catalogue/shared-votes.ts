@@ -1,0 +1,102 @@
+/** Reads and writes that take one round trip at a follower. */
+import type { Mutant } from '../mutant.ts';
+
+export const SHARED_VOTES: readonly Mutant[] = [
+  {
+    id: 'O760',
+    priority: 'P0',
+    title: 'a follower counts its own vote before it is durable',
+    expected: ['I11'],
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: 'sendAfter(context, core.writes, ',
+        replace: 'sendAfter(context, 0, ',
+      },
+    ],
+    plan: { replicas: 3 },
+    hints: [1],
+  },
+  {
+    id: 'O761',
+    priority: 'P0',
+    title: 'a follower counts its own vote for a slot that it has not accepted yet',
+    expected: ['I11'],
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: ' && hasVoted(core, ballot, chosenUpTo + 1)',
+        replace: '',
+      },
+    ],
+    plan: { replicas: 3 },
+    hints: [1],
+  },
+  {
+    id: 'O762',
+    priority: 'P0',
+    title: 'the leader shares a vote that is not its own',
+    expected: ['I6', 'I11'],
+    mutations: [
+      { file: 'paxos/leader.ts', find: 'if (from === core.self) shareVote', replace: 'shareVote' },
+    ],
+    plan: { replicas: 3 },
+    hints: [1],
+  },
+  {
+    id: 'O763',
+    priority: 'P0',
+    title: 'a read round ignores shared votes',
+    expected: ['I15', 'I16'],
+    mutations: [
+      {
+        file: 'paxos/reads.ts',
+        find: 'readIndex: readBound(core),',
+        replace: 'readIndex: core.learner.chosenUpTo,',
+      },
+    ],
+    plan: { replicas: 3 },
+    hints: [1],
+  },
+  {
+    id: 'O764',
+    priority: 'P0',
+    title: 'a read that a follower confirms ignores shared votes',
+    expected: ['I15', 'I16'],
+    mutations: [
+      {
+        file: 'paxos/reads.ts',
+        find: 'nonce }, readBound(core));',
+        replace: 'nonce }, core.learner.chosenUpTo);',
+      },
+    ],
+    plan: { replicas: 3 },
+    hints: [1],
+  },
+  {
+    id: 'O765',
+    priority: 'P0',
+    title: 'a follower takes an open read index for chosen',
+    expected: ['I11'],
+    mutations: [
+      { file: 'paxos/reads.ts', find: 'message.chosenUpTo ?? readIndex', replace: 'readIndex' },
+    ],
+    plan: { replicas: 3 },
+    hints: [1],
+  },
+  {
+    id: 'O766',
+    priority: 'P0',
+    title: 'one follower confirms a read, whatever the size of a quorum',
+    expected: ['I15'],
+    mutations: [
+      {
+        file: 'paxos/reads.ts',
+        find: 'isConfirmed && isQuorumWith(core, from)',
+        replace: 'isConfirmed',
+      },
+    ],
+    plan: { replicas: 5 },
+    hints: [1],
+  },
+];
