@@ -33,8 +33,8 @@ export interface SurvivingDirectory {
   readonly problems: readonly string[];
   readonly isSuspect: boolean;
   /**
-   * Up to this slot the state may have come from a peer, so the log may have commands that were not
-   * chosen.
+   * Slots up to this one may be covered by a peer's snapshot, so the log's commands for them are
+   * not necessarily the chosen ones.
    */
   readonly installedUpTo: Slot;
   readonly state: WholeState | undefined;
@@ -61,7 +61,7 @@ export function rootOf(path: string): string {
     throw new StorageError(`cannot read ${path}: ${detail}`, { cause: error });
   }
   throw new StorageError(
-    `${path} is not a directory: name the data directory of a replica. A backup is for a restore`,
+    `${path} is not a directory: name the data directory of a replica. For a backup, use "synod restore"`,
   );
 }
 

@@ -7,7 +7,7 @@
 import { assert } from '../paxos/assert.ts';
 import { xxh64Code } from './xxh64-code.ts';
 
-/** Exports of the WebAssembly module. Each `number` passed to a hash is an offset or a length. */
+/** Exports of the WebAssembly module. Buffers are passed as offsets into its memory. */
 interface Exports {
   readonly mem: { readonly buffer: ArrayBuffer; grow(pages: number): number };
   readonly xxh64: (at: number, length: number, seed: bigint) => bigint;
@@ -45,7 +45,7 @@ let loaded: Hasher | undefined;
  * `out[1]` the high ones.
  */
 export function xxh64(bytes: Uint8Array, start: number, end: number, out: Int32Array): void {
-  assert(start >= 0 && start <= end && end <= bytes.length, 'a hash covers bytes that exist');
+  assert(start >= 0 && start <= end && end <= bytes.length, 'the hashed range is within bounds');
   const hasher = (loaded ??= load());
   if (end - start <= WINDOW_BYTES) {
     hasher.memory.set(part(bytes, start, end), WINDOW_AT);

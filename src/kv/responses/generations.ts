@@ -37,7 +37,7 @@ interface Generation {
   bytes: number;
 }
 
-/** The end of the generation for responses that expire at `untilMs`. */
+/** Rounds a response's expiry time up to the end of its generation (expiry bucket). */
 export function generationEndMs(untilMs: number, keepMs: number): number {
   const spanMs = Math.ceil(keepMs / GENERATIONS);
   return Math.ceil(untilMs / spanMs) * spanMs;
@@ -149,7 +149,7 @@ function fingerprintOf(key: string): string {
 function generationsOf(view: Pick<View, 'item'>): Generation[] {
   const item = view.item(GENERATION_LIST);
   if (item === undefined) return [];
-  const reader = new ByteReader(item.value, 'generations of responses');
+  const reader = new ByteReader(item.value, 'response generations');
   const generations: Generation[] = [];
   while (reader.remaining > 0) {
     const endMs = reader.readCount();

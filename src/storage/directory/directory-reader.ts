@@ -17,7 +17,7 @@ import { genesisProblem } from './genesis-rules.ts';
 import { NEXT_INCARNATION_FILE } from './incarnation.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 
-/** The latest membership that the replica was in. */
+/** The file that stores the latest membership that included this replica. */
 export const LATEST_FILE = 'members.json';
 
 const OWNER_ONLY = 0o700;
@@ -37,9 +37,9 @@ export function makeDirectory(root: string): void {
 }
 
 /**
- * Kubernetes mounts a volume for a pod's `fsGroup` like this: root owns it and the group has full
- * access. Its mode is left alone, because only root could change it, and that would lock the
- * replica out.
+ * Whether a directory is owned by root with full group access, as Kubernetes mounts a volume for a
+ * pod's `fsGroup`. Its mode must be left alone: only root could change it, and removing group
+ * access would lock the replica out.
  */
 export function isSharedWithGroup({
   gid,
@@ -71,7 +71,7 @@ export function readGenesis(root: string, identity: DirectoryIdentity): Membersh
   const genesis = parseGenesis(path, text);
   const problem = genesisProblem(genesis, identity);
   if (problem === undefined) return genesis;
-  throw new StorageError(`${path} does not fit this directory: ${problem}.`);
+  throw new StorageError(`${path} does not match this directory: ${problem}.`);
 }
 
 /** Reads the latest known membership. The file is only a hint, so a damaged one is ignored. */

@@ -20,12 +20,12 @@ export class EngineItems implements ItemDecoder {
     let found: PageEntry | undefined;
     importEntry({ importItem: (key, item) => void (found = { key, item }), importChange }, entry);
     if (found === undefined) return undefined;
-    // The entry of an item begins with its digest.
+    // Add the item's digest, which is the first 8 bytes of the entry, to the content sum.
     this.#sum = BigInt.asUintN(SUM_BITS, this.#sum + asBuffer(entry[1]).readBigUInt64LE());
     return found;
   }
 }
 
 function importChange(): never {
-  throw new DamagedStateError('a record of the state', 'it is a change, where only items belong');
+  throw new DamagedStateError('a record of the state', 'expected an item, found a change');
 }

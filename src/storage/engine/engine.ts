@@ -57,7 +57,7 @@ interface EngineLimits extends FlushLimits {
 }
 
 export class Engine implements State, Importer {
-  /** Raises the flush threshold: each flush costs two fsyncs, and large ones do not block. */
+  /** Multiplier on the flush threshold. Large flushes amortize their fsyncs and do not block. */
   readonly flushFactor = 10;
   onDamage: (error: DamagedStateError) => void = () => undefined;
   /** Import progress, stored by each flush. While it is set, the engine is not a usable state. */
@@ -71,8 +71,8 @@ export class Engine implements State, Importer {
   readonly #flusher: Flusher;
   #meta: StateMeta;
   /**
-   * The totals from before the long slot now being applied. The slot's records are already in the
-   * index, but readers skip them (MVCC) because their revision is above the state's.
+   * While a large slot is applied in steps, the engine's totals from before that slot. Its records
+   * are already indexed, but readers skip them (MVCC) because their revision is too new.
    */
   #beforeSlot: Totals | undefined;
   /** Records before this offset have been handed to a flush. */
@@ -263,7 +263,7 @@ export class Engine implements State, Importer {
   }
 
   keys(query: KeysQuery, done: KeysDone): void {
-    assert(query.limit > 0, 'a limit of keys is at least 1');
+    assert(query.limit > 0, 'the key limit is at least 1');
     this.#readers.run(
       readKeys(this.#contents, query, this.revision),
       (outcome) => {
@@ -348,7 +348,7 @@ export class Engine implements State, Importer {
   }
 
   flush(done: (error: Error | undefined) => void): void {
-    assert(this.#state === 'ready', `a flush while the state is ${this.#state}`);
+    assert(this.#state === 'ready', `cannot flush while the state is ${this.#state}`);
     this.#state = 'flushing';
     const writesAhead = this.#writesAhead;
     const totals = writesAhead ? this.#contents.cut() : (this.#beforeSlot ?? this.#contents.cut());

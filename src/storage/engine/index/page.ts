@@ -29,7 +29,7 @@ export interface Slab {
   readonly codec: EntryCodec;
 }
 
-/** The cells of a page from `first` to before `end`. */
+/** A half-open range [`first`, `end`) of cells in a page. */
 export interface CellRange {
   readonly page: Page;
   readonly first: number;
@@ -67,7 +67,7 @@ export class Page {
     return this.#offset(this.count) + (this.count + 1) * OFFSET_BYTES;
   }
 
-  /** The index of the cell with the probe's key. If there is none, `~index` of where it belongs. */
+  /** Returns the search key's cell index, or the bitwise NOT of its insertion point if absent. */
   search(probe: Probe): number {
     const outside = this.#comparePrefix(probe);
     if (outside !== 0) return outside < 0 ? ~0 : ~this.count;
@@ -104,13 +104,13 @@ export class Page {
 
   child(index: number): Page {
     const child = this.children?.[index];
-    assert(child !== undefined, 'a page of the index lacks a child');
+    assert(child !== undefined, 'an index page lacks a child');
     return child;
   }
 
   indexOf(child: Page): number {
     const index = this.children?.indexOf(child) ?? -1;
-    assert(index >= 0, 'a page of the index is a child of its parent');
+    assert(index >= 0, 'an index page is a child of its parent');
     return index;
   }
 
@@ -227,7 +227,7 @@ export class Page {
       at = this.#writeText(this.#writeText(at, key, prefix.length), entry, 0);
     }
     this.#setOffset(this.count, at - this.#base);
-    assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
+    assert(this.usedBytes <= PAGE_BYTES, 'an index page overflows');
   }
 
   /** Size of a cell plus its offset field, optionally in a page with another prefix length. */
@@ -240,14 +240,14 @@ export class Page {
     return bytes + growth + lengthBytes(length + growth) - lengthBytes(length);
   }
 
-  /** Fills an empty page with cells of other pages. They must fit, and have this prefix. */
+  /** Fills an empty page with cells from other pages, which must fit and start with `prefix`. */
   copyCells(prefix: string, ranges: readonly CellRange[]): void {
     this.#setOffset(0, this.#writeText(this.#base, prefix, 0) - this.#base);
     for (const range of ranges) {
       if (range.page.#offset(0) === prefix.length) this.#appendUnchanged(range);
       else this.#appendWithNewPrefix(range);
     }
-    assert(this.usedBytes <= PAGE_BYTES, 'a page of the index overflows');
+    assert(this.usedBytes <= PAGE_BYTES, 'an index page overflows');
   }
 
   #appendUnchanged({ end, first, page }: CellRange): void {
@@ -278,7 +278,7 @@ export class Page {
     }
   }
 
-  /** Works out the counts and the highest revision from the entries or the children. */
+  /** Recomputes the page's entry counts and highest revision from its cells or children. */
   summary(): Pick<Page, 'live' | 'deleted' | 'highestRevision'> {
     const sum = { live: 0, deleted: 0, highestRevision: 0 };
     if (this.children !== undefined) {
@@ -334,11 +334,11 @@ export class Page {
     const offsetsBytes = (count + 1) * OFFSET_BYTES;
     const cellsEnd = copy.length - offsetsBytes;
     const isPage = count > 0 && cellsEnd > COUNT_BYTES && copy.length <= COUNT_BYTES + PAGE_BYTES;
-    assert(isPage, 'these bytes are not a page of the index');
+    assert(isPage, 'these bytes are not an index page');
     this.#slab.bytes.set(copy.subarray(COUNT_BYTES, cellsEnd), this.#base);
     this.#slab.bytes.set(copy.subarray(cellsEnd), this.#base + PAGE_BYTES - offsetsBytes);
     this.count = count;
-    assert(COUNT_BYTES + this.usedBytes === copy.length, 'a page of the index has a wrong length');
+    assert(COUNT_BYTES + this.usedBytes === copy.length, 'an index page has the wrong length');
   }
 
   /** 0 if the probe's key has the page's prefix; negative if it sorts before, positive if after. */
@@ -362,7 +362,7 @@ export class Page {
     return cell + lengthBytes(length) + length;
   }
 
-  /** Moves the bytes of the cells from `index` on. Their offsets are left to the caller. */
+  /** Shifts the cells from `index` on by `by` bytes. The caller must update their offsets. */
   #moveCells(index: number, by: number): void {
     if (index === this.count) return;
     const from = this.#base + this.#offset(index);
