@@ -42,6 +42,7 @@ function waitForDisk(
 ): void {
   const { clock, deadlineMs, replica, scheduler, tickMs } = options;
   const untilMs = clock.nowMs() + deadlineMs;
+  replica.flusher.expedite(upTo);
   const look = (): BackupOutcome | undefined => {
     if (replica.isStopped) return { type: 'notDone', reason: 'notReady' };
     if (replica.store.durablyApplied >= upTo) return begin(options);

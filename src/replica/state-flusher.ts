@@ -30,19 +30,14 @@ export interface StateFlusherOptions {
   readonly onFlushed?: () => void;
 }
 
-/**
- * The store counts as busy while writes keep arriving and this fraction of `flushBytes` is pending.
- * Only then is the flush interval multiplied by `flushFactor`, because a joining replica may be
- * waiting for the flush.
- */
-const BUSY_SHARE = 1 / 8;
-
 export class StateFlusher {
   readonly #options: StateFlusherOptions;
   #flushedAtMs: number;
   /** The last applied slot that the flusher noticed, and when it first did. */
   #seen: Slot = 0;
   #seenAtMs = 0;
+  /** The slot whose flush is awaited. Snapshots for joining replicas need the first flush. */
+  #awaitedUpTo: Slot = 1;
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
 
   constructor(options: StateFlusherOptions) {
@@ -63,6 +58,11 @@ export class StateFlusher {
         done();
       });
     }
+  }
+
+  /** Keeps the flush interval at its minimum until this slot is on disk. */
+  expedite(upTo: Slot): void {
+    this.#awaitedUpTo = Math.max(this.#awaitedUpTo, upTo);
   }
 
   /** Starts a write if one is due and the log is durable up to the applied slot. */
@@ -104,10 +104,11 @@ export class StateFlusher {
     if (store.pendingBytes >= limits.flushBytes * store.flushFactor) return true;
     const nowMs = clock.nowMs();
     if (store.appliedUpTo !== this.#seen) [this.#seen, this.#seenAtMs] = [store.appliedUpTo, nowMs];
+    // While writes keep arriving, flush less often, unless something waits for the flush.
     const isBusy =
       nowMs - this.#seenAtMs < limits.flushMs &&
       store.appliedUpTo !== store.durablyApplied &&
-      store.pendingBytes >= BUSY_SHARE * limits.flushBytes;
+      store.durablyApplied >= this.#awaitedUpTo;
     return nowMs - this.#flushedAtMs >= limits.flushMs * (isBusy ? store.flushFactor : 1);
   }
 

@@ -1,6 +1,5 @@
 /** Counts the message delays of lone requests, and checks what a lost message or leader changes. */
 import { describe, expect, test } from 'vitest';
-import { rangeOfPrefix } from '../../src/kv/key.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import { DEFAULT_CORE_LIMITS } from '../../src/paxos/core-limits.ts';
 import type { WriteTrace } from '../../src/transport/write-trace.ts';
@@ -57,7 +56,7 @@ test.each([3, 5])(
   'of %i replicas, a follower has an event three delays after the put',
   (replicas) => {
     const { follower, leader, world } = start(replicas);
-    const watched = { range: rangeOfPrefix('') };
+    const watched = { type: 'key', key: 'a' } as const;
     const watch = world.host(follower).watch({ watched, after: 0, withBefore: false });
     const nextEvent = (): Pending<unknown> => {
       const event = new Pending();

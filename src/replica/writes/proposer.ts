@@ -20,6 +20,7 @@ import { Forwarding, type ForwardingOptions } from './forwarding.ts';
 import type { RoleChange } from '../loop.ts';
 import type { Scheduler } from '../ports.ts';
 import type { Attempt, PendingWrite } from './pending-writes.ts';
+import { type LeaseStore, RenewalBatching } from './renewal-batching.ts';
 import { isSameStamp, markOf, type Stamp, stampOf } from './stamp.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
 import { WriteTraces, type WriteTracesOptions } from '../traces/write-traces.ts';
@@ -33,6 +34,7 @@ const MAX_FLIGHT_BYTES = 2 * 1024 * 1024;
 export interface ProposerOptions
   extends WriteTracesOptions, Omit<ForwardingOptions, keyof WriteTracesOptions | 'traces'> {
   readonly scheduler: Pick<Scheduler, 'every'>;
+  readonly store: ForwardingOptions['store'] & LeaseStore;
   readonly bootNonce: string;
   readonly limits: WriteTracesOptions['limits'] &
     ForwardingOptions['limits'] & { readonly slotBytes: number };
@@ -43,6 +45,7 @@ export class Proposer {
   readonly forwarding: Forwarding;
   readonly #options: ProposerOptions;
   readonly #timing: BatchTiming;
+  readonly #renewals: RenewalBatching;
   /** Counter for the ids of commands that originate at this replica. */
   #counter = 0;
   /** The leader and its ballot, as last reported. */
@@ -56,6 +59,7 @@ export class Proposer {
   constructor(options: ProposerOptions) {
     this.#options = options;
     this.#timing = new BatchTiming(WRITE_BATCHING, options.scheduler, () => options.loop.wake());
+    this.#renewals = new RenewalBatching(options.store);
     this.traces = new WriteTraces(options);
     this.forwarding = new Forwarding({ ...options, traces: this.traces });
     this.#mark = markOf(options.store);
@@ -73,7 +77,9 @@ export class Proposer {
     const trace = options.trace === true ? this.traces.begin() : undefined;
     const bytes = encodeCommand({ id, operation, idempotency, fence, by });
     loop.noteCommand(bytes.length);
-    const deadlineAtMs = clock.nowMs() + deadlineMs;
+    const nowMs = clock.nowMs();
+    const deadlineAtMs = nowMs + deadlineMs;
+    this.#renewals.add(operation, deadlineMs, writes.size, nowMs);
     writes.add({
       id,
       bytes,
@@ -132,6 +138,7 @@ export class Proposer {
   run(nowMs: number): void {
     const { core } = this.#options.loop;
     this.traces.expire(nowMs);
+    if (this.#renewals.holds(this.#options.writes.unsent, nowMs)) return;
     if (core.role.name === 'leader') this.#propose(core.role.ballot, nowMs);
     else this.forwarding.run(nowMs);
   }

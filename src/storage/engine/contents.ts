@@ -137,12 +137,12 @@ export class Contents {
     this.index.set(key, entry);
     this.#count(key, entry, 1);
     if (before !== undefined) this.#count(key, before, -1);
-    // Cache system records, which the state machine is likely to need again and cannot always wait
-    // for, and keys that clients have read. Do not cache stored responses: only retries read them,
-    // and they would evict the rest.
+    // Cache system records, which the state machine cannot always wait for, and clients' new values.
+    // Do not cache stored responses: only retries read them, and they would evict the rest.
     const isWanted = isSystemKey(key)
       ? !key.startsWith(GENERATION_RECORDS.start)
-      : before !== undefined && this.reader.wasRead(before);
+      : ((role & CHANGE) !== 0 && this.reader.cachesWrites) ||
+        (before !== undefined && this.#cache.has(before.offset));
     if (isWanted && !entry.isDeleted && length <= CACHED_BYTES) {
       this.#cache.add(offset, bytes.subarray(at, at + length), before?.offset);
     }

@@ -1,5 +1,5 @@
 /**
- * Caches recently read records outside V8's heap, in a ring buffer with FIFO eviction. Records are
+ * Caches recent records outside V8's heap, in a ring buffer with FIFO eviction. Records are
  * immutable and offsets are never reused, so entries never go stale. A record reuses the space of
  * the one it supersedes, so overwriting keys does not fill the ring.
  */
@@ -32,6 +32,11 @@ export class RecordCache {
     this.#ring = Buffer.allocUnsafeSlow(bytes);
     this.#sets = Math.max(1, Math.ceil(bytes / SLOT_BYTES / SET_SLOTS));
     this.#slots = new Float64Array(SLOT_NUMBERS * SET_SLOTS * this.#sets);
+  }
+
+  /** The share of the ring that has ever been used. It exceeds 1 once the ring has wrapped. */
+  get usedShare(): number {
+    return this.#added / this.#ring.length;
   }
 
   has(offset: number): boolean {

@@ -15,6 +15,9 @@ export const BATCH_BYTES = 1024 * 1024;
 /** Links to older versions to follow per event loop turn. */
 const TURN_STEPS = 4;
 
+/** The share of the cache that writes may fill before any read has missed it. */
+const UNREAD_SHARE = 0.2;
+
 /** Reads records through the cache. Each result is verified and has its own copy of the bytes. */
 export class RecordReader {
   readonly #segments: Segments;
@@ -30,9 +33,12 @@ export class RecordReader {
     return this.#segments.isInMemory(offset) || this.#cache.has(offset);
   }
 
-  /** Whether the record is cached. Skips the lookup if nothing was ever read from disk. */
-  wasRead({ offset }: Span): boolean {
-    return this.#hasRead && this.#cache.has(offset);
+  /**
+   * Whether to cache new values as they are written. Until a read has missed the cache, they get
+   * only a part of it, so that a replica without readers does not pay for the whole.
+   */
+  get cachesWrites(): boolean {
+    return this.#hasRead || this.#cache.usedShare < UNREAD_SHARE;
   }
 
   fromMemory(pointer: Pointer): StoredRecord | undefined {
