@@ -6,6 +6,7 @@ import { BlackBox } from './figures/black-box.tsx';
 import { Dilemma } from './figures/dilemma.tsx';
 import { Overlap } from './figures/overlap.tsx';
 import { RoundTrips } from './figures/round-trips.tsx';
+import { SavedTrip } from './figures/saved-trip.tsx';
 import { ScenarioFigure } from './figures/scenario-figure.tsx';
 import { CHINESE } from './lesson-chinese.ts';
 import { ENGLISH } from './lesson-english.ts';
@@ -58,7 +59,10 @@ const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
     />
   ),
   log: () => (
-    <ScenarioFigure of={[{ name: 'multi', Beside: RoundTrips }, { name: 'two-leaders' }]} />
+    <>
+      <ScenarioFigure of={[{ name: 'multi', Beside: RoundTrips }, { name: 'two-leaders' }]} />
+      <SavedTrip />
+    </>
   ),
   machine: () => <ScenarioFigure of={[{ name: 'gap', Beside: StateMachines }]} />,
   relatives: Relatives,
