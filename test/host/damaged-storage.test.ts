@@ -20,7 +20,7 @@ function written(world: CalmWorld, count: number): void {
 describe('a state that a majority contradicts', () => {
   test.each([
     ['from a peer, although the log is complete', {}],
-    ['from a peer, if the log is trimmed', { trimMs: 10, flushMs: 10, logMargins: MARGINS }],
+    ['from a peer, if the log is trimmed', { trimMs: 10, flushMs: 1, logMargins: MARGINS }],
   ])('is rebuilt %s', (_, limits) => {
     const world = new CalmWorld(3, limits).start();
     written(world, 20);
@@ -105,7 +105,7 @@ function damage(world: CalmWorld, id: number): void {
 }
 
 describe('a state that is damaged', () => {
-  const TRIMMED = { trimMs: 10, flushMs: 10, logMargins: MARGINS };
+  const TRIMMED = { trimMs: 10, flushMs: 1, logMargins: MARGINS };
 
   test('is kept if no peer has a complete one, and the replica says what can read it', () => {
     const world = new CalmWorld(1, TRIMMED).start();
@@ -217,7 +217,7 @@ interface Harmed {
  * Each of three replicas has another problem. The third one lacks the slots that were chosen last.
  */
 function harmEach(source: 'leader' | 'follower'): Harmed {
-  const limits = { trimMs: 10, flushMs: 10, logMargins: MARGINS };
+  const limits = { trimMs: 10, flushMs: 1, logMargins: MARGINS };
   // With a checkpoint, a start does not read the first records.
   const engine = { ...OLD_STATE.engine, checkpointBytes: 1 };
   const world = new CalmWorld(3, limits, 0, undefined, { engine }).start();

@@ -128,7 +128,7 @@ test("under load, the store's factor applies to the time", () => {
   const bench = new Bench();
   bench.apply();
   bench.endDiskWork();
-  Object.assign(bench.store, { flushFactor: 10, pendingBytes: 500 });
+  Object.assign(bench.store, { flushFactor: 10, durablyApplied: 1, appliedUpTo: 2 });
   bench.nowMs = 999;
   bench.flusher.run();
   expect(bench.flushes).toBe(0);
@@ -137,11 +137,23 @@ test("under load, the store's factor applies to the time", () => {
   expect(bench.flushes).toBe(1);
 });
 
+test.each([
+  ['the first flush', 0, 0],
+  ['a flush that a backup waits for', 1, 2],
+])('the factor does not delay %s', (_, durablyApplied, awaited) => {
+  const bench = new Bench();
+  Object.assign(bench.store, { flushFactor: 10, durablyApplied, appliedUpTo: 2 });
+  bench.flusher.expedite(awaited);
+  bench.nowMs = 100;
+  bench.flusher.run();
+  expect(bench.flushes).toBe(1);
+});
+
 test('once the writes have stopped, the factor no longer delays the flush', () => {
   const bench = new Bench();
   bench.apply();
   bench.endDiskWork();
-  Object.assign(bench.store, { flushFactor: 10, pendingBytes: 500 });
+  Object.assign(bench.store, { flushFactor: 10, durablyApplied: 1, appliedUpTo: 2 });
   bench.flusher.run();
   bench.nowMs = 100;
   bench.flusher.run();

@@ -10,7 +10,7 @@ const MARGINS = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 
 function worldOf(snapshots: Partial<SnapshotLimits> = {}, logMargins = MARGINS): CalmWorld {
   return new CalmWorld(3, {
     trimMs: 10,
-    flushMs: 10,
+    flushMs: 1,
     logMargins,
     snapshots: { ...DEFAULT_REPLICA_LIMITS.snapshots, chunkBytes: 100, ...snapshots },
   }).start();

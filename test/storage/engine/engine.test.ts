@@ -72,9 +72,10 @@ describe('the engine', () => {
 
   it('does not block after `load`', async () => {
     const database = new MemoryDatabase();
+    const earlier = await open(database);
+    write(earlier, numbered(600, 'value'));
+    await settle(earlier);
     const store = await open(database, { cacheBytes: 4_000_000 });
-    write(store, numbered(600, 'value'));
-    await settle(store);
     const keys = Object.keys(numbered(601, ''));
     expect(keys.filter((key) => store.isInMemory(key))).toEqual(['key/600']);
     await called((done) => store.load(keys, done));
@@ -83,15 +84,18 @@ describe('the engine', () => {
     expect(readNow).not.toHaveBeenCalled();
   });
 
-  it('reads nothing for a key that was read before it was written', async () => {
+  it('caches new values in a part of the cache, and in all of it once a read has missed', async () => {
     const store = await open(new MemoryDatabase(), { cacheBytes: 100_000 });
-    write(store, { read: 'old', unread: 'old' });
+    write(store, { first: 'old' });
+    write(store, numbered(30, 'x'.repeat(1_000)));
+    write(store, { first: 'new', late: 'old' });
     await settle(store);
-    await called((done) => store.load(['read'], done));
-    write(store, { read: 'new', unread: 'new' });
+    expect([store.isInMemory('first'), store.isInMemory('late')]).toEqual([true, false]);
+    expect(textOf(store.item('first')?.value)).toBe('new');
+    await called((done) => store.load(['late'], done));
+    write(store, { unread: 'new' });
     await settle(store);
-    expect([store.isInMemory('read'), store.isInMemory('unread')]).toEqual([true, false]);
-    expect(textOf(store.item('read')?.value)).toBe('new');
+    expect(store.isInMemory('unread')).toBe(true);
   });
 
   it('reads a whole revision, however many keys it changed', async () => {

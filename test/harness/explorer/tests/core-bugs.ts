@@ -30,6 +30,22 @@ const RULE_PROMISE = `export function mayPromise(promised: Ballot, ballot: Ballo
 
 export const CORE_BUGS: readonly CoreBug[] = [
   {
+    name: 'a follower counts its own vote before it is durable',
+    scope: { ...DEFAULT_CORE_SCOPE, proposers: 1, reader: 3 },
+    found: 'I11',
+    depth: 9,
+    mutations: [
+      { file: 'paxos/shared-votes.ts', find: 'context, core.writes, ', replace: 'context, 0, ' },
+    ],
+  },
+  {
+    name: 'the read bound ignores shared votes',
+    scope: { ...CALM, proposers: 1, reader: 3 },
+    found: 'I15',
+    depth: 12,
+    mutations: [{ file: 'paxos/core-state.ts', find: '? role.sharedUpTo :', replace: '? 0 :' }],
+  },
+  {
     name: 'M01: accepting does not raise the promise',
     scope: ONE_SLOT,
     found: 'I4',

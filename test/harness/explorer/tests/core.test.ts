@@ -21,6 +21,7 @@ import { explore, isClean } from '../explorer.ts';
 const CALM: CoreScope = { ...DEFAULT_CORE_SCOPE, crashes: 0 };
 const ONE_SLOT: CoreScope = { ...CALM, slots: 1 };
 const STOP: CoreScope = { ...CALM, slots: 3, nextVoters: [1, 2] };
+const ONE_LEADER: CoreScope = { ...DEFAULT_CORE_SCOPE, proposers: 1 };
 const FOUR = { replicas: 4, nonVoting: [4], nextVoters: [1, 2, 3, 4] };
 const COMES_BACK: CoreScope = { ...ONE_SLOT, proposers: 1, campaigns: 2, crashes: 1 };
 
@@ -38,6 +39,7 @@ describe('the core at small scope', () => {
     ['one proposer that crashes and restarts', COMES_BACK, 1_155],
     ['a stop that removes a replica', { ...STOP, proposers: 1 }, 233],
     ['a stop that adds a replica', { ...STOP, ...FOUR, proposers: 1 }, 29_364],
+    ['a read, and two proposers', { ...ONE_SLOT, reader: 3 }, 27_967],
     ['four slots, one proposer', { ...CALM, slots: 4, proposers: 1 }, 236],
   ])('%s', (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
@@ -45,6 +47,8 @@ describe('the core at small scope', () => {
 
   test.each([
     ['two slots', CALM, 89_910],
+    ['shared votes, a crash, and a read at a follower', { ...ONE_LEADER, reader: 3 }, 136_633],
+    ['shared votes, a crash, and a read at the leader', { ...ONE_LEADER, reader: 1 }, 167_424],
     ['a stop, and two proposers', STOP, 139_167],
   ])('%s', { tags: 'long' }, (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
