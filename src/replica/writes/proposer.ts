@@ -20,6 +20,7 @@ import { Forwarding, type ForwardingOptions } from './forwarding.ts';
 import type { RoleChange } from '../loop.ts';
 import type { Scheduler } from '../ports.ts';
 import type { Attempt, PendingWrite } from './pending-writes.ts';
+import { type LeaseStore, RenewalBatching } from './renewal-batching.ts';
 import { isSameStamp, markOf, type Stamp, stampOf } from './stamp.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
 import { WriteTraces, type WriteTracesOptions } from '../traces/write-traces.ts';
@@ -33,6 +34,7 @@ const MAX_FLIGHT_BYTES = 2 * 1024 * 1024;
 export interface ProposerOptions
   extends WriteTracesOptions, Omit<ForwardingOptions, keyof WriteTracesOptions | 'traces'> {
   readonly scheduler: Pick<Scheduler, 'every'>;
+  readonly store: ForwardingOptions['store'] & LeaseStore;
   readonly bootNonce: string;
   readonly limits: WriteTracesOptions['limits'] &
     ForwardingOptions['limits'] & { readonly slotBytes: number };
@@ -43,6 +45,7 @@ export class Proposer {
   readonly forwarding: Forwarding;
   readonly #options: ProposerOptions;
   readonly #timing: BatchTiming;
+  readonly #renewals: RenewalBatching;
   /** Counter for the ids of commands that originate at this replica. */
   #counter = 0;
   /** The leader and its ballot, as last reported. */
@@ -56,6 +59,7 @@ export class Proposer {
   constructor(options: ProposerOptions) {
     this.#options = options;
     this.#timing = new BatchTiming(WRITE_BATCHING, options.scheduler, () => options.loop.wake());
+    this.#renewals = new RenewalBatching(options.store);
     this.traces = new WriteTraces(options);
     this.forwarding = new Forwarding({ ...options, traces: this.traces });
     this.#mark = markOf(options.store);
@@ -73,13 +77,17 @@ export class Proposer {
     const trace = options.trace === true ? this.traces.begin() : undefined;
     const bytes = encodeCommand({ id, operation, idempotency, fence, by });
     loop.noteCommand(bytes.length);
+    const nowMs = clock.nowMs();
+    const deadlineAtMs = nowMs + deadlineMs;
+    this.#renewals.add(operation, deadlineMs, writes.size, nowMs);
     writes.add({
       id,
       bytes,
-      deadlineAtMs: clock.nowMs() + deadlineMs,
+      deadlineAtMs,
       origin: undefined,
       isTimeless: isTimeless({ idempotency, operation }),
-      settle: this.traces.settling(trace, done),
+      settle:
+        trace === undefined ? done : this.traces.settlingOwn(trace, { id, deadlineAtMs }, done),
       sent: undefined,
       requiresLeader,
       trace,
@@ -129,6 +137,8 @@ export class Proposer {
 
   run(nowMs: number): void {
     const { core } = this.#options.loop;
+    this.traces.expire(nowMs);
+    if (this.#renewals.holds(this.#options.writes.unsent, nowMs)) return;
     if (core.role.name === 'leader') this.#propose(core.role.ballot, nowMs);
     else this.forwarding.run(nowMs);
   }
@@ -140,9 +150,9 @@ export class Proposer {
     const stamp = stampOf(loop.core.membership, ballot);
     const attempt: Attempt = { to: 'log', stamp, sentAtMs: nowMs, repeats: 0 };
     while (this.#next() !== undefined && this.#canPropose()) {
-      const commands = this.#cutBatch(attempt);
+      const { awaitedBy, commands } = this.#cutBatch(attempt);
       if (this.#traced.length > 0) this.#traceNext(commands.length);
-      loop.input({ type: 'propose', bytes: encodeBatch(commands, stamp?.ballot) });
+      loop.input({ type: 'propose', bytes: encodeBatch(commands, stamp?.ballot), awaitedBy });
     }
   }
 
@@ -163,20 +173,22 @@ export class Proposer {
   }
 
   /** Takes as many commands from the queue as fit into one slot, but at least one. */
-  #cutBatch(attempt: Attempt): Uint8Array[] {
+  #cutBatch(attempt: Attempt): { commands: Uint8Array[]; awaitedBy: ReplicaId[] } {
     const { limits, writes } = this.#options;
     const open = writes.size;
     const commands: Uint8Array[] = [];
+    const origins = new Set<ReplicaId>();
     let bytes = 0;
     for (let request = this.#next(); request !== undefined; request = this.#next()) {
       bytes += request.bytes.length;
       if (commands.length > 0 && bytes > limits.slotBytes) break;
       commands.push(request.bytes);
+      if (request.origin !== undefined) origins.add(request.origin);
       if (request.trace !== undefined) this.#traced.push(request.trace);
       writes.take(attempt);
     }
     this.#timing.cut(open, commands.length, bytes);
-    return commands;
+    return { commands, awaitedBy: [...origins] };
   }
 
   /** Traces the batch that gets the next slot. */

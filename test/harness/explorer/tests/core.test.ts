@@ -21,6 +21,7 @@ import { explore, isClean } from '../explorer.ts';
 const CALM: CoreScope = { ...DEFAULT_CORE_SCOPE, crashes: 0 };
 const ONE_SLOT: CoreScope = { ...CALM, slots: 1 };
 const STOP: CoreScope = { ...CALM, slots: 3, nextVoters: [1, 2] };
+const ONE_LEADER: CoreScope = { ...DEFAULT_CORE_SCOPE, proposers: 1 };
 const FOUR = { replicas: 4, nonVoting: [4], nextVoters: [1, 2, 3, 4] };
 const COMES_BACK: CoreScope = { ...ONE_SLOT, proposers: 1, campaigns: 2, crashes: 1 };
 
@@ -38,6 +39,7 @@ describe('the core at small scope', () => {
     ['one proposer that crashes and restarts', COMES_BACK, 1_155],
     ['a stop that removes a replica', { ...STOP, proposers: 1 }, 233],
     ['a stop that adds a replica', { ...STOP, ...FOUR, proposers: 1 }, 29_364],
+    ['a read, and two proposers', { ...ONE_SLOT, reader: 3 }, 27_967],
     ['four slots, one proposer', { ...CALM, slots: 4, proposers: 1 }, 236],
   ])('%s', (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
@@ -45,6 +47,8 @@ describe('the core at small scope', () => {
 
   test.each([
     ['two slots', CALM, 89_910],
+    ['shared votes, a crash, and a read at a follower', { ...ONE_LEADER, reader: 3 }, 136_633],
+    ['shared votes, a crash, and a read at the leader', { ...ONE_LEADER, reader: 1 }, 167_424],
     ['a stop, and two proposers', STOP, 139_167],
   ])('%s', { tags: 'long' }, (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
@@ -59,7 +63,7 @@ describe('the core at small scope', () => {
 
 /**
  * Says for every part of a core's state whether it is part of a machine's name, never changes here,
- * or has no influence without ticks, reads and `applied`. A part that is added to the core does not
+ * or has no influence without ticks and `applied`. A part that is added to the core does not
  * compile here until it is classified.
  */
 type Treatment = 'named' | 'constant' | 'decides nothing';
@@ -85,7 +89,7 @@ const CORE: Treatments<CoreState> = {
   role: 'named',
   writes: 'named',
   firstNonce: 'constant',
-  nextNonce: 'constant',
+  nextNonce: 'decides nothing',
   stampMs: 'constant',
   stampBallot: 'decides nothing',
   leadingSince: 'constant',
@@ -143,13 +147,16 @@ const LEADER: Treatments<Leader> = {
   firstOwnSlot: 'named',
   // The stop is in flight, so its slot is already part of the name.
   stop: 'named',
+  // Only the input `announce` reads it.
+  announcedUpTo: 'decides nothing',
+  sharedUpTo: 'named',
   ticksSinceHeard: 'constant',
   unlinked: 'constant',
   beats: 'decides nothing',
   heartbeatIn: 'constant',
-  round: 'constant',
-  readQueue: 'constant',
-  quickest: 'constant',
+  round: 'named',
+  readQueue: 'named',
+  quickest: 'named',
   lease: 'constant',
   transfer: 'constant',
   recentVotes: 'decides nothing',
@@ -157,6 +164,8 @@ const LEADER: Treatments<Leader> = {
 const IN_FLIGHT: Treatments<InFlight> = {
   command: 'named',
   votes: 'named',
+  // All followers for a slot above `firstOwnSlot`, and otherwise none.
+  awaitedBy: 'named',
   chosen: 'named',
   wasRepeated: 'constant',
   ticks: 'constant',
