@@ -106,9 +106,9 @@ test('a read asks again if its index dies with the leader', () => {
 });
 
 test.each([
-  ["waits for the leader's trace", undefined, true],
-  ['succeeds without a trace that is lost', 'forwarded', false],
-])('a traced write at a follower %s', (_, lostType, hasTrace) => {
+  ["waits for the leader's trace", undefined, expect.anything()],
+  ['succeeds without a trace that is lost', 'forwarded', undefined],
+])('a traced write at a follower %s', (_, lostType, expected) => {
   const { follower, leader, world } = start();
   world.network.link(leader, follower).mutedType = lostType;
   const result = new Pending<[string, WriteTrace | undefined]>();
@@ -117,5 +117,5 @@ test.each([
     .write(put('a'), { deadlineMs: 2_000, trace: true }, ({ type }, trace) =>
       result.settle([type, trace]),
     );
-  expect(world.answered(result)).toEqual([['applied', hasTrace ? expect.anything() : undefined]]);
+  expect(world.answered(result)).toEqual([['applied', expected]]);
 });

@@ -129,8 +129,8 @@ export interface Why {
   readonly rule?: '1a' | '1b' | '2a' | '2b';
   /** The paper section to cite, such as `PMS 2.2` (Paxos Made Simple). */
   readonly paper?: string;
-  /** Location and text of the source line that made the decision. */
-  readonly source: { readonly file: string; readonly line: number; readonly code: string };
+  /** File and text of the source line that made the decision. */
+  readonly source: { readonly file: string; readonly code: string };
 }
 
 export interface MessageInFlight {

@@ -16,7 +16,7 @@ import type { Clock } from '../ports.ts';
 export function bestSuccessor(
   core: CoreState,
   peers: Peers,
-  isCandidate: (member: MemberStatus) => boolean = () => true,
+  isCandidate: (member: MemberStatus) => boolean,
 ): ReplicaId | undefined {
   if (core.role.name !== 'leader') return undefined;
   const able = peers

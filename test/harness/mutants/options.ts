@@ -70,12 +70,7 @@ was not, 2 if one could not be planted or an option is wrong.`,
       wholeNumber({ min: 0 }),
       20,
     )
-    .option(
-      '--seed-seconds <N>',
-      'processor time after which a seed counts as hung',
-      wholeNumber(),
-      60,
-    )
+    .option('--seed-seconds <N>', 'CPU time after which a seed counts as hung', wholeNumber(), 60)
     .option('--json <file>', 'write the results to a file, as JSON')
     .option('--markdown <file>', 'write the results to a file, as a Markdown table')
     .option('--keep', 'keep the copies of the source in runs/mutants')

@@ -18,7 +18,7 @@ const KEPT_CHARACTERS = 4_000;
 
 export interface SeedRunnerOptions {
   readonly entry: string;
-  /** The processor time after which a seed counts as hung. */
+  /** The CPU time after which a seed counts as hung. */
   readonly seedMs: number;
   readonly plan?: Mutant['plan'];
 }

@@ -1,6 +1,6 @@
 /**
  * Watches a seed process from a separate thread, since a planted bug can cause an endless loop. It
- * ends the process if a seed takes too much processor time, if it uses too much memory, or if its
+ * ends the process if a seed takes too much CPU time, if it uses too much memory, or if its
  * parent is gone. Time in which a busy machine runs other processes does not count.
  */
 import { workerData } from 'node:worker_threads';

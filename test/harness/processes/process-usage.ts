@@ -1,4 +1,4 @@
-/** The memory and processor time of other processes, from /proc: `NaN` on systems without it. */
+/** The memory and CPU time of other processes, from /proc: `NaN` on systems without it. */
 import { readFileSync } from 'node:fs';
 
 const KIB_PER_MIB = 1024;

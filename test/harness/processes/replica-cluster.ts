@@ -13,7 +13,7 @@ export interface ClusterOptions extends Omit<LayoutOptions, 'hostOf' | 'logDirec
 }
 
 export const READY_LIMIT_MS = 20_000;
-/** Each question takes processor time that a starting replica needs. */
+/** Each question takes CPU time that a starting replica needs. */
 const ASK_EVERY_MS = 25;
 
 export class ReplicaCluster {

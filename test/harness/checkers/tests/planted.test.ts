@@ -1,6 +1,6 @@
 /**
  * Histories as large as real recordings, correct ones and ones with a planted violation. Each must
- * be decided within ten seconds of processor time, which does not depend on other processes. Small
+ * be decided within ten seconds of CPU time, which does not depend on other processes. Small
  * histories show that the planted violations are real.
  */
 import { describe, expect, it } from 'vitest';

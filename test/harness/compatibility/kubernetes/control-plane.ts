@@ -205,7 +205,7 @@ async function load(
   const at = (share: number): number =>
     Math.round(sorted[Math.floor(share * (sorted.length - 1))] ?? 0);
   figures.set('latency of a create: p50, p99, longest', `${at(0.5)}, ${at(0.99)}, ${at(1)} ms`);
-  figures.set('processor time of the three members', `${Math.round(seconds + running())} s`);
+  figures.set('CPU time of the three members', `${Math.round(seconds + running())} s`);
   figures.set(
     'memory of the largest member',
     `${Math.round(Math.max(...store.members.map(({ pid }) => residentMiB(pid))))} MiB`,
