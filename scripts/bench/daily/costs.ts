@@ -51,6 +51,8 @@ const DAILY: Rows = {
 };
 const LEASES: Rows = { 'CPU per second for lease renewals': leaseRenewals };
 const WARM_UP_S = 2;
+/** V8 needs this many rounds of updates to optimize a replica's code. */
+const WARM_UP_ROUNDS = 5;
 
 export function measureDaily(plan: CostPlan): Promise<readonly Costs[]> {
   const keys = Math.ceil(plan.keys / 2);
@@ -91,10 +93,7 @@ async function measureRows(
     const seconds = round === 0 ? Math.min(WARM_UP_S, plan.seconds) : plan.seconds;
     for (const [costs, workload] of wanted) {
       for (const system of round % 2 === 1 ? systems : systems.toReversed()) {
-        const clients = await connectToAll(system);
-        const ms = await workload({ ...clients, system, keys: plan.keys, seconds });
-        for (const client of clients.all) client.close();
-        await comeToRest(system);
+        const ms = await runOn(system, workload, plan.keys, seconds);
         if (round > 0) costs[system.name].push(ms);
         console.log(`round ${round}  ${system.name.padEnd(5)}  ${costs.row}: ${ms.toFixed(2)} ms`);
       }
@@ -104,6 +103,19 @@ async function measureRows(
   delays?.close();
   rmSync(plan.directory, { recursive: true, force: true });
   return wanted.map(([costs]) => costs);
+}
+
+async function runOn(
+  system: System,
+  workload: Workload,
+  keys: number,
+  seconds: number,
+): Promise<number> {
+  const clients = await connectToAll(system);
+  const ms = await workload({ ...clients, system, keys, seconds });
+  for (const client of clients.all) client.close();
+  await comeToRest(system);
+  return ms;
 }
 
 async function startFilled(
@@ -119,6 +131,8 @@ async function startFilled(
       : startEtcd(replicas, directory, { delays }));
     const { etcdUrl } = await system.leader();
     await fill(etcdUrl, { keys: plan.keys, keyShape: 'short', valueBytes: VALUE_BYTES });
+    if (delays === undefined)
+      await runOn(system, busyUpdates, plan.keys, WARM_UP_ROUNDS * plan.seconds);
     systems.push(system);
   }
   return systems;

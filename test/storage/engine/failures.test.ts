@@ -50,7 +50,7 @@ describe('an exported state', () => {
 
   test('is refused if it has history where only items belong', async () => {
     const { entries } = await exported('history');
-    expect(() => entries.map((entry) => new EngineItems().take(entry))).toThrow(/is a change/);
+    expect(() => entries.map((entry) => new EngineItems().take(entry))).toThrow(/found a change/);
   });
 
   test('is refused if an intact value is under another key', async () => {
@@ -79,7 +79,7 @@ describe('an exported state', () => {
 test('a read fails if its segment was truncated', async () => {
   const { database, store } = await filled();
   for (const name of database.files.sizes.keys()) database.files.shorten(name, 4);
-  await expect(page(store, { ...ALL, revision: 1 })).rejects.toThrow(/segment ends too early/);
+  await expect(page(store, { ...ALL, revision: 1 })).rejects.toThrow(/segment is truncated/);
 });
 
 test('a read of a future revision reports the current one', async () => {
@@ -116,7 +116,7 @@ test('an intact frame of another checkpoint is refused', async () => {
       database,
       readFrame(other, 0, () => undefined),
     ),
-  ).toThrow(/belongs elsewhere/);
+  ).toThrow(/misplaced frame/);
 });
 
 test('revisions count as aging once they are halfway to the history limit', async () => {
