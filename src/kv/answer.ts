@@ -176,7 +176,7 @@ interface KeyAbsent extends OfRevision {
   readonly action: number;
 }
 
-/** Another lease has the id that the client asked for. */
+/** The lease grant was refused because the requested lease id is already in use. */
 interface LeaseExists extends OfRevision {
   readonly type: 'leaseExists';
 }

@@ -1,6 +1,6 @@
 /**
  * Applies a client's command to the store. Handles what surrounds the operation itself: idempotency
- * keys, the fence of a lock, and the lifetimes of keys.
+ * keys, fencing tokens, and the TTLs and leases of keys.
  */
 import type { CommandAnswer } from './answer.ts';
 import {

@@ -3,8 +3,8 @@
  *
  *   format (1 byte)  [round  leader]  number of commands  then for each command: length  bytes
  *
- * Format 2 has the ballot in which the batch was first proposed (replica/writes/stamp.ts). Format 1,
- * which clusters below level 4 write, has none.
+ * Format 2 has the ballot in which the batch was first proposed (replica/writes/stamp.ts). Format
+ * 1, used below cluster level 4, has none.
  */
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 

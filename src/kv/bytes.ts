@@ -16,14 +16,14 @@ const MORE = 0x80;
 /** The weight of a varint's last 7-bit group. The largest count has 53 bits, in 8 groups. */
 const MAX_SCALE = MORE ** 7;
 
-/** Arrays up to this size come from a shared pool. Longer ones get their own buffer. */
+/** Arrays up to this size come from a shared pool. Larger ones get their own buffer. */
 const MAX_SHARED_BYTES = 2_048;
 const SHARED_BYTES = 16_384;
 let shared = new ArrayBuffer(SHARED_BYTES);
 let sharedUsed = 0;
 
 /**
- * Allocates short arrays from a shared pool. At 300 bytes, allocating a separate buffer is four
+ * Allocates small arrays from a shared pool. At 300 bytes, allocating a separate buffer is four
  * times slower than using the pool, and takes longer than writing the data.
  */
 function arrayOf(length: number): Uint8Array {

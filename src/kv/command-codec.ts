@@ -133,7 +133,7 @@ function writeCommand(sink: ByteSink, command: ClientCommand): void {
   writeOperation(sink, operation);
 }
 
-/** Only the holder of a lock may renew or release it, so these operations need its fence. */
+/** Checks that a lock renewal or release carries the lock's fencing token. */
 function fenceProblem(operation: Operation, fence: Fence | undefined): string | undefined {
   if (operation.type !== 'lockRenew' && operation.type !== 'lockRelease') return undefined;
   return fence?.name === operation.name

@@ -1,6 +1,6 @@
 /**
  * Numbers stored in values: whole numbers in decimal digits without leading zeros, between -2^53
- * and 2^53. An increment is encoded as its sign (0 or 1) and its absolute value as a count
+ * and 2^53. An increment is encoded as its sign (0 or 1) and its absolute value as a varint
  * (bytes.ts).
  */
 import type { ByteReader, ByteSink } from './bytes.ts';

@@ -1,7 +1,4 @@
-/**
- * The operations that clients can request. Their bytes in the log are described in
- * command-codec.ts.
- */
+/** The operations that clients can request. See command-codec.ts for their encoding in the log. */
 import type { AccessOperation, Sender } from './access/access-operations.ts';
 import type { CommandId } from './command-id.ts';
 import type { IdempotencyKey } from './idempotency.ts';

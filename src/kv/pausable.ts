@@ -21,7 +21,7 @@ const PAUSE_BYTES = 32 * KEY_BYTES;
 export class Pace {
   #bytes = 0;
 
-  /** Records a step on one key that read or replaced a value of this size. */
+  /** Adds the cost of processing one key whose value, read or replaced, has this size. */
   add(valueBytes: number): void {
     this.#bytes += KEY_BYTES + valueBytes;
   }

@@ -20,7 +20,7 @@ export function areInMemory(view: Memory, keys: readonly Key[]): boolean {
   return true;
 }
 
-/** Prefetches values unless all are in memory. Meant for a few short ones, like system records. */
+/** Prefetches values unless all are in memory. Meant for a few small ones, like system records. */
 export function* loaded(view: Memory, keys: readonly Key[]): Applying<void> {
   if (!areInMemory(view, keys)) yield { keys };
 }

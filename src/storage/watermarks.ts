@@ -1,6 +1,6 @@
 /**
- * Classifies free disk space or memory as `ok`, `low` or `full`. With hysteresis: a level ends only
- * an eighth above its watermark, so that a store right at the watermark does not flap.
+ * Classifies free disk space or memory as `ok`, `low` or `full`. To avoid flapping, `low` and
+ * `full` clear only once free space is an eighth above their watermark (hysteresis).
  */
 import type { CapacityLevel } from '../paxos/messages.ts';
 

@@ -6,7 +6,7 @@
  *   sender: name  revision, or 0 for the admin
  *   rules: number  then for each rule: kind (1 byte)  [prefix]
  *
- * Numbers and strings are written as in bytes.ts. A rate is 0 if there is none.
+ * Numbers and strings are written as in bytes.ts. A rate limit of 0 means unlimited.
  */
 import type { AccessAnswer, KeptAnswer } from '../answer.ts';
 import type { ByteReader, ByteSink } from '../bytes.ts';

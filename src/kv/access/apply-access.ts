@@ -38,7 +38,7 @@ export function* accessSteps(
   return yield* done(view, values, revision);
 }
 
-/** Turns records into writes. Yields after each, since deleting a role may change every user. */
+/** Turns record updates into writes. Yields after each, as deleting a role may touch all users. */
 function* done(view: Items, values: Values, revision: number): Pausable<Applied> {
   const next = revision + 1;
   const writes: Write[] = [];

@@ -5,7 +5,7 @@
  *   'u' name   a user: the revision of its password, the password, the names of its roles
  *   'r' name   a role: its permissions
  *
- * A list is preceded by its length. The parts are written as in users-codec.ts.
+ * A list is preceded by its length. Passwords and permissions are encoded as in users-codec.ts.
  */
 import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, compareBytes, written } from '../bytes.ts';

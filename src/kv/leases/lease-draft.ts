@@ -139,7 +139,7 @@ export class LeaseDraft {
     this.set(leaseDueKey(toMs, id), NOTHING);
   }
 
-  /** Updates the records after the lifetime of a key was set, changed or removed. */
+  /** Updates the lease and expiry records after a key's lifetime was set, changed or removed. */
   changeLifetime(key: Key, before: Lifetime | undefined, after: Lifetime | undefined): void {
     if (before?.type === 'until') this.delete(keyDueKey(before.untilMs, key));
     else if (before?.type === 'lease') this.#release(before.lease, key);

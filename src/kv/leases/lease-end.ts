@@ -39,7 +39,7 @@ export interface EndLimits extends ApplyLimits {
 
 type Items = Pick<View, 'item'>;
 
-/** Expires the operation's keys and leases that are still due. Returns how many keys it deleted. */
+/** Applies an `Expire` to the keys and leases still due. Returns the number of deleted keys. */
 export function* expire(draft: LeaseDraft, operation: Expire, limits: EndLimits): Applying<number> {
   const { context, view } = draft;
   let budget = limits.changedKeys - operation.keys.length;

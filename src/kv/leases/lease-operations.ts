@@ -86,7 +86,10 @@ export interface Expire {
   readonly ballot: LeadersBallot;
   readonly leases: readonly ExpiredLease[];
   readonly keys: readonly ExpiredKey[];
-  /** Deletes expired responses (idempotency.ts) instead of leases and keys. From level 5 on. */
+  /**
+   * If set, the operation deletes expired idempotent responses (idempotency.ts) instead of leases
+   * and keys. Needs cluster level 5.
+   */
   readonly responses?: true;
 }
 

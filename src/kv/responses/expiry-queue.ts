@@ -88,7 +88,7 @@ export function* expireQueue(view: View, timeMs: number, limit: number): Applyin
     [queued, undefined],
     [queuedRecordKey(keyOfQueued(queued)), undefined],
   ]);
-  // Update only the next expiry time. Only inserts need the totals, and they stop at level 5.
+  // Update only the next expiry time. Only inserts need the totals, and cluster level 5 has none.
   const counters =
     nextMs === undefined ? undefined : encodeCounters({ ...countersOf(view), dueMs: nextMs });
   return [...changes, [QUEUE_COUNTERS, counters]];

@@ -59,7 +59,7 @@ export type GetManyDone = (
 export type ScanDone = (error: Error | undefined, entries: readonly Entry[], more: boolean) => void;
 
 export interface Database {
-  /** Whether all table checksums were verified on open, so that no record is corrupt. */
+  /** Whether all SSTable checksums were verified on open, so that no record is corrupt. */
   readonly isIntact?: boolean;
   /** Plain files that are moved, copied and deleted with the database. */
   readonly files: Files;

@@ -6,8 +6,8 @@
  * or garbage, and a file that was never synced may be gone. Operations that are in progress at the
  * same time take effect in any order. Once a sync has failed, every later one fails too (ATC'20).
  *
- * No callback runs during the call. A full disk is reported as a `DiskFullError`, and a file that
- * must exist and does not as a `DamagedStateError`.
+ * Callbacks are never called synchronously. A full disk is reported as a `DiskFullError`, and a
+ * missing required file as a `DamagedStateError`.
  */
 
 /** The subfolder of a database that holds its files. The first write creates it. */

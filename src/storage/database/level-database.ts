@@ -1,17 +1,17 @@
 /**
- * LevelDB, through `level`.
+ * Implements `Database` on LevelDB, using the `level` package.
  *
  * Writes use a chained batch, which hands each record to LevelDB at once. That costs the event loop
- * 15 to 20 times less than an array of operations (0.4 instead of 7 us a record, measured). A long
+ * 15 to 20 times less than an array of operations (0.4 instead of 7 us a record, measured). A large
  * batch is assembled over several turns of the event loop.
  *
- * Iterators are kept short because of a bug in the LevelDB that Node has (1.20; google/leveldb
- * issue 320). `level` takes a snapshot for each iterator. A compaction that starts while there is a
- * snapshot keeps both the old and the new value of a key, and may end a table between the two. A
- * later compaction may move only the table with the new value down a level. `get` then finds the
- * old value first until the tables are merged again; iterators, which merge all levels, do not. So
- * each scan ends after a limited number of entries, bytes and milliseconds, and the caller starts a
- * new one after the last key.
+ * Iterators are short-lived because of a bug in the bundled LevelDB (1.20; google/leveldb issue
+ * 320). `level` takes a snapshot for each iterator. A compaction that starts while there is a
+ * snapshot keeps both the old and the new value of a key, and may end an SSTable between the two. A
+ * later compaction may move only the SSTable with the new value down a level. `get` then finds the
+ * old value first until the SSTables are merged again; iterators, which merge all levels, do not.
+ * So each scan ends after a limited number of entries, bytes and milliseconds, and the caller
+ * starts a new one after the last key.
  */
 import { randomInt } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -39,19 +39,16 @@ import { asWriteError, isMediaError, StorageError } from './storage-error.ts';
 import { ThreadedBatch } from './threaded-batch.ts';
 
 export interface LevelOptions {
-  /** Size at which LevelDB turns its log into a table. It may hold two such buffers in memory. */
+  /** Memtable size at which LevelDB flushes it to an SSTable. Up to two memtables are in memory. */
   readonly writeBufferBytes?: number;
   readonly blockCacheBytes?: number;
-  /** Size of a table block. LevelDB makes one system call for each block it writes. */
+  /** Size of an SSTable block. LevelDB makes one system call for each block it writes. */
   readonly blockBytes?: number;
-  /** Compresses tables with snappy. */
+  /** Compresses SSTables with snappy. */
   readonly compression?: boolean;
-  /**
-   * Skips the check of the tables if they are larger than this in total. By default they are always
-   * checked.
-   */
+  /** Skips the check on open if the SSTables total more bytes than this. Unlimited by default. */
   readonly maxCheckedBytes?: number;
-  /** Treats any checksum error in the tables as damage, even if LevelDB could read on. */
+  /** Treats any SSTable checksum error as damage, even if LevelDB could still parse the block. */
   readonly isStrict?: boolean;
   /** Creates the error to report when LevelDB finds corruption. Defaults to LevelDB's error. */
   readonly damageOf?: DamageOf;
@@ -66,10 +63,7 @@ const MIB = 1024 * 1024;
 const DEFAULT_WRITE_BUFFER_BYTES = 4 * MIB;
 const DEFAULT_BLOCK_BYTES = 4096;
 const DEFAULT_BLOCK_CACHE_BYTES = 8 * MIB;
-/**
- * An iterator is closed after this many bytes of keys and values, or after this time on a slow
- * disk.
- */
+/** Limits on one iterator: bytes of keys and values read, and time open (for slow disks). */
 const MAX_SCAN_BYTES = MIB;
 const MAX_SCAN_MS = 50;
 /** Bytes that an iterator reads between checks of its time limit. */
@@ -86,8 +80,8 @@ const LOST_FILE = /^IO error: .+: (?:No such file or directory|Invalid argument)
 
 /**
  * Picks a random write buffer size between 75% and 100% of `maxBytes`. Replicas get the same
- * writes, so without this jitter they would all flush a table at the same moment, and every quorum
- * would be slow.
+ * writes, so without this jitter they would all flush an SSTable at the same moment, and every
+ * quorum would be slow.
  */
 export function staggeredBufferBytes(maxBytes: number): number {
   return maxBytes - randomInt(maxBytes / 4);
@@ -96,7 +90,7 @@ export function staggeredBufferBytes(maxBytes: number): number {
 type ByteLevel = Level<Uint8Array, Uint8Array>;
 
 /**
- * Creates the database if there is none; otherwise checks its tables first. Rejects with a
+ * Creates the database if there is none; otherwise checks its SSTables first. Rejects with a
  * `StorageError` that says what to do.
  */
 export async function openLevelDatabase(
@@ -128,7 +122,7 @@ async function openLevel(path: string, options: LevelOptions): Promise<ByteLevel
   return level;
 }
 
-/** Returns whether all tables were verified. Throws a LevelDB-style error on corruption. */
+/** Returns whether all SSTables were verified. Throws a LevelDB-style error on corruption. */
 async function refuseDamagedTables(
   path: string,
   { isStrict, maxCheckedBytes }: LevelOptions,
@@ -142,8 +136,8 @@ async function refuseDamagedTables(
 }
 
 /**
- * Rechecks the tables while holding the database lock. Another process rewriting them can look like
- * corruption, and a false report could make the caller discard the database.
+ * Rechecks the SSTables while holding the database lock. Another process rewriting them can look
+ * like corruption, and a false report could make the caller discard the database.
  */
 async function damageWhileHeld(path: string, isStrict?: boolean): Promise<string | undefined> {
   const scratch = mkdtempSync(join(path, 'held-'));
@@ -205,7 +199,7 @@ export class LevelDatabase implements Database {
     this.#own(this.#finishWrite(clearRange(this.#level, gte, lt), done));
   }
 
-  /** Compacts the range. Otherwise LevelDB keeps deleted records until it merges their tables. */
+  /** Compacts the range. Otherwise LevelDB keeps deleted records until it merges their SSTables. */
   reclaim({ gte, lt }: KeyRange, done: WriteDone): void {
     this.#own(this.#finishWrite(compactRange(this.#level, gte, lt), done));
   }
@@ -231,8 +225,8 @@ export class LevelDatabase implements Database {
   }
 
   /**
-   * An exception thrown by `done` is a bug of ours. Nothing catches the rejection, so the process
-   * exits.
+   * Awaits a write and calls `done`. If `done` throws, that is a bug: the rejection is left
+   * unhandled, so the process exits.
    */
   async #finishWrite(written: Promise<void>, done: WriteDone): Promise<void> {
     let problem: Error | undefined;
@@ -419,7 +413,7 @@ async function readRange(level: ByteLevel, range: ScanRange): Promise<Found> {
 
 /**
  * Converts the error with `damageOf` if LevelDB reports a corrupt, truncated or missing block,
- * table or log. Otherwise returns `undefined`.
+ * SSTable or log. Otherwise returns `undefined`.
  */
 function damaged(error: unknown, damageOf: DamageOf | undefined): Error | undefined {
   if (!(error instanceof Error)) return undefined;

@@ -13,7 +13,7 @@ const closeFile = promisify(close);
 export interface OpenFile {
   readonly descriptor: number;
   /**
-   * Writes that are not synced yet. The file stays open meanwhile, because Linux may not report a
+   * Number of writes not yet fsynced. The file stays open meanwhile, because Linux may not report a
    * failed write to a descriptor that was opened after it.
    */
   unsyncedWrites: number;

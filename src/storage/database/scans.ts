@@ -73,8 +73,8 @@ export type WatchScan = () => () => void;
 export type ReadableDatabase = Pick<Database, 'get' | 'getMany' | 'scan' | 'defer'>;
 
 /**
- * Reports the start and end of each scan, so that a scan that hangs can be told from a read that
- * takes many scans.
+ * Wraps a database to report the start and end of each scan. This distinguishes a hung scan from a
+ * slow read that needs many scans.
  */
 export function watchedScans(
   database: ReadableDatabase,

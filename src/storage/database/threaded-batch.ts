@@ -1,7 +1,7 @@
 /**
- * A batch of LevelDB that is assembled in a thread of its own (batch-thread.ts). LevelDB keeps a
- * batch in one buffer, and copies it each time that it doubles. For the 60 MB that deleting 100,000
- * keys can write, one such copy would hold the event loop for up to 170 ms.
+ * A LevelDB write batch that is built in a worker thread (batch-thread.ts). LevelDB keeps a batch
+ * in one buffer, and copies it each time that it doubles. For the 60 MB that deleting 100,000 keys
+ * can write, one such copy would block the event loop for up to 170 ms.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';

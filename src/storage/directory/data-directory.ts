@@ -91,18 +91,18 @@ export interface DirectoryOptions {
 }
 
 /**
- * The state's write buffer size. Keys arrive in any order, so every table overlaps all others. With
+ * The state's memtable size. Keys arrive in any order, so every SSTable overlaps all others. With
  * LevelDB's default of 4 MiB, compaction took a third of a cluster's CPU time under puts.
  */
 const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /**
  * LevelDB block size for the state. Larger blocks make compaction cheaper and barely slow reads,
- * since tables are memory-mapped. The cost is that `synod recover` loses more per damaged block.
+ * since SSTables are memory-mapped. The cost is that `synod recover` loses more per damaged block.
  */
 const STATE_BLOCK_BYTES = 32 * 1024;
 /**
- * Maximum total size of the state's tables for the check at startup, about a second's work. Larger
- * states are checked only if the last process may have died from reading damaged tables.
+ * Maximum total size of the state's SSTables for the check at startup, about a second's work.
+ * Larger states are checked only if the last process may have died from reading damaged SSTables.
  */
 const MAX_CHECKED_BYTES = 1024 * 1024 * 1024;
 
@@ -124,7 +124,7 @@ export async function openDataDirectory(
   const log = await openLog(root, options.writeBufferBytes);
   try {
     const wasReading = isMarkedReading(root);
-    // Write the marker first: LevelDB starts reading and compacting tables as soon as it opens.
+    // Write the `reading` marker first: LevelDB reads and compacts SSTables as soon as it opens.
     markReading(root);
     const { minFreeBytes = 0 } = options;
     // Check free space only if there is a partial snapshot to delete, since it may spawn `df`.
@@ -298,8 +298,8 @@ export class DataDirectory {
   }
 
   /**
-   * Record size from which an item is split into two records (long-items.ts). Infinite below level
-   * `LONG_ITEMS`, where older versions may still open the directory.
+   * Record size from which an item is split into two records (long-items.ts). Infinite below
+   * cluster level `LONG_ITEMS`, where older versions may still open the directory.
    */
   get longBytes(): number {
     return this.#level >= LONG_ITEMS ? LONG_RECORD_BYTES : Number.POSITIVE_INFINITY;

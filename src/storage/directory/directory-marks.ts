@@ -63,8 +63,8 @@ export function refuseUnfinished(root: string): void {
 
 /**
  * Marker file that exists until the process has read the whole state or closed it. If it is present
- * at startup, the previous process may have crashed on a damaged table, so all tables are checked
- * first, regardless of size. The marker need not survive a power failure.
+ * at startup, the previous process may have crashed on a damaged SSTable, so all SSTables are
+ * checked first, regardless of size. The marker need not survive a power failure.
  */
 const READING = 'reading';
 

@@ -22,7 +22,7 @@ export interface DiskMonitorOptions {
   readonly marks: DiskMarks;
   /** Measures the bytes available to this user. Defaults to the data directory's disk. */
   readonly freeBytes?: () => Promise<number>;
-  /** Called if the disk cannot be measured. The level then stays as it was. */
+  /** Called if free space cannot be measured. The disk keeps its `ok`, `low` or `full` status. */
   readonly onFailed: (error: Error) => void;
 }
 
@@ -30,7 +30,7 @@ export interface DiskMonitorOptions {
 const MIN_POLL_MS = 50;
 const MAX_POLL_MS = 500;
 const MAX_WRITTEN_BYTES_PER_MS = 1024 * 1024;
-/** Minimum headroom: a few LevelDB write buffers, since free space can jump by that much. */
+/** Minimum disk headroom: a few LevelDB memtables, since free space can change that abruptly. */
 const MIN_HEADROOM_BYTES = 64 * 1024 * 1024;
 /** Size of the startup reserve, in multiples of `reserveBytes`. */
 const START_RESERVE_FACTOR = 2;

@@ -1,7 +1,6 @@
 /**
- * Fences a data directory after a recovery without a quorum made another cluster from it. If a
- * replica continued on it, it would serve and vote for a history that the new cluster has left
- * behind.
+ * Fences a data directory once `synod recover` has built a new cluster from it after quorum loss. A
+ * replica that kept using it would serve and vote for a history that the new cluster abandoned.
  */
 import { join } from 'node:path';
 import { type Fence, fenceText, parseFence } from './directory-files.ts';

@@ -1,6 +1,6 @@
 /**
- * Decides which genesis a data directory accepts: the first one that names this replica, and no
- * other afterwards.
+ * Decides which genesis (initial cluster membership) a data directory accepts: the first one that
+ * names this replica, and no other afterwards.
  */
 import { type Membership, memberOf } from '../../paxos/membership.ts';
 import { type DirectoryIdentity, genesisText } from './directory-files.ts';

@@ -1,4 +1,4 @@
-/** Reads what a user names as input: a file, a pipe, or `-` for standard input; gzipped or not. */
+/** Opens a user-supplied input, optionally gzipped: a file, a pipe, or `-` for standard input. */
 import { createReadStream } from 'node:fs';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';

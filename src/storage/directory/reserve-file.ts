@@ -14,7 +14,7 @@ export const DELETE_RESERVE = 'reserve';
 /** Reserve file for the next startup. Kept on a full disk, so nothing else can take its space. */
 export const START_RESERVE = 'start-reserve';
 
-/** Space needed at startup, when LevelDB turns up to two 16 MiB journals into tables. */
+/** Disk space needed at startup, when LevelDB flushes up to two 16 MiB journals to SSTables. */
 const START_BYTES = 32 * 1024 * 1024;
 const OWNER_ONLY = 0o600;
 const PIECE_BYTES = 1024 * 1024;

@@ -187,7 +187,7 @@ class ChangePage {
   }
 }
 
-/** Copies a value. Short ones use Node's buffer pool, which is several times cheaper. */
+/** Copies a value. Small ones use Node's buffer pool, which is several times cheaper. */
 function copyOf(value: Uint8Array): Uint8Array {
   const { buffer, byteOffset, length } = Buffer.from(value);
   return new Uint8Array(buffer, byteOffset, length);

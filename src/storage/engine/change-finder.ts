@@ -1,11 +1,12 @@
 /**
- * Finds the changes of a key range without scanning the history. The index names the keys that have
- * changed since a revision, deleted ones too, and the links of their records lead to their earlier
- * changes. So the cost depends on the changes within the range, and a quiet range reads nothing.
+ * Finds the changes of a key range without scanning the history. The key index identifies the keys
+ * that have changed since a revision, deleted ones too, and the links of their records lead to
+ * their earlier changes. So the cost depends on the changes within the range, and an unchanged
+ * range needs no reads.
  *
- * A search gives up once it has found so many changes that a sequential scan is the cheaper way.
- * Results are cached, because a watch reads its changes page by page, and many watches have the same
- * range. They stay valid while their revisions are in the history, where no record moves.
+ * A search gives up once it has found so many changes that a sequential scan is cheaper. Results
+ * are cached, because a watch reads its changes page by page, and many watches have the same range.
+ * They stay valid while their revisions are in the history, where no record moves.
  */
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
@@ -106,7 +107,7 @@ class Search {
     return this.#budget >= 0 && this.#after >= this.#contents.history.oldestRevision;
   }
 
-  /** Collects the newest change of each key in the range from the index. */
+  /** Collects the newest change of each key in the range from the key index. */
   *addNewest(start: Key, end: Key): Task<void> {
     for (let next: Key | undefined = start; next !== undefined && this.#canContinue;) {
       next = this.#addSome(next, end);

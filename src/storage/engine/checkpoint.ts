@@ -1,8 +1,8 @@
 /**
- * A copy of the index in a file, so that startup need not read every segment. It is written page by
- * page while the index changes, so it is not a consistent snapshot. That is safe: startup
- * replays all records from the offset at which the checkpoint was begun, and each of them replaces
- * the whole entry of its key.
+ * A checkpoint is an on-disk copy of the key index, so that startup need not read every segment. It
+ * is written page by page while the index changes, so it is not a consistent snapshot. That is
+ * safe: startup replays all records from the offset at which the checkpoint was begun, and each of
+ * them replaces the whole entry of its key.
  *
  *   frame  digest (8)  number (8)  position in the file (8)  length (4)  pages
  *   page   length (4)  bytes (index/key-index.ts)

@@ -41,7 +41,7 @@ export class Cleaner {
   readonly #contents: Contents;
   readonly #budget: DiskBudget;
   readonly #checkpoint: () => CheckpointStatus;
-  /** The last segment cleaned with borrowed disk space. Deleting it gives that space back. */
+  /** The last segment whose cleaning exceeded the spare disk space. Deleting it repays that. */
   #borrower: Segment | undefined;
   /** The segment being cleaned, and the offset of its next record. */
   #cleaning: { readonly segment: Segment; offset: number } | undefined;

@@ -31,7 +31,7 @@ import type { Segment, Segments } from './segments.ts';
 
 /** A point-in-time summary of the engine's contents. */
 export interface Totals {
-  /** The offset of the next record. */
+  /** The offset at which the next record will be appended. */
   readonly end: number;
   readonly segments: readonly Segment[];
   readonly size: Size;

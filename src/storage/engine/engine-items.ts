@@ -20,7 +20,7 @@ export class EngineItems implements ItemDecoder {
     let found: PageEntry | undefined;
     importEntry({ importItem: (key, item) => void (found = { key, item }), importChange }, entry);
     if (found === undefined) return undefined;
-    // Add the item's digest, which is the first 8 bytes of the entry, to the content sum.
+    // Add the item's digest, which is the first 8 bytes of the entry, to the state checksum.
     this.#sum = BigInt.asUintN(SUM_BITS, this.#sum + asBuffer(entry[1]).readBigUInt64LE());
     return found;
   }

@@ -1,13 +1,13 @@
 /**
  * The engine's state as a stream of entries in ascending order, for snapshots and backups:
  *
- *   'a'                 says that this is such a stream
+ *   'a'                 format marker of an engine stream
  *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
  *   'c' offset (8)      digest, cluster time (8), role (1), digest, content: a later change
  *   'm'                 the meta record
  *
- * The first digest of a change covers all after it. The offset only orders the changes. In a
- * backup the oldest revision is the state's own, so there are no changes.
+ * The first digest of a change covers the rest of its entry. The offset only orders the changes. In
+ * a backup the oldest revision is the state's own, so there are no changes.
  */
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';

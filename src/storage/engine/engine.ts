@@ -1,7 +1,8 @@
 /**
- * The key-value state from cluster level 4 on. Records are appended once to segments, where the same
- * copy is the current value, the history, and the feed of watches. An ordered index in memory names
- * the newest record of each key. docs/internals/state-engine.md has the whole design.
+ * The log-structured storage engine, which holds the key-value state from cluster level 4 on.
+ * Records are appended once to segments, where the same copy serves current reads, MVCC history and
+ * watches. An ordered in-memory index points to the newest record of each key.
+ * docs/internals/state-engine.md has the whole design.
  *
  * `applySteps` changes only memory, and `flush` makes that durable together with the slot that the
  * state has reached. After a crash the state therefore matches a prefix of the log.
@@ -102,7 +103,7 @@ export class Engine implements State, Importer {
     this.#compactedRevision = manifest.progress === undefined ? this.#readCompaction() : 0;
   }
 
-  /** Metadata as of the last applied slot. Its content sum and history figures may be stale. */
+  /** Metadata as of the last applied slot. Its state checksum and history fields may be stale. */
   get meta(): StateMeta {
     return this.#meta;
   }
@@ -255,7 +256,7 @@ export class Engine implements State, Importer {
     return entry?.isDeleted === true && entry.revision <= this.revision ? undefined : entry;
   }
 
-  /** Blocks if the item is not in memory. Throws a `StorageError`. */
+  /** Reads an index entry's item, blocking if it is not in memory. Throws a `StorageError`. */
   #itemOf(entry: IndexEntry): Item | undefined {
     const { reader } = this.#contents;
     const current = entry.revision <= this.revision ? reader.fromMemory(entry) : undefined;

@@ -41,7 +41,7 @@ export class History {
   /** Revision spans in offset order. The first `#stored` of them are in the database. */
   readonly #spans: RevisionSpan[];
   #stored: number;
-  /** The span that the next change extends, if the two are contiguous. */
+  /** The open revision span, which the next change extends if its record is adjacent. */
   #open: RevisionSpan | undefined;
   readonly #kept = new Set<{ readonly revision: number }>();
   /** Total size of the records superseded by the stored revision spans. */

@@ -27,7 +27,7 @@ export interface Manifest {
   /** Identifies the snapshot that this state was imported from, if any. */
   readonly source?: string | undefined;
   readonly meta: StateMeta;
-  /** The offset of the next record. */
+  /** The offset at which the next record will be appended. */
   readonly end: number;
   readonly segments: readonly Segment[];
   readonly checkpoint: Checkpoint;

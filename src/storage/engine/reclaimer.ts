@@ -19,7 +19,7 @@ import type { Contents } from './contents.ts';
 import type { Flusher } from './flusher.ts';
 import { garbageOf, neededBelow, type Segment } from './segments.ts';
 
-/** Minimum garbage ratio for rewriting a segment on a low disk. Bounds write amplification. */
+/** Minimum garbage ratio to clean a segment when disk space is low. Bounds write amplification. */
 const SHORTAGE_GARBAGE_SHARE = 1 / 8;
 const SEVERE_GARBAGE_SHARE = 1 / 64;
 /**

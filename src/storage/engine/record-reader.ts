@@ -15,7 +15,7 @@ export const BATCH_BYTES = 1024 * 1024;
 /** Links to older versions to follow per event loop turn. */
 const TURN_STEPS = 4;
 
-/** The share of the cache that writes may fill before any read has missed it. */
+/** Fraction of the record cache that writes may fill until the first cache miss on a read. */
 const UNREAD_SHARE = 0.2;
 
 /** Reads records through the cache. Each result is verified and has its own copy of the bytes. */
@@ -34,8 +34,8 @@ export class RecordReader {
   }
 
   /**
-   * Whether to cache new values as they are written. Until a read has missed the cache, they get
-   * only a part of it, so that a replica without readers does not pay for the whole.
+   * Whether to cache new values as they are written. Until the first cache miss, writes may fill
+   * only part of the cache, which saves memory on a replica that serves no reads.
    */
   get cachesWrites(): boolean {
     return this.#hasRead || this.#cache.usedShare < UNREAD_SHARE;

@@ -1,5 +1,5 @@
 /**
- * The bytes of a record in a segment. Numbers without a size are counts as in kv/bytes.ts.
+ * Binary encoding of a record in a segment. Numbers without a size are varints, as in kv/bytes.ts.
  *
  *   header   length (4)  check (4)  digest (8)  role (1)  size of the links (1)  links
  *   link     distance back  length  distance in revisions  level (1)
@@ -7,7 +7,7 @@
  *            and unless the key is deleted:  version  [lifetime]  content type  value
  *
  * The content is the same on every replica. The digest is its XXH64, which is both its checksum and
- * its part of the state's content sum. The header is this replica's own. `check` covers the header
+ * its contribution to the state checksum. The header is replica-specific. `check` covers the header
  * together with the record's offset and the state's salt (manifest.ts). So a record that is read
  * from the wrong offset, or that belongs to another replica or to an earlier state, is refused.
  */
@@ -30,7 +30,7 @@ export interface Span {
 /** Role flags of a record. One without `CHANGE` was moved or imported, and is not a watch event. */
 export const CHANGE = 1;
 export const EXPIRED = 2;
-/** The key was deleted and created again, so it may have existed before its `createRevision`. */
+/** Record flag: the key was deleted and recreated, so it may predate its `createRevision`. */
 export const REBORN = 4;
 
 /** One version of a key. If `item` is undefined, the key was deleted at this revision. */
@@ -60,7 +60,7 @@ const ROLE_AT = 16;
 const LINK_BYTES_AT = 17;
 export const HEADER_BYTES = 18;
 
-/** Flags in a record's shape byte. */
+/** Bit flags in the first byte of a record's content (`shape` in the format above). */
 const SYSTEM = 1;
 const DELETED = 2;
 const LEASED = 4;

@@ -92,7 +92,7 @@ export class Segments {
     return this.#all;
   }
 
-  /** The offset of the next record. */
+  /** The offset at which the next record will be appended. */
   get end(): number {
     return this.#end;
   }
@@ -197,7 +197,7 @@ export class Segments {
     }
   }
 
-  /** Reads written spans from the disk. The result is in the order of the spans. */
+  /** Reads byte ranges of the segments from disk. Returns one buffer per range, in order. */
   *read(spans: readonly Span[]): Task<readonly Buffer[]> {
     const ranges: { -readonly [Field in keyof FileRange]: FileRange[Field] }[] = [];
     const slices: { readonly range: number; readonly at: number }[] = [];

@@ -1,4 +1,4 @@
-/** Receives the snapshot of an engine. Chunks are imported, and flushed with their progress. */
+/** Imports a peer's engine snapshot. Each flush also stores the transfer's progress. */
 import { toError } from '../../config/unknown-values.ts';
 import { assert } from '../../paxos/assert.ts';
 import { STATE_ENGINE, type Level } from '../../paxos/cluster-level.ts';

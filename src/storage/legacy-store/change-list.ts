@@ -1,17 +1,17 @@
 /**
- * Lists what one flush changed. For each change, in order of revision, it names the key and the
- * size of the superseded item. Pruning uses these lists to delete old history (history-pruner.ts),
- * and watches use them to find events (change-reader.ts).
+ * A change list records what one flush changed. For each change, in order of revision, it names the
+ * key and the size of the superseded item. Pruning uses these lists to delete old history
+ * (history-pruner.ts), and watches use them to find events (change-reader.ts).
  *
  * A list is one record and travels in one piece with a snapshot, so its size is limited. Further
  * changes go into the next list, even in the middle of a revision.
  *
  *   cluster time of the flush (8 bytes)
- *   for each change: revision (8)  length of the superseded item (4)  shape (1)  key's length (2)  key
+ *   for each change: revision (8)  length of the superseded item (4)  shape (1)  key size (2)  key
  *                    [revision of the superseded item (8)]
  *
  *   shape: bit 0 the key had an item before, bit 1 it has none now, bit 2 it is a system key,
- *   bit 3 it expired, bit 4 the superseded item is a long one (long-items.ts), so its revision follows
+ *   bit 3 it expired, bit 4 the superseded item is large (long-items.ts), so its revision follows
  */
 import type { Key } from '../../kv/key.ts';
 import { isSystemKey, unprefixed, systemKey } from '../../kv/system-records.ts';
@@ -39,7 +39,7 @@ export interface Change {
   readonly key: Key;
   /** Size of the superseded item's record, or `undefined` if there was none. */
   readonly superseded: number | undefined;
-  /** The revision of the superseded item, if it has a record of its own (long-items.ts). */
+  /** The superseded item's revision, if it is large and stored in two records (long-items.ts). */
   readonly longItem: number | undefined;
   readonly isDeleted: boolean;
   /** Whether the key was deleted because it expired. */
@@ -47,7 +47,7 @@ export interface Change {
 }
 
 export interface ChangeList {
-  /** Cluster time of the flush. Nothing in the list happened later. */
+  /** Cluster time of the flush: an upper bound on the time of every change in the list. */
   readonly timeMs: number;
   readonly changes: readonly Change[];
 }
@@ -148,7 +148,7 @@ export class OpenList {
     return { revision: readUint64(this.#content, at), superseded: supersededAt(this.#content, at) };
   }
 
-  /** Database keys of the items that these changes superseded. Does not advance `take`. */
+  /** Database keys of the items superseded by a range of changes. Does not move the cursor. */
   *supersededKeys(from: number, to: number): Generator<Buffer> {
     const bytes = this.#content;
     for (let at = from, end = at; at < to; at = end) {

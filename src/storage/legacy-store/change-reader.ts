@@ -186,8 +186,8 @@ class ChangeReader {
   }
 
   /**
-   * Looks up the change's item in its history record if that is known, or else in the key's current
-   * record.
+   * Reads the item that a change wrote: from the history if the revision that superseded it is
+   * known, or else from the key's current record.
    */
   #storedOf(change: Change): Item | undefined {
     const { key, revision } = change;
@@ -239,7 +239,7 @@ class ChangeReader {
     this.#done(undefined, { type: 'compacted', oldestRevision });
   }
 
-  /** Reports `compacted` if the history was pruned mid-read, which can remove a long item. */
+  /** Reports `compacted` if the history was pruned mid-read, which can remove a large item. */
   #failUnlessCompacted(error: StorageError): void {
     if (this.#query.after < this.#source().oldestRevision) this.#compacted();
     else this.#fail(error);

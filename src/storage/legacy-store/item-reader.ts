@@ -3,8 +3,8 @@
  *
  * It works in steps. Each step takes the current layers and starts a scan of the database in the
  * same tick; a flush that ends before the scan completes changes neither. The item of a key at a
- * revision never changes while the history of that revision is kept, so the steps need not see the
- * same moment.
+ * revision never changes while the history of that revision is kept, so the steps need not share a
+ * database snapshot.
  */
 import type { Item } from '../../kv/item.ts';
 import { keyAfter } from '../../kv/key-range.ts';
@@ -104,7 +104,7 @@ class ItemReader {
     });
   }
 
-  /** Sizes the next scan for the items still expected, and skips outdated long values. */
+  /** Sizes the next scan for the items still expected, and skips outdated large values. */
   #extent(): Pick<ScanRange, 'limit' | 'isWanted'> {
     const { revision } = this.#range;
     const recordsPerItem = (this.#scanned + 1) / (this.#taken + 1);

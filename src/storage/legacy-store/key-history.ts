@@ -1,7 +1,6 @@
 /**
- * Reads the history of one key, newest first: its items, and when it was deleted. The layers in
- * memory have the newest items. The first one that they superseded is the current item in the
- * database, and older ones follow it there.
+ * Reads one key's versions and deletions, newest first. The newest versions come from the in-memory
+ * layers. The database supplies the rest: its current item, then the superseded ones.
  */
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
@@ -94,8 +93,8 @@ function versionsIn(
   for (const [recordKey, value] of entries) {
     const { supersededAt } = itemPlaceOf(recordKey);
     if (supersededAt <= oldestRevision) break;
-    // A long item's value may be missing because it was superseded and pruned during this read. If
-    // its head record is still stored, the missing value is corruption instead.
+    // A large item's value may be missing because it was superseded and pruned during this read. If
+    // its header record is still stored, the missing value is corruption instead.
     const mayBeGone = hasHead([recordKey, value]) && revisionInHead(value) <= oldestRevision;
     if (mayBeGone && !isStillStored(database, [recordKey, value])) break;
     checkItem(currentKey(key), key, value);

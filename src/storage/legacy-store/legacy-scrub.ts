@@ -1,6 +1,6 @@
 /**
- * Compares a sum of all current items with the sum that was written with them. This also reveals
- * missing records, which no checksum of a single record could show.
+ * Scrubs a legacy store: recomputes the state checksum from all current items and compares it with
+ * the stored one. Unlike per-record checksums, this also detects missing records.
  */
 import type { Entry } from '../database/database.ts';
 import { caught, DamagedStateError } from '../database/storage-error.ts';
@@ -35,7 +35,7 @@ export class LegacyScrub implements ScrubPass {
     this.#view.close();
   }
 
-  /** Adds already verified records to the running content sum, which detects missing ones. */
+  /** Adds already verified records to the running state checksum, which detects missing ones. */
   #add(entries: readonly Entry[]): ScrubPiece {
     let bytes = 0;
     for (const [key, value] of entries) {

@@ -1,7 +1,8 @@
 /**
- * The state in LevelDB, as clusters below level 4 keep it. Reads go through these layers, newest first:
+ * The legacy store keeps the key-value state in LevelDB, below cluster level 4. Reads go through
+ * these layers, newest first:
  *
- *   pending     applied since the last flush started; a long slot has a layer of its own
+ *   pending     applied since the last flush started; a large slot has a layer of its own
  *   in flight   being written by the current flush
  *   cache       recently used items, of limited size; never older than the database
  *   database    everything up to `durablyApplied`
@@ -53,7 +54,7 @@ export interface StateLimits {
   readonly historyDeletions: number;
   readonly changeListBytes: number;
   /**
-   * Maximum writes in a small slot. A small slot with no long values is applied in one step, into
+   * Maximum writes in a small slot. A small slot with no large values is applied in one step, into
    * an in-memory layer shared with other slots.
    */
   readonly joinedWrites: number;
@@ -70,7 +71,7 @@ export interface StateWork {
 /** Options for an in-memory layer whose writes also go straight into the item cache. */
 const CACHED = { isCached: true } as const;
 
-/** Collects the writes of a slot, and the content sum that includes them. */
+/** Collects the writes of a slot, and the state checksum that includes them. */
 interface SlotChanges {
   readonly layer: StateLayer;
   readonly sum: ContentSum;
@@ -81,7 +82,7 @@ export class LegacyStore extends StateReader implements State {
   readonly recordBytes = (): number => 0;
   readonly flushFactor = 1;
   readonly #database: Database;
-  /** A view of the database that reassembles long items. */
+  /** A view of the database that reassembles large items. */
   readonly #whole: ReadableDatabase;
   readonly #identity: StateIdentity;
   readonly #limits: StateLimits;
@@ -222,7 +223,7 @@ export class LegacyStore extends StateReader implements State {
     return decodeValue(readWhole(this.#database, key, { stored, whole }));
   }
 
-  /** Like `item`, but reads the value of a long item only when it is used (kv/item.ts). */
+  /** Like `item`, but reads the value of a large item only when it is used (kv/item.ts). */
   itemToReplace(key: Key): Item | undefined {
     const held = this.#held(key);
     const { stored, whole } = held;
@@ -249,7 +250,7 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * Like `apply`, but in steps. The changes of a long slot go into a new layer that nobody reads
+   * Like `apply`, but in steps. The changes of a large slot go into a new layer that nobody reads
    * until it is complete, so reads, flushes and hashes in between still see the state before the
    * slot.
    */
@@ -382,8 +383,9 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * Builds a layer that splits long items into two records, skipping keys with pending writes. Does
-   * nothing while a large slot is being applied, which could copy an unsplit item into the history.
+   * Builds a layer that splits large items into two records, skipping keys with pending writes.
+   * Does nothing while a large slot is being applied, which could copy an unsplit item into the
+   * history.
    */
   #moved(): { readonly layer: StateLayer; readonly position: DatabaseWrite } | undefined {
     const found = this.#isDrafting ? undefined : this.#mover.take();
@@ -451,7 +453,7 @@ export class LegacyStore extends StateReader implements State {
   *#cacheSteps(layers: readonly StateLayer[]): Pausable<void> {
     for (const layer of layers.filter(({ isCached }) => !isCached)) {
       for (const [key, { current }] of layer.current()) {
-        // Skip keys with pending writes: a short slot may have cached a newer item.
+        // Skip keys with pending writes: a small slot may have cached a newer item.
         if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);
         yield current.stored?.length ?? 0;
       }

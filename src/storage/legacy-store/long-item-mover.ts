@@ -1,8 +1,8 @@
 /**
- * Splits long items that are stored in one record into two (long-items.ts). Such items were written
- * at an earlier cluster level, or came from a snapshot.
+ * Splits large items that are stored in one record into two (long-items.ts). Such items were
+ * written at an earlier cluster level, or came from a snapshot.
  *
- * After each flush the mover scans some records, and the next flush writes the split items together
+ * After each flush this task scans some records, and the next flush writes the split items together
  * with the scan position. So it works in small steps and resumes after a restart.
  */
 import type { Key } from '../../kv/key.ts';
@@ -21,7 +21,7 @@ import {
 } from './state-records.ts';
 import { openRecord, sealRecord } from '../state/state-meta.ts';
 
-/** Maximum records and bytes that the mover scans after each flush. */
+/** Maximum records and bytes to scan for unsplit large items after each flush. */
 const STEP_RECORDS = 1_000;
 const STEP_BYTES = 1024 * 1024;
 
@@ -38,7 +38,7 @@ export class LongItemMover {
   #found: { readonly items: readonly FoundItem[]; readonly upTo: Uint8Array } | undefined;
 
   /**
-   * `longBytes` returns the record size from which an item is long; infinity disables splitting.
+   * `longBytes` returns the record size from which an item is large; infinity disables splitting.
    * Throws a `DamagedStateError` if the stored position is damaged.
    */
   constructor(database: Database, longBytes: () => number) {
@@ -47,12 +47,12 @@ export class LongItemMover {
     this.#after = storedPosition(database) ?? FIRST_ITEM_KEY;
   }
 
-  /** Whether long items may remain that still need splitting. */
+  /** Whether large items may remain that still need splitting. */
   get isActive(): boolean {
     return this.#longBytes() !== Number.POSITIVE_INFINITY && !END_OF_SYSTEM.equals(this.#after);
   }
 
-  /** Scans the next batch of records for long items. Must not be called during a flush. */
+  /** Scans the next batch of records for large items. Must not be called during a flush. */
   load(done: (error: Error | undefined) => void): void {
     // Drop the previous scan's result, which the flush may have made stale.
     this.#found = undefined;
@@ -70,7 +70,7 @@ export class LongItemMover {
   }
 
   /**
-   * Takes the long items found since the last flush, or `undefined` if there is nothing to do. The
+   * Takes the large items found since the last flush, or `undefined` if there is nothing to do. The
    * next flush must write them together with the scan position.
    */
   take(): { readonly items: readonly FoundItem[]; readonly position: DatabaseWrite } | undefined {
@@ -83,7 +83,7 @@ export class LongItemMover {
   }
 }
 
-/** Finds the current long items that are not yet split. Throws a `DamagedStateError`. */
+/** Finds the current large items that are not yet split. Throws a `DamagedStateError`. */
 function longItemsIn(entries: readonly Entry[], longBytes: number): readonly FoundItem[] {
   const found: FoundItem[] = [];
   for (const [recordKey, whole] of entries) {

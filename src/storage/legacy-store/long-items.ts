@@ -1,29 +1,29 @@
 /**
- * A long item has two records, so that its value is written once, and neither read nor copied when it
- * is overwritten:
+ * A large item ("long" in identifiers) is stored as two records, so that its value is written once,
+ * and neither read nor copied when it is overwritten:
  *
- *   the record of its key (state-records.ts)   a head: everything but the value
- *   'v' revision  key of the current item      the whole item, as a short item has it in its one record
+ *   the key's record (state-records.ts)     a header: everything but the value
+ *   'v' revision  key of the current item   the full record, encoded like a small item
  *
- * When the item is superseded, only its head is copied. The second record stays where it is until the
- * item's history is deleted. It lies outside the range of a snapshot, because snapshots and backups
- * contain whole items (whole-items.ts).
+ * When the item is superseded, only its header is copied. The full record stays where it is until
+ * the item's history is deleted. It is outside the key range that snapshots scan, because snapshots
+ * and backups contain whole items (whole-items.ts).
  *
- *   head: checksum (4 bytes)  3 (1)  size of the whole record (4)  digest (16)  item without its value
+ *   header: checksum (4 bytes)  format = 3 (1)  full record size (4)  digest (16)  item metadata
  *
- * The digest is what the item adds to the content sum. So replicas have the same sum whether they
- * store an item in one record or in two.
+ * The digest is the item's contribution to the state checksum, so replicas get the same checksum
+ * whether they store an item in one record or in two.
  */
 import { crc32 } from 'node:zlib';
 import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import { asBuffer, UINT32_BYTES, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import { type Digest, DIGEST_WORDS } from '../state/content-sum.ts';
 
-/** Minimum record size of a long item. Below it, a second record costs more than it saves. */
+/** Minimum record size of a large item. Below it, a second record costs more than it saves. */
 export const LONG_RECORD_BYTES = 1024;
 
 const VALUE_TAG = 0x76;
-/** Format byte of a long item's head. Numbered after the formats of whole items (kv/item.ts). */
+/** Format byte of a large item's header. It follows the format numbers used in kv/item.ts. */
 const HEAD_FORMAT = 3;
 const FORMAT_AT = UINT32_BYTES;
 const LENGTH_AT = FORMAT_AT + 1;
@@ -31,7 +31,7 @@ const DIGEST_AT = LENGTH_AT + UINT32_BYTES;
 const ITEM_AT = DIGEST_AT + DIGEST_WORDS * UINT32_BYTES;
 const NO_VALUE = new Uint8Array();
 
-/** Database key of a long item's full record. `current` is the result of `currentKey`. */
+/** Database key of a large item's full record. `current` is the result of `currentKey`. */
 export function longItemKey(current: Uint8Array, revision: number): Buffer {
   const bytes = Buffer.allocUnsafe(1 + UINT64_BYTES + current.length);
   bytes[0] = VALUE_TAG;
@@ -39,10 +39,10 @@ export function longItemKey(current: Uint8Array, revision: number): Buffer {
   return bytes;
 }
 
-/** Database key range of the long items' full records. */
+/** Database key range of the large items' full records. */
 export const LONG_ITEM_RANGE = { gte: Buffer.of(VALUE_TAG), lt: Buffer.of(VALUE_TAG + 1) } as const;
 
-/** Encodes and checksums a long item's head, which is stored in place of the item. */
+/** Encodes and checksums a large item's header, which is stored in place of the item. */
 export function sealHead(current: Buffer, item: Item, length: number, digest: Digest): Buffer {
   const head = asBuffer(encodeItem({ ...item, value: NO_VALUE }, ITEM_AT));
   head[FORMAT_AT] = HEAD_FORMAT;
@@ -55,12 +55,12 @@ export function sealHead(current: Buffer, item: Item, length: number, digest: Di
   return head;
 }
 
-/** Whether a record is a long item's head. `stored` must be the value of an item record. */
+/** Whether a record is a large item's header. `stored` must be the value of an item record. */
 export function isHead(stored: Uint8Array): boolean {
   return stored[FORMAT_AT] === HEAD_FORMAT;
 }
 
-/** Size of an item's full record, given either that record or a long item's head. */
+/** Size of an item's full record, given either that record or a large item's header. */
 export function wholeLength(stored: Uint8Array): number {
   return isHead(stored) ? asBuffer(stored).readUInt32BE(LENGTH_AT) : stored.length;
 }
@@ -75,12 +75,12 @@ export function revisionInHead(head: Uint8Array): number {
   return itemInHead(head).revision;
 }
 
-/** An item's revision, given either its full record or a long item's head. */
+/** An item's revision, given either its full record or a large item's header. */
 export function revisionOf(stored: Uint8Array): number {
   return isHead(stored) ? revisionInHead(stored) : decodeItem(stored.subarray(FORMAT_AT)).revision;
 }
 
-/** Whether `whole` is the full record that belongs to this long item's head. */
+/** Whether `whole` is the full record that belongs to this large item's header. */
 export function isWholeOf(whole: Uint8Array, head: Uint8Array): boolean {
   if (!isHead(head)) return false;
   const item = asBuffer(head).subarray(ITEM_AT);
@@ -88,12 +88,12 @@ export function isWholeOf(whole: Uint8Array, head: Uint8Array): boolean {
   return whole.length === wholeLength(head) && same.equals(item);
 }
 
-/** Size of the value of the item. */
+/** Computes the size of a large item's value from its header. */
 export function valueLengthIn(head: Uint8Array): number {
   return wholeLength(head) - FORMAT_AT - (head.length - ITEM_AT);
 }
 
-/** The item without its value. */
+/** Decodes a large item's header into an item with an empty value. */
 export function itemInHead(head: Uint8Array): Item {
   return decodeItem(head.subarray(ITEM_AT));
 }

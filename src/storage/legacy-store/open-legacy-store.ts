@@ -14,7 +14,7 @@ import { LongItemMover } from './long-item-mover.ts';
 import { LegacyStore } from './legacy-store.ts';
 import { END_OF_SYSTEM, FIRST_ITEM_KEY } from './state-records.ts';
 
-/** An empty database is a new state at slot 0. */
+/** Opens the legacy store. An empty database yields a new state at slot 0. */
 export function openLegacyStore(
   database: Database,
   identity: StateIdentity,

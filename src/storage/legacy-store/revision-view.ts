@@ -3,8 +3,8 @@
  * later become history, which the store keeps while such a view is open. So no database snapshot is
  * held between two reads.
  *
- * A LevelDB snapshot would be simpler, but the LevelDB that Node has is buggy (google/leveldb,
- * issue 320). If tables are merged while a snapshot is open, `get` may later find an older value of
+ * A LevelDB snapshot would be simpler, but the bundled LevelDB is buggy (google/leveldb, issue
+ * 320). If SSTables are compacted while a snapshot is open, `get` may later find an older value of
  * a key before the newer one.
  */
 import type { Key } from '../../kv/key.ts';

@@ -1,6 +1,6 @@
 /**
- * Changes in memory on top of the state's database: what the next flush will write, or the current
- * one is writing. A layer only grows, so a reader can keep using one.
+ * A layer is an in-memory write buffer on top of the legacy store's database. It holds the changes
+ * for the next flush or the one in progress. A layer only grows, so a reader can keep using it.
  */
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
@@ -24,9 +24,9 @@ import type { ReadableDatabase } from '../database/scans.ts';
 
 /** An item in its encoded, on-disk form. */
 export interface ItemRecord {
-  /** The record stored under the key: the item, or the head of a long one (long-items.ts). */
+  /** The record stored under the key: a small item, or a large item's header (long-items.ts). */
   readonly stored: Uint8Array;
-  /** The item's full record, including its value. `undefined` if only its head was read. */
+  /** The item's full record, including its value. `undefined` if only its header was read. */
   readonly whole: Uint8Array | undefined;
 }
 
@@ -36,7 +36,7 @@ export interface Held {
   readonly whole: Uint8Array | undefined;
   /** The decoded item, filled in on first use. */
   item: Item | undefined;
-  /** The item's digest, which is its term in the content sum. `undefined` if unknown. */
+  /** The item's digest, which is its term in the state checksum. `undefined` if unknown. */
   readonly digest: Digest | undefined;
 }
 
@@ -59,7 +59,7 @@ interface KeyChange {
   readonly superseded: Superseded[];
 }
 
-/** Memory for map entries, objects and buffer headers, beside the bytes themselves. */
+/** Estimated heap overhead per change: map entries, objects and buffer headers. */
 const CHANGE_OVERHEAD_BYTES = 128;
 const BLOCK_CHANGES = 256;
 
@@ -77,11 +77,11 @@ export class StateLayer {
   readonly growth: LegacySize = emptySize();
   /** Whether each item was put into the cache when it was written. */
   readonly isCached: boolean;
-  /** Database writes for the separately stored values of this layer's long items. */
+  /** Database writes for the separately stored values of this layer's large items. */
   readonly #longItems: DatabaseWrite[] = [];
   readonly #longBytes: number;
 
-  /** `longBytes`: items whose record has at least this size are long (long-items.ts). */
+  /** `longBytes`: record size from which an item is split into two records (long-items.ts). */
   constructor(longBytes: number, { isCached = false } = {}) {
     this.isCached = isCached;
     this.#longBytes = longBytes;
@@ -92,8 +92,8 @@ export class StateLayer {
   }
 
   /**
-   * Records a write and updates the content sum, encoding the item only once. `below` is what the
-   * key held before this layer. Returns the number of record bytes processed.
+   * Records a write and updates the state checksum, encoding the item only once. `below` is what
+   * the key held before this layer. Returns the number of record bytes processed.
    */
   put(
     { isExpired = false, item, key }: Write,
@@ -137,7 +137,7 @@ export class StateLayer {
     return (before.whole?.length ?? 0) + (whole?.length ?? 0);
   }
 
-  /** Splits a key's current long item into two records, without changing its content. */
+  /** Splits a key's current large item into two records, without changing its content. */
   move(key: Key, whole: Uint8Array): void {
     const recordKey = currentKey(key);
     const item = decodeValue(whole);
@@ -200,7 +200,7 @@ export class StateLayer {
     return this.#changes.get(key)?.superseded.toReversed() ?? [];
   }
 
-  /** Yields the database writes that flush this layer: current, superseded and long items. */
+  /** Yields the database writes that flush this layer: current, superseded and large items. */
   *writes(): Generator<DatabaseWrite> {
     for (const { recordKey, current, superseded } of this.#changes.values()) {
       if (current.stored === undefined) yield { key: recordKey };

@@ -1,6 +1,7 @@
 /**
- * Reads from a state that keeps changing: pages at a revision, the keys of a range, changes after a
- * revision, and the history of a key. A damaged record ends the read and is reported.
+ * Reads the legacy store during concurrent writes: pages at a revision, the keys of a range,
+ * changes after a revision, and the history of a key. A damaged record ends the read and is
+ * reported.
  */
 import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';

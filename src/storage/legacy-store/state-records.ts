@@ -1,14 +1,14 @@
 /**
- * The records of the state's database.
+ * The record layout of the legacy store's database.
  *
  *   'h' revision [place]      what one flush changed, up to that revision (change-list.ts)
  *   'i' key  0xff             the current item of a key
  *   'i' key  revision  check  an item that was superseded, or deleted, at that revision
  *   'j' ...                   the same, for system keys (kv/system-records.ts)
- *   'm'                       the meta record: how far the state is (state-meta.ts)
+ *   'm'                       the meta record: applied slot and revision (state-meta.ts)
  *   's'                       progress of a state that is still being fetched (snapshot-staging.ts)
- *   't'                       which items were moved to records of their own (long-item-mover.ts)
- *   'v' revision  key         a long item; the record of its key has only its head (long-items.ts)
+ *   't'                       progress of splitting large items (long-item-mover.ts)
+ *   'v' revision  key         a large item, whose key's record is only a header (long-items.ts)
  *
  * All records of a key are next to each other, sorted by the revision that superseded them, with
  * the current one last. To read a key at revision r, take the first record whose revision is above
@@ -153,13 +153,15 @@ export function decodeValue(value: Uint8Array): Item {
   return decodeItem(value.subarray(CHECK_BYTES));
 }
 
-/** Throws a `DamagedStateError` if the checksum fails or the value is only a long item's head. */
+/**
+ * Throws a `DamagedStateError` if the checksum fails or the value is only a large item's header.
+ */
 export function checkItem(current: Buffer, key: Key, value: Uint8Array): void {
   checkStored(current, key, value);
   if (isHead(value)) throw new DamagedStateError(nameOfItem(key), 'its value is missing');
 }
 
-/** Like `checkItem`, but also accepts the head of a long item. */
+/** Like `checkItem`, but also accepts the header of a large item. */
 export function checkStored(current: Buffer, key: Key, stored: Uint8Array): void {
   if (!isSealed(current, asBuffer(stored))) {
     throw new DamagedStateError(nameOfItem(key), 'its checksum is wrong');
@@ -171,7 +173,7 @@ function nameOfItem(key: Key): string {
 }
 
 /**
- * Whether the entry is the intact head of a long item. False for a damaged record, which
+ * Whether the entry is the intact header of a large item. False for a damaged record, which
  * `checkItem` reports when the item is read.
  */
 export function hasHead([recordKey, value]: Entry): boolean {
@@ -189,7 +191,7 @@ function isSealed(recordKey: Uint8Array, value: Buffer): boolean {
   return crc32(value.subarray(CHECK_BYTES), keySum) === value.readUInt32BE(0);
 }
 
-/** Verifies an item or a list of changes. Throws a `DamagedStateError`. */
+/** Verifies an item or change list record. Throws a `DamagedStateError`. */
 export function checkStateRecord([recordKey, value]: Entry): void {
   if (recordKey[0] === HISTORY_TAG) {
     openRecord(recordKey, value, 'a list of changes');
@@ -220,7 +222,7 @@ function writeKey(bytes: Buffer, key: Key, text: string): number {
   return copyBytes(END_OF_KEY, 0, END_OF_KEY_BYTES, bytes, writeByteString(bytes, text, 1));
 }
 
-/** The last revision of a list of changes, or `undefined` for any other record. */
+/** The last revision of a change list, or `undefined` for any other record. */
 export function revisionOfList(recordKey: Uint8Array): number | undefined {
   return recordKey[0] === HISTORY_TAG ? readUint64(asBuffer(recordKey), 1) : undefined;
 }

@@ -1,8 +1,8 @@
 /**
- * A view of the state's database that reassembles long items. They are stored as a head and a full
- * record (long-items.ts); this view returns the full record in place of the head.
+ * A view of the state's database that reassembles large items. They are stored as a header and a
+ * full record (long-items.ts); this view returns the full record in place of the header.
  *
- * If an item is pruned between the two reads, the bare head is returned, and `checkItem` rejects
+ * If an item is pruned between the two reads, the bare header is returned, and `checkItem` rejects
  * it. Readers therefore check that the history still exists before they use an item.
  */
 import type { Key } from '../../kv/key.ts';
@@ -77,7 +77,7 @@ function keyOfWhole([recordKey, head]: Entry): Uint8Array {
 }
 
 /**
- * Returns an item's full record, with a blocking read if only its head is in memory. Throws a
+ * Returns an item's full record, with a blocking read if only its header is in memory. Throws a
  * `DamagedStateError`.
  */
 export function readWhole(
@@ -92,7 +92,7 @@ export function readWhole(
   return read;
 }
 
-/** Returns `whole` if it is the full record for the head `stored`, and otherwise `stored`. */
+/** Returns `whole` if it is the full record for the header `stored`, and otherwise `stored`. */
 export function wholeOr(stored: Uint8Array, whole: Uint8Array | undefined): Uint8Array {
   return whole !== undefined && isWholeOf(whole, stored) ? whole : stored;
 }

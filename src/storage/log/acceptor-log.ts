@@ -1,12 +1,15 @@
 /**
- * The acceptor's log: what this replica promised and accepted. Each record is a vote, so:
+ * The acceptor's log: what this replica promised and accepted. Paxos is safe only if these votes
+ * are never forgotten, so:
  *
  * - One batch is one synced, atomic database write. Only one is in progress at a time.
  * - Everything read is verified. A damaged record is an error, never "nothing accepted".
- * - Each batch includes a chain record (chain-record.ts). Opening the log walks that chain.
- * - Slots up to the trim floor are deleted (trim-floor.ts), and never written or read again (I19).
- * - Batches are numbered. Once a batch is durable, its number goes to a witness outside the database
- *   (witness.ts) and to the peers. A log that ends below that number has lost votes.
+ * - Each batch includes a hash chain record (chain-record.ts), verified when the log is opened.
+ * - Slots up to the trim floor are deleted (trim-floor.ts), and never written or read again
+ *   (invariant I19).
+ * - Batches are numbered. Once a batch is durable, its number is written to the witness file
+ *   outside the database (witness.ts) and sent to the peers. A log that ends below that number has
+ *   lost votes.
  *
  * Use `openAcceptorLog` (log-recovery.ts) to open one.
  */
@@ -85,9 +88,7 @@ export interface RecoveredLog {
   readonly damagedUpTo: Slot;
   /** Number of the last batch in the log, or 0. */
   readonly sequence: number;
-  /**
-   * Number of the last durable batch according to the witness, or 0 if the witness does not know.
-   */
+  /** The last durable batch number according to the witness file, or 0 if the file has none. */
   readonly witnessed: number;
 }
 
@@ -137,7 +138,7 @@ export class AcceptorLog {
     this.#seal.useLevel(level);
   }
 
-  /** Number of the last batch that was started. Each append gets the next one, from 1. */
+  /** Sequence number of the last batch whose write was started. Batches are numbered from 1. */
   get sequence(): number {
     return this.#sequence;
   }
@@ -337,10 +338,7 @@ export interface LogPosition {
   readonly timeMs: number;
   readonly starts: readonly EpochStart[];
   readonly known: readonly KnownSequence[];
-  /**
-   * A chain record at this slot is damaged, so the records up to here may not be the latest
-   * versions.
-   */
+  /** Records up to this slot may be stale, because the chain record at this slot is damaged. */
   readonly unlistedUpTo: Slot;
 }
 

@@ -16,8 +16,8 @@ import {
 } from '../database/storage-error.ts';
 
 /**
- * LevelDB has one background thread for all databases of a process. It may spend seconds merging
- * the state's tables. This buffer must take the log's writes meanwhile, or voting would stop.
+ * Memtable size of the acceptor's log. LevelDB's one background thread per process may spend
+ * seconds compacting the state. The memtable must absorb log writes meanwhile, or voting stalls.
  */
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 

@@ -11,8 +11,8 @@
  * record's key and its content. So a record from another log, or under the wrong key, counts as
  * damaged just like one with a flipped bit.
  *
- * Below level 4 the checksum is the first half of a SHA-256. From then on it is an XXH64, followed
- * by `XXH64_MARK`. So each record tells which it has, and one log may have both.
+ * Below cluster level 4 the checksum is the first half of a SHA-256. From then on it is an XXH64,
+ * followed by `XXH64_MARK`. So each record identifies its algorithm, and one log may mix both.
  */
 import { hash } from 'node:crypto';
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
@@ -88,8 +88,8 @@ export function promiseKey(epoch: Epoch): Buffer {
 
 /**
  * The key of a chain record sorts after the highest slot that the log had when it was written. Keys
- * therefore only grow, whatever a batch writes. LevelDB's tables never overlap, so it does not have
- * to merge them, which would cost as much CPU time as everything else it does for the log.
+ * therefore only grow, whatever a batch writes. The SSTables never overlap, so LevelDB does not
+ * have to merge them, which would cost as much CPU time as everything else it does for the log.
  */
 export function chainKey(epoch: Epoch, highestSlot: Slot, sequence: number): Buffer {
   const key = Buffer.allocUnsafe(CHAIN_KEY_BYTES);
@@ -229,7 +229,7 @@ function contentOf(command: Command): { readonly kind: number; readonly bytes: U
   }
 }
 
-/** The command's bytes are a view of `stored`. Throws a `DamagedRecordError`. */
+/** Decodes an accepted proposal without copying its command. Throws a `DamagedRecordError`. */
 export function decodeAccepted(seal: LogSeal, key: Uint8Array, stored: Uint8Array): EpochProposal {
   const slot = slotOfKey(key);
   const value = seal.check(key, stored, `slot ${slot}`);

@@ -64,7 +64,7 @@ export type LogOpened = (
 export interface LogOptions {
   /** Minimum bytes at the tail of the log for which the checksum chain is verified. */
   readonly chainBytes?: number;
-  /** Detects a lost log tail. Without a witness, the end of the log is trusted. */
+  /** The witness file, which detects a lost log tail. If absent, the end of the log is trusted. */
   readonly witness?: Witness;
   /** Whether the database's checksums were all verified. If so, applied slots are not reread. */
   readonly isIntact?: boolean | undefined;
@@ -79,10 +79,11 @@ const MAX_SLOT = Number.MAX_SAFE_INTEGER;
 const NO_VALUE = new Uint8Array();
 
 /**
- * Recovers what the acceptor knew. The caller needs no proposals up to slot `from`, for instance
- * because the state has applied them durably. The error is a `BrokenChainError` if synced batches
- * are missing or the chain does not match the slots, and a `DamagedRecordError` if a needed record
- * is damaged. A log that ends earlier than its witness says still opens: see `recovered.witnessed`.
+ * Opens the log and recovers the acceptor's state. The caller needs no proposals up to slot `from`,
+ * for instance because the state has applied them durably. The error is a `BrokenChainError` if
+ * synced batches are missing or the chain does not match the slots, and a `DamagedRecordError` if a
+ * needed record is damaged. A log that ends earlier than its witness file says still opens: see
+ * `recovered.witnessed`.
  */
 export function openAcceptorLog(
   database: Database,
@@ -344,7 +345,7 @@ class LogOpening {
     this.#damagedUpTo = Math.max(this.#damagedUpTo, slot);
   }
 
-  /** Accepts a slot record unread: in an intact database, it matches what the chain lists. */
+  /** Checks off a vote without reading it: in an intact database, it matches its chain record. */
   #noteUnread(epoch: Epoch, slot: Slot): void {
     if (!this.#expected.has(epoch, slot)) return;
     this.#promised.note(epoch, this.#expected.foundUnread(epoch, slot));

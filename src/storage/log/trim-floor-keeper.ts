@@ -10,8 +10,8 @@ import { epochOfKey, type LogSeal, slotKey, slotOfKey } from './log-records.ts';
 import { encodeFloor, findFloor, type FloorFound, floorKey, type TrimFloor } from './trim-floor.ts';
 
 /**
- * Hysteresis: the log is trimmed only once it exceeds its margins by this fraction, so that the
- * floor does not move for every slot.
+ * Hysteresis: the log is trimmed only once it exceeds its retention limits by this fraction, so
+ * that the trim floor does not move for every slot.
  */
 const SLACK = 0.25;
 
@@ -132,8 +132,8 @@ export class TrimFloorKeeper {
 }
 
 /**
- * How much of the log is kept for peers that are behind. A slot is kept while it is within all of
- * the margins. Once it is outside any of them it may be deleted, if the durable state includes it.
+ * Retention limits for the log, which is kept for lagging peers. A slot that exceeds any of them
+ * may be deleted, provided that it is durably applied.
  */
 export interface LogMargins {
   /** Number of slots to keep below the last durably applied one. */
@@ -142,11 +142,11 @@ export interface LogMargins {
   readonly bytes: number;
   /** Maximum age compared to the newest command, in cluster time. */
   readonly ageMs: number;
-  /** Minimum bytes of log to keep for checking the checksum chain. Overrides the other margins. */
+  /** Minimum bytes of log to keep for verifying the hash chain. Overrides the other limits. */
   readonly chainBytes: number;
   /**
    * Maximum bytes of log to retain for a peer that is downloading a snapshot. Overrides the other
-   * retention margins.
+   * retention limits.
    */
   readonly heldBytes: number;
 }
@@ -163,7 +163,7 @@ export const DEFAULT_LOG_MARGINS: LogMargins = {
 
 /**
  * Whether the log may be trimmed at this point. If so, it may also be trimmed at any lower one.
- * `slack` widens the margins: 0.25 means by a quarter.
+ * `slack` raises the retention limits: 0.25 means by a quarter.
  */
 function canTrimAt(
   place: TrimFloor,

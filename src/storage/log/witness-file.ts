@@ -1,11 +1,11 @@
 /**
- * The witness of the acceptor's log, as a small file beside the database (witness.ts).
+ * The witness file, which stores the number of the acceptor log's last durable batch (witness.ts).
  *
- * The file has two halves, one page each, which are written in turn. A torn write therefore leaves
- * the other half intact. The half with the higher number counts. Each half holds
+ * The file has two halves, one page each, which are written alternately. A torn write therefore
+ * leaves the other half intact. The half with the higher number wins. Each half holds
  *
  *   0    `synod-w1`
- *   8    the sequence, 8 bytes, big-endian
+ *   8    the batch's sequence number, 8 bytes, big-endian
  *   16   16 bytes of SHA-256 over the directory's incarnation and the bytes before this
  *
  * Writes run in a worker thread, one at a time with a pause after each, so the cost under load is
@@ -29,7 +29,7 @@ const CHECKSUM_BYTES = 16;
 const HALF_BYTES = CHECKSUM_AT + CHECKSUM_BYTES;
 /** Each half of the witness file has its own page, so that no disk write touches both. */
 const PAGE_BYTES = 4096;
-/** Pause between witness writes, each of which costs about 30 us of CPU time. */
+/** Pause between writes to the witness file, each of which costs about 30 us of CPU time. */
 const PAUSE_MS = 20;
 
 export interface WitnessFileOptions {
@@ -77,7 +77,7 @@ export class WitnessFile implements Witness {
     this.#next = (first ?? -1) > (second ?? -1) ? 1 : 0;
   }
 
-  /** Whether the file had no sequence number when opened, and none has been noted since. */
+  /** Whether the witness file had no sequence number when opened, and none was recorded since. */
   get isBlank(): boolean {
     return this.found === undefined && this.#highest === 0;
   }

@@ -1,7 +1,7 @@
 /**
- * An incremental hash of the state's content: the sum, modulo 2^128, of the hashes of all records.
- * A replaced record is subtracted and a new one added, so the result depends only on the content
- * and not on how it came about.
+ * The state checksum, or content sum, is an incremental hash: the sum, modulo 2^128, of the hashes
+ * of all records. A replaced record is subtracted and a new one added, so the result depends only
+ * on the content and not on the order of writes.
  */
 import { hash } from 'node:crypto';
 
@@ -11,16 +11,16 @@ const SUM_BYTES = DIGEST_WORDS * WORD_BYTES;
 const WORD = 2 ** 32;
 
 /**
- * What one record adds to the sum, as 32-bit words, least significant first. The words are signed,
- * because V8 stores such integers without a heap allocation.
+ * One record's contribution to the state checksum, as 32-bit words, least significant first. The
+ * words are signed, because V8 stores such integers without a heap allocation.
  */
 export type Digest = readonly [number, number, number, number];
 
 export class ContentSum {
-  /** The 128-bit sum, least significant word first. */
+  /** The 128-bit state checksum, least significant word first. */
   readonly #words = new Uint32Array(DIGEST_WORDS);
 
-  /** Restores a content sum from its hexadecimal form. Defaults to the sum of an empty state. */
+  /** Restores a state checksum from its hexadecimal form. Defaults to that of an empty state. */
   constructor(hex = '') {
     if (hex === '') return;
     const bytes = Buffer.from(hex, 'hex');
@@ -75,7 +75,7 @@ export class ContentSum {
 }
 
 const SCRATCH_BYTES = 128 * 1024;
-/** Reusable hash input buffer. Larger records allocate one, which costs more than the copy. */
+/** Reusable hash input buffer: allocating costs more than copying. Larger records get their own. */
 const scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
 
 /**

@@ -1,6 +1,6 @@
 /**
- * What follows a backup that etcdctl has saved: zeros up to a multiple of 512 bytes, and the SHA-256 of
- * everything before it. etcdctl keeps a snapshot only if it has that length.
+ * The trailer of a backup saved by etcdctl: zero padding to a multiple of 512 bytes, then the
+ * SHA-256 of all preceding bytes. etcdctl rejects a snapshot whose length does not fit this layout.
  */
 import { createHash } from 'node:crypto';
 

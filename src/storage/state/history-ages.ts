@@ -6,7 +6,7 @@
 /** A group of consecutive flushes whose changes all share the first flush's timestamp. */
 interface Span {
   readonly timeMs: number;
-  /** Total size of the items superseded before this span. */
+  /** Total size of the items superseded before this group of flushes. */
   readonly bytesBefore: number;
   revision: number;
 }
@@ -16,13 +16,13 @@ interface AgeLimits {
   readonly historyBytes: number;
 }
 
-/** An age span grows until it covers this fraction of the age or size limit. */
+/** Flushes are grouped until a group covers this fraction of the history's age or size limit. */
 const SPAN_SHARE = 1 / 16;
 const AGING_SHARE = 1 / 2;
 
 export class HistoryAges {
   readonly #limits: AgeLimits;
-  /** The spans that have used at most half of the history's age and size limits, oldest first. */
+  /** The groups of flushes within half of the history's age and size limits, oldest first. */
   readonly #spans: Span[] = [];
   #revision = 0;
   #bytes = 0;

@@ -1,7 +1,7 @@
 /** The interface for reclaiming a state's disk space and memory. Local to each replica. */
 import type { KeyRange } from '../../kv/key-range.ts';
 
-/** The disk of the data directory, as it was last measured. */
+/** The latest free space measurement of the data directory's disk. */
 export interface DiskCapacity {
   /** Free bytes, as `df` reports them. */
   readonly freeBytes: number;
@@ -30,7 +30,7 @@ export interface HistoryCut {
 export type DefragmentDone = (outcome: 'done' | 'diskFull' | 'stopped') => void;
 
 export interface SpaceReclaimer {
-  /** Maintenance reads `disk` before each step. Without this call it assumes an unlimited disk. */
+  /** Sets the disk capacity that maintenance checks before each step. The default is unlimited. */
   watchDisk(disk: DiskCapacity): void;
   /**
    * Shortens history retention to `historyMs` (at most `COMPACTED_MS`) while the index has

@@ -10,8 +10,8 @@ export interface StagedState {
   /** Validates one snapshot entry. Throws a `DamagedStateError`. */
   check(entry: Entry): void;
   /**
-   * Stores the entries together with the progress, durably. The last chunk has no progress, so it is
-   * fetched again after a crash.
+   * Durably stores snapshot entries together with the transfer's progress marker. The last chunk
+   * has no marker, so it is fetched again after a crash.
    */
   add(entries: readonly Entry[], progress: string | undefined, done: WriteDone): void;
   /** Buffers entries until the next `add` persists them. Absent if buffering is unsupported. */

@@ -29,9 +29,8 @@ import { DamagedStateError, StorageError } from '../database/storage-error.ts';
 type StagingDone = (error: Error | undefined, database?: Database) => void;
 
 /**
- * Deletes directories that are neither the state nor a state being fetched. If the disk is full
- * (`isFull`), also deletes the latter, since it can be fetched again. No process may have them
- * open.
+ * Deletes obsolete state directories. If the disk is full (`isFull`), also deletes a partly
+ * downloaded snapshot, since it can be fetched again. No process may have them open.
  */
 export function tidyStates(root: string, isFull: boolean): void {
   const number = findStateNumber(root);
@@ -151,10 +150,7 @@ export class StateDirectories {
     );
   }
 
-  /**
-   * An exception thrown by `done` is a bug of ours. Nothing catches the rejection, so the process
-   * exits.
-   */
+  /** If `done` throws, that is a bug: the rejection is left unhandled, so the process exits. */
   async #reportOpened(opening: Promise<LevelDatabase>, done: StagingDone): Promise<void> {
     let database: LevelDatabase | undefined;
     let problem: Error | undefined;

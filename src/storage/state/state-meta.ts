@@ -23,7 +23,7 @@ export const META_KEY: Buffer = Buffer.from('m');
 
 /** Deferred writes (kv/deferred-writes.ts), plus their contribution to the state hash. */
 export interface WaitingWrites extends DeferredWrites {
-  /** Content sum of all writes deferred since the last revision (content-sum.ts). */
+  /** Checksum of all writes deferred since the last revision (content-sum.ts). */
   readonly sum: string;
 }
 
@@ -98,7 +98,7 @@ const schema = z.strictObject({
     .exactOptional(),
 });
 
-/** The metadata after applying a slot. Leaves the content sum and history figures unchanged. */
+/** The metadata after applying a slot. Leaves the state checksum and history fields unchanged. */
 export function metaAfter(last: StateMeta, change: StateChange): StateMeta {
   const { ballot, membership, noted, revisions, slot, timeMs } = change;
   const { waiting: before, ...meta } = last;
@@ -141,7 +141,10 @@ function waitingAfter(
   return { answers: (before?.answers ?? 0) + noted.answers, sum: sum.hex, writes };
 }
 
-/** Encodes a system key as the legacy store does, so that migration does not change the sum. */
+/**
+ * Encodes a system key for the checksum of deferred writes. It uses the legacy store's key format,
+ * so that migrating to the engine does not change that checksum.
+ */
 function summedKey(key: Key): Buffer {
   return Buffer.from(`j${unprefixed(key).replaceAll('\0', '\0\xff')}\0\x01\xff`, 'latin1');
 }

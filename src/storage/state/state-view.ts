@@ -34,7 +34,7 @@ export interface StateView {
 
 /** Decodes the current items from the raw entries of a state view (item-stream.ts). */
 export interface ItemDecoder {
-  /** Content sum of the items decoded so far. */
+  /** State checksum of the items decoded so far. */
   readonly contentSum: string;
   /** Decodes a non-meta entry, returning it if it is a current item. Throws `DamagedStateError`. */
   take(entry: Entry): { readonly key: Key; readonly item: Item } | undefined;

@@ -60,16 +60,16 @@ export interface State {
   readonly historyBytes: number;
   /** Approximate memory that the next flush will free. */
   readonly pendingBytes: number;
-  /** Index usage by key range. Absent in the legacy store. */
+  /** Key index statistics by key range. Absent in the legacy store. */
   readonly index?: IndexUsage | undefined;
-  /** Memory used by the index. 0 in the legacy store, which has none. */
+  /** Memory used by the key index. 0 in the legacy store, which has none. */
   readonly memoryBytes: number;
   /** Multiplier on `flushBytes` (replica/limits.ts), the pending size that triggers a flush. */
   readonly flushFactor: number;
   /** Whether background work needs more flushes even if no slot is applied. */
   readonly hasPendingWork: boolean;
   readonly flushing: boolean;
-  /** Migration status. Present while this is a legacy store that migrates at level 4. */
+  /** Migration status. Present while this is a legacy store that migrates at cluster level 4. */
   readonly migration?: MigrationStatus | undefined;
   /** Frees disk space and memory on demand. Absent in the legacy store. */
   readonly reclaimer?: SpaceReclaimer | undefined;
@@ -199,7 +199,7 @@ export interface PageEntry {
 }
 
 export type Page =
-  /** `next`: the first key that did not fit, or `undefined` at the end. */
+  /** A page of items. `next` is the first key that did not fit, or `undefined` on the last page. */
   | {
       readonly type: 'page';
       readonly entries: readonly PageEntry[];
@@ -223,7 +223,7 @@ export interface ChangedItem {
   readonly isExpired: boolean;
 }
 
-/** Size of the values, both new and previous. */
+/** Total size of the new and previous values in these changes. */
 export function bytesOf(changes: readonly ChangedItem[]): number {
   let bytes = 0;
   for (const { before, item } of changes) {
@@ -281,7 +281,7 @@ export interface KeyHistoryEntry {
   readonly item: Item | undefined;
 }
 
-/** `more`: there are older entries that did not fit. */
+/** One page of a key's history. `more` is true if older entries did not fit. */
 export interface KeyHistoryPage {
   readonly entries: readonly KeyHistoryEntry[];
   readonly more: boolean;

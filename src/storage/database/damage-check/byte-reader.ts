@@ -1,4 +1,4 @@
-/** Reads numbers and strings from LevelDB's files, one after the other. */
+/** A sequential reader for the integers and strings in LevelDB's files. */
 const VARINT_BITS = 7;
 const VARINT_LIMIT = 2 ** VARINT_BITS;
 const MAX_VARINT_BYTES = 10;

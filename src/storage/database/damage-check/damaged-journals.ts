@@ -1,7 +1,7 @@
 /**
- * Finds gaps in the journals of a LevelDB database. LevelDB silently skips damaged records and
- * continues with later ones, so a batch can be missing in the middle. Damage at the very end is no
- * gap: after a power failure such a record counts as never written.
+ * Finds gaps in LevelDB's journals (write-ahead logs). LevelDB silently skips damaged records and
+ * continues with later ones, so a batch can be missing in the middle. Damage at the very end is not
+ * a gap: after a power failure, such a torn record counts as never written.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -44,15 +44,15 @@ export async function findJournalGap(path: string): Promise<string | undefined> 
 
 interface JournalScan {
   readonly hasRecords: boolean;
-  /** Offset of the first damage. */
+  /** Offset of the journal's first damaged record, if any. */
   readonly hole: number | undefined;
   /** Whether another record starts after the damage. */
   readonly isHole: boolean;
 }
 
 /**
- * LevelDB drops the rest of a block after a damaged part, and with it a record that continues in
- * the next block.
+ * Scans a journal for damage. After a damaged record fragment, LevelDB drops the rest of the block,
+ * including any record that continues in the next block.
  */
 function scanJournal(file: Buffer): JournalScan {
   let hole: number | undefined;

@@ -1,14 +1,14 @@
 /**
- * Checks whether the tables of a LevelDB database can be read, before LevelDB opens them. As
- * `level` builds it, LevelDB does not verify the checksums of the blocks that it reads. If the
- * structure of a block is damaged, one of its assertions fails and kills the process, again at
- * every start.
+ * Checks whether the SSTables of a LevelDB database can be read, before LevelDB opens them. As
+ * built by the `level` package, LevelDB does not verify the checksums of the blocks that it reads.
+ * If the structure of a block is damaged, one of its assertions fails and kills the process, again
+ * at every start.
  *
  * By default an uncompressed block with a wrong checksum passes if its structure is intact, because
- * usually only values differ and our records have checksums of their own. That suits the log, where
- * a single record can be repaired. But a damaged key may hide a record or expose an older one. The
- * strict check therefore verifies every checksum; it is for data that can be fetched again as a
- * whole.
+ * usually only values differ and our records have checksums of their own. That suits the acceptor's
+ * log, where a single record can be repaired. But a damaged key may hide a record or expose an
+ * older one. The strict check therefore verifies every checksum; it is for data that can be fetched
+ * again as a whole.
  */
 import { open, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ interface FoundTable {
   readonly bytes: Buffer;
 }
 
-/** Damage to a table: to one data block, or to the whole table if `block` is absent. */
+/** Damage to an SSTable: to one data block, or to the whole SSTable if `block` is absent. */
 interface Damage {
   readonly text: string;
   readonly block?: BlockHandle;
@@ -39,13 +39,13 @@ interface Damage {
 }
 
 export interface TableCheck {
-  /** A description of the first damage found in the tables, or `undefined` if there is none. */
+  /** A description of the first damage found in the SSTables, or `undefined` if there is none. */
   readonly damage: string | undefined;
-  /** Whether all tables were checked, and no checksum was wrong. */
+  /** Whether all SSTables were checked, and no checksum was wrong. */
   readonly isIntact: boolean;
 }
 
-/** A data block, whose keys lie between the keys of two index entries. */
+/** An SSTable data block, whose keys lie between the keys of two index entries. */
 interface DataBlock {
   readonly handle: BlockHandle;
   readonly after: Buffer | undefined;
@@ -63,7 +63,7 @@ const NAME_DIGITS = 6;
 const TABLE = /^\d+\.(?:ldb|sst)$/;
 
 export interface TableCheckOptions {
-  /** Skips the table check if the tables total more than this many bytes. */
+  /** Skips the SSTable check if the SSTables total more than this many bytes. */
   readonly maxTotalBytes?: number | undefined;
   /**
    * Reports every wrong checksum, even in a block with intact structure, and gaps in the journals.
@@ -72,9 +72,9 @@ export interface TableCheckOptions {
 }
 
 /**
- * Checks all tables in the directory, prefetching the next while checking one. LevelDB detects
- * missing tables and checks its other files on open. A media error is reported as damage; any other
- * error rejects.
+ * Checks all SSTables in the directory, prefetching the next while checking one. LevelDB detects
+ * missing SSTables and checks its other files on open. A media error is reported as damage; any
+ * other error rejects.
  */
 export async function checkTables(
   path: string,
@@ -92,7 +92,7 @@ async function checkFiles(
   path: string,
   { isStrict = false, maxTotalBytes = Number.POSITIVE_INFINITY }: TableCheckOptions,
 ): Promise<TableCheck> {
-  // Journals are always read: after a read error, LevelDB drops the rest of one and deletes it.
+  // Always check the journals: on a read error, LevelDB skips the rest of a journal and deletes it.
   const hole = await findJournalGap(path);
   if (isStrict && hole !== undefined) return { damage: hole, isIntact: false };
   const { tables } = (await readManifest(path)) ?? { tables: [] };
@@ -110,9 +110,9 @@ async function checkFiles(
 }
 
 /**
- * Prepares a copy for LevelDB's repair, which takes every table in the directory: empties damaged
- * blocks, and deletes tables with a damaged index. Returns a description of each part that was
- * removed.
+ * Prepares a database copy for LevelDB's repair, which takes every SSTable in the directory:
+ * empties damaged blocks, and deletes SSTables with a damaged index. Returns a description of each
+ * removal.
  */
 export async function removeDamage(path: string): Promise<readonly string[]> {
   const removed: string[] = [];
@@ -133,7 +133,7 @@ export async function removeDamage(path: string): Promise<readonly string[]> {
   return removed;
 }
 
-/** Yields each existing table and prefetches the next. Its bytes are valid for one iteration. */
+/** Yields each existing SSTable and prefetches the next. Its bytes are valid for one iteration. */
 async function* readAhead(
   path: string,
   tables: readonly LiveTable[],
@@ -159,9 +159,7 @@ async function readNext(
   return table === undefined ? undefined : reader.read(table);
 }
 
-/**
- * Reads tables into one buffer. Allocating a new one for each costs more than the checksums.
- */
+/** Reads SSTables into a reused buffer, since allocating one costs more than the checksums. */
 class TableReader {
   readonly #path: string;
   #buffer = Buffer.alloc(0);
@@ -170,7 +168,7 @@ class TableReader {
     this.#path = path;
   }
 
-  /** Reads a table, if its file exists. The returned bytes are valid until the next read. */
+  /** Reads an SSTable, if its file exists. The returned bytes are valid until the next read. */
   async read({ number }: LiveTable): Promise<FoundTable | undefined> {
     const digits = String(number).padStart(NAME_DIGITS, '0');
     for (const name of [`${digits}.ldb`, `${digits}.sst`]) {

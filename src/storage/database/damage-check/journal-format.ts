@@ -1,7 +1,7 @@
 /**
- * The format of LevelDB's journals and manifests. They consist of blocks, which hold parts of
- * records. A part has a checksum (4 bytes), a length (2), a type (1) and its content, and never
- * crosses the end of its block.
+ * The format of LevelDB's journals (write-ahead logs) and manifests. They consist of blocks, which
+ * hold record fragments. A fragment has a checksum (4 bytes), a length (2), a type (1) and its
+ * content, and never crosses the end of its block.
  */
 export const BLOCK_BYTES = 32_768;
 export const HEADER_BYTES = 7;

@@ -37,7 +37,7 @@ const TAGS = {
 
 export interface Manifest {
   readonly tables: readonly LiveTable[];
-  /** Number of the first journal whose records are not yet in the tables. */
+  /** File number of the oldest journal (write-ahead log) not yet flushed to an SSTable. */
   readonly journalsFrom: number;
 }
 

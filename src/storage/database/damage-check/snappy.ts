@@ -5,7 +5,7 @@
  */
 import { ByteReader, FormatError } from './byte-reader.ts';
 
-/** Maximum output size. Generous, because a whole table is normally 2 MiB. */
+/** Maximum output size. Generous, because a whole SSTable is normally 2 MiB. */
 const MAX_BYTES = 256 * 1024 * 1024;
 /** Longest literal whose length fits in its tag. Longer ones use 1 to 4 extra length bytes. */
 const LONGEST_SHORT_LITERAL = 60;

@@ -1,5 +1,5 @@
 /**
- * A block of a LevelDB table. Its entries are sorted by key, and each stores only the part of its
+ * A block of a LevelDB SSTable. Its entries are sorted by key, and each stores only the part of its
  * key that differs from the one before.
  */
 import { ByteReader, FormatError } from './byte-reader.ts';

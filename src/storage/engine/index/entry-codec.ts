@@ -1,11 +1,11 @@
 /**
- * An entry in a page, and so in a checkpoint:
+ * Binary encoding of a key index entry, as stored in B+tree pages and checkpoints:
  *
  *   flags (1 byte)  revision  digest (8 bytes)  offset  valueBytes  length - valueBytes
- *   createRevision  version  [lease or time]  for each jump: offset  length  revision  level
+ *   createRevision  version  [lease or expiry]  per skip link: offset  length  revision  level
  *
- * The high half of the flags is the number of jumps. Numbers are in groups of 7 bits, lowest first.
- * Unlike the readers of src/kv, this one trusts its bytes and works in place.
+ * The top 4 bits of `flags` count the skip links to the key's older records. Numbers are varints
+ * (LEB128). Unlike the decoders in src/kv, this codec works in place and does not validate input.
  */
 import type { Lifetime } from '../../../kv/lifetime.ts';
 import { assert } from '../../../paxos/assert.ts';

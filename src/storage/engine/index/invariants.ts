@@ -1,5 +1,5 @@
 /**
- * Invariants of the index:
+ * Invariants of the key index (a B+tree):
  *
  * 1. The keys of a page are strictly ascending, and lie between the separators around it.
  * 2. No leaf is empty, and all leaves are equally deep.

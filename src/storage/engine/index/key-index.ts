@@ -1,6 +1,6 @@
 /**
- * All keys of the state in their order, each with its entry: a B+tree whose pages are outside V8's
- * heap, where the garbage collector does not have to look at them.
+ * The key index: an in-memory B+tree that maps each key to its index entry. Its pages are outside
+ * V8's heap, where the garbage collector does not have to scan them.
  *
  * In every range, `start` is inclusive and `end` exclusive. Without `end`, the range includes the
  * system keys.

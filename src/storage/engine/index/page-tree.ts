@@ -162,7 +162,7 @@ export class PageTree {
     return Math.ceil(pages / fill);
   }
 
-  /** Replaces adjacent sibling leaves with one leaf per part, holding the same entries. */
+  /** Replaces adjacent B+tree leaves with new ones, dividing their entries as `parts` specifies. */
   #replaceLeaves(leaves: readonly Page[], parts: readonly Part[]): void {
     const [first, ...others] = parts.map(({ prefix, ranges }) => {
       const leaf = this.pool.take();

@@ -4,9 +4,10 @@
  *   prefix  cell 0  cell 1 ...  (free)  ... offset 2  offset 1  offset 0
  *   a cell: length of the suffix (1 or 2 bytes)  suffix of the key  entry
  *
- * Offset i is where cell i begins, and a last one is where the cells end. The cells of a leaf have
- * entries. Those of an inner page are only keys: key i is above all keys of child i, and not above
- * any of child i + 1. Only this small object, one for about 100 keys, is on V8's heap.
+ * Offset i is where cell i begins, and a final offset marks the end of the cells. The cells of a
+ * leaf have entries. Those of an inner page are only keys: key i is above all keys of child i, and
+ * not above any of child i + 1. Only the small `Page` object, one per roughly 100 keys, is on V8's
+ * heap.
  */
 import type { Key } from '../../../kv/key.ts';
 import { assert } from '../../../paxos/assert.ts';
@@ -178,7 +179,9 @@ export class Page {
     return true;
   }
 
-  /** Overwrites a cell's entry with the probe's. Returns `false` if it does not fit. */
+  /**
+   * Overwrites a cell's index entry with the one in `probe`. Returns `false` if it does not fit.
+   */
   replace(index: number, probe: Probe): boolean {
     const at = this.#entryAt(index);
     const growth = probe.end - probe.keyEnd - (this.#base + this.#offset(index + 1) - at);
@@ -341,7 +344,7 @@ export class Page {
     assert(COUNT_BYTES + this.usedBytes === copy.length, 'an index page has the wrong length');
   }
 
-  /** 0 if the probe's key has the page's prefix; negative if it sorts before, positive if after. */
+  /** 0 if the search key has the page's prefix; negative if it sorts before, positive if after. */
   #comparePrefix(probe: Probe): number {
     const length = this.#offset(0);
     const most = Math.min(length, probe.keyEnd);

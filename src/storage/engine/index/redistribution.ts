@@ -10,8 +10,8 @@ export interface Part {
 }
 
 /**
- * Divides the leaves' cells into `pages` parts of about equal size. Returns more parts if needed to
- * fit each into a page, since cells cannot be split and common prefixes may get shorter.
+ * Divides the leaves' cells into `pages` groups of about equal size. Returns more groups if needed
+ * to fit each into a page, since cells cannot be split and common prefixes may get shorter.
  */
 export function redistribute(leaves: readonly Page[], pages: number, maxCells: number): Part[] {
   /** Prefix sums of the cell sizes across all the leaves. */
@@ -40,7 +40,7 @@ export function redistribute(leaves: readonly Page[], pages: number, maxCells: n
   return parts;
 }
 
-/** Builds the part for cells [`first`, `end`), numbered across all the leaves. */
+/** Plans one new leaf that holds cells [`first`, `end`), numbered across all the old leaves. */
 function partOf(leaves: readonly Page[], first: number, end: number): Part {
   const ranges: CellRange[] = [];
   let before = 0;

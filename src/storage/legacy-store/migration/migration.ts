@@ -1,8 +1,9 @@
 /**
  * Migrates a legacy store to an engine in the same database, one step after each flush.
  *
- * It starts at level 4, once the keys are counted and disk and memory suffice. If either runs out,
- * it deletes the engine and waits, because the legacy store cannot prune history during the copy.
+ * It starts at cluster level 4, once the keys are counted and disk and memory suffice. If either
+ * runs out, it deletes the engine and waits, because the legacy store cannot prune history during
+ * the copy.
  */
 import { assert } from '../../../paxos/assert.ts';
 import { STATE_ENGINE, type Level, levelOf } from '../../../paxos/cluster-level.ts';
@@ -18,7 +19,7 @@ import { fits, MARGIN, needsOf, needsText, capacityText, times } from './migrati
 import { firstProgress, progressOf, StateCopy } from './state-copy.ts';
 
 export interface MigrationOptions {
-  /** The cluster level of the genesis. It applies until the first stop command is applied. */
+  /** The initial cluster level. It holds until the first stop command (reconfiguration) applies. */
   readonly firstLevel: Level;
   readonly room: () => Capacity;
   readonly log: (level: 'info' | 'warn', text: string) => void;
@@ -53,7 +54,9 @@ export class Migration {
   #copy: StateCopy | undefined;
   /** Unpins the legacy store's history. Set for as long as a copy is in progress. */
   #release: (() => void) | undefined;
-  /** Multiplier on the estimated needs. Grows whenever capacity runs out, to limit retries. */
+  /**
+   * Safety factor on the disk and memory estimates. Grows when either runs out, to limit retries.
+   */
   #margin = 1;
   #steps = 0;
   #isStepping = false;

@@ -3,8 +3,9 @@
  * then each later change. It runs only while the legacy store is not being flushed, and its history
  * must be kept meanwhile.
  *
- * Checksums cannot show that a record is missing. So it adds up the items that were current when the
- * copy began, and compares that with the content sum of that moment.
+ * Per-record checksums cannot show that a record is missing. So the copy sums the digests of the
+ * items that were current when it began, and compares the result with the state checksum from that
+ * time.
  */
 import { z } from 'zod';
 import type { Key } from '../../../kv/key.ts';
@@ -41,10 +42,10 @@ const RECORD_BYTES = 128;
 const progressSchema = z.strictObject({
   /** The legacy store's oldest revision, from which the copy starts. */
   from: z.int(),
-  /** The revision and the content sum of the legacy store when the copy began. */
+  /** The revision and the state checksum of the legacy store when the copy began. */
   revision: z.int(),
   contentSum: z.string(),
-  /** Running content sum of the copied items that were current at `revision`. */
+  /** Running state checksum of the copied items that were current at `revision`. */
   sum: z.string(),
   items: z.int(),
   /** The revision of the last copied change; `null` while items are copied. */
