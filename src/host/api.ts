@@ -60,12 +60,12 @@ export type StoreReader = Pick<
 export interface SnapshotTransfer {
   readonly direction: 'to' | 'from';
   readonly peer: ReplicaId;
-  /** The slot of the state; 0 if it is not known yet. */
+  /** The slot at which the snapshot was taken; 0 if it is not known yet. */
   readonly slot: Slot;
   /** Records and bytes copied so far. */
   readonly records: number;
   readonly bytes: number;
-  /** An estimate of `bytes` at the end, if the sender has one. */
+  /** The snapshot's estimated total size, if the sender provides one. */
   readonly expectedBytes?: number;
 }
 
@@ -96,11 +96,11 @@ export interface Backup {
   readonly clusterId: string;
   readonly slot: Slot;
   /**
-   * Reads the next piece; `undefined` after the last one. Call it again only when `done` has been
-   * called, and never after an error.
+   * Reads the backup's next chunk; `undefined` after the last one. Call it again only when `done`
+   * has been called, and never after an error.
    */
   next(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void;
-  /** Releases the backup. Must not be called while a piece is being read. */
+  /** Releases the backup. Must not be called while a chunk is being read. */
   close(): void;
 }
 
@@ -124,7 +124,7 @@ export interface LogEntry {
 }
 
 export type LogResult =
-  /** Consecutive log entries from `from` on. The size limit or a gap may end them before `to`. */
+  /** Consecutive log entries in the requested range. The size limit or a gap may cut them short. */
   | { readonly type: 'entries'; readonly entries: readonly LogEntry[] }
   | { readonly type: 'compacted'; readonly oldestSlot: Slot }
   | { readonly type: 'failed'; readonly error: Error };

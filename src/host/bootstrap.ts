@@ -44,7 +44,7 @@ export interface InitialMember {
 export interface GenesisStore {
   readonly incarnation: Incarnation;
   readonly genesis: Membership | undefined;
-  /** Durably stores the genesis. The first one is kept for ever. Throws if the disk fails. */
+  /** Durably stores the genesis record, which is never replaced. Throws if the disk fails. */
   storeGenesis(
     membership: Membership,
   ): { readonly type: 'stored' } | { readonly type: 'refused'; readonly reason: string };
@@ -82,7 +82,7 @@ export class Bootstrap {
   /** The last incarnation seen from each member, possibly stale. Used to address introductions. */
   readonly #heard = new Map<ReplicaId, Incarnation>();
   readonly #versions = new Map<Incarnation, string>();
-  /** Members that are being asked for their version, and since which tick. */
+  /** Members with a pending version request, and the tick at which it was sent. */
   readonly #asked = new Map<ReplicaId, number>();
   #ticks = 0;
   /** Members that have confirmed that they stored this genesis. */
@@ -279,7 +279,7 @@ export class Bootstrap {
     this.#options.onRefused(this.#refusal);
   }
 
-  /** Version 0.1.0 gives a removed replica the same reason as one that has lost its disk. */
+  /** Advice for a refused replica. Version 0.1.0 does not distinguish removal from disk loss. */
   #adviceAfter(reason: string, from: ReplicaId): string {
     if (reason === notMemberReason(this.#options.self)) {
       return 'To let it join, add it like a new replica, with "synod members add"';
@@ -290,7 +290,7 @@ export class Bootstrap {
     );
   }
 
-  /** The command that replaces this replica. It ends the message, so that it is easy to copy. */
+  /** The CLI command that replaces this replica. Printed last, so that it is easy to copy. */
   #callToReplace(from: ReplicaId): string {
     const { members, self } = this.#options;
     const asked = members.find(({ id }) => id === from);

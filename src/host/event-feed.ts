@@ -1,8 +1,8 @@
 /**
  * Delivers the events of this replica to readers. A reader asks for events, like a watch, and gets
- * them in a later turn. If too many events wait for a reader, it is told that it has missed some,
- * and gets no more. Without readers there is no overhead: no event is built, and no step of the
- * core is watched.
+ * them in a later event-loop turn. If too many events wait for a reader, it is told that it has
+ * missed some, and gets no more. Without readers there is no overhead: no event is built, and no
+ * step of the core is watched.
  */
 import type { RoleName } from '../paxos/effects.ts';
 import {
@@ -22,7 +22,7 @@ import type { Clock, ReplicaEvent, Scheduler } from '../replica/ports.ts';
 export type EventsDone = (events: readonly TimedEvent[] | undefined) => void;
 
 export interface EventReader {
-  /** Pulls events, one call at a time. Calls `done` once, in a later turn, never after `close`. */
+  /** Pulls events, one call at a time. Calls `done` once, asynchronously, never after `close`. */
   pull(done: EventsDone): void;
   close(): void;
 }

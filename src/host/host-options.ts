@@ -23,7 +23,7 @@ import type { AskCapacity } from './migration-capacity.ts';
 import type { ReadmissionStore } from './readmission.ts';
 import type { StagingArea } from './snapshots/snapshot-receiver.ts';
 
-/** `state` is passed along with the error if the log is damaged but the state could be opened. */
+/** Callback for opening storage. An error comes with `state` if only the log is damaged. */
 export type StorageOpened = (
   error: Error | undefined,
   storage?: OpenedStorage,

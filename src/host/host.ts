@@ -97,7 +97,7 @@ const EMPTY_STORE: StoreReader = {
   load: (_keys, done) => done(undefined),
   count: (_range, _revision, done) => done(undefined, 0),
   page({ revision }, done) {
-    // Fail a list that a snapshot install interrupted: an empty page would look like its end.
+    // Fail a listing interrupted by a snapshot install: an empty page would look like its end.
     if (revision > 0) done(undefined, { type: 'ahead', revision: 0 });
     else done(undefined, { type: 'page', entries: [], next: undefined });
   },
@@ -184,7 +184,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     });
   }
 
-  /** Continues from a stored genesis record, or starts to look for one. */
+  /** Starts the host from its stored genesis record, or begins bootstrap if there is none. */
   start(): void {
     assert(!this.#isStarted, 'a host must be started only once');
     this.#isStarted = true;

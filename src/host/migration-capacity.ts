@@ -1,6 +1,6 @@
 /**
- * Before the cluster is raised to level 4, where each replica migrates its state to the engine,
- * asks every member whether it has the capacity for that.
+ * Before the cluster is raised to level 4, where each replica migrates its state to the state
+ * engine, asks every member whether it has the capacity for that.
  *
  * A member short of disk space just stays on the legacy store for a while. One short of memory
  * could not load a migrated peer's snapshot, and would never catch up, so the change is refused.
@@ -26,7 +26,7 @@ export type AskCapacity = (
 
 type Answers = ReadonlyMap<ReplicaId, MigrationCapacity | undefined>;
 
-/** Upper bound on index memory per byte that the legacy store has on disk. */
+/** Upper bound on the state engine's index memory per byte of legacy store on disk. */
 const MEMORY_PER_STATE_BYTE = 2;
 
 /** Starts a membership request. For a migration, checks and reports the capacity needed. */

@@ -1,18 +1,17 @@
 /**
- * How a replica finds out about epochs that began while it was away. There are two cases.
+ * How a replica finds out about epochs that began while it was offline. There are two cases.
  *
- * **It must fetch its state from a peer.** It asks the members of the latest membership that it has
- * noted. But that may be old: all of them may have been replaced, or may have rejoined in other
- * incarnations, which ignore its messages. So it also introduces itself, like a new replica. Any
- * replica that knows a later membership that names it answers with that one. Such a membership is
- * only used to find peers to ask. The fetched state and the log then contain the authoritative
- * membership.
+ * **It needs a snapshot.** It asks the members of its last recorded membership. They may all have
+ * been replaced, or have rejoined as new incarnations that ignore its messages. So it also sends
+ * `introduce`, like a new replica, and any peer that knows a newer membership that includes it
+ * replies with that membership. The reply is used only to find peers: the authoritative membership
+ * comes from the snapshot and the log.
  *
  * **It has its state, but its epoch has ended and no member of that epoch is left to say so.**
- * Running replicas therefore send their membership to members that are silent. A replica that knows
- * no leader, and keeps receiving a later membership that names it, continues on the state of one of
- * its members. A replica that was merely away learns earlier that its epoch has ended, and is no
- * longer silent.
+ * Running replicas therefore send their membership to unresponsive members. If a replica has no
+ * leader and keeps receiving a newer membership that includes it, it fetches a snapshot from one of
+ * those members. After an ordinary outage this does not happen: the replica learns from its old
+ * peers that the epoch has ended, and becomes responsive first.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -61,8 +60,8 @@ export function runningReplica(
 }
 
 /**
- * Time without a leader after which a replica counts as lost. By then, members of its own epoch
- * would have elected a leader or said that the epoch has ended.
+ * Time without a leader after which a replica assumes that it missed an epoch. By then, members of
+ * its own epoch would have elected a leader or said that the epoch has ended.
  */
 export const LOST_MS = 2_000;
 /** If peers stop sending a later membership for this long, assume that contact is restored. */

@@ -103,7 +103,7 @@ export class Readmission {
     for (const id of others) network.send(id, message);
   }
 
-  /** Asks the leader, or one replica after the other if no leader is known. */
+  /** Requests readmission from the leader, or from each peer in turn if no leader is known. */
   #ask(others: readonly ReplicaId[]): void {
     const { directory, leader, network, self } = this.#options;
     const to = leader() ?? others[this.#asked % others.length];

@@ -59,7 +59,7 @@ export function startScrub(
 interface Pass {
   readonly scrub: ScrubPass;
   readonly beganAtMs: number;
-  /** Size of the records that were read. */
+  /** Bytes of records read so far in this scrub pass. */
   bytes: number;
 }
 

@@ -115,7 +115,8 @@ export function release(acceptor: AcceptorState, slot: Slot): void {
 
 /**
  * Whether there is memory for this proposal. The slot right after the last applied one is always
- * accepted, because otherwise no memory would ever be freed. So is a proposal that is already here.
+ * accepted, because otherwise no memory would ever be freed. So is a proposal that was already
+ * accepted.
  */
 export function hasRoomFor(
   { acceptor, learner, limits }: CoreState,
@@ -130,10 +131,10 @@ export function hasRoomFor(
 }
 
 /**
- * Whether this acceptor has accepted a stop in `ballot` or a higher one, in a slot that it does not
- * know to be chosen. The stop may be chosen and the next epoch may have begun, so this acceptor
- * confirms no reads to the leader of `ballot`. A stop with a lower ballot does not matter: if it
- * had been chosen, that leader would have inherited it.
+ * Whether this acceptor has accepted a stop command in `ballot` or a higher one, in a slot that it
+ * does not know to be chosen. The stop may be chosen and the next epoch may have begun, so this
+ * acceptor confirms no reads to the leader of `ballot`. A stop with a lower ballot does not matter:
+ * if it had been chosen, that leader would have inherited it.
  */
 export function hasOpenStop({ acceptor, learner }: CoreState, ballot: Ballot): boolean {
   for (const [slot, entry] of acceptor.accepted) {

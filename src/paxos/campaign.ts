@@ -142,9 +142,7 @@ export function receiveTakeOver(context: StepContext, from: ReplicaId, message: 
   else if (core.ended === undefined) startCampaign(context, message.ballot);
 }
 
-/**
- * Whether the leader has proposed again since it sent this `takeOver`, which is then out of date.
- */
+/** Whether a `takeOver` message is stale, because the leader has proposed more since sending it. */
 function hasGoneOn({ acceptor, learner }: CoreState, message: TakeOver): boolean {
   const { ballot, proposedUpTo = message.chosenUpTo } = message;
   if (learner.chosenUpTo > proposedUpTo) return true;

@@ -28,7 +28,7 @@ const MAX_UNAPPLIED_BYTES = 8 * 1024 * 1024;
 
 type FetchedSlots = Pick<Extract<Input, { type: 'fetched' }>, 'proposals' | 'floor'>;
 
-/** Notes a failed snapshot, and forgets the peer's trim floor: it may have the slots again. */
+/** Records a failed snapshot fetch, and forgets the peer's trim floor, which may be out of date. */
 export function receiveSnapshotFailed({ learner }: CoreState, from: ReplicaId): void {
   const { fetching } = learner;
   if (fetching?.from !== from || fetching.what !== 'snapshot') return;
@@ -58,7 +58,7 @@ export function receiveFetched(
   if (floor !== undefined) learner.floors.set(from, floor);
   const before = learner.chosenUpTo;
   for (const proposal of proposals ?? []) {
-    // Stop at the epoch's end. Later slots need the next epoch's promise, so it refetches them.
+    // Stop at the epoch's end. Later slots need the next epoch's promise, and are refetched then.
     if (core.ended !== undefined || proposal.epoch !== core.membership.epoch) break;
     if (isRoundTooHigh(context, from, proposal.ballot)) break;
     if (proposal.slot === learner.chosenUpTo + 1) learnChosen(context, from, proposal);

@@ -6,13 +6,13 @@
  *
  *   1  everything that version 0.1.0 does
  *   2  - heartbeats carry the cluster time (cluster-time.ts)
- *      - a repeatable write that changes no key creates no revision (kv/deferred-writes.ts)
+ *      - an idempotent write that changes no key creates no revision (kv/deferred-writes.ts)
  *      - retries of a request may differ in `timeout` and `trace` (http/request/write.ts)
  *      - access control for the whole cluster (kv/access)
  *      - members may have a `peerUrl` with TLS
- *      - long items have a record of their own on the disk (storage/legacy-store/long-items.ts)
+ *      - large items have a record of their own on the disk (storage/legacy-store/long-items.ts)
  *   3  the operations that etcd's clients need (kv/etcd-operations.ts)
- *   4  - writes that survive their leader
+ *   4  - writes are resubmitted after a leader change
  *      - users and roles (kv/access/users.ts)
  *   5  - range deletes of a million keys of any size (kv/range-deletes)
  *      - stored responses that are compact and expire automatically (kv/responses)
@@ -25,67 +25,74 @@
 export type Level = number;
 
 export const FIRST_LEVEL: Level = 1;
-/** The highest level that this version supports. */
+/** The highest cluster level that this version supports. */
 export const NEWEST_LEVEL: Level = 5;
 
-/** From this level on, heartbeats carry the cluster time. */
+/** From this cluster level on, heartbeats carry the cluster time. */
 export const TIMED_HEARTBEATS: Level = 2;
-/** From this level on, storing the response to a write that changed nothing creates no revision. */
+/** From this cluster level on, storing the response to a no-op write creates no revision. */
 export const WAITING_ANSWERS: Level = 2;
-/** From this level on, `timeout` and `trace` do not matter when two requests are compared. */
+/** From this cluster level on, a retry may differ from its request in `timeout` and `trace`. */
 export const BARE_REQUESTS: Level = 2;
-/** From this level on, the `peerUrl` of a member may begin with `https://`. */
+/** From this cluster level on, the `peerUrl` of a member may begin with `https://`. */
 export const PEERS_WITH_TLS: Level = 2;
-/** From this level on, the legacy store keeps each large item in a separate record. */
+/** From this cluster level on, the legacy store keeps each large item in a separate record. */
 export const LONG_ITEMS: Level = 2;
-/** From this level on, commands can carry the client's identity, and tokens can be created. */
+/** From this cluster level on, commands can identify their client, and tokens can be created. */
 export const ACCESS_CONTROL: Level = 2;
-/** From this level on, the log may hold the operations that etcd's clients need. */
+/** From this cluster level on, the log may hold the operations that etcd's clients need. */
 export const ETCD_OPERATIONS: Level = 3;
-/** From this level on, a write is resubmitted to the next leader. */
+/** From this cluster level on, a write is resubmitted to the next leader. */
 export const WRITE_RESUBMISSION: Level = 4;
-/** From this level on, a handover does not wait for open slots, and a new leader announces itself at once. */
+/**
+ * From this cluster level on, a handover does not wait for open slots, and a new leader announces
+ * itself at once.
+ */
 export const FAST_HANDOVER: Level = 4;
-/** From this level on, status messages report slow disks and low memory. */
+/** From this cluster level on, status messages report slow disks and low memory. */
 export const RESOURCE_REPORTS: Level = 4;
-/** From this level on, the state is kept in the state engine instead of the legacy store. */
+/** From this cluster level on, the state engine replaces the legacy store. */
 export const STATE_ENGINE: Level = 4;
-/** From this level on, log records have XXH64 checksums. */
+/** From this cluster level on, log records have XXH64 checksums. */
 export const XXH64_CHECKSUMS: Level = 4;
-/** From this level on, heartbeats bypass large messages on a second connection. */
+/** From this cluster level on, heartbeats bypass large messages on a second connection. */
 export const HEARTBEAT_LANES: Level = 4;
-/** From this level on, large message bodies have a MAC of their own (transport/body-macs.ts). */
+/** From this cluster level on, large message bodies have their own MAC (transport/body-macs.ts). */
 export const BODY_MACS: Level = 4;
 /**
- * From this level on, slots and snapshots are streamed, and snapshots report their expected size.
+ * From this cluster level on, slots and snapshots are streamed, and snapshots report their expected
+ * size.
  */
 export const FETCH_STREAMS: Level = 5;
-/** From this level on, there can be users and roles. */
+/** From this cluster level on, there can be users and roles. */
 export const USERS_AND_ROLES: Level = 4;
-/** From this level on, a range delete can remove a million keys of any size (kv/range-deletes). */
+/**
+ * From this cluster level on, a range delete can remove a million keys of any size
+ * (kv/range-deletes).
+ */
 export const BULK_DELETES: Level = 5;
 /**
- * From this level on, stored responses are compact, expire automatically and have a memory limit.
+ * From this cluster level on, stored responses are compact, expire automatically and have a memory
+ * limit.
  */
 export const RESPONSE_GENERATIONS: Level = 5;
-/** From this level on, a request for a lock can continue the wait of an earlier one. */
+/** From this cluster level on, a lock request can keep an earlier request's place in the queue. */
 export const LOCK_TICKETS: Level = 5;
-/** From this level on, the leader announces chosen slots without waiting for a heartbeat. */
+/**
+ * From this cluster level on, the leader announces chosen slots without waiting for a heartbeat.
+ */
 export const ANNOUNCEMENTS: Level = 5;
-/** From this level on, a follower's request for a read index also confirms the leader. */
+/** From this cluster level on, a follower's request for a read index also confirms the leader. */
 export const CONFIRMING_READS: Level = 5;
-/** From this level on, a follower can learn from the leader's vote (shared-votes.ts). */
+/** From this cluster level on, a follower can learn from the leader's vote (shared-votes.ts). */
 export const SHARED_VOTES: Level = 5;
 
-/**
- * Level 1 is not written to the record, because version 0.1.0 rejects fields that it does not
- * know.
- */
+/** A membership's cluster level. Level 1 is implicit, as version 0.1.0 rejects unknown fields. */
 export function levelOf(membership: { readonly level?: Level }): Level {
   return membership.level ?? FIRST_LEVEL;
 }
 
-/** The part of a membership record that holds its level. */
+/** The part of a membership record that holds its cluster level. */
 export function levelPart(level: Level): { readonly level?: Level } {
   return level === FIRST_LEVEL ? {} : { level };
 }

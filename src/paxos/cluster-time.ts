@@ -1,19 +1,18 @@
 /**
- * Cluster time: the latest stamp known to a new leader plus the monotonic time that has passed
- * since it became leader. It does not depend on wall clocks. Only a leader advances it, so it
- * stands still while there is none.
+ * Cluster time: the latest timestamp known to a new leader plus the monotonic time elapsed since it
+ * became leader. It does not depend on wall clocks. Only a leader advances it, so it stands still
+ * while there is none.
  *
- * Every command in the log has a stamp. From cluster level 2 on, so does every heartbeat. Otherwise
- * a new leader of an idle store would continue from the last command, and client leases would
- * regain time that had already passed.
+ * Every command in the log has a timestamp. From cluster level 2 on, so does every heartbeat.
+ * Otherwise a new leader of an idle store would continue from the last command, and client leases
+ * would regain time that had already passed.
  *
- * A deposed leader goes on counting while the time stands still for the others, so its stamps are
- * ahead of its successor's. That is why a stamp only counts together with its ballot. The core
- * cannot see a batch's ballot, so it learns the stamp from the store's time once the batch is
- * applied.
+ * A deposed leader's clock keeps running while cluster time stands still for the others, so its
+ * timestamps are ahead of its successor's. Timestamps are therefore compared by ballot first. The
+ * core cannot see a batch's ballot, so it reads the store's time once the batch is applied.
  *
- * A higher ballot only outranks a lower one once its `NOOP` is chosen. Until then, commands of the
- * lower one that it missed can still enter the log, and the time must go on from theirs.
+ * A higher ballot only outranks a lower one once its `NOOP` is chosen. Until then, missed commands
+ * of the lower ballot can still enter the log, and time must continue from their timestamps.
  */
 import { type Ballot, isHigher, isSame } from './ballot.ts';
 import type { Command, Proposal } from './command.ts';

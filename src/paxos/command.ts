@@ -7,8 +7,8 @@
  * - A stop ends its epoch and carries the membership of the next (epochs.ts).
  *
  * `timeMs` is the cluster time of the slot (cluster-time.ts). A command that a new leader inherits
- * keeps its stamp, so stamps may decrease from slot to slot. The time of the store is the highest
- * stamp that it has applied, apart from those of deposed leaders (replica/writes/stamp.ts).
+ * keeps its timestamp, so timestamps may decrease from slot to slot. The store's time is the
+ * highest applied timestamp, excluding deposed leaders' (replica/writes/stamp.ts).
  */
 import { unreachable } from './assert.ts';
 import { type Ballot, isSame } from './ballot.ts';

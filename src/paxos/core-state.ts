@@ -21,8 +21,8 @@ interface AcceptedEntry {
 }
 
 /**
- * Replaces the command of an entry that was removed from a map. A map with many writes keeps its
- * old tables, and so the removed entries, until the next full garbage collection. Without this
+ * Replaces the command of an entry that was removed from a map. V8 keeps a busy map's old hash
+ * tables, and so the removed entries, until the next full garbage collection. Without this
  * placeholder the commands would stay in memory as long.
  */
 export const FORGOTTEN: Command = { type: 'noop', timeMs: 0, ballot: ZERO_BALLOT };
@@ -94,7 +94,7 @@ export interface ElectionState {
   leader: ReplicaId | undefined;
   /** Number of the latest heartbeat received in ballot `heard`; 0 if none. */
   beat: number;
-  /** The latest time at which all acknowledged writes were in known slots (freshness.ts). */
+  /** The latest staleness bound received from a leader (freshness.ts). */
   known: Known | undefined;
   ticksSinceLeader: number;
   /**
@@ -204,7 +204,7 @@ export interface Beats {
   sent: number;
   /** Send times of recent heartbeats, by heartbeat number. */
   readonly sentAtMs: Map<number, number>;
-  /** The leader's `readBound` when each of those heartbeats left. */
+  /** The leader's `readBound` when each recent heartbeat was sent, by heartbeat number. */
   readonly bounds: Map<number, Slot>;
   readonly answers: Map<ReplicaId, BeatReply>;
 }
@@ -345,7 +345,7 @@ export function isNoopChosen({ learner, role }: CoreState): boolean {
   return role.name === 'leader' && learner.chosenUpTo >= role.firstOwnSlot;
 }
 
-/** The slot that a leader's reads must cover: no follower has learned a later one from it. */
+/** A leader's read index: the highest slot that a follower may have learned from it as chosen. */
 export function readBound({ learner, role }: CoreState): Slot {
   return Math.max(learner.chosenUpTo, role.name === 'leader' ? role.sharedUpTo : 0);
 }

@@ -46,8 +46,8 @@ import {
 } from './voting.ts';
 
 /**
- * Creates the core after a start or restart. The effects hand the store the chosen slots that it
- * has not applied.
+ * Creates the Paxos core at startup. Also returns the effects that redeliver chosen but unapplied
+ * slots to the store.
  */
 export function startCore(options: CoreOptions): { core: CoreState; effects: Effect[] } {
   const core = createCoreState(options);

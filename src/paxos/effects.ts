@@ -122,8 +122,8 @@ export type Effect =
   /** A read index request failed because no leader served it. Retry with a new nonce. */
   | { readonly type: 'readRefused'; readonly nonce: number }
   /**
-   * Always the last effect of its step and of this core. `slot` holds the stop. From now on all
-   * input is for the core that `startNextEpoch` creates from this one (epochs.ts).
+   * The epoch ended with the stop command in `slot`. This is the core's last effect: further input
+   * goes to the core that `startNextEpoch` creates from this one (epochs.ts).
    */
   | { readonly type: 'epochEnded'; readonly slot: Slot; readonly membership: Membership }
   /** Reports a protocol violation by a peer. */

@@ -47,7 +47,10 @@ export function hearBallot(
   if (election.leader !== before || (isNew && leads)) reportRole(context, 'heard a leader');
 }
 
-/** Notes a heartbeat. Only the newest of the highest ballot resets the timer and returns true. */
+/**
+ * Records a heartbeat. If it is the newest of the highest ballot, resets the election timer and
+ * returns true.
+ */
 export function hearHeartbeat(context: StepContext, { ballot, beat }: Heartbeat): boolean {
   const { election } = context.core;
   const isLatest = !isSame(ballot, election.heard) || beat > election.beat;
@@ -111,8 +114,10 @@ export function backOff(context: StepContext, why: string): void {
   if (wasCandidate) reportRole(context, why);
 }
 
-/** The peer closed its stream. If it leads, it is probably down, so this replica stops waiting for
- * it. Leases granted to it still hold (read-lease.ts). */
+/**
+ * Handles a peer closing its stream. If the peer leads, it is probably down, so this replica stops
+ * waiting for it. Leases granted to it still hold (read-lease.ts).
+ */
 export function receiveLinkClosed(context: StepContext, peer: ReplicaId): void {
   const { core } = context;
   const { election, limits } = core;

@@ -1,6 +1,6 @@
 /**
- * Finds the current epoch of a log. Each epoch ends at its lowest stop that is known to be chosen.
- * Whatever the log holds of that epoch above the stop is void.
+ * Finds the current epoch of a log. Each epoch ends at its lowest stop command that is known to be
+ * chosen. Whatever the log holds of that epoch above the stop is void.
  */
 import type { EpochProposal, Slot } from './command.ts';
 import type { Membership } from './membership.ts';

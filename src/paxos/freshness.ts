@@ -38,7 +38,7 @@ export function noBeats(): Beats {
   return { sent: 0, sentAtMs: new Map(), bounds: new Map(), answers: new Map() };
 }
 
-/** Counts a heartbeat that is about to leave, and returns its number. */
+/** Records a heartbeat that is about to be sent, and returns its sequence number. */
 export function nextBeat({ core, nowMs }: StepContext, { beats }: Leader): number {
   beats.sent += 1;
   beats.sentAtMs.set(beats.sent, nowMs);
@@ -60,7 +60,7 @@ export function freshnessFor(
   return { nonce: answer.nonce, ageMs: Math.ceil(nowMs - known.atMs) };
 }
 
-/** The latest time at which all acknowledged writes were in slots known here, if there is one. */
+/** This replica's latest staleness bound; `undefined` if it has none. */
 export function knownAsOf(core: CoreState, nowMs: number): Known | undefined {
   const { election, role } = core;
   return (role.name === 'leader' ? knownByLeader(core, role, nowMs) : undefined) ?? election.known;

@@ -104,7 +104,7 @@ export interface Rejected {
   readonly promised: Ballot;
 }
 
-/** The proposals of `ballot` are chosen up to this slot. Not a sign of life, and not answered. */
+/** Announces which proposals of `ballot` are chosen. Resets no election timer and gets no reply. */
 export interface Announce {
   readonly type: 'announce';
   readonly epoch: Epoch;
@@ -176,7 +176,7 @@ export interface ReadIndex {
   readonly type: 'readIndex';
   readonly epoch: Epoch;
   readonly nonce: number;
-  /** The sender's highest promise. It confirms a leader of at least this ballot, for this read. */
+  /** The sender's promised ballot. For this read, it confirms any leader at or above it. */
   readonly promised?: Ballot;
 }
 
@@ -187,7 +187,9 @@ export interface ReadIndexed {
   readonly ballot: Ballot;
   readonly nonce: number;
   readonly readIndex?: Slot;
-  /** Present if lower than `readIndex`. The leader has durably voted for the slots in between. */
+  /**
+   * The leader's `chosenUpTo`, if below `readIndex`. It has durably voted for the slots between.
+   */
   readonly chosenUpTo?: Slot;
 }
 
@@ -234,11 +236,13 @@ export interface Status {
   /** Whether the sender may have lost votes from its log, and so does not vote (suspect.ts). */
   readonly suspect: boolean;
   readonly disk: CapacityLevel;
-  /** How full the memory for keys is; absent if there is enough, or below level 4. */
+  /** Key memory pressure; absent if there is none, or below cluster level 4. */
   readonly memory?: CapacityLevel;
-  /** How full the memory for stored responses is; absent if there is enough, or below level 5. */
+  /** Memory pressure of stored responses; absent if there is none, or below cluster level 5. */
   readonly responseMemory?: CapacityLevel;
-  /** The sender's recent peak disk latency; absent if its disk is fast, or below level 4. */
+  /**
+   * The sender's recent peak disk latency; absent if its disk is fast, or below cluster level 4.
+   */
   readonly slowDiskMs?: number;
   /** For each other replica, the number of its latest log write known to have been durable. */
   readonly known: readonly {

@@ -104,7 +104,7 @@ export function isBoundByLease(
   return succeeds === undefined || !isSame(succeeds, last.ballot);
 }
 
-/** Voids all grants, because the machine was paused for longer than leases tolerate. */
+/** Invalidates the read lease, because the machine was paused for longer than leases tolerate. */
 export function voidLease({ core, nowMs }: StepContext): void {
   const { role } = core;
   if (role.name !== 'leader' || role.lease === undefined) return;

@@ -63,7 +63,7 @@ function requestOf(core: CoreState, nonce: number): ReadIndex {
   return { type: 'readIndex', epoch, nonce, ...(confirms ? { promised } : {}) };
 }
 
-/** Answers a peer's request at once, or with a round that starts after the request has arrived. */
+/** Answers a peer's read index request, at once or after a new round of leader confirmation. */
 export function receiveReadIndex(context: StepContext, from: ReplicaId, message: ReadIndex): void {
   const { core } = context;
   const { role } = core;

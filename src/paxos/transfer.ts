@@ -3,9 +3,10 @@
  * requires that the leader gives up its lease.
  *
  * A leader proposes nothing new, waits until its proposals are chosen, and sends `takeOver`. Writes
- * then pause for both phases. From level 4, under load, phase 1 overlaps the leader's last batch
- * instead: `takeOver` follows that batch at once, and the leader promises the successor's ballot in
- * advance. Each promise shares a write with a vote, and `prepare` is answered without one.
+ * then pause for both phases. From cluster level 4, under load, phase 1 overlaps the leader's last
+ * batch instead: `takeOver` follows that batch at once, and the leader promises the successor's
+ * ballot in advance. Each promise shares a write with a vote, and `prepare` is answered without
+ * one.
  *
  * An acceptor may promise any ballot at any time. Having done so, the leader still counts votes,
  * but it never proposes in its own ballot again (P1a). It may still confirm reads, because nobody
@@ -62,7 +63,7 @@ function keepsUp({ learner, limits }: CoreState, role: Leader, to: ReplicaId): b
   return slots.some((slot) => role.recentVotes.get(slot)?.has(to) === true);
 }
 
-/** Whether the leader has stopped proposing for its successor. */
+/** Whether the leader has stopped proposing because it is handing over leadership. */
 export function isHandingOver(role: Leader): boolean {
   return role.transfer?.takesLastBatch === false;
 }

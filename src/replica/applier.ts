@@ -3,9 +3,9 @@
  * here, never when a command is proposed. The result depends only on the store, the slot and the
  * bytes of its commands, so every replica reaches the same state.
  *
- * A command may delete a million keys, which takes seconds. So a slot is applied in steps, a limited
- * number of keys per turn of the loop, to leave time for heartbeats and reads. No change of the
- * slot is visible until the last step, and the next slot waits until then.
+ * A command may delete a million keys, which takes seconds. So a slot is applied in steps, a
+ * limited number of keys per event-loop turn, to leave time for heartbeats and reads. No change of
+ * the slot is visible until the last step, and the next slot waits until then.
  */
 import type { KeysQuery, RevisionWrites } from '../storage/state/state.ts';
 import { isForbidden, rulesForLeases } from '../kv/access/access-check.ts';
@@ -78,7 +78,7 @@ export interface ApplierOptions {
     readonly applyKeys: number;
     readonly unflushedBytes: number;
   };
-  /** Runs `resume` in a later turn of the loop. */
+  /** Runs `resume` in a later turn of the replica loop. */
   readonly defer: (resume: () => void) => void;
   readonly onAnswer: (id: CommandId, slot: Slot, answer: CommandAnswer) => void;
   /** Called after a slot is applied, with the system keys that it wrote (excluding deletes). */
@@ -104,11 +104,11 @@ interface Reading extends RangeRead {
  */
 type Pause = 'command' | number | Reading | ValueRead;
 
-/** Decoding or authorizing a transaction or role above this size may take a whole loop turn. */
+/** Decoding or authorizing a transaction or role above this size may take an event-loop turn. */
 const LONG_BYTES = 64 * 1024;
 /** Above this many tokens, users and roles, yield at each access change, as it scans them all. */
 const MANY_TOKENS = 256;
-/** Fixed cost charged to the turn's budget for each command that is applied incrementally. */
+/** Fixed cost of each incrementally applied command, charged to the event-loop turn's budget. */
 const COMMAND_BYTES = 4 * KEY_BYTES;
 /** Maximum bytes of values to prefetch. More could evict the first ones from the cache. */
 const LOAD_BYTES = 1024 * 1024;
@@ -120,7 +120,7 @@ export class Applier {
   /** The remaining steps of the slot that is being applied. */
   #steps: Generator<Pause, void, void> | undefined;
   #isWaiting = false;
-  /** Keys processed in this turn of the loop. A large value counts as several keys. */
+  /** Keys processed in this event-loop turn. A large value counts as several keys. */
   #keys = 0;
   /** Whether applying is paused until the state has been flushed. */
   #isHeld = false;
@@ -154,12 +154,12 @@ export class Applier {
     this.#isHeld = isHeld;
   }
 
-  /** Applies chosen slots until none is left or the limits of the turn are reached. */
+  /** Applies chosen slots until none is left or this event-loop turn's budget is spent. */
   run(): void {
     this.#run(0);
   }
 
-  /** Applies slots until it must yield. `commands` counts those already started in this turn. */
+  /** Applies slots until it must yield. `commands` counts those started in this event-loop turn. */
   #run(commands: number): void {
     const { applyCommands } = this.#options.limits;
     let begun = commands;
@@ -182,7 +182,7 @@ export class Applier {
     }
   }
 
-  /** Charges one key to this turn's budget. Returns false if the applier must yield instead. */
+  /** Charges one key to this event-loop turn's budget. Returns false if the applier must yield. */
   #goesOn(bytes: number): boolean {
     const keys = this.#keys + 1 + bytes / KEY_BYTES;
     if (keys >= this.#options.limits.applyKeys) return false;
@@ -372,7 +372,7 @@ function* withScans<Result>(
   }
 }
 
-/** The keys of the range, including what this slot has added and without what it has deleted. */
+/** Lists the keys in a range, taking the current slot's writes and deletes into account. */
 function* readRange(work: SlotWork, { limit, range }: RangeRead): Generator<Pause, Reading, void> {
   const { changes } = work;
   // Keys that this slot deleted are still in the store, so the limit is raised by their number.

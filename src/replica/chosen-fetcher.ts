@@ -14,7 +14,7 @@ export interface ChosenFetcherOptions {
   readonly commit: Pick<GroupCommit, 'hold'>;
   readonly catchUpBytes: number;
   readonly isStopped: () => boolean;
-  /** Passes an input to the core in the next turn. */
+  /** Passes an input to the core in the next turn of the replica loop. */
   readonly post: (input: Input) => void;
 }
 

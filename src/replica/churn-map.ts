@@ -1,10 +1,10 @@
 /**
  * A map and a set for requests in flight, whose entries come and go all the time.
  *
- * V8 gives a `Map` a new table whenever deletions have filled the last, and each old table points
+ * V8 rehashes a `Map` whenever deleted entries fill its hash table, and each old table points
  * to the next. Once one of them is in the old generation, the whole chain survives until the next
- * full garbage collection, and so does every request that was in flight when a table was left. That
- * takes a tenth of a leader's time. Here the `Map` is replaced now and then, which ends the chain.
+ * full garbage collection, and so does every request that was in flight at a rehash. That costs a
+ * tenth of a leader's time. Here the `Map` is replaced periodically, which breaks the chain.
  */
 
 /** The map is copied after this many deletions, or as many as it has entries if that is more. */

@@ -12,7 +12,8 @@ import { isPhase2Quorum, isVoter } from '../paxos/membership.ts';
 /** A disk counts as faster than another if its latency is below this fraction of the other's. */
 const FASTER = 0.5;
 /**
- * The threshold for reporting a slow disk to peers, and the report's lifetime, in disk timeouts.
+ * The latency at which a disk is reported to peers as slow, and how long the report lasts, both as
+ * multiples of the disk timeout.
  */
 const REPORTED_FROM = 0.25;
 const REPORTED_FOR = 2;
@@ -115,7 +116,7 @@ export class DiskProbe {
     this.#options = options;
   }
 
-  /** Probes the disk if proposals are stuck. Call it only within a turn of the loop. */
+  /** Probes the disk if proposals are stuck. Call it only within a turn of the replica loop. */
   tick(nowMs: number): void {
     const { afterMs, loop } = this.#options;
     const { learner, role } = loop.core;

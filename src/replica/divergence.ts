@@ -144,7 +144,7 @@ export class Divergence {
   #compare(from: ReplicaId, { slot, hash }: HashedSlot): void {
     const own = this.#kept[slot % KEPT_SLOTS];
     if (own?.slot !== slot) return;
-    // Only one of the two replicas has migrated to the engine, so the hashes are not comparable.
+    // Only one of the two replicas uses the state engine, so their hashes are not comparable.
     if (isOfEngine(own.hash) !== isOfEngine(hash)) return;
     if (own.hash === hash) {
       this.#differing.delete(from);

@@ -104,7 +104,10 @@ export class Housekeeping {
     if (this.#pace !== BUSY) this.#setPace(this.#idlePace());
   }
 
-  /** Returns to the fast tick rate if there is work again. Call it at the end of each turn. */
+  /**
+   * Returns to the fast tick rate if there is work. Call it at the end of each turn of the
+   * replica loop.
+   */
   onTurnEnd(): void {
     if (this.#pace !== BUSY && !this.#isIdle()) this.#setPace(BUSY);
   }
@@ -188,7 +191,7 @@ export class Housekeeping {
     this.#tickedAtMs = nowMs;
     this.#options.readLease.tick();
     this.#tickCore(ticks, nowMs);
-    // Double the extra timeout, because a follower's read takes two round trips.
+    // Count the adaptive timeout's increase twice: a follower's read takes two round trips.
     reads.retry(nowMs, limits.readRetryMs + 2 * adaptiveTimeout.extraMs);
     leadershipTransfer.tick(nowMs);
     this.#options.change.tick(nowMs);

@@ -7,7 +7,7 @@ import { DEFAULT_LOG_MARGINS, type LogMargins } from '../storage/log/trim-floor-
 
 /** Limits for sending snapshots to peers and fetching snapshots from them. */
 export interface SnapshotLimits {
-  /** Size of the records in one chunk. A longer record gets a chunk of its own. */
+  /** Size of the records in one snapshot chunk. A larger record gets a chunk of its own. */
   readonly chunkBytes: number;
   /** Maximum read rate of a snapshot sender, across all of its receivers. */
   readonly bytesPerSecond: number;
@@ -34,7 +34,7 @@ export interface ScrubLimits {
 export interface ReplicaLimits {
   readonly core: CoreLimits;
   readonly tickMs: number;
-  /** Size of the encoded commands in one slot. A longer command gets a slot of its own. */
+  /** Size of the encoded commands in one slot. A larger command gets a slot of its own. */
   readonly slotBytes: number;
   /** Maximum number of pending writes, and maximum total size of their commands. */
   readonly pendingRequests: number;
@@ -57,7 +57,7 @@ export interface ReplicaLimits {
   readonly unflushedBytes: number;
   /** Memory limit for the keys of the state (memory-pressure.ts). */
   readonly keyMemoryBytes: number;
-  /** Maximum commands and keys applied in one turn of the loop. */
+  /** Maximum commands and keys applied in one event-loop turn. */
   readonly applyCommands: number;
   readonly applyKeys: number;
   /** The most keys that one command may change. Must be the same on all replicas. */
@@ -71,7 +71,7 @@ export interface ReplicaLimits {
   readonly sampledMessagesPerSecond: number;
   /** Maximum events queued for one reader. A reader that falls further behind is cut off. */
   readonly untakenEvents: number;
-  /** How many watches are notified, and how many bytes they receive, in one turn. */
+  /** How many watches are notified, and how many bytes they receive, in one event-loop turn. */
   readonly watchesPerTurn: number;
   readonly watchBytesPerTurn: number;
   /** How many lagging watches may read the history from disk at the same time. */

@@ -64,7 +64,7 @@ export class LogTrimmer {
     this.#holds.sent(this.#options.loop.core, to, slot, nowMs);
   }
 
-  /** Trims the log if a check is due. Call it only within a turn of the loop. */
+  /** Trims the log if a check is due. Call it only within a turn of the replica loop. */
   tick(nowMs: number): void {
     const { limits, log, loop, store } = this.#options;
     if (this.#isLooking || nowMs - this.#lookedAtMs < limits.trimMs) return;

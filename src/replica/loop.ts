@@ -2,7 +2,7 @@
  * The loop that owns the Paxos core. In each turn it handles the events that have arrived, steps
  * the core, and starts one synced write for everything that must become durable. Messages that
  * depend on the write leave when it is done. Events that arrive during a write form the next batch.
- * The loop awaits nothing: whatever takes time comes back as an event. A long command is copied at
+ * The loop awaits nothing: whatever takes time comes back as an event. A large command is copied at
  * each stage of a turn, so then the stages run in separate turns of the event loop.
  *
  * The core's effects are executed only here, in the order in which the core returned them.
@@ -40,7 +40,7 @@ export interface LoopHandlers {
   /** Called before a stop command that leads to this membership is written to the log. */
   readonly onStop: (membership: Membership) => void;
   readonly onAlarm: (from: ReplicaId, reason: string) => void;
-  /** Called once the turn's events are handled, to apply chosen slots. */
+  /** Called once the loop has handled its queued events, to apply chosen slots. */
   readonly onEventsEnd: () => void;
   /** Called after `onEventsEnd`, to propose and forward writes and to start reads. */
   readonly onTurnEnd: () => void;
@@ -67,10 +67,10 @@ export interface LoopOptions {
   readonly meter?: Meter | undefined;
 }
 
-/** The loop yields between stages for commands this long. Shorter ones cannot delay a heartbeat. */
+/** Command size at which the loop yields between stages. Smaller ones cannot delay a heartbeat. */
 const LONG_BYTES = 512 * 1024;
 
-/** The stages of a turn, in their order. */
+/** The stages of one turn of the replica loop, in order. */
 const STAGES = ['events', 'vote', 'apply', 'turnEnd', 'write'] as const;
 
 export class Loop {
@@ -82,7 +82,7 @@ export class Loop {
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
   #isScheduled = false;
   #isStopped = false;
-  /** The stage at which the next turn resumes, as an index into `STAGES`. */
+  /** The stage at which the loop resumes after yielding, as an index into `STAGES`. */
   #nextStage = 0;
   #hasHandledLong = false;
   #willWriteLong = false;
@@ -114,7 +114,7 @@ export class Loop {
     this.#events = [];
   }
 
-  /** Queues an event for the next turn. */
+  /** Queues an event for the next turn of the replica loop. */
   post(event: () => void): void {
     if (this.#isStopped) return;
     this.#events.push(event);
@@ -123,13 +123,13 @@ export class Loop {
     this.#options.scheduler.defer(() => this.#turn());
   }
 
-  /** Schedules the core's start-up effects for the first turn. */
+  /** Schedules the core's start-up effects for the first turn of the replica loop. */
   begin(effects: readonly Effect[]): void {
     for (const watcher of this.#options.stepWatchers.all) watcher.started(this.core, effects);
     this.post(() => this.execute(effects));
   }
 
-  /** Makes sure that another turn is scheduled. */
+  /** Schedules a turn of the replica loop, unless one is already scheduled. */
   wake(): void {
     if (!this.#isScheduled) this.post(() => undefined);
   }
@@ -139,7 +139,7 @@ export class Loop {
     if (bytes >= LONG_BYTES) this.#hasHandledLong = true;
   }
 
-  /** Steps the core at once. Call it only within a turn. */
+  /** Steps the core at once. Call it only within a turn of the replica loop. */
   input(input: Input): void {
     const { clock, stepWatchers } = this.#options;
     for (const watcher of stepWatchers.all) watcher.before(this.core, input);
@@ -148,7 +148,7 @@ export class Loop {
     this.execute(effects);
   }
 
-  /** Marks this replica as suspect, so it sends no more votes. Call it only within a turn. */
+  /** Marks this replica as suspect, so it stops voting. Call it only from the replica loop. */
   suspect(): void {
     this.commit.dropHeld();
     this.input({ type: 'suspect' });
@@ -169,9 +169,9 @@ export class Loop {
         if (this.isStopped || (stage > first && this.#pausesBefore(stage))) return;
         this.#runStage(STAGES[stage]);
       }
-      // The turn is over, so the next one need not yield for a large command handled in this one.
+      // All stages have run, so there is no more need to yield for a large command.
       this.#hasHandledLong = false;
-      // This turn resumed after a yield, so schedule another for events that arrived meanwhile.
+      // The loop resumed after a yield, so run it again for events that arrived meanwhile.
       if (first > 0) this.wake();
     } catch (error) {
       this.fail(toError(error));
@@ -184,7 +184,7 @@ export class Loop {
     else if (stage === 'apply') handlers.onEventsEnd();
     else if (stage === 'turnEnd') handlers.onTurnEnd();
     else if (stage === 'write') this.#startWrite();
-    // Followers start their log write early, as peers wait for it. A leader has more to add.
+    // Followers write early, as the leader awaits their votes. A leader first adds its proposals.
     else if (stage === 'vote' && this.core.role.name !== 'leader') this.#startWrite();
   }
 

@@ -29,7 +29,7 @@ export const SUSPECT_ADVICE =
   'the replica may have forgotten votes, so it no longer votes. It rejoins the cluster by itself ' +
   'once the leader can reach a quorum of the other replicas';
 
-/** Marks the replica if its log ends before the write that the witness file says was durable. */
+/** Marks the replica as suspect if its log ends before the write recorded in the witness file. */
 export function suspectIfLogIsShort(directory: SuspicionStore, recovered: RecoveredLog): void {
   const { sequence, witnessed } = recovered;
   if (sequence >= witnessed) return;
@@ -103,7 +103,7 @@ export class LostWriteDetector {
     try {
       this.#options.directory.storeSuspicion(`a write of its log failed: ${error.message}`);
     } catch {
-      // The mark could not be stored. The witness file and the peers will still reveal any loss.
+      // The suspect flag was not stored. The witness file and the peers will still reveal any loss.
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * Handles the index running out of memory (memory-shares.ts). As with disks (disk-pressure.ts),
+ * Handles the key index running out of memory (memory-shares.ts). As with disks (disk-pressure.ts),
  * each replica tells the others how full it is, and the leader refuses writes before they
  * enter the log.
  *
@@ -7,10 +7,10 @@
  * - One full voter is enough to refuse writes, and a full leader does not hand over. Every replica
  *   holds every key, so a full one that went on applying new keys would be killed, and could not
  *   start again.
- * - Only writes that could create a key are refused. One that passes names only keys that exist, so
- *   it can at worst bring back a key that was deleted while it was on its way.
- * - When stored responses fill their share, new idempotency keys are refused, those of deletes last.
- *   No response is dropped early, and retries still get theirs.
+ * - Only writes that could create a key are refused. An admitted write names only existing keys, so
+ *   at worst it recreates a key that was deleted while the write was in flight.
+ * - When stored responses fill their share, new idempotency keys are refused, those of deletes
+ *   last. No response is dropped early, and retries still get theirs.
  * - An unreachable voter blocks no writes, because it could not report having free memory again.
  */
 import type { IdempotencyLimits } from '../kv/idempotency.ts';
@@ -182,7 +182,7 @@ export class MemoryPressure {
 
 const MEMORY_ADVICE = 'delete keys, or restart the replicas with more memory (limits.memoryBytes)';
 
-/** The error message that clients of both ports get when the memory for keys is full. */
+/** The error message that HTTP and etcd clients get when the memory for keys is full. */
 export const MEMORY_REFUSAL = `a replica is nearly out of memory for keys, so new keys are refused: ${MEMORY_ADVICE}`;
 
 const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {

@@ -1,8 +1,8 @@
 /**
- * Divides the index memory among keys, tombstones and stored responses, so that new keys are
- * refused only when keys themselves fill it. A replica reserves twice the key limit, to have space
- * while it fetches a snapshot (config/memory-limit.ts). Tombstones and responses expire, so they
- * may borrow from the second half.
+ * Divides the state engine's index memory among keys, tombstones and stored responses, so that new
+ * keys are refused only when keys themselves fill it. A replica reserves twice the key limit, to
+ * have space while it fetches a snapshot (config/memory-limit.ts). Tombstones and responses expire,
+ * so they may borrow from the second half.
  */
 import { RESPONSE_RECORDS } from '../kv/idempotency.ts';
 import { GENERATION_RECORDS } from '../kv/responses/generations.ts';
@@ -33,7 +33,9 @@ export interface MemoryShares {
   /** Count and memory use of stored responses, in both the old and the new format. */
   readonly responses: number;
   readonly responseBytes: number;
-  /** Memory of responses stored from level 5 on. The response limits apply only to these. */
+  /**
+   * Memory of responses stored from cluster level 5 on. Only these count toward response limits.
+   */
   readonly generationBytes: number;
   /** Soft limit: above it, no more responses are stored for writes that add data. */
   readonly responseLimitBytes: number;

@@ -241,8 +241,8 @@ export class Replica {
   }
 
   /**
-   * When `done` is called, the store is at the granted revision. If `done` throws because an item is
-   * damaged, the state is replaced.
+   * Waits until a read may be served. During `done`, the store is at the granted revision. If
+   * `done` throws because an item is damaged, the state is replaced.
    */
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {
     try {
@@ -306,7 +306,7 @@ export class Replica {
     });
   }
 
-  /** Handles a peer message within a turn, after checking it for signs of lost writes. */
+  /** Handles a peer message in the replica loop, after checking it for signs of lost writes. */
   #receive(sender: Sender, message: PeerMessage, knownWrites: KnownWrites): void {
     const nowMs = this.#options.clock.nowMs();
     this.lostWrites.hear(sender, knownWrites, message);
@@ -359,8 +359,8 @@ export class Replica {
   }
 
   /**
-   * The highest cluster level that a peer can be sent. All members support the current level, but a
-   * replica removed before the upgrade may still run version 0.1.0 and ask for missed slots.
+   * The highest cluster level whose data a peer can decode. All members support the current level,
+   * but a replica removed before the upgrade may still run version 0.1.0 and ask for missed slots.
    */
   #levelKnownBy(peer: ReplicaId): Level {
     const isMember = memberOf(this.core.membership, peer) !== undefined;

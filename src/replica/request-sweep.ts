@@ -15,7 +15,7 @@ export interface Swept {
   readonly limits: { readonly noLeaderMs: number };
 }
 
-/** Whether a request waits until its deadline, because a majority may be back by then. */
+/** Whether a request waits for a leader until its deadline, in case a majority comes back. */
 export function waitsForLeader({ membership }: CoreState, { requiresLeader }: Request): boolean {
   return requiresLeader !== true && levelOf(membership) >= WRITE_RESUBMISSION;
 }

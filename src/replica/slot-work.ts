@@ -70,7 +70,7 @@ export class SlotWork {
     for (const write of this.#begin(own)) this.#change(write);
   }
 
-  /** Like `add`, but can be paused, and takes bulk deletes. */
+  /** Creates a revision like `add`, but yields periodically and supports bulk deletes. */
   *addSteps(own: readonly Write[]): Pausable<void> {
     const pace = new Pace();
     const hasBulk = own.some(({ bulk }) => bulk !== undefined);
@@ -131,7 +131,7 @@ export class SlotWork {
     for (const [key, item] of this.changes) if (item !== null) yield key;
   }
 
-  /** How many keys this slot has left deleted. */
+  /** How many keys this slot has deleted and not recreated. */
   get deleted(): number {
     let count = 0;
     for (const item of this.changes.values()) if (item === null) count += 1;

@@ -42,7 +42,7 @@ export class SpaceRecovery {
   tick(nowMs: number): void {
     const { diskSpace, observe, store } = this.#options;
     this.#shortage = this.#measure(nowMs);
-    // Pass the disk to the reclaimer on every tick: a migration may have only just created it.
+    // Repeat this on every tick, because a migration may have only just created the reclaimer.
     store.reclaimer?.watchDisk(diskSpace);
     const cut = store.reclaimer?.tick(nowMs, this.#shortage);
     if (cut === undefined) return;

@@ -33,7 +33,7 @@ export interface StateFlusherOptions {
 export class StateFlusher {
   readonly #options: StateFlusherOptions;
   #flushedAtMs: number;
-  /** The last applied slot that the flusher noticed, and when it first did. */
+  /** The latest applied slot seen by the flusher, and when it was first seen. */
   #seen: Slot = 0;
   #seenAtMs = 0;
   /** The slot whose flush is awaited. Snapshots for joining replicas need the first flush. */

@@ -61,12 +61,12 @@ export class FetchStream<Frame> {
     this.#planPeriod();
   }
 
-  /** Whether `take` may still yield a frame. */
+  /** Whether the stream can still deliver a frame: it is connected, or has frames buffered. */
   get isUsable(): boolean {
     return this.#isConnected || this.#frames.length > 0;
   }
 
-  /** Calls `done` in a later turn, with the next frame, or with `undefined` if the stream failed. */
+  /** Calls `done` asynchronously with the next frame, or with `undefined` if the stream failed. */
   take(done: Fetched<Frame>, onProgress: OnProgress): void {
     this.#taker = { done, onProgress };
     this.#silence.restart();
@@ -77,7 +77,7 @@ export class FetchStream<Frame> {
     this.#planDelivery();
   }
 
-  /** Drops a pending `take` without calling it back. */
+  /** Closes the stream. The callback of a pending `take` is never called. */
   close(): void {
     this.#taker = undefined;
     this.#frames.length = 0;

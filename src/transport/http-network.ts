@@ -84,7 +84,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly limits?: Partial<TransportLimits>;
   /** How much the adaptive leader timeout currently exceeds its minimum. */
   readonly extraMs?: () => number;
-  /** Replaces the usual name lookup. */
+  /** Overrides the default host name resolver. */
   readonly findAddresses?: FindAddresses;
 }
 

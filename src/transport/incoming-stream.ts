@@ -45,7 +45,7 @@ export interface RefusedSender {
   readonly id: ReplicaId | undefined;
 }
 
-/** Lines this long are parsed and handled in separate turns, to avoid blocking the event loop. */
+/** Line size from which parsing and handling run in separate event-loop turns, to limit stalls. */
 const LONG_LINE_BYTES = 1024 * 1024;
 /** Delay before telling the peer that a frame is still arriving, so it does not retransmit. */
 const REPORT_MS = 50;

@@ -10,7 +10,7 @@ export interface TransportLimits {
   /** Backpressure limits on the send queue of one peer. Beyond them, `send` returns false. */
   readonly queueBytes: number;
   readonly queueMessages: number;
-  /** Maximum bytes batched into one socket write. A longer frame is sent alone. */
+  /** Maximum bytes batched into one socket write. A larger frame is sent alone. */
   readonly writeBytes: number;
   /** Both ends of a stream write something at least this often. */
   readonly keepAliveMs: number;
@@ -32,7 +32,9 @@ export interface TransportLimits {
   /** Maximum concurrent requests of one kind across all peers: outgoing and incoming. */
   readonly fetches: number;
   readonly fetchesServed: number;
-  /** Maximum command bytes in a catch-up response, before base64. A longer command goes alone. */
+  /**
+   * Maximum command bytes in a catch-up response, before base64. A larger command is sent alone.
+   */
   readonly chosenBytes: number;
   /** Maximum connections that have not sent a valid frame yet. A new one evicts the oldest. */
   readonly strangers: number;
@@ -83,7 +85,7 @@ export const MAX_WARNINGS = 16;
 /** Maximum timeout of a membership request: one hour. */
 export const MAX_MEMBERSHIP_REQUEST_MS = 3_600_000;
 export const MAX_VERSION_CHARS = 64;
-/** Maximum record bytes in one snapshot chunk. Large enough for the longest record. */
+/** Maximum record bytes in one snapshot chunk. Large enough for the largest record. */
 export const MAX_SNAPSHOT_BYTES = 6_000_000;
 export const MAX_SNAPSHOT_KEY_BYTES = 4_096;
 /** Maximum remaining deadline of a forwarded request: one day. */

@@ -15,7 +15,7 @@ export class LineSplitter {
   /** The start of an incomplete line, in a buffer that grows by doubling. */
   #pending = NOTHING;
   #pendingBytes = 0;
-  /** How many lines have come since the last long one. */
+  /** Consecutive lines up to `LONG_LINE_BYTES`, counted to decide when to free a grown buffer. */
   #shortLines = 0;
 
   get isMidLine(): boolean {

@@ -23,10 +23,7 @@ export interface Ways {
 
 export class NameLookup {
   readonly #ways: Ways;
-  /**
-   * Names for the system to look up, with the callbacks that wait for them. The first one is in
-   * progress.
-   */
+  /** Host names queued for getaddrinfo, with their callbacks. The first lookup is in progress. */
   readonly #bySystem = new Map<string, Found[]>();
 
   constructor(ways: Ways = WAYS) {

@@ -53,7 +53,7 @@ export interface SnapshotPart {
   readonly digest: string;
   /** Totals of the whole snapshot. Only in the last chunk. */
   readonly totals: { readonly records: number; readonly bytes: number } | undefined;
-  /** An estimate of `totals.bytes`, for showing the progress. Sent from level 5 on. */
+  /** An estimate of `totals.bytes`, for showing the progress. Sent from cluster level 5 on. */
   readonly expectedBytes?: number;
 }
 

@@ -35,7 +35,7 @@ export interface AcceptedKeys {
   readonly previous?: KeyObject | undefined;
   /** Keys for the secrets older than the previous one. */
   readonly beforeThat?: readonly KeyObject[];
-  /** Variants of all these keys, as older versions of Synod derive them. */
+  /** Keys for the same secrets, derived the way older versions of Synod derive them. */
   readonly older?: readonly KeyObject[];
 }
 

@@ -6,7 +6,7 @@
  * The MAC covers the exact bytes of the frame's JSON text as they appear in the line. So it is
  * verified before anything is parsed, and no other spelling of the same frame is accepted.
  *
- * A long body may have a quicker MAC of its own, which is the same for all peers (body-macs.ts):
+ * A large body may have a faster MAC of its own, which is the same for all peers (body-macs.ts):
  *
  *   {"mac":"<64 hex digits>","gmac":"<88 hex digits>","frame":{"version":5,...,"body":{..}}}\n
  *

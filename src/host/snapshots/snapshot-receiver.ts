@@ -72,7 +72,7 @@ export class SnapshotReceiver {
   #from: ReplicaId;
   /** Consecutive chunk requests that got no response. */
   #failures = 0;
-  /** How often the transfer has started from the beginning. */
+  /** How many times the snapshot transfer has started from scratch. */
   #beginnings = 0;
   #askAgainAtMs: number | undefined;
   /** When the pending request was sent, or last made progress; `undefined` if none is pending. */
@@ -95,12 +95,12 @@ export class SnapshotReceiver {
     this.#startedAtMs = options.clock.nowMs();
   }
 
-  /** The sender. Differs from the requested peer if an earlier transfer continues. */
+  /** The peer sending the snapshot. A resumed transfer can keep its original sender. */
   get from(): ReplicaId {
     return this.#from;
   }
 
-  /** How much has been staged; zeros before the first response. */
+  /** Progress of the snapshot download; all zeros before the first response. */
   get progress(): Omit<SnapshotTransfer, 'direction' | 'peer'> {
     const { slot = 0, records = 0, bytes = 0 } = this.#staging?.progress ?? {};
     const expectedBytes = this.#expectedBytes;

@@ -71,7 +71,7 @@ interface Sending {
   readonly id: string;
   readonly view: StateView;
   readonly expectedBytes: number | undefined;
-  /** Where the recent chunks and the next one begin, by index. */
+  /** Start positions of the recent chunks and the next one, keyed by chunk number. */
   readonly positions: Map<number, Position>;
   /** The start position of the most recently read chunk. */
   last: Position;
@@ -339,7 +339,7 @@ export class SnapshotSender {
   }
 }
 
-/** Whether a request for a first chunk is served from this snapshot, and not from a new one. */
+/** Whether a retried request for the first chunk can reuse this open snapshot. */
 function isOwed({ isFirstLate, view }: Sending, { above, epoch }: SnapshotRequest): boolean {
   return isFirstLate && view.slot > above && view.epoch >= epoch;
 }

@@ -28,7 +28,7 @@ export interface WatchOptions {
   readonly watched: Watched;
   /** The watch reports changes at higher revisions than this. */
   readonly after: number;
-  /** Whether each change should include the item before it. */
+  /** Whether each change should include the key's previous item. */
   readonly withBefore: boolean;
 }
 
@@ -37,7 +37,7 @@ export interface Concerned<Watch> {
   readonly changes: readonly ChangedItem[];
 }
 
-/** Maximum changes matched against watches in one turn. More could delay a heartbeat. */
+/** Maximum changes matched against watches per event-loop turn. More could delay a heartbeat. */
 export const STEP_CHANGES = 10_000;
 
 interface Indexed {
@@ -147,7 +147,7 @@ export class WatchIndex<Watch extends Indexed> {
   }
 }
 
-/** Pairs the watches found in the index with their changes, filtered by each watch's range. */
+/** Pairs candidate watches with their changes, filtered by each watch's key range. */
 function* concernedAmong<Watch extends Indexed>(
   found: ReadonlyMap<ReadonlySet<Watch>, readonly ChangedItem[]>,
 ): Generator<void, readonly Concerned<Watch>[]> {

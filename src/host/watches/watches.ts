@@ -62,7 +62,7 @@ export type PullDone = (error: Error | undefined, result: WatchResult) => void;
 export interface Watch {
   /** All changes up to this revision have been reported. It also rises while a pull is waiting. */
   readonly upTo: number;
-  /** Pulls changes, one call at a time. Calls `done` once, in a later turn, never after `close`. */
+  /** Pulls changes, one call at a time. Calls `done` once, asynchronously, never after `close`. */
   pull(done: PullDone): void;
   close(): void;
 }
@@ -76,16 +76,16 @@ export interface WatchesOptions {
     Partial<Pick<ReplicaLimits, 'changedKeys'>>;
 }
 
-/** Size limits of one read of changes. It still includes all changes of its last revision. */
+/** Soft limits on one read of the change history. A read always completes its last revision. */
 const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
 /** Maximum changes per read within a revision that is read in pieces. */
 const PIECE_CHANGES = 2_048;
-/** Maximum watches removed from the waiting index in one turn. */
+/** Maximum watches removed from the index of waiting watches per event-loop turn. */
 const MANY_WATCHES = 4_096;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
 const EVERYTHING: KeyRange = rangeOfPrefix('');
-/** A query older than any history. The store responds at once with its oldest revision. */
+/** A query from before all history, which makes the store report its oldest revision at once. */
 const BEFORE_ALL: ChangesQuery = {
   after: -1,
   range: EVERYTHING,
@@ -97,7 +97,7 @@ const BEFORE_ALL: ChangesQuery = {
 export class Watches {
   readonly #options: WatchesOptions;
   readonly #waiting = new WatchIndex<OpenWatch>();
-  /** Up-to-date watches that could not join the waiting index. They retry at the next change. */
+  /** Up-to-date watches that could not join the shared read. They retry at the next change. */
   #ahead: OpenWatch[] = [];
   /** Watches that must read from the disk, in the order in which they asked. */
   readonly #behind = new Set<OpenWatch>();
@@ -165,7 +165,7 @@ export class Watches {
     });
   }
 
-  /** Adds a watch to the waiting index. Returns false if it is behind the watches already there. */
+  /** Adds a watch to the waiting watches. Returns false if it cannot share their read. */
   wait(watch: OpenWatch): boolean {
     if (this.#waiting.size === 0 && !this.#isReporting) this.#upTo = this.#startFor(watch);
     const lacks = this.#lacksBefore && watch.options.withBefore;
@@ -177,8 +177,9 @@ export class Watches {
   }
 
   /**
-   * The revision at which an empty waiting index starts when this watch joins. A lagging watch may
-   * join if its missing changes are in memory, so that watches just as far behind share one read.
+   * The revision at which shared reads start if this is the first watch to wait. A lagging watch
+   * may join if its missing changes are in memory, so that watches just as far behind share one
+   * read.
    */
   #startFor({ upTo }: OpenWatch): number {
     const { flushedRevision, revision } = this.#options.store();
@@ -203,9 +204,7 @@ export class Watches {
     return this.#upTo;
   }
 
-  /**
-   * Reads the next changes for one watch: at once if they are in memory, else when it is its turn.
-   */
+  /** Reads one watch's next changes: at once if they are in memory, else via the disk queue. */
   catchUp(watch: OpenWatch): void {
     if (watch.upTo >= Math.max(this.#oversized, this.#options.store().flushedRevision)) {
       this.#readFor(watch, (error, changes) => watch.read(error, changes));
@@ -289,8 +288,9 @@ export class Watches {
     const concerned = yield* this.#take(changes.changes);
     this.#takingUpTo = 0;
     this.#upTo = changes.upTo;
-    // Deliver a large set of changes in a later turn than the one that matched them. Yield twice,
-    // because the first callback deferred after a disk read still runs in the same turn.
+    // Deliver a large set of changes in a later event-loop turn than the one that matched them.
+    // Yield twice, because the first callback deferred after a disk read still runs in the same
+    // turn.
     if (changes.changes.length > STEP_CHANGES) yield* [Infinity, Infinity];
     for (const { watches, changes: theirs } of concerned) {
       const bytes = bytesOf(theirs);
@@ -301,7 +301,7 @@ export class Watches {
     }
   }
 
-  /** Removes the watches that match the changes from the waiting index, and returns them. */
+  /** Removes and returns the waiting watches that match the changes. */
   *#take(changes: readonly ChangedItem[]): Generator<number, readonly Concerned<OpenWatch>[]> {
     const search = this.#waiting.concernedBy(changes);
     let step = search.next();
@@ -318,7 +318,7 @@ export class Watches {
     return step.value;
   }
 
-  /** Notifies watches up to a per-turn limit, so many watches or big values delay no heartbeat. */
+  /** Notifies watches within a budget per event-loop turn, so that heartbeats are not delayed. */
   #reportSome(reports: Generator<number>): void {
     let { watchBytesPerTurn: bytes, watchesPerTurn: watches } = this.#options.limits;
     for (; watches > 0 && bytes > 0; watches -= 1) {
@@ -329,7 +329,9 @@ export class Watches {
     this.#options.scheduler.defer(() => this.#reportSome(reports));
   }
 
-  /** Ends a delivery round in a later turn, so notified watches can rejoin the index first. */
+  /**
+   * Defers the next delivery of changes, so that the watches just notified can pull again first.
+   */
   #endReporting(): void {
     this.#options.scheduler.defer(() => {
       this.#isReporting = false;

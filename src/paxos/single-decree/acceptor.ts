@@ -43,7 +43,7 @@ export interface AcceptorInput {
 
 type AcceptorEffect = Write<AcceptorRecord> | Send<ToProposer | ToLearner>;
 
-/** `record` is what the disk holds after a restart. Omit it for a new acceptor. */
+/** Creates an acceptor. After a restart, pass the `record` recovered from disk. */
 export function newAcceptor(
   id: number,
   learners: readonly number[],

@@ -1,6 +1,7 @@
 /**
- * The effects of the single-decree machines. Execute them in order. An effect with `after` waits
- * until the write of that number is durable. If the process ends before that, the effect is lost.
+ * The effects of the single-decree state machines. Execute them in order. An effect with `after`
+ * waits until the write of that number is durable. If the process ends before that, the effect is
+ * lost.
  */
 import type { Ballot } from '../ballot.ts';
 import type { Message, Party, Value } from './messages.ts';
@@ -20,7 +21,7 @@ export interface Send<M extends Message> {
   readonly message: M;
 }
 
-/** A value is chosen, and this machine has learned it. Emitted once. */
+/** A value is chosen, and this state machine has learned it. Emitted once. */
 export interface Learned {
   readonly type: 'learned';
   readonly ballot: Ballot;

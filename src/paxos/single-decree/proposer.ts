@@ -66,7 +66,7 @@ type ProposerInput =
 
 type ProposerEffect = Write<ProposerRecord> | Send<Prepare | Accept> | Preempted | Learned;
 
-/** `record` is what the disk holds after a restart. Omit it for a new proposer. */
+/** Creates a proposer. After a restart, pass the `record` recovered from disk. */
 export function newProposer(
   id: number,
   acceptors: readonly number[],

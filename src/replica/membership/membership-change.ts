@@ -55,7 +55,7 @@ export class MembershipChange {
     this.#loop.wake();
   }
 
-  /** Starts the next membership change if the leader is ready. Call it at the end of a turn. */
+  /** Starts the next membership change if the leader is ready. Call it as each loop turn ends. */
   run(): void {
     const { core } = this.#loop;
     for (let change = this.#waiting[0]; change !== undefined; change = this.#waiting[0]) {

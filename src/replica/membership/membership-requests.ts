@@ -73,7 +73,7 @@ export class MembershipRequests {
     }
     const level = this.#higherLevel(request.order);
     if (level === undefined) return this.#relay(leader, request, done);
-    // Check here too, because a leader that runs an old version would not understand the request.
+    // Check versions before forwarding: a leader on an old version cannot parse the request.
     const deadlineAtMs = clock.nowMs() + request.remainingMs;
     this.#askVersions(done, (members) => {
       const problem = levelProblem(members, level);

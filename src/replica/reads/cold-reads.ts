@@ -47,7 +47,7 @@ export class ColdReads<Read extends ColdRead> {
     return keys !== undefined && !keys.every((key) => this.#loading.store.isInMemory(key));
   }
 
-  /** Queues a read. Reads queued in the same turn are loaded from disk in one batch. */
+  /** Queues a read. Reads queued in the same event-loop turn are loaded from disk in one batch. */
   add(read: Read): void {
     this.#reads.add(read);
     if (this.#isLoading) return;

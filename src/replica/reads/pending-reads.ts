@@ -141,8 +141,8 @@ export class PendingReads {
   }
 
   /**
-   * Asks the new leader at once. The old one may never answer, and a read index from it that is
-   * above `chosenUpTo` may never be filled.
+   * Retries pending reads with the new leader at once. The old leader may never answer, and a read
+   * index that it gave above `chosenUpTo` may never be reached.
    */
   onLeaderChanged(chosenUpTo: Slot): void {
     for (const { readIndex, request } of this.#waiting) {

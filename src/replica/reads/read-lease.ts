@@ -57,7 +57,9 @@ export class ReadLease {
     };
   }
 
-  /** Tells the core if the machine was suspended. Call it only within a turn of the loop. */
+  /**
+   * Tells the core if the machine was suspended. Call it only within a turn of the replica loop.
+   */
   tick(): void {
     if (!this.#isOn) return;
     const aheadMs = this.#aheadMs();

@@ -71,8 +71,8 @@ export class WriteTraces implements StepWatcher {
   }
 
   /**
-   * Like `settling`, for a client of this replica. A follower can know the result before the leader
-   * has sent its trace, and then waits up to a leader timeout for that.
+   * Wraps a local client's `done` to add the trace. A follower can know the result before the
+   * leader has sent its trace, and then waits up to a leader timeout for that.
    */
   settlingOwn(
     write: TracedWrite,

@@ -18,7 +18,7 @@ import { ForwardFilter } from './forward-filter.ts';
 import type { Attempt, PendingWrite, PendingWrites } from './pending-writes.ts';
 import { isBelow, isSameStamp, type MarkedStore, markOf, type Stamp, stampOf } from './stamp.ts';
 
-/** Estimated message overhead per result or item, and the size above which a message is long. */
+/** Estimated overhead per result or item, and the size above which a response counts as large. */
 const PART_BYTES = 512;
 const LONG_BYTES = 1024 * 1024;
 
@@ -62,7 +62,9 @@ export class Forwarding {
     this.#filter.clear();
   }
 
-  /** Forwards queued commands to the leader, if known. Large ones are spread over several turns. */
+  /**
+   * Forwards queued commands to the leader, if known. Yields to the event loop after large ones.
+   */
   run(nowMs: number): void {
     const { limits, loop, writes } = this.#options;
     const { heard, leader } = loop.core.election;
@@ -165,7 +167,7 @@ export class Forwarding {
     const isRefused = outcome.type === 'notApplied' && stamp !== undefined;
     if (isRefused && FINAL_REFUSALS.includes(outcome.reason))
       this.#filter.refuse(id, outcome.reason);
-    // Long responses, or those to a congested peer, are dropped: the peer applies the slot anyway.
+    // Drop large untraced responses, and any to a congested peer: it applies the slot anyway.
     if (trace === undefined && isLong(outcome)) return;
     network.send(from, {
       type: 'forwarded',

@@ -23,7 +23,7 @@ const COMPACT_AFTER = 1024;
 /** One submission of a command, either to a leader or to this replica's own log. */
 export interface Attempt {
   readonly to: ReplicaId | 'log';
-  /** The leader's epoch and ballot; `undefined` below level 4, where there is only one attempt. */
+  /** The leader's epoch and ballot; `undefined` below cluster level 4, which never resubmits. */
   readonly stamp: Stamp | undefined;
   /** When the command was last sent, and how often it was resent within its ballot. */
   readonly sentAtMs: number;
@@ -124,7 +124,7 @@ export class PendingWrites {
     return undefined;
   }
 
-  /** Drops old entries now and then, because under load the queue is never empty. */
+  /** Advances the queue's head. Compacts periodically, as under load the queue is never empty. */
   #advance(): void {
     this.#head += 1;
     if (this.#head < COMPACT_AFTER && this.#head < this.#queue.length) return;

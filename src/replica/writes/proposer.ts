@@ -124,9 +124,9 @@ export class Proposer {
   }
 
   /**
-   * The epoch has ended. All commands that its leader put into slots are below the stop, so they
-   * are chosen, and their clients are answered when they are applied. Forwarded commands without a
-   * slot are refused. Commands of the leader's own clients wait for the next leader.
+   * Handles the end of an epoch. All commands that its leader proposed precede the stop command, so
+   * they are chosen, and their clients are answered when they are applied. Forwarded commands
+   * without a slot are refused. Commands of the leader's own clients wait for the next leader.
    */
   onEpochEnded(): void {
     const { loop, writes } = this.#options;

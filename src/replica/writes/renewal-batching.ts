@@ -1,14 +1,14 @@
 /**
  * Holds back lease renewals briefly, so that many share one slot and one fsync. A steady stream of
- * them would otherwise get a slot each. A lone renewal does not wait, and any other write takes the
- * waiting ones with it.
+ * them would otherwise get a slot each. A lone renewal does not wait, and any other write flushes
+ * the waiting renewals.
  */
 import { decodeLease, leaseKey } from '../../kv/leases/lease-records.ts';
 import type { Operation } from '../../kv/operation.ts';
 import type { State } from '../../storage/state/state.ts';
 
 const GATHER_MS = 40;
-/** A renewal does not wait if its lease's time to live, or its own deadline, is shorter. */
+/** A lease renewal is not delayed for batching if its TTL or its deadline is shorter than this. */
 const MIN_TTL_MS = 50 * GATHER_MS;
 const ENOUGH_RENEWALS = 32;
 
@@ -24,7 +24,7 @@ export class RenewalBatching {
     this.#store = store;
   }
 
-  /** Notes a new write. `pending` is the number of other writes in progress at this replica. */
+  /** Records a new write. `pending` is the number of other writes in progress at this replica. */
   add(operation: Operation, deadlineMs: number, pending: number, nowMs: number): void {
     if (deadlineMs < MIN_TTL_MS || !this.#mayWait(operation)) return void (this.#untilMs = 0);
     const isStream = pending > 0 || this.#wasLastBatchShared;
@@ -32,7 +32,7 @@ export class RenewalBatching {
     this.#queued += 1;
   }
 
-  /** Whether the `unsent` writes should go on waiting. Ask at every turn, including each tick. */
+  /** Whether to keep delaying queued renewals. Call it on every replica loop turn, even a tick. */
   holds(unsent: number, nowMs: number): boolean {
     if (this.#queued === 0) return false;
     if (unsent === this.#queued && unsent < ENOUGH_RENEWALS && nowMs < this.#untilMs) return true;

@@ -1,11 +1,11 @@
 /**
- * How a write survives its leader, from level 4 on.
+ * How a write is safely resubmitted after a leader change, from cluster level 4 on.
  *
  * Each attempt to get a command into the log is stamped with the epoch and ballot of the leader
- * that it goes to, and only that leader proposes it. The state keeps a mark: its epoch, and the
- * highest ballot that a `NOOP` has announced in it. A batch whose ballot is below the mark is void
- * when it is applied. So a replica whose mark has passed a stamp knows that the attempt was applied,
- * with its result, or never will be, and can submit the command again.
+ * that it goes to, and only that leader proposes it. The state keeps a high-water mark: its epoch,
+ * and the highest ballot that a `NOOP` has announced in it. A batch whose ballot is below the mark
+ * is skipped instead of applied. So a replica whose mark has passed a stamp knows that the attempt
+ * was applied, with its result, or never will be, and can submit the command again.
  *
  * Paxos alone does not give this. A command that only the old leader had accepted can be missed by
  * the next leader, and be inherited by the one after it.
@@ -40,7 +40,10 @@ export function markOf({ ballot, epoch }: MarkedStore): Stamp {
   return { epoch: epoch.membership?.epoch ?? FIRST_EPOCH, ballot };
 }
 
-/** Orders stamps by epoch first, since ballots of different epochs cannot be compared. */
+/**
+ * Orders (epoch, ballot) pairs by epoch first, since ballots of different epochs cannot be
+ * compared.
+ */
 export function isBelow(stamp: Stamp, mark: Stamp): boolean {
   if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;
   return isHigher(mark.ballot, stamp.ballot);
@@ -52,8 +55,8 @@ export function isSameStamp(a: Stamp | undefined, b: Stamp | undefined): boolean
 }
 
 /**
- * The state's leader ballot after a slot: the highest `NOOP` ballot, or the last one below level 4.
- * They can differ, because an inherited `NOOP` can follow a newer one that fills a gap.
+ * The state's leader ballot after a slot: the highest `NOOP` ballot, or the last one below cluster
+ * level 4. They can differ, because an inherited `NOOP` can follow a newer one that fills a gap.
  */
 export function ballotAfter(before: Ballot, command: Command, level: Level): Ballot {
   switch (command.type) {
@@ -71,8 +74,9 @@ export function ballotAfter(before: Ballot, command: Command, level: Level): Bal
 }
 
 /**
- * The store's time after a slot. From level 4, a deposed leader's commands do not advance it, as
- * their timestamps run ahead (paxos/cluster-time.ts). Nor does a stop command, which has no ballot.
+ * The store's time after a slot. From cluster level 4, a deposed leader's commands do not advance
+ * it, as their timestamps run ahead (paxos/cluster-time.ts). Nor does a stop command, which has no
+ * ballot.
  */
 export function timeAfter(
   before: { readonly ballot: Ballot; readonly timeMs: number },

@@ -8,7 +8,7 @@ import { BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';
 
 /** Minimum frame size at which this fast path pays off. */
 const MIN_FRAME_BYTES = 4_096;
-/** Maximum length of the JSON before and after the command. */
+/** Maximum length of the JSON before and after a frame's base64-encoded command. */
 const MAX_START_BYTES = 640;
 const MAX_END_BYTES = 48;
 const SLICE_LETTERS = base64Length(BASE64_SLICE_BYTES);
@@ -25,7 +25,7 @@ const ENVELOPE = new RegExp(
 );
 
 interface Shape {
-  /** Patterns for the JSON before and after the command. */
+  /** Regular expressions for a message's JSON before and after its base64-encoded command. */
   readonly start: RegExp;
   readonly end: RegExp;
   readonly bodyOf: (start: RegExpExecArray, bytes: Buffer, last: number) => object;
@@ -57,7 +57,7 @@ const FORWARD: Shape = {
 const CATCH_UP = /^\{"type":"(chosenSlots|snapshotChunk)"/;
 const CLOSING_BRACE = 0x7d;
 
-/** Fast path for a long command. Returns `undefined` for other frames, which may be valid too. */
+/** Parses a frame with a large command. Returns `undefined` for others, which may be valid too. */
 export function parseLongCommand(frame: Buffer): unknown {
   if (frame.length < MIN_FRAME_BYTES) return undefined;
   const envelope = ENVELOPE.exec(frame.toString('latin1', 0, MAX_START_BYTES));

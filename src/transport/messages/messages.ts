@@ -49,7 +49,7 @@ export interface Forwarded {
   readonly type: 'forwarded';
   readonly id: CommandId;
   readonly outcome: ForwardedOutcome;
-  /** Identifies the refused attempt, since all attempts share one id. Sent from level 4 on. */
+  /** Identifies the refused attempt, as all attempts share one id. Sent from cluster level 4 on. */
   readonly stamp?: { readonly epoch: Epoch; readonly ballot: Ballot };
   readonly trace?: WriteTrace;
 }

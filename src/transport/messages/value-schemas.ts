@@ -27,7 +27,7 @@ export function integerIn(min: number, max = Number.MAX_SAFE_INTEGER) {
   return min > 0 ? schema : schema.refine((value) => !Object.is(value, -0));
 }
 
-/** zod's `max` counts code points, but senders shorten a string by its `length`. */
+/** Limits a string's `length`, by which senders truncate. zod's `max` counts code points. */
 function stringUpTo(maxChars: number) {
   return z.string().refine((value) => value.length <= maxChars, { abort: true });
 }
