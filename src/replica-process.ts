@@ -56,7 +56,7 @@ export async function runReplica(argv: readonly string[], embedding?: Embedding)
   delete process.env['SYNOD_SECRET'];
   delete process.env['SYNOD_PREVIOUS_SECRET'];
   delete process.env['SYNOD_ADMIN_TOKEN'];
-  // A running replica needs no output guard, because its logger handles write errors itself.
+  // Handle stdout write errors, except in a running replica, whose logger handles them itself.
   if (loaded.type !== 'config') guardOutput();
   switch (loaded.type) {
     case 'help':
@@ -105,7 +105,7 @@ async function run(
     loadXxh64();
   } catch (error) {
     refuse([toError(error).message]);
-    // Exit before Node 20's `fetch`, which undici loads, fails for the same reason with a stack trace.
+    // Exit now, or Node 20's `fetch` (loaded by undici) fails like XXH64, but with a stack trace.
     process.exit();
   }
   const config = await withUsableHosts(loaded.config);

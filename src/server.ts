@@ -99,7 +99,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     if (await releaseReservesForStart(dataDir)) {
       logger.warn('the disk is full; deleted the reserve files to make space for the start');
     }
-    // The reserve file may or may not have been deleted already.
+    // Subtract the file that reserves emergency disk space: it may not have been deleted yet.
     const minFreeBytes = limits.diskHardBytes - limits.diskReserveBytes;
     const batchThread = new URL('storage/database/batch-thread.js', import.meta.url);
     const { writeBufferBytes } = bufferSizesOf(limits);
@@ -129,7 +129,8 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     opened.push(async () => stopFollowing());
     const host = buildHost(parts, network);
     parts.host = host;
-    // The engine writes a checkpoint of its index before it removes the previous one.
+    // Leave disk space for a second index checkpoint: the old one is deleted after the new is
+    // written.
     diskSpace.neededBytes = () => host.replica?.store.memoryBytes ?? 0;
     monitor.metrics.add(runningMetrics(host));
     const stopMs = STOP_SHARE * config.timing.closeMs;
@@ -362,7 +363,8 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       logger[level](fields, text);
       monitor.observe(event);
       parts.events.observe(event);
-      // Wait for the first role event: only then is it known whether access control is on.
+      // Wait until the replica first reports its role: only then is it known if access control is
+      // on.
       if (!('role' in event) || isPortReported) return;
       isPortReported = true;
       for (const warning of openPort()) logger.warn(warning);
@@ -373,10 +375,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
   });
 }
 
-/**
- * Opens the state before the log, because the log is read from the slot up to which the state is
- * durable.
- */
+/** Opens the state, then the Paxos log, which is read from the state's last durable slot on. */
 function openStorage(parts: Parts, genesis: Membership, done: StorageOpened): void {
   const { config, logger, onFatal } = parts.options;
   const { directory } = parts;

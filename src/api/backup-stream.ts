@@ -1,4 +1,4 @@
-/** Reads a backup for a client of either port, as fast as that client takes it. */
+/** Streams a backup to an HTTP or etcd client, with backpressure. */
 import type { Backup, ReplicaApi } from '../host/api.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
 import type { Capacity } from './capacity.ts';

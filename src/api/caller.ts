@@ -32,7 +32,7 @@ export interface Origin {
   /** The token secret sent with the request. */
   readonly secret: string | undefined;
   readonly socket: { readonly remoteAddress?: string | undefined };
-  /** The name of the request in the audit; `undefined` if the port does not know it. */
+  /** The operation's name for the audit log; `undefined` for an unrecognized request. */
   readonly operation: string | undefined;
 }
 
@@ -102,8 +102,8 @@ export class Caller {
   }
 
   /**
-   * The token of the request if it is valid now, even while access control is off. A request without
-   * one acts as the user that its certificate names.
+   * The token sent with the request, if currently valid, even while access control is off. A
+   * request without a token acts as the user named in its client certificate.
    */
   get sentToken(): KnownToken | undefined {
     const { secret, socket } = this.#origin;

@@ -11,19 +11,19 @@ export class Intake {
   /** Queued steps by connection, in round-robin order. */
   readonly #waiting = new Map<object, (() => void)[]>();
   readonly #nowMs: () => number;
-  /** The end of this turn's time slice; `undefined` until its first step. */
+  /** When this event loop turn's time slice ends; `undefined` until its first step runs. */
   #untilMs: number | undefined;
 
   constructor(nowMs = (): number => performance.now()) {
     this.#nowMs = nowMs;
   }
 
-  /** Whether this turn's time slice has time left. If not, queue the remaining work with `run`. */
+  /** Whether this event loop turn has time left. If not, queue the remaining work with `run`. */
   get hasTime(): boolean {
     return this.#untilMs === undefined || this.#nowMs() < this.#untilMs;
   }
 
-  /** Calls `step` now, or in a later turn. */
+  /** Calls `step` now if the time slice allows, or queues it for a later event loop turn. */
   run(connection: object, step: () => void): void {
     if (this.#waiting.size > 0 || !this.hasTime) {
       const steps = this.#waiting.get(connection);

@@ -20,7 +20,7 @@ export interface ApiLimits {
   readonly inFlightRequests: number;
   /** Total size of the request bodies in memory. */
   readonly heldBodyBytes: number;
-  /** Memory for responses that are being made or are not read yet, on both ports together. */
+  /** Memory budget for responses being built or not yet read by clients, across both ports. */
   readonly unsentBytes: number;
   /** Maximum requests queued on one connection behind earlier ones. */
   readonly pipelinedRequests: number;

@@ -24,7 +24,7 @@ const STALLED_MS = 1000;
 const SWEEP_MS = 250;
 /** Responses above this size must leave a quarter of the memory budget for smaller ones. */
 const HUGE_BYTES = 8 * 1024 * 1024;
-/** A connection may always have this many large responses, so one long list does not block it. */
+/** Large responses that a connection may always have pending, so one big list cannot block it. */
 const RESPONSES_OF_CONNECTION = 8;
 
 interface Waiter {
@@ -80,7 +80,7 @@ export class MemoryBudget {
     return new Share(this, reader, cut);
   }
 
-  /** Whether the share may grow by `bytes`. Only `Share` calls this and the methods below. */
+  /** Whether a request may reserve `bytes` more. Only `Share` calls this and the methods below. */
   admits(share: Share, bytes: number): boolean {
     if (share === this.#overdrawn || share.keptBytes + bytes <= SMALL_BYTES) return true;
     if (this.#isBehind(share)) return false;
@@ -235,8 +235,8 @@ export class Share {
   }
 
   /**
-   * Reserves `bytes` as soon as the budget allows. Calls `done` in a later turn, with false if the
-   * deadline has passed or the share is closed.
+   * Reserves `bytes` as soon as the memory budget allows. Calls `done` asynchronously, with false
+   * if the deadline has passed or this share of the budget is closed.
    */
   takeLater(bytes: number, deadline: Deadline | undefined, done: (hasRoom: boolean) => void): void {
     this.#hasWaited = true;

@@ -3,7 +3,7 @@ import { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Intake } from './intake.ts';
 
-/** Pipelined requests between two pauses: about as many short ones as one socket read holds. */
+/** Pause the socket after this many pipelined requests: about one read's worth of small ones. */
 const PIPELINED_IN_TURN = 256;
 const pipelining = new WeakMap<Socket, Intake>();
 const paused = new WeakSet<Socket>();
@@ -51,14 +51,14 @@ export function isClosing(socket: Socket): boolean {
   return closing.has(socket);
 }
 
-/** Pauses the socket, and runs `next` in its own turn after the requests already read. */
+/** Pauses the socket. Runs `next` in its own event loop turn, after the requests already read. */
 function pauseBefore(intake: Intake, socket: Socket, next: () => void): void {
   const pause = (): void => void socket.pause();
   const end = (): void => {
     socket.off('resume', pause);
     next();
   };
-  // Node resumes the socket after each request of this read, and when it has sent a response.
+  // Keep pausing: Node resumes the socket after each request it parses and each response it sends.
   socket.on('resume', pause);
   process.nextTick(pause);
   setTimeout(() => intake.run(socket, () => void setTimeout(end)));

@@ -1,5 +1,5 @@
 /**
- * A few connections beyond a port's limit, each for one health check or one scrape of the metrics.
+ * Allows a few connections above a port's limit, each for one health check or metrics scrape.
  * Without them, an orchestrator would restart a replica that merely has many clients, and its
  * metrics would be unavailable.
  */
@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 
 /** Maximum probe connections. One more evicts the oldest that has sent no request. */
 export const PROBE_CONNECTIONS = 32;
-/** How long the request may take to arrive, and then the response to be read. */
+/** Timeouts on a probe connection: for receiving the request, and for sending the response. */
 const REQUEST_MS = 1_000;
 const RESPONSE_MS = 10_000;
 

@@ -17,13 +17,13 @@ export interface ScanOptions {
   readonly capacity: Capacity;
   readonly replica: { readonly store: StoreReader };
   readonly deadline?: Deadline | undefined;
-  /** A scan that has read fewer bytes than this is allowed the deadline's maximum extension. */
+  /** Until a scan has read this many bytes, it may run up to its fully extended deadline. */
   readonly modestBytes?: number;
   /** Maximum keys across all pages of the scan. */
   readonly maxKeys?: number;
   /** The caller's access rules. The scan skips forbidden keys without reading them. */
   readonly rules?: Rules | undefined;
-  /** Whether the leases of a page's items are brought into memory with it. */
+  /** Whether to preload the leases of each page's items. */
   readonly withLeases?: boolean;
   readonly isAbandoned: () => boolean;
 }
@@ -36,9 +36,9 @@ export interface Walk extends KeyRange {
   readonly keysOnly?: boolean;
   /** Maximum keys in the next page. */
   pageLimit?(): number;
-  /** Consumes a page. Returns the key at which to continue, or `undefined` to end the walk. */
+  /** Consumes a page of items. Returns the next key to scan, or `undefined` to stop. */
   take(page: ItemPage): Key | undefined;
-  /** Backpressure: after `take`, the walk continues only if and when this calls `resume`. */
+  /** Backpressure hook, called after each page. The scan waits until it calls `resume`. */
   afterPage?(resume: () => void): void;
 }
 
@@ -47,7 +47,7 @@ export type ScanStop =
   | { readonly type: 'unreadable'; readonly error: Error }
   | { readonly type: 'deadline' | 'tooManyKeys' | 'abandoned' };
 
-/** Keys per page. A limit of up to twice as many, such as Kubernetes' 500, is read as one page. */
+/** Keys per page. A request for up to twice as many, such as Kubernetes' 500, takes one page. */
 const PAGE_KEYS = 256;
 const PAGE_BYTES = 1024 * 1024;
 

@@ -17,7 +17,7 @@ export function successorRefusal(
     return `replica ${to} may have lost votes: it cannot vote or lead until it has rejoined the cluster`;
   }
   if (role !== 'voter') return `replica ${to} is not a voter: only a voter can lead`;
-  // Until its first status arrives, a replica has no version and seems to have no slots.
+  // Until a peer first reports its status, its version is unknown and its log appears empty.
   const hasReported = reachable && version !== '';
   const floor = members.find(({ id }) => id === leader)?.floor ?? 0;
   if (!hasReported || chosenUpTo >= floor) return undefined;

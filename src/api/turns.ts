@@ -20,7 +20,7 @@ export class Turns {
   #bytes = 0;
   #isScheduled = false;
 
-  /** Whether this turn's time slice is used up. The first call in a turn starts the slice. */
+  /** Whether this event loop turn's time slice is used up. The turn's first call starts it. */
   isSpent(): boolean {
     const nowMs = performance.now();
     this.#beganAtMs ??= nowMs;
@@ -28,7 +28,7 @@ export class Turns {
     return nowMs - this.#beganAtMs >= TURN_MS;
   }
 
-  /** Whether this turn's byte budget allows reading another value of unknown size. */
+  /** Whether this event loop turn's byte budget allows reading another value of unknown size. */
   get mayRead(): boolean {
     return this.#bytes < TURN_BYTES;
   }
@@ -50,7 +50,7 @@ export class Turns {
     this.#schedule();
   }
 
-  /** Like `later`, but at once if this turn has time left. */
+  /** Runs `step` now if this event loop turn has time left, and otherwise queues it. */
   soon(step: () => void): void {
     if (this.isSpent()) this.later(step);
     else step();
@@ -83,7 +83,7 @@ export class Turns {
   }
 
   #work(queue: Set<() => void>): void {
-    // Steps that are queued during this loop wait for the next turn.
+    // Steps that are queued during this loop wait for the next event loop turn.
     let left = queue.size;
     for (const step of queue) {
       if (left === 0 || this.isSpent() || !this.mayRead) return;

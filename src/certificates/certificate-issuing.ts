@@ -15,8 +15,8 @@ import path from 'node:path';
 
 export interface CertificateRequest {
   /**
-   * Names and IP addresses at which replicas are reached. This machine's own (`localhost`,
-   * `127.0.0.1`, `::1`) are always added.
+   * Host names and IP addresses that the replica certificate covers. `localhost`, `127.0.0.1` and
+   * `::1` are always added.
    */
   readonly hosts: readonly string[];
   /** Base name of the replica's files, `NAME.crt` and `NAME.key`. Default: `replica`. */

@@ -17,7 +17,7 @@ export function rereadProblem(file: string): string | undefined {
     if (!statSync(file).isFIFO()) return undefined;
     return 'is a pipe, which is read only at startup: use a regular file, or restart the replica';
   } catch {
-    // The read that follows will report the error.
+    // Ignore the error here: it is reported when the file is read.
     return undefined;
   }
 }

@@ -4,8 +4,8 @@ import { z } from 'zod';
 import type { Config } from './settings-schema.ts';
 
 /**
- * File descriptors reserved for 1,000 LevelDB tables, 256 segments, 1,024 peer connections, closing
- * connections, and a margin. If the limit is low, half of it is reserved instead.
+ * File descriptors reserved for 1,000 SSTables, 256 segment files, 1,024 peer connections, closing
+ * connections, and a margin. If the open-file limit is low, half of it is reserved instead.
  */
 const RESERVED_FILES = 4_096;
 /** Lists the process's resource limits. Linux only. */

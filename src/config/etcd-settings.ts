@@ -1,7 +1,10 @@
 /** Defaults and addresses derived from the etcd port's settings. */
 import type { Config } from './settings-schema.ts';
 
-/** Kubernetes has objects up to 1.5 MiB, and every 5 minutes compacts history older than that. */
+/**
+ * Defaults that suit Kubernetes: its objects can reach 1.5 MiB, and every 5 minutes it compacts
+ * history that is more than 5 minutes old.
+ */
 const DEFAULTS = { limits: { valueBytes: 1_572_864 }, timing: { historyMs: 900_000 } };
 
 /** Applies the etcd port's defaults to settings that `isGiven` says the operator left unset. */

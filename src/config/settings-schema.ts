@@ -32,7 +32,7 @@ const allowedHost = z
     'must be a name without scheme and port, such as synod.example.com or *.example.com',
   );
 const replicaId = z.int().min(1).max(65_535);
-/** Schema that normalizes a member URL, because all founders need an identical member list. */
+/** Schema that normalizes a member URL, as all initial members need an identical member list. */
 function memberUrl(problemOf: (text: string) => string | undefined) {
   return z.string().transform((text, context) => {
     const message = problemOf(text);

@@ -217,8 +217,9 @@ export class Call<Response = never> {
   }
 
   /**
-   * Waits until a read is granted, then calls `done` with the store's current revision, or fails
-   * the call. `right` is checked again after the wait, in case a revocation arrived meanwhile.
+   * Waits until a read can be served at the requested consistency, then calls `done` with the
+   * store's revision, or fails the call. `right` is rechecked after the wait, in case it was
+   * revoked.
    */
   read(
     options: Pick<ReadOptions, 'consistency' | 'keys'>,
@@ -280,7 +281,7 @@ export class Call<Response = never> {
       done(result);
     };
     const submit = (): void => this.replica.write(operation, options, onOutcome);
-    // Defer a large transaction: authorizing and encoding it in one turn would block too long.
+    // Defer a large transaction: authorizing and encoding it together would stall the event loop.
     const isLarge = operation.type === 'transaction' && countParts(operation) > PARTS_AT_ONCE;
     if (isLarge) port.api.capacity.turns.later(submit);
     else submit();

@@ -31,5 +31,5 @@ export const ETCD_LIMITS = {
 /** After this many leader timeouts without a leader, etcd clients are sent to another member. */
 export const LEADERLESS_TIMEOUTS = 3;
 
-/** Transaction size, in parts, above which validation and submission yield to the event loop. */
+/** Transactions with more guards and actions than this yield during validation and submission. */
 export const PARTS_AT_ONCE = 1_000;

@@ -64,7 +64,7 @@ export class Connections {
   readonly #probes = new ProbeConnections(['/livez', '/readyz', '/metrics', '/v1/cluster']);
   readonly #connections = new WeakMap<Duplex, Connection>();
   readonly #open = new Set<Socket>();
-  /** The open connections whose clients have not sent a complete request head, oldest first. */
+  /** The open connections whose clients have not sent complete request headers, oldest first. */
   readonly #silent = new Set<Socket>();
   /** Number of queued pipelined requests, across all connections. */
   #waiting = 0;

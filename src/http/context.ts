@@ -49,7 +49,7 @@ export interface HttpOptions {
   readonly webUiFolder?: string;
   /** Returns the URL of the etcd port. Absent if that port is off. */
   readonly etcdUrl?: (() => string) | undefined;
-  /** More limits to show in `GET /v1/limits`. */
+  /** Replica limits and settings that `GET /v1/limits` also reports. */
   readonly otherLimits?: OtherLimits;
   /** How many messages and requests the peer port has refused since the start, by reason. */
   readonly peerRefusals: () => Readonly<Record<string, number>>;

@@ -59,7 +59,7 @@ export interface HttpLimits extends ApiLimits {
   readonly watchHeartbeatMs: number;
   /** How long a watch without `since` waits for the replica to become ready. */
   readonly watchHoldMs: number;
-  /** How long a read may wait for a change. */
+  /** Maximum time that a long poll may wait for a key to change. */
   readonly waitMs: number;
   /**
    * Maximum number of long polls. Beyond it, a read gets its response at once. Long polls count as

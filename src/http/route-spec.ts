@@ -32,12 +32,12 @@ export type RouteRule =
   /** The route needs no token, but `?verbose` needs the right to read the cluster. */
   | 'status'
   | 'anyToken'
-  /** The next four rules need a right to the key or lock named in the path. */
+  /** This rule and the next three require access to the key or lock named in the path. */
   | 'readKey'
   | 'writeKey'
   | 'readLock'
   | 'useLock'
-  /** The next three rules need a right to at least one key. The route checks which keys. */
+  /** This rule and the next two require access to at least one key. The route checks which. */
   | 'readKeys'
   | 'transact'
   | 'writeKeys'

@@ -1,13 +1,13 @@
 import nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
 
-/** By this time after the start, a replica has loaded all its modules. */
+/** Delay before saving the compile cache. By then a replica has loaded all its modules. */
 const FLUSH_MS = 3_000;
 
 /** Turns on Node's compile cache for the modules loaded from now on. Node 20 has none. */
 export function enableCompileCache(): void {
   if ('enableCompileCache' in nodeModule && typeof nodeModule.enableCompileCache === 'function') {
-    // The default is under /tmp, where another user could plant code.
+    // Avoid the default cache directory under /tmp, where another user could plant code.
     nodeModule.enableCompileCache(fileURLToPath(new URL('../../compile-cache', import.meta.url)));
   }
 }

@@ -41,7 +41,7 @@ export interface CredentialsOptions {
   readonly loaded: RunnableConfig;
   readonly variables: SecretVariables;
   readonly ports: TriedPorts;
-  /** Tracks settings that need a restart. Its files are polled and its warnings logged here. */
+  /** Tracks settings that need a restart. `Credentials` polls its files and logs its warnings. */
   readonly restart?: PendingRestart;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }

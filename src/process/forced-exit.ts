@@ -42,7 +42,7 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
       if (isBlocked) blockedPolls.set(id, (blockedPolls.get(id) ?? 0) + 1);
     }
     if (performance.now() >= untilMs) {
-      // Kill if a thread was blocked in most polls. A merely busy one is blocked in only some.
+      // Kill the process if a thread was blocked in most polls, so is stuck rather than busy.
       if (threads.some(({ id }) => (blockedPolls.get(id) ?? 0) > polls / 2)) killNow();
       // No thread is stuck, but its next system call may hang, so arrange a delayed kill.
       killFromOutside();
@@ -68,7 +68,7 @@ function killFromOutside(): void {
  * standard error. Call the returned function to cancel this.
  */
 export function killLater(afterMs: number, lastWords = ''): () => void {
-  // The code is passed as text, because a file could not be read from a disk that hangs.
+  // Pass the worker's code as a string, because a hung disk would block loading it from a file.
   const source = `
     const fs = require('node:fs');
     const { Worker, workerData } = require('node:worker_threads');
@@ -113,8 +113,8 @@ export function closePorts(): void {
 }
 
 /**
- * Leaves the standard streams open, which may be sockets too. `killLater` runs the source of this
- * function elsewhere, so it must not use anything from this file.
+ * Closes all sockets except the standard streams. `killLater` runs this function's source in a
+ * worker thread, so it must not use anything else from this file.
  */
 function closeSockets({ closeSync, readdirSync, readlinkSync }: typeof fs): void {
   const folder = '/proc/self/fd';
@@ -171,8 +171,8 @@ function stateOf(id: string): 'idle' | 'running' | 'blocked' {
 }
 
 /**
- * Used if the system does not report the system call. `D` means that the thread cannot be
- * interrupted, which is typical of disks.
+ * Reads a thread's state from /proc, as a fallback if its current system call is not reported.
+ * State `D` is uninterruptible sleep, which usually means disk I/O.
  */
 function stateByLetter(id: string): 'idle' | 'blocked' {
   try {
@@ -184,6 +184,6 @@ function stateByLetter(id: string): 'idle' | 'blocked' {
 
 function killNow(): never {
   process.kill(process.pid, 'SIGKILL');
-  // Only reached by the first process of a container, which ignores signals from inside.
+  // Only reached by PID 1 of a container, which ignores a SIGKILL that it sends to itself.
   process.abort();
 }

@@ -28,7 +28,7 @@ interface LogTarget {
   readonly blocks: boolean;
 }
 
-/** Whole lines that are written together. */
+/** A batch of complete log lines that are written together. */
 interface Batch {
   text: string;
   /** Where each line ends, in bytes. */
@@ -74,7 +74,7 @@ export class LogOutput {
     return this.#dropped;
   }
 
-  /** How many lines are neither written nor reported as missing. */
+  /** Number of log lines that are neither written nor yet reported as dropped. */
   get unwritten(): number {
     return this.#waiting.reduce(
       (count, batch) => count + (batch.reports || this.#linesLeftIn(batch)),

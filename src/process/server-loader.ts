@@ -33,7 +33,7 @@ export function refuseWindows(): void {
   process.exit(1);
 }
 
-/** Prefers the bundle, which loads faster. A build with a planted bug has only tsc's output. */
+/** Loads the server from its bundle, which is faster. Mutation test builds have only tsc output. */
 async function loadServer(): Promise<{ runReplica: RunReplica }> {
   const bundle = fileURLToPath(new URL('../../bundle/replica-process.js', import.meta.url));
   if (existsSync(bundle)) return createRequire(import.meta.url)(bundle);

@@ -1,7 +1,7 @@
 /**
- * Copies a survivor's databases before recovery reads them, because opening a LevelDB modifies it:
- * it replays logs and merges tables. Both LevelDB's and the engine's files are copied, using
- * copy-on-write if the file system supports it.
+ * Copies a surviving replica's databases before recovery reads them, because opening a LevelDB
+ * modifies it: it replays its write-ahead log and compacts SSTables. Both LevelDB's and the storage
+ * engine's files are copied, using copy-on-write if the file system supports it.
  */
 import { constants, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { copyFile, open, writeFile } from 'node:fs/promises';

@@ -7,13 +7,13 @@ import type { Vote } from '../storage/log/log-evidence.ts';
 export interface Survivor {
   readonly id: ReplicaId;
   readonly incarnation: Incarnation;
-  /** Whether votes that this survivor cast may be missing from its log. */
+  /** Whether votes that this replica cast may be missing from its log. */
   readonly mayHaveForgotten: boolean;
-  /** The survivor's log holds the chosen commands in (`holdsChosenAbove`, `holdsChosenUpTo`]. */
+  /** This replica's log holds the chosen commands in (`holdsChosenAbove`, `holdsChosenUpTo`]. */
   readonly holdsChosenAbove: Slot;
   readonly holdsChosenUpTo: Slot;
   /**
-   * The survivor knows that all slots up to this one are chosen, though its log may have no
+   * This replica knows that all slots up to this one are chosen, though its log may have no
    * command, or the wrong one, for some of them.
    */
   readonly knowsChosenUpTo: Slot;
@@ -21,7 +21,7 @@ export interface Survivor {
 }
 
 export interface Evidence {
-  /** The last slot applied by the most advanced surviving state. */
+  /** The last slot applied to the state that recovery starts from, the most up-to-date one. */
   readonly appliedUpTo: Slot;
   /** The epoch of the slot after `appliedUpTo`. */
   readonly epoch: Epoch;

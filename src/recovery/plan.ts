@@ -52,7 +52,7 @@ export function planRecovery(read: SurvivorsRead, options: { readonly pastLost: 
   };
 }
 
-/** The highest epoch in the survivors' data, including stop commands that were only proposed. */
+/** The highest epoch known to any surviving replica, even from a merely proposed stop command. */
 function highestEpochOf({ evidence, survivors }: SurvivorsRead): Epoch {
   let highest = Math.max(evidence.epoch, ...evidence.memberships.keys());
   for (const { epoch, votes } of survivors) {

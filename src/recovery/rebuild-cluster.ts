@@ -68,7 +68,7 @@ async function takeOver(
   { steps }: Plan,
   engine: Engine,
 ): Promise<void> {
-  // A salvaged state may lack records, so skip revisions and lease ids as after a lost slot.
+  // A salvaged state may lack records, so leave a gap in revisions and lease ids to avoid reuse.
   if (leftOut !== undefined) pass(engine, evidence.appliedUpTo, true);
   const genesis = survivors.find(({ directory }) => directory.genesis?.epoch === 1);
   const replay = new Replay(engine, levelOf(genesis?.directory.genesis ?? {}));

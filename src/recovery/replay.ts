@@ -24,7 +24,7 @@ export class Replay {
   #applied: () => void = () => undefined;
   #failed: (error: Error) => void = () => undefined;
 
-  /** `firstLevel`: the level of the cluster's first epoch. */
+  /** `firstLevel` is the cluster level at which the old cluster was created. */
   constructor(store: State, firstLevel: Level) {
     this.#store = store;
     this.#firstLevel = firstLevel;

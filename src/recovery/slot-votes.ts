@@ -1,4 +1,4 @@
-/** Indexes the survivors' votes by slot. An epoch's votes after its stop command are void. */
+/** Indexes surviving replicas' votes by slot. An epoch's votes after its stop command are void. */
 import { isHigher } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Epoch } from '../paxos/membership.ts';

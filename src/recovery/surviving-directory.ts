@@ -38,7 +38,7 @@ export interface SurvivingDirectory {
    */
   readonly installedUpTo: Slot;
   readonly state: WholeState | undefined;
-  /** States that are damaged, including those that were set aside earlier. */
+  /** The directory's damaged state databases, including those that were moved aside earlier. */
   readonly damaged: readonly DamagedState[];
   /** Summary of the state's meta record, which may be readable even if the state is damaged. */
   readonly summary: StateSummary | undefined;

@@ -64,7 +64,7 @@ export async function readWitness(
   return { found, note: () => undefined };
 }
 
-/** Reads a survivor's votes. If the log is intact, skips leftover slots up to its trim floor. */
+/** Reads a surviving replica's votes. If its log is intact, skips leftovers of trimmed slots. */
 export async function readSurvivingVotes(
   { database, identity, whole }: SurvivingLog,
   query: { readonly above: Slot; readonly maxVotes: number },

@@ -1,4 +1,4 @@
-/** Reads a surviving directory's state. If it is damaged, reports only how far it had applied. */
+/** Reads a surviving replica's state. If it is damaged, reports only its last applied slot. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
@@ -43,7 +43,7 @@ export interface StateSummary {
 
 /**
  * Opens a database copy, repairing it if necessary. Data lost in the repair is detected later: each
- * record has a checksum, and a content sum or checksum chain covers the whole set.
+ * record has a checksum, and the state checksum or the log's checksum chain covers them all.
  */
 export async function openCopy(
   path: string,
@@ -86,7 +86,10 @@ export function storedMeta(database: Database): Pick<WholeState, 'identity' | 'm
   return found instanceof StorageError ? undefined : found;
 }
 
-/** The manifest of a complete engine, if any. It takes precedence over leftover legacy records. */
+/**
+ * The storage engine's manifest, unless it is missing, unreadable or from an unfinished import. It
+ * takes precedence over leftover records of the legacy store.
+ */
 export function completeManifest(database: Database): Manifest | undefined {
   const manifest = caught(() => readManifest(database));
   return manifest instanceof StorageError || manifest?.progress !== undefined
@@ -115,7 +118,8 @@ export async function checkSurvivingState(
     problems.push(`its state cannot be used: ${error.message}`);
     return undefined;
   }
-  // Reopen the state lazily, so that only the selected survivor's index is held in memory.
+  // Reopen the state lazily, so that only the one selected for recovery has its key index in
+  // memory.
   const items = () => itemsOf(database, identity);
   return { identity, meta: stored?.meta ?? EMPTY_META, items };
 }

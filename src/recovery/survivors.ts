@@ -15,20 +15,20 @@ import { judge } from './verdicts.ts';
 /** Maximum unapplied votes to read from a log: ten times what a log keeps by default. */
 const MAX_VOTES = 1_000_000;
 
-/** A survivor with its directory and the findings from its log. */
+/** A surviving replica, with its data directory and the findings from its log. */
 export interface ReadSurvivor extends Survivor {
   readonly directory: SurvivingDirectory;
-  /** The latest epoch and promise in the survivor's log, for the report. */
+  /** The latest epoch and promised ballot in this replica's log, for the recovery report. */
   readonly epoch: Epoch;
   readonly promised: Ballot;
-  /** Problems with this survivor's directory and log, including those other survivors reveal. */
+  /** Problems with this replica's directory and log, including those that its peers' data shows. */
   readonly problems: readonly string[];
 }
 
 export interface SurvivorsRead {
   /** The most advanced usable state. If there is none, recovery starts at the logs' first slot. */
   readonly best: WholeState | undefined;
-  /** Descriptions of damaged records in the best state, or `undefined` if it is intact. */
+  /** Descriptions of the damaged records omitted from `best`; `undefined` if it is intact. */
   readonly leftOut: readonly string[] | undefined;
   readonly evidence: Evidence;
   readonly survivors: readonly ReadSurvivor[];
@@ -149,7 +149,7 @@ async function readVotesOf(
   };
 }
 
-/** If another survivor knows of a later write to this log, the log has lost votes. */
+/** Detects lost votes: reports each peer that knows of a write beyond the end of this log. */
 function shortfalls(
   { identity, log }: SurvivingDirectory,
   all: readonly SurvivingDirectory[],

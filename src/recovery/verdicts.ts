@@ -1,27 +1,27 @@
 /**
- * Decides the fate of each slot that the best state has not applied, from the surviving logs. Two
- * facts are used: a ballot has only one command for a slot (I3), and once a command is chosen in
- * ballot b, every proposal of a higher ballot for that slot has the same command (PMS P2c). It
- * follows:
+ * Decides the fate of each slot that the most up-to-date state has not applied, from the surviving
+ * logs. Two facts are used: a ballot has only one command for a slot (I3), and once a command is
+ * chosen in ballot b, every proposal of a higher ballot for that slot has the same command (Paxos
+ * Made Simple, P2c). It follows:
  *
- * - If a survivor knows that all slots up to some slot are chosen, the commands in its log up to there
- *   are the chosen ones. A replica only counts a slot as chosen once it has the command, and whatever
- *   it accepts there later is the same command. This knowledge is written no earlier than the command,
- *   so it holds even in a log that lost its end. There are three exceptions. Below a state that was
- *   installed from a peer, and in the log of a suspect that continued from its state after losing the
- *   end of its log, the knowledge came from a state that is ahead of the log. In a log with missing
- *   records, the command may be an older one.
- * - If the survivors that accepted a command in one ballot are a phase 2 quorum, it was chosen. A record
- *   that is not a vote, but was fetched as chosen, does no harm: it only exists because the command was
- *   chosen.
+ * - If a surviving replica knows that all slots up to some slot are chosen, the commands in its log
+ *   up to there are the chosen ones. A replica only counts a slot as chosen once it has the
+ *   command, and whatever it accepts there later is the same command. This knowledge is written no
+ *   earlier than the command, so it holds even in a log that lost its tail. There are three
+ *   exceptions. Below a snapshot that was installed from a peer, and in the log of a replica that
+ *   continued from its state after losing the tail of its log, the knowledge came from a state that
+ *   is ahead of the log. In a log with missing records, the command may be an older one.
+ * - If the surviving replicas that accepted a command in one ballot are a phase 2 quorum, it was
+ *   chosen. A record that is not a vote, but was fetched as chosen, does no harm: it only exists
+ *   because the command was chosen.
  * - Otherwise only the command with the highest ballot seen may have been chosen. A different one
  *   in a lower ballot was not, or the higher ballot would have the same command. The outcome of a
- *   ballot that no survivor has seen is unknown. The command may have been chosen if a phase 2
- *   quorum is possible from the replicas that accepted it above any other command and the replicas
- *   that are missing or may have forgotten votes. If no such quorum is possible, nothing was
- *   chosen.
- * - A stop is the last command of its epoch. A leader that proposed a command after it, in a higher
- *   ballot of that epoch, knew that the stop was not chosen.
+ *   ballot that no surviving replica has seen is unknown. The command may have been chosen if a
+ *   phase 2 quorum is possible from the replicas that accepted it above any other command and the
+ *   replicas that are missing or may have forgotten votes. If no such quorum is possible, nothing
+ *   was chosen.
+ * - A stop command is the last command of its epoch. A leader that proposed a command after it, in
+ *   a higher ballot of that epoch, knew that the stop was not chosen.
  */
 import {
   type Ballot,
@@ -39,9 +39,9 @@ import { SlotVotes } from './slot-votes.ts';
 export type Verdict = 'certain' | 'possiblyChosen' | 'lost';
 
 export type Reason =
-  /** Verdict "certain": a survivor knows that the command was chosen. */
+  /** Verdict "certain": a surviving replica knows that the command was chosen. */
   | 'known'
-  /** Verdict "certain": the survivors that accepted the command form a quorum. */
+  /** Verdict "certain": the surviving replicas that accepted the command form a quorum. */
   | 'quorum'
   /**
    * Verdict "certain": no command can have been chosen, so it is safe either to recover a proposed
@@ -50,18 +50,16 @@ export type Reason =
   | 'nothingChosen'
   /** Verdict "possibly chosen": the missing replicas may have chosen this command or another. */
   | 'mayBe'
-  /**
-   * Verdict "possibly chosen": a survivor knows that the slot was chosen, but lacks its command.
-   */
+  /** Verdict "possibly chosen": a replica knows that the slot was chosen, but lacks its command. */
   | 'chosenElsewhere'
-  /** Verdict "possibly chosen": the survivors contradict each other, so one is damaged. */
+  /** Verdict "possibly chosen": the surviving replicas contradict each other, so one is damaged. */
   | 'contradiction'
-  /** Verdict "lost": a command was chosen for the slot, and no survivor has it. */
+  /** Verdict "lost": a command was chosen for the slot, and no surviving replica has it. */
   | 'chosenAndGone'
-  /** Verdict "lost": the missing replicas may have chosen a command that no survivor has. */
+  /** Verdict "lost": the missing replicas may have chosen a command that is in no surviving log. */
   | 'mayBeGone';
 
-/** The verdict on one slot, or on a run of slots for which no survivor has a command. */
+/** The verdict on one slot, or on a run of slots for which no surviving replica has a command. */
 export interface SlotVerdict {
   readonly from: Slot;
   readonly upTo: Slot;
@@ -70,11 +68,11 @@ export interface SlotVerdict {
   readonly reason: Reason;
   /** The command to recover, or `undefined` if there is none. */
   readonly taken: Held | undefined;
-  /** Other commands that survivors have for the slot, and stops that were certainly not chosen. */
+  /** Other commands found for the slot, including stop commands that were certainly not chosen. */
   readonly others: readonly Held[];
 }
 
-/** Judges each slot in order, without gaps, up to the highest one that any survivor knows of. */
+/** Yields a verdict for every slot in order, up to the highest known to any surviving replica. */
 export function* judge(evidence: Evidence): Generator<SlotVerdict, undefined> {
   const { survivors } = evidence;
   const votes = new SlotVotes(survivors);
@@ -106,7 +104,7 @@ export function* judge(evidence: Evidence): Generator<SlotVerdict, undefined> {
   }
 }
 
-/** Whether the missing replicas may have chosen commands that no survivor has any trace of. */
+/** Whether the missing replicas may have chosen commands unknown to all surviving replicas. */
 export function mayHaveChosenMore(
   membership: Membership | undefined,
   survivors: readonly Survivor[],
@@ -179,8 +177,8 @@ function isChosenBy({ membership }: SlotContext, held: readonly Held[], ballot: 
 }
 
 /**
- * The survivors that accepted this command in a higher ballot than any competing command. No other
- * survivor can have been in a quorum that chose it.
+ * The surviving replicas that accepted this command in a higher ballot than any competing command.
+ * No other surviving replica can have been in a quorum that chose it.
  */
 function holdersAbove(held: readonly Held[], { vote: { digest } }: Held): readonly Survivor[] {
   let above = ZERO_BALLOT;
@@ -191,8 +189,8 @@ function holdersAbove(held: readonly Held[], { vote: { digest } }: Held): readon
 }
 
 /**
- * Whether these survivors, together with all replicas whose votes are unknown, are a phase 2
- * quorum.
+ * Whether a command may have been chosen: the replicas known to have accepted it (`holders`), plus
+ * all replicas whose votes are unknown, could form a phase 2 quorum.
  */
 function canChoose(
   { isPast, membership, survivors }: Pick<SlotContext, 'isPast' | 'membership' | 'survivors'>,
@@ -208,7 +206,7 @@ function canChoose(
   return isPhase2Quorum(membership, couldVote);
 }
 
-/** The ids of the survivors that are members. Both id and incarnation must match. */
+/** The ids of the surviving replicas in this membership. Both id and incarnation must match. */
 function idsOf(membership: Membership, survivors: readonly Survivor[]): ReadonlySet<ReplicaId> {
   const ids = new Set<ReplicaId>();
   for (const { id, incarnation } of membership.members) {

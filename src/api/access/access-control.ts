@@ -20,8 +20,8 @@ export interface AccessOptions {
   readonly replica: Pick<ReplicaApi, 'access' | 'status'>;
   readonly clock: Clock;
   /**
-   * The token that may do everything, from the configuration. If there is one, every request needs
-   * a token, unless an admin has turned access control off.
+   * The admin token from the configuration, which has every permission. If it is set, every request
+   * needs a token, unless an admin has turned access control off.
    */
   readonly adminToken?: string | undefined;
   /** Host names that browsers may use for this replica, besides the members' (own-names.ts). */
@@ -71,7 +71,7 @@ export class AccessControl {
     return this.#known.knowsTokens;
   }
 
-  /** Calls `changed` when this replica has applied a change of a token or of access control. */
+  /** Calls `changed` whenever this replica applies a change to tokens or access control. */
   onChange(changed: () => void): void {
     this.#known.onChange(() => {
       this.#rates.keep(new Set([...this.#known.tokens.values()].map(({ name }) => name)));
@@ -108,7 +108,7 @@ export class AccessControl {
     return refusal === undefined || this.tokenWith(secret) !== undefined ? undefined : refusal;
   }
 
-  /** Counts a request and returns 0, or returns how many seconds the token has to wait. */
+  /** Charges a request to the rate limit. Returns 0 if allowed, else the seconds to wait. */
   countRequest(token: KnownToken): number {
     return this.#rates.take(token);
   }

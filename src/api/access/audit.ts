@@ -5,7 +5,7 @@
  */
 import type { WriteLine } from '../logger.ts';
 
-/** One line of the audit: who changed what, and when. It never contains a value or a token. */
+/** An audit log entry: who changed what, and when. It never contains values or token secrets. */
 export interface AuditEntry {
   /** Distinguishes audit entries from other lines in the same log. */
   readonly audit: true;
@@ -36,7 +36,7 @@ export interface AuditEntry {
 export interface AuditedRequest {
   readonly requestId: string;
   readonly client: string | undefined;
-  /** The name of the token. */
+  /** The name of the caller's access token. */
   readonly token: string | undefined;
   readonly operation: string | undefined;
   readonly names: readonly string[];
@@ -54,8 +54,8 @@ export interface AuditLog {
 
 export interface AuditOptions {
   /**
-   * Takes one entry for each change and each refused request, ready to be written as a line of
-   * JSON. If absent, changes are recorded in `logger`, and only while access control is on.
+   * Receives a JSON-serializable audit entry for each change and each refused request. If absent,
+   * changes are recorded in `logger`, and only while access control is on.
    */
   readonly audit?: ((entry: AuditEntry) => void) | undefined;
   readonly logger?: AuditLog;

@@ -22,7 +22,7 @@ export class CatchUp {
   readonly #replica: Pick<ReplicaApi, 'read'>;
   readonly #intake: Intake;
   #served: (() => void)[] = [];
-  /** Waiters for the next read. They arrived after the current one began, so it may be too old. */
+  /** Requests waiting for the next catch-up read. The one in flight began before they arrived. */
   #next: (() => void)[] = [];
 
   constructor(replica: Pick<ReplicaApi, 'read'>, intake: Intake) {

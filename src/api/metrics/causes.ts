@@ -11,7 +11,7 @@ export interface Holdups {
   /** Time in which the event loop was busy. */
   readonly busyMs: number;
   readonly leaderlessMs: number;
-  /** Time in which this replica's writes or reads were in long waits for the cluster. */
+  /** Time that this replica's reads or writes waited for the cluster. Only long waits count. */
   readonly clusterMs: number;
 }
 

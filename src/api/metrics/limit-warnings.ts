@@ -56,7 +56,7 @@ interface Reached {
   readonly text: string;
   refusedAtMs: number;
   loggedAtMs: number;
-  /** Refusals since the last line of the log. */
+  /** Requests that this limit has rejected since it was last logged. */
   unlogged: number;
 }
 

@@ -19,7 +19,7 @@ export interface Metric {
 /** Metrics by name. */
 export type MetricTable = Readonly<Record<string, Metric>>;
 
-/** A request that has ended. `kind` is the name of a route or a method, and never from a client. */
+/** The timing of a finished request. `kind` is a route or method name, never client input. */
 export interface TimedRequest {
   readonly port: 'client' | 'etcd';
   readonly kind: string;

@@ -3,7 +3,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 
 export type Resource = 'disk' | 'processor';
 
-/** A warning starts when delays take this much of the window, and clears below half of that. */
+/** Total delay within `WINDOW_MS` that raises a warning. The warning clears below half of this. */
 export const LOST_MS = 3_000;
 export const WINDOW_MS = 30_000;
 

@@ -30,7 +30,7 @@ export class Spans {
     while ((spans[0]?.toMs ?? toMs) < toMs - KEPT_MS) spans.shift();
   }
 
-  /** The weighted time that the spans cover since `sinceMs`. */
+  /** Total delay since `sinceMs`, with each time span weighted by its `share`. */
   msSince(sinceMs: number): number {
     let sum = 0;
     for (let at = this.#spans.length - 1; at >= 0; at -= 1) {

@@ -27,9 +27,9 @@ interface ClusterReportsOptions {
   readonly sources: ReportSources;
 }
 
-/** However many clients ask, the peers are asked at most this often. */
+/** How long peers' reports are cached, so that more clients do not cause more peer requests. */
 export const REUSE_MS = 1_000;
-/** Versions that serve no reports. Asking them would count as a refusal and raise an alert. */
+/** Synod versions without reports. Such a peer would refuse the request and trigger an alert. */
 const OLD_VERSION = /^0\.[1-3]\./;
 
 export class ClusterReports {

@@ -113,7 +113,10 @@ function* hash(
   };
 }
 
-/** Catches up first: a leadership transfer is not a command, so nothing rechecks its rights. */
+/**
+ * Transfers leadership. A linearizable read comes first, to check the caller's current permissions:
+ * a transfer bypasses the log, so the state machine never rechecks them.
+ */
 function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLeader'>): void {
   call.read({ consistency: 'linearizable' }, mayWriteCluster, () => {
     if (call.replica.deciders()?.voters.includes(targetID) !== true)

@@ -6,7 +6,7 @@ import { EMPTY_TABLE } from './hpack.ts';
 /** The part of the socket interface that an HTTP/2 connection uses. */
 export interface Link {
   readonly writableLength: number;
-  /** Calls `done` later, in the order of the writes, even if they fail. */
+  /** Writes to the socket. `done` callbacks run asynchronously and in order, even on failure. */
   write(bytes: Uint8Array, done: () => void): unknown;
   pause(): unknown;
   resume(): unknown;
@@ -93,7 +93,7 @@ export class FrameWriter {
     this.frame(type, 0, streamId, payload);
   }
 
-  /** Calls `done` when the socket has taken the frame that was added last, or has failed. */
+  /** Calls `done` once the most recently buffered frame is written, or the write has failed. */
   afterFrame(done: () => void): void {
     this.#callbacks.push(done);
   }

@@ -59,8 +59,8 @@ export interface Refusal {
 }
 
 /**
- * Thrown while a frame is read. It ends the connection, and its message is in the GOAWAY (RFC 9113,
- * 5.4.1).
+ * An HTTP/2 connection error, thrown while reading a frame. It closes the connection, and its
+ * message is sent in the GOAWAY frame (RFC 9113, 5.4.1).
  */
 export class ConnectionError extends Error {
   readonly error: ErrorName;

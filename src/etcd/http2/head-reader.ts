@@ -33,7 +33,7 @@ export class HeadReader {
     return this.#fragments !== undefined;
   }
 
-  /** Returns `undefined` until the block is complete. */
+  /** Consumes a HEADERS or CONTINUATION frame. Returns the header block once it is complete. */
   read(frame: FrameReader): Head | undefined {
     if (this.#fragments !== undefined) return this.#continue(frame, this.#fragments);
     this.streamId = frame.streamId;

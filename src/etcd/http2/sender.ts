@@ -20,7 +20,7 @@ export interface Source {
 }
 
 export class Sender {
-  /** The client's setting for the window of each stream. */
+  /** The initial flow-control window of each stream, from the client's SETTINGS. */
   streamWindowBytes = FIRST_WINDOW_BYTES;
   readonly #writer: FrameWriter;
   readonly #waiting = new Set<Source>();
@@ -30,7 +30,9 @@ export class Sender {
     this.#writer = writer;
   }
 
-  /** Sends from the source, or queues it. Call it whenever the source may have become ready. */
+  /**
+   * Sends a stream's data, or queues the stream. Call it whenever a stream may be ready to send.
+   */
   offer(source: Source): void {
     if (!source.isReady) return;
     if (this.#waiting.size === 0 && this.#hasRoom) this.#serve(source);
@@ -53,7 +55,7 @@ export class Sender {
 
   sendWaiting(): void {
     if (this.#waiting.size === 0) return;
-    // The loop also visits sources that are added while it runs.
+    // Set iteration also visits streams that are queued during this loop.
     for (const source of this.#waiting) {
       if (!this.#hasRoom) return;
       this.#waiting.delete(source);

@@ -117,7 +117,7 @@ export class Stream implements Source {
     this.#context.sender.offer(this);
   }
 
-  /** Ends the stream after the queued data. Without `respond`, the trailers are the response. */
+  /** Ends the stream after its queued data. If no headers were sent, it is trailers-only. */
   end(trailers?: Uint8Array): void {
     if (this.#state !== 'open') return;
     this.#state = 'ending';

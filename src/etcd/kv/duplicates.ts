@@ -16,7 +16,7 @@ function writtenBy(steps: readonly Step[]): Written | undefined {
       written.put.add(step.key);
     } else if (step.type !== 'range') {
       const parts = partsOf(step);
-      // Only one of two branches runs, so they may write the same keys.
+      // Only one branch of a nested transaction runs, so both may write the same keys.
       if (parts.some((part) => part === undefined || written.collidesWith(part))) return undefined;
       for (const part of parts) if (part !== undefined) written.add(part);
     }

@@ -1,5 +1,5 @@
 /**
- * Runs all reads of one call at a single granted revision. The work is a generator that yields to
+ * Runs all reads of one call at a single store revision. The work is a generator that yields to
  * wait for the disk, so point reads complete at once and long reads let other calls run.
  */
 
@@ -61,7 +61,7 @@ const TOO_MANY_KEYS = ofServer(
   'the request scans too many keys: ask for fewer or smaller ranges',
 );
 
-/** The client's deadline for a read. Defaults to `requestMs`, or `sendMs` to wait for memory. */
+/** A read's deadline: the client's, or else `requestMs` (up to `sendMs` if memory is scarce). */
 export function deadlineOf({ port, timeLeftMs }: Pick<Call, 'port' | 'timeLeftMs'>): Deadline {
   const { clock, limits } = port;
   if (timeLeftMs !== Infinity) return new Deadline(clock, timeLeftMs);
@@ -120,7 +120,7 @@ function* failWith(failure: Failure): Work<never> {
 }
 
 export class Reading {
-  /** The revision at which the read was granted. */
+  /** The store's revision when the read passed its consistency check. */
   readonly revision: number;
   /**
    * True until the read first yields. Until then the store is still at `revision`, and reading a
@@ -224,7 +224,7 @@ export class Reading {
     }
   }
 
-  /** Yields to the event loop if this turn's time slice for long work is used up. */
+  /** Yields to the event loop if the current time slice is used up. */
   *pause(): Work<void> {
     const { turns } = this.#call.port.api.capacity;
     if (turns.isSpent()) yield (done) => turns.later(done);

@@ -95,7 +95,7 @@ function mapAll<From, To>(
   return mapped;
 }
 
-/** The reads and writes of all branches. */
+/** Flattens a transaction into the reads and writes of all its branches, including nested ones. */
 export function leavesOf(plan: Plan, leaves: Leaf[] = []): readonly Leaf[] {
   for (const branch of [plan.success, plan.failure]) {
     for (const step of branch) {

@@ -21,7 +21,7 @@ export function isShown({ ending, lock }: Lease): boolean {
   return ending === undefined && lock === undefined;
 }
 
-/** Looks up a lease visible to etcd clients. Requires a granted read of the lease's key. */
+/** Looks up a lease visible to etcd clients. Call it from within a `read` of the lease's key. */
 export function shownLease(store: StoreReader, id: LeaseId): Lease | undefined {
   const lease = livingLease(store, id);
   return lease !== undefined && isShown(lease) ? lease : undefined;

@@ -51,8 +51,9 @@ export class ArrivedBytes {
   }
 
   /**
-   * Picks the next buffer size from what has arrived, since a client may announce more than it
-   * sends. Sizes are fractions of the announced size, so at most a quarter of it is copied at once.
+   * Picks the next buffer size from the bytes received, since a client may declare a longer message
+   * than it sends. Sizes are fractions of the declared length, so growing the buffer copies at most
+   * a quarter of the message.
    */
   #roomFor(bytes: number): number {
     if (bytes > this.#expectedBytes) return this.length + bytes;

@@ -68,7 +68,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   #head: CallHead | undefined;
   #call: Call<Message> | undefined;
   #listener: StreamListener<Message> | undefined;
-  /** The request, for methods that take exactly one. */
+  /** The decoded request message, for methods without client streaming. */
   #request: Message | undefined;
   /** Whether admission of this call had to wait for the replica to start or catch up. */
   #isEarly = false;
@@ -402,7 +402,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     this.#rest = undefined;
     this.arrived.clear();
     this.#hold(-this.#heldBytes);
-    // Discards what the client still sends.
+    // Drain and discard the rest of the request body.
     if (this.#input === 'open') this.#body.resume();
   }
 

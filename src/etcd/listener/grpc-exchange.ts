@@ -18,7 +18,7 @@ const HEAD_BLOCK = encodeHeaders(HEAD);
 const OK_BLOCK = encodeHeaders(statusOf(undefined));
 /** Maximum length of `grpc-message`. It fits in one frame even if every character is escaped. */
 const MESSAGE_CHARS = 1500;
-/** A request up to this size is measured and decoded in one step. */
+/** A request up to this size is checked against the limits and decoded without yielding. */
 const AT_ONCE_BYTES = 4096;
 
 const MALFORMED = ofServer('invalidArgument', 'the request is not a valid message of this method');

@@ -31,7 +31,7 @@ export class Outbox {
   readonly #options: OutboxOptions;
   readonly #letters: Letter[] = [];
   #aheadBytes = 0;
-  /** Budget bytes of messages that are fully written but not yet read. */
+  /** Memory still reserved for messages that are written but that the client has not read yet. */
   #writtenBytes = 0;
   #isScheduled = false;
 
@@ -44,7 +44,7 @@ export class Outbox {
     return this.#letters.length > 0;
   }
 
-  /** Queues a message. Without `pieces`, it only calls `onWritten` on reaching the front. */
+  /** Queues a message. Without `pieces`, it just calls `onWritten` after all earlier messages. */
   add(bytes: number, pieces: Pieces | undefined, onWritten?: () => void): void {
     this.#letters.push({ pieces, bytes, onWritten });
     this.#schedule();

@@ -12,14 +12,14 @@ import { failureOf, scanOf } from '../kv/reading.ts';
 import { isTransient, RETRY_PAUSE_MS } from '../leases/retried-write.ts';
 import { mayReadQueue } from './queue-keys.ts';
 
-/** The queue at one revision. */
+/** The wait queue of a lock or an election, as of one revision. */
 export interface QueueView {
   readonly revision: number;
   /** The head of the queue, which holds the lock or the leadership. */
   readonly first: PageEntry | undefined;
-  /** The caller's own key, if it still exists with the expected create revision. */
+  /** The waiting client's entry in the queue, unless its key has been deleted or recreated. */
   readonly own: PageEntry | undefined;
-  /** The key immediately ahead of the caller's in the queue. */
+  /** The key of the waiting client's immediate predecessor in the queue. */
   readonly ahead: Key | undefined;
 }
 

@@ -37,7 +37,7 @@ interface Generated {
   decode(bytes: Uint8Array): unknown;
 }
 
-// Without its class for 64-bit integers, protobufjs gives plain numbers.
+// Unset `Long`, so that protobufjs decodes 64-bit integers as plain numbers.
 Object.assign(protobuf.util, { Long: undefined, recursionLimit: MAX_DEPTH });
 Object.assign(protobuf.Reader, { recursionLimit: MAX_DEPTH });
 protobuf.configure();
@@ -84,7 +84,7 @@ function withExactId(message: object, bytes: Uint8Array, number: number): object
   return message;
 }
 
-/** Counts a message's parts without decoding it. Throws if it is malformed or over a limit. */
+/** Counts fields and nested messages without decoding. Throws if malformed or over a limit. */
 export function* countBinary(name: MessageName, bytes: Uint8Array, count: PartCount): Steps<void> {
   const reader = protobuf.Reader.create(bytes);
   const open = [{ type: TYPES.get(name) ?? ROOT.lookupType(name), end: bytes.length }];

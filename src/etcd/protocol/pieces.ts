@@ -13,10 +13,10 @@ export type Pieces = Generator<Uint8Array | string | undefined, void, void>;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** One field of a message, or some elements of it if it is a list. */
+/** A unit of incremental encoding: one field of a message, or a slice of a repeated field. */
 type Part =
   | { readonly type: 'whole'; readonly fields: Fields }
-  /** A long value, which is not copied. */
+  /** A large `bytes` field, which is not copied. */
   | { readonly type: 'bytes'; readonly bytes: Uint8Array }
   /** A nested message that is itself too large for one piece. */
   | { readonly type: 'inner'; readonly name: MessageName; readonly message: Fields };

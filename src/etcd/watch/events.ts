@@ -46,7 +46,7 @@ export function batchesOf(
   return [...batches, events.slice(batch.at)];
 }
 
-/** Each fragment fits into a response of `maxBytes`, unless it is a single event. */
+/** Splits watch events into responses of at most `maxBytes`. Only a lone event may exceed that. */
 export function fragmentsOf(
   events: readonly Outgoing<'Event'>[],
   maxBytes: number,

@@ -82,7 +82,7 @@ export class StreamWatch implements Resumable {
     return this.#resumesAfter < this.#options.output.call.replica.store.compactedRevision - 1;
   }
 
-  /** Sends a progress notification. Call it only from the send queue's running step. */
+  /** Sends a progress notification. Call it only from a task that the send queue is running. */
   tellProgress(revision: number): void {
     this.#silence?.refresh();
     this.notePromise(revision);
@@ -169,8 +169,8 @@ export class StreamWatch implements Resumable {
   }
 
   /**
-   * Reserves `bytes` of memory, then re-reads the changes. The send queue is held throughout,
-   * because otherwise these changes could be starved of memory indefinitely.
+   * Reserves `bytes` of memory, then re-reads the watch's pending changes. Blocks the send queue
+   * meanwhile, because other watches could otherwise starve this one of memory indefinitely.
    */
   #readAgain(after: number, bytes: number): void {
     const { call, queue } = this.#options.output;
@@ -192,7 +192,7 @@ export class StreamWatch implements Resumable {
     else call.share.takeLater(bytes, undefined, read);
   }
 
-  /** Sends changes from the queue's running step, and holds the queue until all are converted. */
+  /** Sends changes as watch events. Runs as a send queue task, and blocks the queue until done. */
   #send(result: WatchedChanges, after: number): void {
     const { changes } = result;
     const { output } = this.#options;

@@ -11,7 +11,7 @@ export interface WatchTotals {
 
 /** Maximum bytes of events that one stream buffers for a slow client. */
 const HELD_BYTES = 4 * 1024 * 1024;
-/** Maximum send steps per event loop turn (a few ms). Thousands may queue up for a slow client. */
+/** Maximum send tasks per event loop turn (a few ms). Thousands may queue up for a slow client. */
 const STEPS_AT_ONCE = 128;
 
 export class WatchOutput {
@@ -29,23 +29,23 @@ export class WatchOutput {
     call.onEnd(() => this.#held.close());
   }
 
-  /** The revision in the last header. No later header has a lower one. */
+  /** The revision in the stream's latest response header. It never decreases. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** The store's revision, which is 0 for a moment while a snapshot replaces the state. */
+  /** The store's revision, kept from dropping to 0 while a snapshot replaces the state. */
   get currentRevision(): number {
     return Math.max(this.#revision, this.call.replica.store.revision);
   }
 
-  /** Sends a watch response. Call it only from the send queue's running step. */
+  /** Sends a watch response. Call it only from a task that the send queue is running. */
   send(revision: number, response: Omit<Outgoing<'WatchResponse'>, 'header'>): void {
     this.#revision = Math.max(this.#revision, revision);
     this.queue.send({ header: this.call.header(this.#revision), ...response });
   }
 
-  /** Returns false if there is no room to hold events of this size. */
+  /** Reserves memory to buffer watch events. Returns false if there is not enough. */
   reserve(bytes: number): boolean {
     const hasRoom =
       this.#held.keptBytes + bytes <= HELD_BYTES && this.call.port.api.capacity.memory.fits(bytes);
@@ -58,10 +58,10 @@ export class WatchOutput {
   }
 }
 
-/** A task in the send queue. Its messages are never interleaved with those of other steps. */
+/** A task in the send queue. Its messages are never interleaved with those of other tasks. */
 type Step = () => void;
 
-/** Runs a stream's send steps one at a time, and pauses under backpressure. */
+/** Runs a watch stream's send tasks one at a time, and pauses under backpressure. */
 class SendQueue<Response> {
   readonly #call: Call<Response>;
   readonly #steps = new Set<{ readonly run: Step }>();
@@ -82,30 +82,30 @@ class SendQueue<Response> {
     call.onEnd(() => this.#steps.clear());
   }
 
-  /** Whether a step that is added now must wait for the client, the disk or a later turn. */
+  /** Whether a new send task would wait for the client, the disk or a later event loop turn. */
   get isBlocked(): boolean {
     return this.#isFull || this.#holds > 0;
   }
 
-  /** Queues a step, and may run it synchronously. */
+  /** Queues a send task, and may run it synchronously. */
   add(run: Step): void {
     if (this.#call.isOver) return;
     this.#steps.add({ run });
     this.#run();
   }
 
-  /** Sends a message. Only the running step may call this. */
+  /** Sends a message. Call it only from a task that the send queue is running. */
   send(response: Response): void {
     if (!this.#call.send(response)) this.#isFull = true;
   }
 
-  /** Calls `resume` once backpressure clears. Only the step that holds the queue may call this. */
+  /** Calls `resume` once backpressure clears. Only for the send task that has called `hold`. */
   whenRoom(resume: () => void): void {
     if (this.#isFull) this.#onRoom = resume;
     else resume();
   }
 
-  /** Keeps the send queue from starting its next step until the returned function is called. */
+  /** Keeps the send queue from starting its next task until the returned function is called. */
   hold(): () => void {
     this.#holds += 1;
     return () => {

@@ -103,7 +103,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     });
   }
 
-  /** Executes a watch request. `known` is a revision reached after the request arrived. */
+  /** Executes a watch request. `known` is the store's revision, read after the request arrived. */
   #carryOut(request: Request, known: number): void {
     const revision = Math.max(known, this.#output.currentRevision);
     switch (request.type) {

@@ -1,7 +1,7 @@
 /**
- * The exchange for requests that are authenticated or audited. It records the outcome in the audit
- * log, and refuses a read whose caller has lost access in the meantime. A write's response is sent
- * regardless, because its rights were checked again when it was applied.
+ * An `HttpExchange` for authenticated or audited requests. It records the outcome in the audit log,
+ * and refuses a read whose caller has lost access in the meantime. A write's response is sent
+ * regardless, because its permissions were checked again when it was applied.
  */
 import type { Caller, Subject } from '../../api/caller.ts';
 import type { Caching } from '../context.ts';

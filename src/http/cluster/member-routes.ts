@@ -177,7 +177,7 @@ const REPLACE = {
   example: { rest: '3', query: '?dryRun', headers: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
 } as const satisfies RouteSpec;
 
-/** A new voter first joins without a vote, until it has caught up. */
+/** Adds a member to the cluster. A new voter stays non-voting until it has caught up. */
 function serveAdd(exchange: HttpExchange): void {
   withBody(exchange, ADD, ({ id, role = 'voter', ...address }) => ({
     type: 'add',

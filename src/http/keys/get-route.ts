@@ -176,8 +176,8 @@ function serveWhenRoom(
 }
 
 /**
- * Retries the read later from local state. There is no need to contact the leader again, because
- * any revision at or after the granted one is fresh enough.
+ * Retries the read later from local state. There is no need to contact the leader again: the read
+ * has passed its consistency check, so `grant.revision` or any later revision is fresh enough.
  */
 function serveLater(exchange: HttpExchange, get: GetRequest, grant: Granted): void {
   const maxStalenessMs = grant.consistency === 'local' ? get.options.maxStalenessMs : Infinity;

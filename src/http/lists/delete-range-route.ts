@@ -105,7 +105,7 @@ function respondWithDeletedKeys(
   { results, revision }: TransactionDone,
 ): void {
   const [result] = results;
-  // A replayed response that was too long to store has no results, and is sent as `truncated`.
+  // An idempotent retry has no results if they were too large to store. It gets `truncated`.
   const { deleted, prev } = result?.type === 'deleted' ? result : { deleted: 0, prev: undefined };
   const before = prev === undefined ? '' : [',"prev":', jsonListed(prev, exchange.context.ttlOf)];
   respondInPieces(exchange, revision, [

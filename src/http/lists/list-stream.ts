@@ -1,7 +1,6 @@
 /**
- * `GET /v1/kv` as `application/x-ndjson`: all items at one revision, one a line, as fast as the
- * client reads them. If the list fails, the connection is cut off instead of ended, so that a
- * client that sees the end of the stream has the complete list.
+ * Streams `GET /v1/kv` as NDJSON: all items at one revision, one per line, with backpressure. If
+ * the scan fails, the connection is aborted, so a stream that ends normally is always complete.
  */
 import type { ScanStop } from '../../api/range-scan.ts';
 import type { Key } from '../../kv/key.ts';

@@ -183,9 +183,9 @@ interface QueuePlace {
 }
 
 /**
- * Maximum wait before a queued client is sent its first ticket. The ticket lets it keep its queue
- * position if the connection breaks. The same cap applies to a replayed request, whose queue entry
- * may be about to expire.
+ * Maximum time before a client waiting for a lock is sent a ticket, with which it can keep its
+ * queue position if the connection breaks. The same cap applies to an idempotent retry, whose queue
+ * entry may be about to expire.
  */
 const FIRST_TICKET_MS = 1_000;
 

@@ -78,7 +78,7 @@ const USUAL_SPELLINGS: ReadonlyMap<string, Rule> = new Map(
   ]),
 );
 
-/** Methods that change nothing. */
+/** The safe (read-only) HTTP methods. */
 export const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 type RequestHead = Pick<IncomingMessage, 'httpVersion' | 'method' | 'rawHeaders'>;
@@ -273,8 +273,8 @@ function refuseOnWrite(isWrite: boolean, name: string): void {
 const SEPARATORS = /[=, ]/;
 
 /**
- * Parses `Fence: NAME=N`: the percent-encoded name of a lock, and the fence. `undefined` if it is
- * not valid.
+ * Parses `Fence: NAME=N`: a percent-encoded lock name and a fencing token. Returns `undefined` if
+ * the header is invalid.
  */
 export function parseFence(value: string): Fence | undefined {
   const equals = value.lastIndexOf('=');

@@ -110,9 +110,9 @@ export function isTemporary(reason: NotDoneReason): boolean {
 }
 
 /**
- * Repeats a read until the replica can grant it: it may be starting, catching up, or without a
- * leader. `reads` are tried in turn. Calls `done` once, with `undefined` if this replica will never
- * grant any of them. The returned function stops the attempts; `done` is not called after that.
+ * Retries a read while the replica is starting, catching up or leaderless, cycling through the
+ * options in `reads`. Calls `done` once, with `undefined` if this replica can never serve any of
+ * them. The returned function cancels the retries; `done` is not called after that.
  */
 export function readWhenReady(
   replica: Pick<ReplicaApi, 'read'>,

@@ -59,7 +59,7 @@ function noRoom(): Problem {
   );
 }
 
-/** Responds with the JSON object in `texts`, encoded in chunks. A short one is sent at once. */
+/** Responds with the JSON in `texts`, encoded in chunks. A small response is sent immediately. */
 export function respondInPieces(
   exchange: HttpExchange,
   revision: number,

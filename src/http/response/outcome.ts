@@ -125,7 +125,7 @@ type Reply =
 /** Marks a replay of an earlier attempt's response. `revision` is the store's current one. */
 export interface Replay {
   readonly revision: number;
-  /** Whether the stored response was too long, and so lacks the data that the request read. */
+  /** Whether the response was too large to store in full, so its replay lacks the read results. */
   readonly isCut: boolean;
 }
 

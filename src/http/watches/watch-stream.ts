@@ -35,9 +35,9 @@ export function streamWatch(
 }
 
 /**
- * Starts the stream before the replica knows whether it has the starting revision, because a
- * browser never reconnects after a status other than 200. `reads` are retried in turn until one is
- * granted.
+ * Starts a watch stream before the replica knows whether it has the starting revision, because a
+ * browser never reconnects after a status other than 200. Then retries each of `reads` until one
+ * succeeds.
  */
 export function streamWatchOnceReady(
   exchange: HttpExchange,
@@ -180,7 +180,7 @@ class WatchedChanges implements StreamSource, Resumable {
     });
   }
 
-  /** Starts sending a batch. Of the watches that share it, only the first is charged its memory. */
+  /** Starts sending changes. If watches share them, only the first reserves memory for them. */
   #take(changes: readonly Change[], isPartial: boolean, stream: EventStream): void {
     const { caller, context, response } = this.#exchange;
     const bytes = memoryOfChanges(changes);
