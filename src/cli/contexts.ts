@@ -72,7 +72,7 @@ export function writeContexts(environment: NodeJS.ProcessEnv, contexts: Contexts
   renameSync(draft, file);
 }
 
-/** Returns the contexts with this one added, replacing any of the same name. */
+/** Returns the context list with `context` added, replacing any entry of the same name. */
 export function withContext({ contexts }: Contexts, context: Context): readonly Context[] {
   const others = contexts.filter(({ name }) => name !== context.name);
   return [...others, context].toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -20,7 +20,7 @@ export interface CredentialFiles extends TlsFiles {
 export interface Opened {
   readonly token: (() => string) | undefined;
   readonly fetch: Fetch;
-  /** Returns the PEM strings, for connections that do not go through the client. */
+  /** Returns the TLS certificates and key as PEM, for connections that bypass the Synod client. */
   readonly tls: () => ReturnType<typeof readTlsFiles>;
 }
 
@@ -96,7 +96,10 @@ export class Credentials {
     };
   }
 
-  /** Reloads changed files. Keeps the old value if they are half written or do not match. */
+  /**
+   * Returns a getter that reloads credential files when they change. It keeps the previous value if
+   * a file is half written, or if the certificate and key do not match.
+   */
   #latest<T>(named: readonly (string | undefined)[], read: () => T): () => T {
     const files = named.filter((file) => file !== undefined);
     let seen = versionOf(files);
@@ -123,7 +126,7 @@ function versionOf(files: readonly string[]): string {
     if (!all.every((one) => one.isFile())) return 'pipe';
     return all.map(({ ctimeNs, ino, mtimeNs, size }) => [ino, size, mtimeNs, ctimeNs]).join();
   } catch {
-    // The read that follows reports the actual error.
+    // Ignore the `stat` error, because reading the file will report it.
     return 'missing';
   }
 }
@@ -131,7 +134,7 @@ function versionOf(files: readonly string[]): string {
 function readToken(name: string, file: string): string {
   const token = readNamed(name, file).trim();
   if (token === '') throw new UsageError(`the token file ${file} is empty`);
-  // Validate here, or a private key passed by mistake could leak in an error from `fetch`.
+  // Validate the token early, or a private key passed by mistake could leak in a `fetch` error.
   if (!isToken(token)) {
     throw new UsageError(`${file} is not a token file: a token is ASCII without whitespace`);
   }

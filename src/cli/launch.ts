@@ -2,10 +2,10 @@
 import { enableCompileCache } from '../process/compile-cache.ts';
 import { keepDebuggerClosed } from '../process/debugger-signal.ts';
 
-/** Starts the CLI. The checkout scripts in `aliases` pass the command that they stand for. */
+/** Starts the CLI. The entry points in `aliases/` pass their subcommand as `alias`. */
 export function launchCli(alias?: string): void {
   keepDebuggerClosed();
   enableCompileCache();
-  // A static import would be compiled before the cache is on.
+  // Import dynamically: a static import would be compiled before the compile cache is enabled.
   void import('./start.ts').then(({ startCli }) => startCli(alias));
 }

@@ -3,7 +3,7 @@ import { nearestName } from '../config/nearest-name.ts';
 
 const KNOWN = ['ENDPOINTS', 'CONTEXT', 'TIMEOUT', 'TOKEN_FILE', 'CACERT', 'CERT', 'CERT_KEY'];
 
-/** Warns only about near misses, because the environment may also hold a replica's settings. */
+/** Warns of likely typos in `SYNOD_*` names. Other unknown names may be a replica's settings. */
 export function variableWarnings(environment: NodeJS.ProcessEnv): readonly string[] {
   return Object.keys(environment).flatMap((variable) => {
     const [, name] = /^SYNOD_(.+)/.exec(variable) ?? [];

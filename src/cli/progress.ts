@@ -7,7 +7,7 @@ const MS_PER_S = 1000;
 const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'];
 
 export interface Work {
-  /** What is counted, such as `keys`. `bytes` are shown in larger units. */
+  /** The unit of progress, such as `keys`. Byte counts are scaled to larger units for display. */
   readonly unit: string;
   /** The total amount of work, if known. */
   readonly total?: number | undefined;

@@ -218,7 +218,7 @@ export class Session {
     this.#wasReached = this.wasReached;
     this.#mayHaveArrived = false;
     if (this.#nobodyAnswers.signal.aborted) {
-      // Reset after giving up, since the next scheduled backup may reach the replicas again.
+      // Forget the earlier outage: a later request, such as a scheduled backup, may succeed.
       this.#nobodyAnswers = new AbortController();
       this.#unreachable.clear();
     }
@@ -279,7 +279,7 @@ export class Session {
     throw new Error('every replica refuses connections');
   }
 
-  /** Warns once per outage, so a command that retries forever does not seem to be working. */
+  /** Warns once per outage that no replica is reachable, so endless retries are not silent. */
   #noteIfNobodyIsThere(): void {
     if (!this.#isNobodyThere() || performance.now() < this.#refusedUntilMs) return;
     if (this.#notedMs !== this.#refusedUntilMs)

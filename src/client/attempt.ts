@@ -13,8 +13,8 @@ export interface Failed extends Failure {
 }
 
 /**
- * The signals of attempts that have not connected yet, and so have sent nothing. Only the `fetch`
- * in tls.ts tracks this.
+ * The abort signals of request attempts that have not connected yet, and so have sent nothing. Only
+ * the `fetch` in tls.ts maintains this set.
  */
 export const unsent = new WeakSet<AbortSignal>();
 

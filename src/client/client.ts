@@ -164,7 +164,7 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
 }
 
 export class Client extends Store implements AsyncDisposable {
-  /** The six low-level APIs: one method per route, each one request that returns the raw JSON. */
+  /** The low-level APIs. Each method sends one request to one route, and returns the raw JSON. */
   readonly kv: Methods<typeof KV>;
   readonly leases: Methods<typeof LEASES>;
   readonly locks: Methods<typeof LOCKS>;

@@ -5,12 +5,12 @@ import { shellCommand, shellWord } from './shell-words.ts';
 export interface CurlRequest {
   readonly url: string;
   readonly method: string;
-  /** Arguments before and after the method. `flags` is already quoted for the shell. */
+  /** curl arguments: `flags` (already shell-quoted) go before the HTTP method, `options` after. */
   readonly flags: string;
   readonly options: readonly string[];
   /** A shell expression that expands to the token, so that the command never shows it. */
   readonly token: string | undefined;
-  /** A string is inlined, and bytes are piped in through base64. */
+  /** The request body. A string is inlined in the command, and bytes are piped in via base64. */
   readonly body: string | Uint8Array | { readonly file: string } | undefined;
 }
 

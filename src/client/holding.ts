@@ -59,7 +59,7 @@ export class Holding implements Holder {
     return (this.#released ??= this.#release());
   }
 
-  /** Runs the work, then releases the lock. The signal is not aborted if the work succeeded. */
+  /** Runs `work`, then releases the lock. On success, the lock's abort signal does not fire. */
   async run<T>(work: () => T | Promise<T>): Promise<T> {
     const working = new AbortController();
     this.#workEnded = working.signal;
@@ -97,7 +97,7 @@ export class Holding implements Holder {
   }
 }
 
-/** Ignores a release that no replica accepted, because the lease expires on its own. */
+/** Ignores a failed release request, since the lease expires anyway. Rethrows `LeaseLost`. */
 export function unlessUnreachable(error: unknown): void {
   if (error instanceof LeaseLost || !(error instanceof SynodError)) throw error;
 }

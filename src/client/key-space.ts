@@ -64,7 +64,7 @@ export class KeySpace {
     return objectOf(this.prefix === '' ? json : this.#relative(json));
   }
 
-  /** Strips the prefix from a list entry. A string entry is a key. */
+  /** Strips the namespace prefix from a listing entry, which is a key string or an object. */
   entry(json: unknown): unknown {
     if (this.prefix === '') return json;
     return typeof json === 'string' ? json.slice(this.prefix.length) : this.#relative(json);

@@ -164,7 +164,7 @@ async function confirm(
   const { sentAtMs } = response;
   const isFresh = performance.now() - sentAtMs < holding.ttlMs / 3;
   if (isFresh && response.header('idempotency-replayed') === null) return { ...holding, sentAtMs };
-  // The lease was granted, so a failure here must not report that nothing happened.
+  // The lease is already granted, so a failed renewal must not be reported as `not_applied`.
   const renewed = await requests.ask({
     ...holding.keepAlive,
     signal,

@@ -39,7 +39,7 @@ export interface ReadOptions extends CallOptions {
   readonly consistency?: 'linearizable' | 'lease' | 'local' | undefined;
   /** Waits until the replica has applied this revision. */
   readonly minRevision?: number | undefined;
-  /** For `local` reads: how old the response may be. */
+  /** The maximum staleness allowed for a `local` read. */
   readonly maxStalenessMs?: number | undefined;
 }
 

@@ -114,7 +114,7 @@ export class Requests {
   readonly #closed = new AbortController();
   /** End of the grace period for a rejected token. `undefined` while the token is accepted. */
   #graceEndsMs: number | undefined = 0;
-  /** Held leases and locks, keyed by each request that would release them (`targetOf`). */
+  /** Held leases and locks, keyed by the target (`targetOf`) of each request that releases them. */
   readonly #holders = new Map<string, Holder>();
 
   constructor(urls: readonly string[], options: RequestsOptions) {
@@ -130,7 +130,7 @@ export class Requests {
     return this.#closing.signal.aborted;
   }
 
-  /** Registers a holder under the requests that release it. Returns an unregister function. */
+  /** Tracks a held lease or lock, which any of `endings` releases. Returns an untrack function. */
   hold(holder: Holder, endings: readonly Request[]): () => void {
     const targets = endings.map(targetOf);
     for (const target of targets) this.#holders.set(target, holder);

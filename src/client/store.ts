@@ -426,7 +426,7 @@ function deletedOf(json: JsonObject): DeleteDone {
   return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
 }
 
-/** Throws on a truncated response: the server keeps only the start of a long one for retries. */
+/** Parses a write's response. Throws if it is a retry's truncated replay of a large response. */
 function wholeJsonOf(response: BufferedResponse): JsonObject {
   const json = response.json();
   if (!isObject(json) || json['truncated'] !== true) return objectOf(json);

@@ -69,7 +69,7 @@ export type Action =
       readonly op: 'list';
       readonly limit?: number;
       readonly keys?: boolean;
-      /** Adds `count` to the result. */
+      /** Adds `count`, the number of keys in the range, to the result. */
       readonly count?: boolean;
     })
   /** A nested transaction. Guards are evaluated before any write; `else` defaults to a no-op. */
@@ -91,7 +91,7 @@ interface Written {
   readonly created: boolean;
 }
 
-/** The result of one action. `prev` is set on request, except for a single key that was missing. */
+/** The result of one transaction action. `prev` is set if requested, unless the key was missing. */
 export type ActionResult =
   | { readonly op: 'get'; readonly item: Item | undefined }
   | ({ readonly op: 'put'; readonly prev?: Item | undefined } & Written)

@@ -27,7 +27,9 @@ export interface PlainResponse {
 
 export type Transport = (url: string, request: PlainRequest) => Promise<PlainResponse>;
 
-/** No redirects, which could turn a write into a read, and no caching, which gives stale reads. */
+/**
+ * Disables redirects, which could turn a write into a GET, and caching, which serves stale data.
+ */
 const FETCH_OPTIONS = { redirect: 'error', cache: 'no-store' } as const;
 const transports = new WeakMap<Fetch, Transport>();
 

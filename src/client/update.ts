@@ -53,7 +53,7 @@ export async function update(
   }
 }
 
-/** Writes or deletes the key if unchanged. By default it keeps its content type and lifetime. */
+/** Puts or deletes a key by compare-and-swap. Keeps its content type, lease and TTL by default. */
 async function replace(
   store: Keys,
   { item, key, value }: { key: Key; item: Item | undefined; value: Changed },
@@ -70,7 +70,7 @@ async function replace(
   const keeps = item !== undefined && (options.lease ?? options.ttlMs) === undefined;
   const { lease, ttlMs } = keeps ? item : options;
   const put = { op: 'put', key, value, contentType, keepLifetime: true } as const;
-  // Only a transaction can keep the time at which a key expires.
+  // Use a transaction to preserve the key's expiry time, which a plain put cannot do.
   const { revision } =
     keeps && lease === undefined && ttlMs !== undefined
       ? // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API

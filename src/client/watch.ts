@@ -186,7 +186,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** Reads the keys and yields their differences from `known`. Returns the revision read. */
+  /** Reads the watched keys, yields an event per change from `known`, and returns the revision. */
   async *#differences(
     known: Map<string, number>,
     at: number | undefined,

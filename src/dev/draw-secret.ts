@@ -1,4 +1,4 @@
-/** docker-compose.yml runs this before the replicas, to give them a secret. */
+/** Generates the cluster secret. docker-compose.yml runs this before starting the replicas. */
 import {
   parseCommandLine,
   runProgram,

@@ -156,7 +156,7 @@ async function showService(service: Service): Promise<number> {
   return after.revision;
 }
 
-/** Uses a local read, which the replica answers from its own disk, once it has this revision. */
+/** Shows that a restarted replica has caught up, using a local read that waits for `revision`. */
 async function showCaughtUp(id: number, url: string, keyUrl: string, revision: number) {
   check((await poll(STEP_MS, () => isReady(url))) === true, `replica ${id} should become ready`);
   const headers = { 'min-revision': String(revision) };

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { isObject } from '../client/json.ts';
 
-/** A line of a replica's log, with the fields of pino. `level` is 30 for info and 40 for a warning. */
+/** A replica's log entry, in pino's format. `level` is 30 for info and 40 for a warning. */
 export interface LogEntry {
   readonly level: number;
   readonly msg: string;

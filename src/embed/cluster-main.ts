@@ -1,6 +1,6 @@
 /**
- * The child process behind `startCluster`. It runs the replicas and their links, and deletes their
- * data when it is stopped or its parent exits. The options arrive as a JSON argument.
+ * The child process behind `startCluster`. It runs the replicas and the proxies between them, and
+ * deletes their data when it is stopped or its parent exits. Options arrive as a JSON argument.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,7 +1,7 @@
 /**
  * `synod/paxos`: the Multi-Paxos core that the server runs, for a state machine of your own. It has
- * no clock, disk or network: `step` takes an input, and returns the effects that you execute.
- * docs/guide/embedding.md has the rules. Changes of the members and read leases are left out.
+ * no clock, disk or network: `step` takes an input, and returns the effects that you execute. See
+ * docs/guide/embedding.md for the rules. Read leases and membership changes are not supported.
  */
 import { type Ballot, isHigher, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../paxos/command.ts';
@@ -65,7 +65,7 @@ export class Paxos {
       );
     }
     this.#checkInput = inputCheckOf(members);
-    // Starting the core yields no effects, as no slot above `appliedUpTo` is known to be chosen.
+    // Startup has nothing to apply, since no slot above `appliedUpTo` is known to be chosen.
     this.#core = startCore({
       self,
       membership: membershipOf(members),
@@ -87,7 +87,7 @@ export class Paxos {
     return canPropose(this.#core);
   }
 
-  /** Returns the effects in the order in which you must execute them. */
+  /** Processes one input. Returns effects, such as disk writes, that you must execute in order. */
   step(input: Input): Effect[] {
     this.#checkInput(input);
     if (input.type === 'applied' && input.upTo > this.#core.learner.chosenUpTo) {
@@ -113,7 +113,7 @@ function membershipOf(ids: readonly ReplicaId[]): Membership {
     epoch: 1,
     members: ids.toSorted((a, b) => a - b).map((id) => ({ id, ...member })),
     quorums: majorities(ids.length),
-    // The level is pinned, so that new cluster levels change nothing for library users.
+    // Pin the cluster level, so that features of later levels do not affect library users.
     level: 4,
   };
 }

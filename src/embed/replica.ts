@@ -60,7 +60,7 @@ export interface ReplicaSettings extends FileSettings {
 }
 
 export interface Replica extends AsyncDisposable {
-  /** A client connected to all members, this one first. Its calls need a majority of them. */
+  /** A client for the whole cluster that tries this replica first. Its calls need a majority. */
   readonly client: Client;
   /** The replica's process id; `undefined` while it is not running. */
   readonly pid: number | undefined;

@@ -48,7 +48,7 @@ function isFromLeader({ leader, replica }: ClusterStatus): boolean {
   return leader === replica;
 }
 
-/** Fetches one replica's view, or `undefined` if it does not respond quickly. */
+/** Fetches the cluster status from one replica; `undefined` if it does not respond quickly. */
 export async function viewFrom(
   session: Session,
   endpoint: string,

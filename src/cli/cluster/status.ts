@@ -8,7 +8,7 @@ import type { Session } from '../session.ts';
 import { countVoters, viewCluster, votersSentence } from './cluster-view.ts';
 
 const HEAD = ['REPLICA', 'ROLE', 'APPLIED', 'LAG', 'DISK', 'CLIENTS'];
-/** Timeout for fetching reports. It exceeds the time a replica waits for its peers' reports. */
+/** Timeout for fetching replica statistics. Exceeds the time a replica waits for its peers. */
 const REPORTS_MS = 3_000;
 
 export async function status({ session }: Call<object>): Promise<void> {
@@ -30,7 +30,7 @@ export async function status({ session }: Call<object>): Promise<void> {
   }
 }
 
-/** Fetches reports on a best-effort basis: they are optional, and missing before version 0.4.0. */
+/** Best-effort fetch of replica statistics, for catch-up progress. Servers before 0.4.0 lack it. */
 async function reportsIfBehind(
   session: Session,
   { members, ready }: ClusterStatus,

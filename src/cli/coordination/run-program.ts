@@ -115,7 +115,7 @@ class Run {
     }
   }
 
-  /** Ctrl-Z must not leave the program running while nobody renews its lock. */
+  /** On Ctrl-Z, suspends the child program too, since a suspended `synod` cannot renew its lock. */
   readonly #suspend = (): void => {
     this.#family.signalAll('SIGSTOP');
     process.once('SIGCONT', () => this.#family.signalAll('SIGCONT'));

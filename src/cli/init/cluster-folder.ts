@@ -1,8 +1,8 @@
 /**
  * The folder that `synod init` writes:
  *
- *     operator/   the CA with its key, the secret and the admin token. It stays with the operator
- *     HOST/       all that one machine needs
+ *     operator/   the CA and its key, the cluster secret and the admin token; never deployed
+ *     HOST/       the files to install on one machine
  */
 import { randomBytes, X509Certificate } from 'node:crypto';
 import {

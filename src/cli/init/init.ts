@@ -149,7 +149,8 @@ async function renewFiles(folder: ClusterFolder, what: string, out: Output): Pro
     out.note('  If one of these machines was removed, delete its folder and do not install it.');
   });
   const machines = [...configs].flatMap(([place, { members, replicaId }]) => {
-    // When offline, skip folders with an outdated secret: an earlier renewal excluded them.
+    // If the cluster is unreachable, skip machine folders with an outdated cluster secret: an
+    // earlier renewal left those machines out.
     const known = status?.members ?? (folder.hasCurrentSecret(place) ? members : []);
     const own = known.find(({ id }) => id === replicaId);
     if (own !== undefined)

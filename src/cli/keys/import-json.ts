@@ -14,7 +14,7 @@ type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
 /** A JSON value and its location in the file. */
 export interface Located {
   readonly json: unknown;
-  /** The line number of this value or a nested one. It reparses, so use it only for messages. */
+  /** Finds the line number of the value at `path`. Reparses the JSON, so use only for messages. */
   readonly line: (...path: readonly string[]) => number;
 }
 

@@ -27,7 +27,7 @@ export interface Ballot {
   readonly leader: number;
 }
 
-/** The steps of a write, in ms since it reached the leader. */
+/** A write's trace. Times are in ms since the write reached the leader. */
 export interface Trace {
   readonly slot: number;
   readonly epoch: number;
@@ -37,7 +37,7 @@ export interface Trace {
   readonly proposedAtMs: number;
   /** How long the leader took to write to its own disk. */
   readonly syncMs?: number;
-  /** Acceptances, in the order the leader counted them. `networkMs` is the round trip. */
+  /** The replicas' votes, in the order the leader counted them. `networkMs` is round-trip time. */
   readonly accepted: readonly {
     readonly id: number;
     readonly atMs: number;

@@ -134,7 +134,7 @@ export interface ChangeReport {
   readonly warnings: readonly string[];
 }
 
-/** The new leader or, for a dry run, the current leader and a report. */
+/** A leader transfer's result: the new leader or, in a dry run, the current one and a preview. */
 export type LeaderMoved =
   | { readonly leader: number }
   | (ChangeReport & { readonly leader: number; readonly to: number });

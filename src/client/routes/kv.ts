@@ -65,7 +65,7 @@ export interface RangePage<Entry> extends Page<Entry> {
 
 export type HistoryJson = ItemJson | { readonly revision: number; readonly deleted: true };
 
-/** The response to a retried write whose original response was too long to store. */
+/** The response to a retried write whose original response was too large to store. */
 export interface Truncated {
   readonly revision: number;
   readonly truncated: true;
@@ -131,7 +131,7 @@ export const KV = {
     ...readKey(key, options),
     parse: (response: BufferedResponse) => response,
   })),
-  /** A page of items. All pages show the revision of the first. */
+  /** Reads a page of items. Later pages are read at the same revision as the first. */
   range: route(LISTED, (range?: KeySelection, options?: RangeOptions) =>
     returning<RangePage<ItemJson>>('items', readRange(range, options)),
   ),

@@ -92,7 +92,7 @@ export function encodeSetting(setting: Setting): readonly string[] {
   ];
 }
 
-/** Parses the run's setting from the parts of a link. Returns `undefined` if it is invalid. */
+/** Parses a run's initial configuration from its URL encoding; `undefined` if it is invalid. */
 function decodeSetting(parts: readonly string[]): Setting | undefined {
   const listOf = (letter: string): readonly string[] =>
     wordsOf(parts.find((part) => part.startsWith(letter)) ?? letter);
@@ -216,7 +216,7 @@ function wordsIn(action: Action): readonly (string | number)[] {
   }
 }
 
-/** Parses a link's actions, skipping the setting. Returns `undefined` if any action is invalid. */
+/** Parses a run's actions from its URL encoding. Returns `undefined` if any action is invalid. */
 function decodeActions(parts: readonly string[]): readonly Action[] | undefined {
   const actions: Action[] = [];
   for (const part of parts) {
@@ -228,7 +228,7 @@ function decodeActions(parts: readonly string[]): readonly Action[] | undefined 
   return actions;
 }
 
-/** Parses one part of a link. A part that lists several messages yields one action for each. */
+/** Parses one dot-separated segment of an encoded run. `d4-5-6` yields one action per message. */
 function decodePart(
   type: string | undefined,
   words: readonly string[],

@@ -146,7 +146,7 @@ export class Network<Message extends Typed> {
     }));
   }
 
-  /** Builds the current scene. Table rows that differ from `before` are marked as new. */
+  /** Snapshots the simulation for display, highlighting table rows that differ from `before`. */
   scene(before: readonly Table[]): Omit<Scene, 'ignored'> {
     const inFlight = this.#inFlight.map((each) => ({
       id: each.id,
@@ -170,7 +170,7 @@ export class Network<Message extends Typed> {
     return this.#processes.values();
   }
 
-  /** The state that determines the rest of the run, with times relative to now. */
+  /** The processes' state, in-flight messages and pending retries, with times relative to now. */
   state(): unknown {
     const inFlight = this.#inFlight.map(({ from, to, message, sentAtTick }) => {
       return { from, to, message, age: this.#now - sentAtTick };

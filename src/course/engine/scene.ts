@@ -7,7 +7,7 @@ import type { Action, Scene, Setting } from './run.ts';
 import { SingleDecree } from './single-decree.ts';
 import { type Language, WORDS } from './words.ts';
 
-/** Replays the actions from the start, and returns the resulting scene. */
+/** Replays a run's actions from the start, and returns the resulting state for display. */
 export function sceneAfter(
   setting: Setting,
   actions: readonly Action[],

@@ -220,7 +220,7 @@ export function whyAcceptor({ effects, message, showBallot, who }: Step<ToAccept
   return { name: 'promisesAndReports', who, ballot, value: reported.value };
 }
 
-/** Picks the explanation for a proposer's step. `before` is its attempt before the step. */
+/** Picks the explanation for a proposer's step. `before` is its ballot's state before the step. */
 export function whyProposer(
   { effects, message, quorum, showBallot, who }: Step<ToProposer>,
   before: Attempt,

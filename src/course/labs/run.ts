@@ -65,7 +65,7 @@ export class Run {
   readonly moves: string[] = [];
   /** Messages not yet delivered, oldest first. Each is stored as the move that delivers it. */
   readonly underWay = new Set<string>();
-  /** The run's first mistake, with its 1-based step number. */
+  /** The first mistake that the user's code made in this run, with its 1-based step number. */
   mistake: (Mistake & { readonly step: number }) | undefined;
   readonly #setup: Setup;
   readonly #tally: Tally;

@@ -41,7 +41,7 @@ export interface DamageOptions {
   readonly database?: DatabaseName;
   /** The fraction of bits to flip (at least one bit). By default, random between 1e-5 and 1e-3. */
   readonly flips?: number;
-  /** An older copy of the directory. Needed for `old`. */
+  /** An older copy of the data directory, from which `old` damage takes its stale data. */
   readonly olderCopy?: string;
 }
 
@@ -65,7 +65,7 @@ function drawFile(dataDir: string, options: DamageOptions): VictimFile {
       (database === undefined || databaseOf(file) === database) &&
       (what !== 'old' || (olderCopy !== undefined && existsSync(join(olderCopy, file.path)))),
   );
-  // Pick the file kind first, so that a hundred tables do not crowd out the other kinds.
+  // Pick the file kind first, so that a hundred SSTables do not crowd out the other kinds.
   const kinds = [...new Set(fitting.map(({ kind }) => kind))];
   const kind = kinds[below(kinds.length, random)];
   const ofKind = fitting.filter((file) => file.kind === kind);

@@ -18,7 +18,7 @@ const FILE_KINDS = [
  */
 export type FileKind = (typeof FILE_KINDS)[number];
 
-/** The acceptor's log, or the key-value state, including one that is being fetched from a peer. */
+/** A replica's databases: the acceptor log, and the key-value state (even while downloading). */
 export type DatabaseName = 'log' | 'state';
 
 export interface VictimFile {

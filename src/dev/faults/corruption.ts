@@ -8,7 +8,7 @@ export function flipSomeBits(dataDir: string): string {
   return damage(dataDir, { what: 'flip', files, random: Math.random });
 }
 
-/** Throws if the other replicas could not repair this one. */
+/** Throws if replica `id` could not recover from its peers after its data is corrupted. */
 export function checkRepairable(id: number, members: readonly Member[]): void {
   const others = members.filter((member) => member.id !== id);
   const unhealthy = others.find((member) => !isHealthy(member));
@@ -24,7 +24,7 @@ export function checkRepairable(id: number, members: readonly Member[]): void {
   }
 }
 
-/** A joining replica may be ready, but has no vote yet. */
+/** Whether a member is healthy. Being ready is not enough: a joining replica cannot vote yet. */
 function isHealthy({ role, status }: Member): boolean {
   return status?.ready === true && role !== 'joining' && role !== 'suspect';
 }

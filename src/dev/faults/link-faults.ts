@@ -35,8 +35,8 @@ export async function causeLinkFault(
     const leader = await leaderFor(fault, urls);
     return { leader, ...changeLinks(before, fault, ids, leader) };
   };
-  // Plan once to catch mistakes before changing anything. The plan is redone below, because
-  // inserting the links may change the leader.
+  // Compute the new link rules now, to reject a bad fault before changing anything. They are
+  // recomputed below, because inserting the link proxies may change the leader.
   const { affected } = await plan([]);
   if (fault.type === 'heal' && (await cluster.links()) === undefined) {
     report('no link has a fault');
@@ -138,7 +138,7 @@ function rulesFor(fault: Extract<LinkFault, { type: 'slow' | 'drop' | 'duplicate
 
 type Pairs = readonly (readonly [from: number, to: number])[];
 
-/** Replaces all earlier cuts, so that exactly these groups are separated. */
+/** Partitions the replicas into the given groups, replacing all earlier link cuts. */
 function partition(
   table: LinkTable,
   named: readonly (readonly ReplicaChoice[])[],
@@ -202,7 +202,7 @@ function addRules(table: LinkTable, pairs: Pairs, rules: LinkRules): LinkTable {
   return changed(table, pairs, (link) => ({ ...link, rules: { ...link.rules, ...rules } }));
 }
 
-/** Changes the links in `pairs`, and keeps the others. The result omits links without rules. */
+/** Applies `change` to the links in `pairs`. The returned table omits links with no fault rules. */
 function changed(
   table: LinkTable,
   pairs: Pairs,

@@ -66,7 +66,7 @@ function checkAllRun({ replicas }: Site, cluster: RunningCluster): void {
   );
 }
 
-/** Whether any responding replica still addresses a peer through its link. */
+/** Whether any responding replica still reaches a peer through a link proxy. */
 export async function usesLinks(cluster: RunningCluster): Promise<boolean> {
   const site = await siteOf(cluster);
   const statuses = await Promise.all(

@@ -82,7 +82,7 @@ export function obstacleOf(
   return CUT_OFF;
 }
 
-/** Whether messages pass in both directions. */
+/** Whether messages can pass in both directions between replicas `a` and `b`. */
 function isLinkWhole(table: LinkTable, a: number, b: number): boolean {
   return !table.some(
     ({ from, to, rules }) =>

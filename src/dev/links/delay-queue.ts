@@ -4,7 +4,7 @@
 const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
 const MAX_QUEUED_MESSAGES = 16_384;
 
-/** Counts what is queued on a link. */
+/** Tracks the bytes and messages queued on a link, to enforce its limits. */
 export class QueueSpace {
   #bytes = 0;
   #messages = 0;

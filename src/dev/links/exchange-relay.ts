@@ -1,7 +1,7 @@
 /**
  * Relays a single-frame request and its single-frame response, as used for chosen slots, snapshot
- * chunks, probes and membership orders. Each frame is subject to the fault rules for its direction.
- * Frames are dropped silently, so the requesting peer times out.
+ * chunks, probes and membership changes. Each frame is subject to the fault rules for its
+ * direction. Frames are dropped silently, so the requesting peer times out.
  */
 import { Buffer } from 'node:buffer';
 import { senderOf } from './frame-lines.ts';
@@ -10,7 +10,7 @@ import { isCutBothWays, type LinkPair, type Relay, type RelayOptions } from './r
 import { endSplit } from './split-write.ts';
 import { type ExchangeResponse, type Exchanges, passHead } from './upstream.ts';
 
-/** Requests are truncated to this size, which is still too large for the replica to accept. */
+/** Oversized requests are truncated to this size. The replica still rejects them as too large. */
 const MAX_REQUEST_BYTES = 128 * 1024;
 const NEWLINE = 0x0a;
 
@@ -84,7 +84,7 @@ export class ExchangeRelay implements Relay {
     };
   }
 
-  /** Creates the outlet for a response. Duplicates are dropped, as the peer accepts only one. */
+  /** Creates the `Outlet` that delivers a response. It drops duplicates: HTTP allows only one. */
   #responseOutlet(link: Link, { head }: ExchangeResponse): Outlet {
     return {
       ...this.#outlet(link),

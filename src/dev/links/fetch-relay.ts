@@ -10,7 +10,7 @@ import type { Link, Outlet } from './link.ts';
 import type { LinkPair, Relay, RelayOptions } from './relay.ts';
 import { openUpstream, passHead } from './upstream.ts';
 
-/** Interval for empty lines that simulate slow progress while a throttled link holds a frame. */
+/** Interval between the keep-alive lines sent while a bandwidth limit delays a frame. */
 const TRICKLE_MS = 100;
 
 export class FetchRelay implements Relay {

@@ -1,6 +1,6 @@
 /**
- * Frames as lines of text (docs/internals/wire-format.md): cutting a stream into lines, reading and
- * damaging them.
+ * Splits a peer stream into newline-delimited frames (docs/internals/wire-format.md), and inspects
+ * or corrupts them.
  */
 import { Buffer } from 'node:buffer';
 
@@ -44,7 +44,7 @@ export class LineCutter {
     }
   }
 
-  /** Removes and returns what came after the last newline. */
+  /** Removes and returns the buffered partial line. */
   rest(): Buffer {
     const [first = NOTHING] = this.#pieces;
     const rest = this.#pieces.length > 1 ? Buffer.concat(this.#pieces) : first;

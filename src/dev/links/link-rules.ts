@@ -1,7 +1,7 @@
 /**
- * What happens to the messages on a directed link, from one replica to another. A message is a
- * frame on a stream, a request for chosen slots, a snapshot, a probe or a membership order, or the
- * response to one of these. Each message is lost, delayed, repeated or damaged as a whole, and
+ * Fault rules for the messages on a directed link, from one replica to another. A message is a
+ * frame on a stream, a request for chosen slots, a snapshot, a probe or a membership change, or the
+ * response to one of these. Each message is lost, delayed, duplicated or corrupted as a whole, and
  * independently of others.
  *
  * Everything else (HTTP errors, and the empty lines that keep a stream alive) passes unless both
@@ -69,7 +69,7 @@ const ruledLinkSchema = z
   })
   .readonly();
 
-/** The links that have rules. */
+/** The fault rules of every link that has any. */
 export const linkTableSchema = z.array(ruledLinkSchema).max(MAX_LINKS).readonly();
 
 /**
@@ -93,7 +93,7 @@ export const linksResponseSchema = z.strictObject({
   /** The pid of the process that runs the link proxies. */
   pid: z.int().exactOptional(),
   links: linkTableSchema.exactOptional(),
-  /** What happened to messages since the links were opened. */
+  /** Message counts by outcome, such as lost or delayed, since the link proxies started. */
   counts: z.record(z.string(), z.number()).exactOptional(),
 });
 

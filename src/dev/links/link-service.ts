@@ -1,4 +1,4 @@
-/** Applies a table of rules to the links, and switches flapping links on and off. */
+/** Applies fault rules to the links between replicas, and toggles flapping links. */
 import {
   type LinkRules,
   type LinksResponse,
@@ -72,7 +72,7 @@ export class LinkService {
     this.#timers.push(setInterval(toggle, flapMs));
   }
 
-  /** Leaves a link alone if its rules stay the same. */
+  /** Sets a link's fault rules, unless they are unchanged. */
   #change(from: number, to: number, rules: LinkRules): void {
     const before = JSON.stringify(this.#links.rulesOf(from, to));
     if (before !== JSON.stringify(rules)) this.#links.setRules(from, to, rules);

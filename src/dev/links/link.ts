@@ -17,7 +17,7 @@ export interface LinkMessage {
   readonly to: number;
   /** The type of the message body, such as `accept`. */
   readonly type: string;
-  /** The line without its newline. */
+  /** The raw frame, without its trailing newline. */
   readonly line: Buffer;
 }
 
@@ -39,7 +39,7 @@ export interface Outlet {
 export class Tally {
   /** Messages delivered, including delayed and damaged ones but not duplicates. */
   passed = 0;
-  /** Messages dropped by a rule or a watcher, or because the connection was gone. */
+  /** Messages dropped by a fault rule or a `Watcher` callback, or because the connection closed. */
   lost = 0;
   /** Messages that were delayed, whether already delivered or still queued. */
   delayed = 0;
@@ -127,7 +127,7 @@ export class Link {
     this.#streams.delete(stream);
   }
 
-  /** Passes a message through the watchers and the rules. `line` includes its newline. */
+  /** Runs a message through the `Watcher` callbacks and fault rules. `line` ends in a newline. */
   arrive(line: Buffer, outlet: Outlet): void {
     const { from, to, watcher } = this.#options;
     const watch = watcher();
@@ -139,7 +139,7 @@ export class Link {
     return this.#send(line, outlet);
   }
 
-  /** Sends a line without calling the watchers. Returns false if no stream is open. */
+  /** Injects a frame, bypassing the `Watcher` callbacks. Returns false if no stream is open. */
   inject(line: Buffer): boolean {
     const stream = this.#newestStream;
     if (stream === undefined) return false;

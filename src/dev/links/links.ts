@@ -6,7 +6,7 @@ import type { LinkRules } from './link-rules.ts';
 import type { LinkTarget } from './relay.ts';
 
 export interface LinksOptions {
-  /** The address on which the links listen. */
+  /** The address on which the link proxies listen. */
   readonly host: string;
   readonly targets: readonly LinkTarget[];
   /** The random source for probabilistic rules. Defaults to `Math.random`. */
@@ -94,8 +94,8 @@ export class Links {
   }
 
   /**
-   * Sends a line (without its newline) as if `from` had just sent it. The rules apply, but watchers
-   * are not called. Returns false if no stream is open.
+   * Injects a frame (without its newline) as if replica `from` had sent it. Fault rules apply, but
+   * `Watcher` callbacks are skipped. Returns false if no stream is open.
    */
   inject(from: number, to: number, line: Buffer): boolean {
     if (line.includes(NEWLINE)) throw new Error('more than one line');
@@ -123,7 +123,7 @@ export class Links {
     return link;
   }
 
-  /** Calls every watcher, even if an earlier one dropped the message. */
+  /** Passes a message to every `Watcher` callback, even if an earlier one dropped it. */
   readonly #callWatchers: Watcher = (message) => {
     const decisions = [...this.#watchers].map((watcher) => watcher(message));
     return decisions.includes('lose') ? 'lose' : 'pass';

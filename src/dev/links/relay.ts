@@ -7,7 +7,7 @@ export interface LinkTarget {
   readonly host: string;
   /** The replica's own peer port. */
   readonly port: number;
-  /** The port of the link in front of the replica. Defaults to any free port. */
+  /** The port of the proxy in front of the replica. Defaults to any free port. */
   readonly before?: number;
 }
 

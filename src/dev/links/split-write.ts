@@ -18,7 +18,7 @@ export function writeSplit(out: ClientRequest, bytes: Buffer): boolean {
   return socket.write(chunksOf(bytes));
 }
 
-/** Sends each byte in a write of its own, since the body may not be chunked, and ends the body. */
+/** Sends and ends an HTTP body with one write per byte, since it might not use chunked encoding. */
 export function endSplit(out: OutgoingMessage, bytes: Buffer): void {
   const pieces = piecesOf(bytes).values();
   const next = (): void => {

@@ -152,7 +152,7 @@ export class StreamRelay implements Relay, Outlet {
     if (upstreamResponse.statusCode === 200 && takesAll) this.#pair?.out.addStream(this);
   }
 
-  /** Whether non-message traffic may pass. If not, records that something was dropped. */
+  /** Whether keep-alives and HTTP responses may cross the link. If not, records the drop. */
   #mayPass(): boolean {
     const passes = !isCutBothWays(this.#pair);
     if (!passes) this.#isSwallowed = true;
@@ -164,7 +164,7 @@ export class StreamRelay implements Relay, Outlet {
     if (this.#pair === undefined || !this.#pair.out.isCut) this.#write(bytes, false);
   }
 
-  /** Sends an empty line, which is safe because the relay always stops writing at a line end. */
+  /** Sends an empty keep-alive line. It cannot split a frame, as the relay writes whole lines. */
   #keepAlive(): void {
     if (this.#isOpened && this.#mayPass()) this.#write(EMPTY_LINE, false);
   }

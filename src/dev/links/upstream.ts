@@ -1,4 +1,4 @@
-/** Forwards peer requests from a link to the replica behind it. */
+/** Forwards peer requests from a link proxy to the replica behind it. */
 import { Buffer } from 'node:buffer';
 import { request, type ClientRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import { MAX_LINE_BYTES } from './frame-lines.ts';
@@ -95,7 +95,7 @@ export class Exchanges {
   }
 }
 
-/** Closes the connection if the response is longer than any response of a replica. */
+/** Buffers a response body. Closes the connection if the body exceeds `MAX_LINE_BYTES`. */
 function readWhole(head: IncomingMessage, done: (body: Buffer) => void): void {
   const pieces: Buffer[] = [];
   let bytes = 0;

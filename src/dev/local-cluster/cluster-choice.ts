@@ -10,7 +10,7 @@ export interface ClusterChoice {
   readonly compose?: boolean;
 }
 
-/** The cluster that was named, or else the one that is running; `undefined` if none is. */
+/** Finds the running cluster that the options select, or any by default; `undefined` if none. */
 export async function findCluster(
   { compose = false, data }: ClusterChoice,
   calledAs: CalledAs,

@@ -14,7 +14,7 @@ const MAX_OFFSET_MS = 100 * 365 * 86_400_000;
 const MIN_RATE = 0.5;
 const MAX_RATE = 2;
 
-/** What can be done to the clock, the disk or the files of one replica. */
+/** The clock, disk and file faults that can be injected into one replica. */
 export const harmSchema = z.discriminatedUnion('type', [
   /** Offsets the replica's wall clock by `ms`. */
   z.strictObject({
@@ -53,7 +53,7 @@ const responseSchema = z.strictObject({
   launcherPid: z.int().exactOptional(),
   replicas: z.array(replicaSchema).exactOptional(),
   credentials: credentialsSchema.exactOptional(),
-  /** The state of the links; missing if they are not open. */
+  /** The state of the link proxies; missing if they are not running. */
   links: linksResponseSchema.exactOptional(),
 });
 

@@ -2,10 +2,10 @@
  * The folder of a local cluster, `data/` by default:
  *
  *     cluster.json        how many replicas there are, their first port, whether they have etcd
- *                         ports and TLS, and whether they reach each other through links
- *     secret              the cluster's secret (0600), drawn once
+ *                         ports and TLS, and whether they reach each other through link proxies
+ *     secret              the cluster's secret (0600), generated once
  *     launcher.sock       the socket of the running launcher, which also serves as its lock
- *     links.sock          the socket of the links, while they are open
+ *     links.sock          the control socket of the link proxies, while they run
  *     replica-N/          the data of a replica, written only by its process
  *     shim-N/             files that control its clock and disk while a fault affects them
  *     replica-N.json      its configuration, written at every start
@@ -59,7 +59,7 @@ export interface ReplicaAddress {
   readonly etcdPort?: number;
   readonly clientUrl: string;
   readonly peerUrl: string;
-  /** The port that peers use to reach the replica while the links are in place. */
+  /** The port of the replica's link proxy, which peers use during network fault injection. */
   readonly linkPort: number;
   readonly linkUrl: string;
 }
@@ -110,14 +110,14 @@ export function readShape(folder: string): ClusterShape | undefined {
   return shape;
 }
 
-/** Whether the cluster's peer traffic may be routed through the links. */
+/** Whether the cluster's peer traffic may be routed through the link proxies. */
 export function hasLinks(folder: string): boolean {
   return readMarker(folder)?.links === true;
 }
 
 /**
- * Records whether links are in use. Set it before routing the first member through a link, and
- * clear it after the last one is direct again.
+ * Records whether the link proxies are in use. Set the flag before routing the first member through
+ * a proxy, and clear it once all members connect directly again.
  */
 export function noteLinks(folder: string, links: boolean): void {
   const shape = readShape(folder);

@@ -1,6 +1,4 @@
-/**
- * Runs the replicas in one folder, and executes the faults that arrive on its control socket.
- */
+/** Runs a local cluster's replicas, and injects the faults requested on its control socket. */
 import { messageOf } from '../../config/unknown-values.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { LinkTable } from '../links/link-rules.ts';
@@ -70,7 +68,7 @@ export class Launcher {
     return this.#socket !== undefined;
   }
 
-  /** Opens the links. Call it before `start` if peer traffic is routed through them. */
+  /** Starts the link proxies. Call it before `start` if peer traffic is routed through them. */
   openLinks(): Promise<void> {
     return this.#links.open();
   }
@@ -99,7 +97,7 @@ export class Launcher {
     this.#socket?.close();
   }
 
-  /** Kills the replicas and the links without waiting for them to exit. */
+  /** Kills the replicas and the link proxies without waiting for them to exit. */
   killNow(): void {
     for (const replica of this.#replicas) replica.signal('SIGKILL');
     this.#links.killNow();

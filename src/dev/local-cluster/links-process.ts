@@ -1,7 +1,7 @@
 /**
- * Runs the links of a cluster as a child process of the launcher, so that a crash there affects
- * neither the launcher nor the replicas. Links that crash are reopened on the same ports with the
- * same rules.
+ * Runs a cluster's link proxies in a child process of the launcher, so that a proxy crash affects
+ * neither the launcher nor the replicas. After a crash, the proxies restart with the same ports and
+ * fault rules.
  */
 import { fileURLToPath } from 'node:url';
 import {
@@ -40,7 +40,7 @@ export class LinksProcess {
     this.#options = options;
   }
 
-  /** Stays true while crashed links are being reopened. */
+  /** Whether the link proxies are running, or are being restarted after a crash. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
@@ -80,7 +80,7 @@ export class LinksProcess {
     await this.#ended;
   }
 
-  /** Kills the links process without waiting for it to exit. */
+  /** Kills the proxy process without waiting for it to exit. */
   killNow(): void {
     this.#isOpen = false;
     this.#child?.signal('SIGKILL');

@@ -63,7 +63,7 @@ export class LocalReplica extends ReplicaProcess {
   }
 }
 
-/** The launcher continues when its disk is full. */
+/** Reports a failed file write instead of throwing, so that the launcher survives a full disk. */
 function tryToWrite(id: number, events: ReplicaEvents, write: () => void): void {
   try {
     write();

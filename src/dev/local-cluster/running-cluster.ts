@@ -37,13 +37,13 @@ export interface RunningCluster {
   peerAddresses(): Promise<readonly PeerAddress[]>;
   /** Returns the state of the link proxies, or `undefined` if they are not running. */
   links(): Promise<LinksResponse | undefined>;
-  /** Opens the links. Call it before routing any member through one. */
+  /** Starts the link proxies. Call it before routing any member's traffic through them. */
   openLinks(): Promise<void>;
   /** Replaces the link rules if they still equal `before`. Returns whether they were replaced. */
   changeLinks(before: LinkTable, table: LinkTable): Promise<boolean>;
-  /** Removes all rules. */
+  /** Removes the fault rules from all links. */
   healLinks(): Promise<void>;
-  /** Closes the links. Call it once no member is routed through one. */
+  /** Stops the link proxies. Call it once no member's traffic is routed through them. */
   closeLinks(): Promise<void>;
 }
 

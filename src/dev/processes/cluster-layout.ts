@@ -17,7 +17,7 @@ export interface ReplicaPlan {
   /** Absent if the replica does not have an etcd port. */
   readonly etcdPort?: number | undefined;
   readonly clientUrl: string;
-  /** The URL that peers use to reach the replica: its link, or its own peer port. */
+  /** The URL that peers use to reach the replica: its link proxy, or its own peer port. */
   readonly peerUrl: string;
   readonly directory: string;
   readonly configFile: string;
@@ -38,7 +38,7 @@ export interface LayoutOptions {
   readonly etcd?: boolean | undefined;
   /** The address on which a replica listens; 127.0.0.1 by default. */
   readonly hostOf?: (id: number) => string;
-  /** If given, the replicas reach each other through links that listen on this address. */
+  /** If given, the replicas reach each other through link proxies that listen on this address. */
   readonly linkHost?: string | undefined;
 }
 

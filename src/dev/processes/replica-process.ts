@@ -17,7 +17,7 @@ import { waitFor } from './wait.ts';
 export type ProcessState = 'running' | 'paused' | 'killed' | 'waiting' | 'ended';
 
 export interface ReplicaProcessOptions {
-  /** Receives the output line by line, and writes the log file itself. */
+  /** Called with each line of the replica's output. If set, the caller must write the log file. */
   readonly onLogLine?: ChildOptions['output'] & object;
   readonly detached?: boolean;
   /** Restart backoff: the delay doubles from `minMs` to `maxMs` while the replica keeps exiting. */

@@ -20,12 +20,10 @@ export async function shimMissing(): Promise<string | undefined> {
   }
 }
 
-/** The compiled library, which is the same for all replicas. */
+/** The compiled shim library, cached because it is the same for all replicas. */
 let built: Buffer | undefined;
 
-/**
- * Compiles the library into a folder, unless it exists. Throws with the messages of the compiler.
- */
+/** Builds `shim.so` in `folder` if it is missing. On failure, throws with the compiler's output. */
 export function buildShim(folder: string): string {
   const library = join(folder, 'shim.so');
   if (existsSync(library)) return library;

@@ -1,6 +1,6 @@
 /**
- * Controls the clocks that a process with the shim reads. A new setting continues from the current
- * time.
+ * Controls the clocks seen by a process running under the fault injection shim. Each adjustment
+ * starts from the clock's current reading.
  */
 import { CLOCK_AT, CLOCK_SETTING_BYTES, CLOCK_SETTINGS } from './layout.ts';
 
@@ -8,7 +8,7 @@ export type ClockName = 'wall' | 'monotonic';
 
 interface ClockError {
   readonly offsetNs: bigint;
-  /** When the setting took effect, by the machine's real monotonic clock. */
+  /** When this offset and drift rate took effect, by the machine's real monotonic clock. */
   readonly sinceNs: bigint;
   /** The clock's drift rate in parts per billion; positive if it runs fast. */
   readonly excess: bigint;
@@ -21,7 +21,7 @@ const CLOCKS = ['wall', 'monotonic'] as const;
 const CLOCK_BYTES = 24;
 const INDEX_BYTES = 8;
 
-/** Access to the control file. */
+/** Reads and writes the shim's control file. */
 export interface Control {
   read(bytes: number, at: number): Buffer;
   write(bytes: Buffer, at: number): void;
@@ -47,20 +47,22 @@ export class ShimClocks {
     this.#set(name, { ...this.#now(name), excess: BigInt(Math.round((rate - 1) * Number(WHOLE))) });
   }
 
-  /** The current error of a clock, in ms. */
+  /** A clock's current offset from the real time, in ms. */
   errorMs(name: ClockName): number {
     return Number(this.#now(name).offsetNs / NS_PER_MS);
   }
 
-  /** Corrects the wall clock. The monotonic clock gets the right speed, but keeps its offset. */
+  /**
+   * Resets the wall clock to real time. The monotonic clock stops drifting but keeps its offset.
+   */
   honest(): void {
     this.#set('wall', HONEST);
     this.rate('monotonic', 1);
   }
 
   /**
-   * Corrects both clocks. Only allowed while no process uses them, since a monotonic clock could go
-   * back.
+   * Resets the wall and monotonic clocks to real time. Allowed only while no process uses them,
+   * since the monotonic clock could jump backwards.
    */
   reset(): void {
     this.#control.write(Buffer.alloc(INDEX_BYTES), CLOCK_AT);

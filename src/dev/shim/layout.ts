@@ -1,16 +1,16 @@
 /**
- * The layout of the control file. A process with the shim maps this file, and the scripts write to
- * it while the process runs. The library is compiled with the same numbers. All numbers are
- * little-endian.
+ * The layout of the shim's control file. A process running under the shim memory-maps this file,
+ * and fault injection scripts write to it at run time. The shim's C code is compiled with the same
+ * constants. All integers are little-endian.
  *
- *   CLOCK_AT   the index of the current setting (8 bytes), then the settings. Each has three numbers for
- *              the wall clock and three for the monotonic clock: offset in ns, start in ns, and the error
- *              of the rate in parts per 10^9
- *   RULES_AT   rules for file operations
- *   KEPT_AT    numbers of names.c, 8 bytes each: the next number for a kept file; the first kept file that
- *              still exists; how many names have changed, and how many of these changes are durable;
- *              whether a line of the journal is missing
- *   FILES_AT   what the library knows about each file
+ *   CLOCK_AT   the index of the current clock setting (8 bytes), then a ring buffer of settings.
+ *              Each has three fields for the wall clock and three for the monotonic clock: offset
+ *              in ns, start time in ns, and drift rate in parts per billion
+ *   RULES_AT   fault rules for file operations
+ *   KEPT_AT    state of the journal of directory operations (names.c), 8 bytes per field: the next
+ *              id for a hard link that preserves a removed file; the oldest such id still in use;
+ *              the number of operations; how many are durable; whether a journal entry is missing
+ *   FILES_AT   the state that the shim tracks for each file
  */
 export const CLOCK_AT = 0;
 export const CLOCK_SETTINGS = 32;

@@ -1,7 +1,7 @@
 /**
- * Simulates a power cut. Each file loses data that was not really synced. Files that were created,
- * renamed or deleted after the last sync may get their old names back. Synced data stays. As on
- * ext4, a sync of any file makes all earlier changes of names durable.
+ * Simulates a power cut. Each file loses unsynced data, and keeps synced data. Creates, renames and
+ * unlinks since the last fsync may be rolled back. As on ext4, an fsync of any file makes all
+ * earlier directory operations durable.
  */
 import {
   closeSync,
@@ -34,9 +34,9 @@ export interface CutOptions {
 export interface ShimState {
   readonly folder: string;
   readonly directory: string;
-  /** The table of files in the control file. */
+  /** The per-file state table from the shim's control file. */
   readonly table: Buffer;
-  /** Whether the journal of file name changes is missing a line. */
+  /** Whether the shim's journal of creates, renames and unlinks is missing an entry. */
   readonly isJournalBroken: boolean;
 }
 
@@ -126,7 +126,7 @@ function loseSectors(path: string, from: number, to: number, random: () => numbe
   }
 }
 
-/** Restores the old content of overwritten pages: of all or some of them, depending on the mode. */
+/** Rolls back a file's unsynced page overwrites: all, some or none, depending on `mode`. */
 function restorePages(state: ShimState, file: FileState, { mode, random }: CutOptions): number {
   if (mode === 'torn') return 0;
   let restored = 0;
@@ -160,7 +160,7 @@ function below(limit: number, random: () => number): number {
   return Math.floor(random() * limit);
 }
 
-/** A rename can also be undone if it replaced no file. */
+/** Whether a directory operation can be undone: any file it removed must have been preserved. */
 function canBeUndone(change: NameChange): boolean {
   switch (change.type) {
     case 'create':
@@ -174,7 +174,7 @@ function canBeUndone(change: NameChange): boolean {
   }
 }
 
-/** Undoes one name change. Recreates a deleted parent directory, which must have been empty. */
+/** Undoes a create, rename or unlink. Recreates a deleted (thus empty) parent directory. */
 function undoName(state: ShimState, change: NameChange): void {
   const path = join(state.directory, change.path);
   if (change.type === 'create') return rmSync(path, { force: true });

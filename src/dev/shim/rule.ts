@@ -1,4 +1,4 @@
-/** Rules that make file operations in the data directory of a process fail, wait or kill it. */
+/** Fault rules that fail or delay file operations in a data directory, or kill the process. */
 import { ACTIONS, OPERATIONS, RULE_BYTES, RULE_PATH_AT, RULE_PATH_BYTES } from './layout.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
@@ -17,8 +17,8 @@ export type DiskAction =
 
 export interface DiskRule {
   /**
-   * The operations to match. `write` is the system call, after stdio's buffering. `read` applies to
-   * tables when they are memory-mapped.
+   * The file operations to match. `write` is the system call, after stdio's buffering. For
+   * SSTables, `read` matches when the file is memory-mapped.
    */
   readonly on: readonly DiskOperation[];
   /**
@@ -33,9 +33,7 @@ export interface DiskRule {
   readonly action: DiskAction;
 }
 
-/**
- * The positions of the counters in a rule: matching calls, and calls to which the rule was applied.
- */
+/** Byte offsets of a fault rule's two counters: system calls matched, and faults injected. */
 export const SEEN_AT = 40;
 export const APPLIED_AT = 48;
 

@@ -41,7 +41,7 @@ export interface SetRule {
 const FLAG_BYTES = 4;
 const COUNTER_BYTES = 8;
 const RULE_PLACES = Array.from({ length: RULES }, (_, at) => RULES_AT + at * RULE_BYTES);
-/** Offset of the flag that is set when a full disk kept a file name change out of the journal. */
+/** Offset of the flag set when a full disk prevents journaling a create, rename or unlink. */
 const BROKEN_AT = 32;
 const NAMES_BYTES = FILES_AT - KEPT_AT;
 
@@ -61,14 +61,14 @@ export class Shim {
     });
   }
 
-  /** The environment for a process with the shim. Compiles the library if necessary. */
+  /** Returns the environment variables that preload the shim, compiling it first if necessary. */
   environment(): Readonly<Record<string, string>> {
     this.#open();
     return {
       LD_PRELOAD: buildShim(this.folder),
       TORTURE_SHIM_FOLDER: this.folder,
       TORTURE_SHIM_DATA: this.#directory,
-      // The library cannot see operations of io_uring.
+      // Disable io_uring, because the shim cannot intercept its operations.
       UV_USE_IO_URING: '0',
     };
   }

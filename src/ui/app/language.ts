@@ -1,10 +1,10 @@
 /**
- * English and Simplified Chinese. Each component keeps its texts beside its code:
+ * Localization in English and Simplified Chinese. Each component declares its own strings:
  *
  *     const TEXT = texts({ title: 'Keys' }, { title: '键' });
  *     <h1>{TEXT.value.title}</h1>
  *
- * The compiler checks that both languages have the same texts.
+ * The compiler checks that both languages have the same keys.
  */
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
 import { remember } from './memory.ts';

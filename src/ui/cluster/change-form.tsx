@@ -1,4 +1,4 @@
-/** The shared form for changes: fields and effects, a preview of the request, and buttons. */
+/** The shared form for write requests: inputs, consequences, a request preview and buttons. */
 import type { ComponentChildren, JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Action } from './action.ts';
@@ -50,7 +50,7 @@ export function ChangeForm<Change extends ShownCall>(props: ChangeFormProps<Chan
   );
 }
 
-/** Ignores double clicks: after a dry run or a conflict, the second click would confirm. */
+/** Ignores a double click's second click, which could confirm an unread dry run or conflict. */
 function ignoreSecondClick(event: MouseEvent): void {
   if (event.detail > 1) event.preventDefault();
 }

@@ -1,4 +1,4 @@
-/** Merges the traffic statistics of several replicas, whose ten-second spans are not aligned. */
+/** Merges the traffic statistics of several replicas, whose ten-second buckets are not aligned. */
 import type { Traffic } from '../../client/routes/maintenance.ts';
 
 export type Kind = 'reads' | 'writes';
@@ -11,10 +11,10 @@ export interface Moment {
 }
 
 const MS_PER_S = 1_000;
-/** Minimum span length. In a span that has just begun, one request would look like a spike. */
+/** Minimum length of a time bucket. In one that has just begun, one request looks like a spike. */
 const SHORTEST_MS = 1_000;
 
-/** Aligns all replicas' spans to those of the longest-running replica, oldest first. */
+/** Aligns all replicas' time buckets to those of the longest-running replica, oldest first. */
 export function momentsOf(traffics: readonly Traffic[]): readonly Moment[] {
   const all = traffics.map(({ spans }) => spans.filter(({ lengthMs }) => lengthMs >= SHORTEST_MS));
   const maxSpans = Math.max(...traffics.map(({ spans }) => spans.length));

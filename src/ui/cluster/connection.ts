@@ -21,7 +21,7 @@ import { REPLICA_URL } from './replica-url.ts';
 export const lostAtMs = signal<number | undefined>(undefined);
 
 const AGAIN_MS = 1_000;
-/** Timeout for a change. Exceeds the server's deadline, so that the server's response arrives. */
+/** Timeout for a mutating request. Exceeds the server's deadline, so its response can arrive. */
 const CHANGE_MS = 10_000;
 
 const STATUS_URL = `${REPLICA_URL}${CLUSTER.status().path}`;

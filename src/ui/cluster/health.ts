@@ -11,7 +11,7 @@ export interface Health {
   readonly leader: number | null;
   /** How many more voters may fail before writes or elections stop. Negative for a shortfall. */
   readonly spare: number;
-  /** `bad`: writes are unavailable. `worse`: writes work, but a member is down or suspect. */
+  /** `worse` means degraded: a member is down or may have lost votes. `bad` means writes fail. */
   readonly state: 'good' | 'worse' | 'bad';
 }
 

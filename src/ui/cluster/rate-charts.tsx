@@ -33,7 +33,7 @@ const QUANTILES = ['p50', 'p99'] as const;
 
 export interface Reports {
   readonly replicas: readonly MemberReport[];
-  /** The `Date.now()` at which the reports were received. */
+  /** The `Date.now()` at which the replicas' statistics were received. */
   readonly readAtMs: number;
 }
 

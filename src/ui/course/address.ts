@@ -1,6 +1,6 @@
 /**
  * Encodes a scenario position in the URL: `#/learn/many?step=7`, plus `&play=…` once the user has
- * acted. The run comes last, so that its checksum detects a truncated link.
+ * acted. The `play` parameter comes last, so that its checksum detects a truncated URL.
  */
 import { decodeRun, encodeRun, encodeSetting, type Decoded } from '../../course/engine/link.ts';
 import { sceneAfter } from '../../course/engine/scene.ts';

@@ -5,7 +5,7 @@ import type { Action, Why } from '../../course/engine/run.ts';
 import { PAPERS } from './papers.ts';
 import type { Player } from './player.ts';
 
-/** The numbers of the quoted lines by file and code, injected by `scripts/bundle-ui.mjs`. */
+/** Line numbers of quoted source lines, by file and text. Injected by `scripts/bundle-ui.mjs`. */
 declare const LINE_NUMBERS: Record<string, Record<string, number>>;
 
 const TEXT = texts(

@@ -1,4 +1,4 @@
-/** Turns a scene into the lanes and events that the diagram draws. */
+/** Converts a simulated run's state into the lanes and events of a sequence diagram. */
 import { language, texts } from '../app/language.ts';
 import type { Drawing, DrawnEvent, Mark } from '../diagram/drawing.ts';
 import type { Moment, Scene } from '../../course/engine/run.ts';
@@ -70,7 +70,7 @@ function eventOf(moment: Moment, scene: Cast): DrawnEvent {
   const { becomes, from = '', kind, learned = '', refusal, sentAt = 0, text, to } = moment;
   const on = to ?? from;
   const mark = markOf(moment, scene);
-  // Omit effects already stated by the event's marker, such as who learned which value.
+  // Omit notes that repeat the event's highlighted label, such as who learned which value.
   const marked = [WORDS[language.value].learns(on, learned), mark?.text];
   const facts = moment.facts.filter((fact) => !marked.includes(fact));
   const event = { on, facts, ...(mark && { mark }), ...(becomes && { becomes }) };

@@ -9,7 +9,10 @@ import { eachFrame, isStill } from './motion.ts';
 import { lookOf, pictureOf } from './scene-machines.ts';
 
 const MOVE_MS = 1100;
-/** Position of an undelivered message, and the spacing of queued ones, as fractions of the link. */
+/**
+ * Where messages are drawn, as fractions of the distance from sender to receiver. `QUEUE_SHARE` is
+ * the spacing between undelivered messages.
+ */
 const WAITING_SHARE = 0.42;
 const QUEUE_SHARE = 0.12;
 const ARRIVED_SHARE = 0.92;

@@ -12,7 +12,7 @@ interface Bundle {
   track: number;
 }
 
-/** Returns the track index of each event's message. Track 0 is nearest to the lane. */
+/** Assigns each message's arrow a vertical track beside its sender's lane. Track 0 is nearest. */
 export function tracksOf({ events, lanes }: Drawing): readonly number[] {
   const order = new Map(lanes.map(({ name }, index) => [name, index]));
   const bundles = new Map<string, Bundle>();
@@ -33,7 +33,7 @@ export function tracksOf({ events, lanes }: Drawing): readonly number[] {
 }
 
 function giveTracks(bundles: readonly Bundle[]): void {
-  /** For each side of each lane, the row from which each track is free again. */
+  /** For each side of each lane, the first row at which each arrow track can be reused. */
   const sides = new Map<string, number[]>();
   for (const bundle of bundles) {
     const side = `${bundle.from} ${bundle.isToTheRight}`;

@@ -69,7 +69,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   const counted = useReading(`${isCutOff.value}`, (signal) =>
     client.kv.count({ prefix }, readOptions(signal)),
   );
-  /** Set if the delete failed because keys were added: the revision of the outdated key count. */
+  /** The revision at which the keys were counted, set if newer keys then made the delete fail. */
   const outdated = useSignal<number | undefined>(undefined);
   const { count, revision = 0 } = counted.value ?? {};
 

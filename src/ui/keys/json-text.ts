@@ -75,7 +75,7 @@ export function formatJson(text: string): string | undefined {
   return text.endsWith('\n') ? `${formatted}\n` : formatted;
 }
 
-/** Locates the first syntax error in invalid JSON. Gives up at the bracket beyond `MAX_DEPTH`. */
+/** Locates the first syntax error in invalid JSON. Stops where nesting exceeds `MAX_DEPTH`. */
 function firstProblem(text: string): JsonProblem {
   const open: Expected[] = [];
   let expected: Expected = 'value';

@@ -1,4 +1,4 @@
-/** `#/locks` lists the leases. `?lock=NAME` adds one lock, and `?lease=ID` shows only that lease. */
+/** `#/locks` lists the leases. `?lock=NAME` also shows a lock, and `?lease=ID` only one lease. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { Dialog } from '../app/dialog.tsx';

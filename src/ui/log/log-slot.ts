@@ -11,7 +11,7 @@ export interface SlotRange {
   readonly to: number;
 }
 
-/** Returns the range covering all missing or unsettled slots, or `undefined` if there are none. */
+/** Returns the range of slots that are uncached or may still change; `undefined` if none. */
 export function missingRange(
   known: readonly LogSlot[],
   { from, to }: SlotRange,
@@ -23,7 +23,7 @@ export function missingRange(
   return first === undefined || last === undefined ? undefined : { from: first, to: last };
 }
 
-/** Merges fetched slots into the known ones. Returns those in the range, newest first. */
+/** Merges fetched log slots into the cache. Returns slots `from` to `to`, newest first. */
 export function withNews(
   known: readonly LogSlot[],
   news: readonly LogSlot[],

@@ -30,7 +30,7 @@ const TEXT = texts(
   },
 );
 
-/** Number of distinct positions for the markers above the slider. */
+/** Number of distinct positions for the fault and violation markers above the playback slider. */
 const MARK_PLACES = 500;
 
 export function Controls({ cursor }: CursorProps): JSX.Element {

@@ -40,7 +40,7 @@ export interface ClusterState {
 
 export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 'phase'> {
   readonly kind: Kind;
-  /** Selects the step's template in `sentences.ts`, which may use the next four fields. */
+  /** The key of the template in `sentences.ts` that describes this step using the fields below. */
   readonly topic: string;
   readonly ballot?: string | undefined;
   readonly slot?: number | undefined;

@@ -6,7 +6,7 @@ import type { Step } from './recording.ts';
 type Parts = Readonly<Record<'from' | 'on' | 'ballot' | 'slot' | 'quote' | 'client', string>>;
 type Sentence = (parts: Parts) => readonly [english: string, chinese: string];
 
-/** Sentence templates by step topic, without the final full stop. */
+/** Templates that describe each kind of recorded step, without the final full stop. */
 const SENTENCES: Readonly<Record<string, Sentence>> = {
   checkCampaign: ({ from, on }) => [
     `${from} has no leader, and asks whether ${on} would vote for it`,
@@ -264,7 +264,7 @@ function command(text: string): readonly [english: string, chinese: string] {
   return text.includes('{') ? ['a batch with a transaction', '一批含有事务的命令'] : request(text);
 }
 
-/** Quotes a request, or just says "a transaction", since those are too long for a sentence. */
+/** Quotes a client request. Transactions are too long to quote, and become "a transaction". */
 function request(text: string): readonly [english: string, chinese: string] {
   return text.startsWith('{') ? ['a transaction', '一个事务'] : [`"${text}"`, `“${text}”`];
 }

@@ -26,7 +26,7 @@ import {
 } from './recording.ts';
 
 const MAX_REPLICAS = 64;
-/** Maps a client call's outcome to its sentence topic. Other outcomes use a generic sentence. */
+/** Maps a client call's outcome to its description template. Other outcomes use a generic one. */
 const RETURNS = new Map<unknown, string>(
   ['applied', 'read', 'ok', 'unknown'].map((outcome) => [outcome, `return ${outcome}`]),
 );
@@ -294,15 +294,15 @@ export class StepBuilder {
 }
 
 /**
- * Picks the sentence for a follower's role event, which is recorded when a replica finds a leader,
- * loses its leader or steps down.
+ * Picks the description template for a follower's role event, which is recorded when a replica
+ * finds a leader, loses its leader or steps down.
  */
 function followerTopic(why: string): string {
   if (why.startsWith('epoch')) return 'follower';
   return why === 'heard a leader' ? 'follows' : 'leaderless';
 }
 
-/** Picks the sentence for a simulator report by matching its text, as reports are plain strings. */
+/** Picks the description template for a simulator `report` event, which has only plain text. */
 function reportTopic(text: string): string {
   if (text === 'has stored the genesis') return 'founded';
   return text.startsWith('has caught up') ? 'caughtUp' : 'report';

@@ -1,4 +1,4 @@
-/** Writes changes in transactions, guarded so they fail if a key changed since the comparison. */
+/** Writes imported changes in transactions that fail if a key changed since the import read it. */
 import type { JsonObject } from '../../../client/json.ts';
 import type { Send, Session } from '../../session.ts';
 import { codeOf } from './copied-leases.ts';

@@ -41,7 +41,7 @@ export class CopiedLeases {
   readonly #source: Source;
   /** The live leases, keyed by their id in Synod. */
   readonly #living = new Map<string, CopiedLease>();
-  /** Leases looked up so far, keyed by source id; `undefined` if the lease has ended there. */
+  /** Lease lookups, cached by source lease id; `undefined` for an expired or revoked lease. */
   readonly #known = new Map<string, CopiedLease | undefined>();
   readonly #closed = new AbortController();
   #renewing: Promise<void> | undefined;
@@ -57,7 +57,7 @@ export class CopiedLeases {
     return this.#living.size;
   }
 
-  /** The Synod id of a lease passed to `learn`; `undefined` if it has ended in the source. */
+  /** Maps a source lease id, after `learn`, to its Synod id; `undefined` if the lease is gone. */
   idOf(original: string): string | undefined {
     return this.#known.get(original)?.id;
   }

@@ -97,7 +97,10 @@ export class EtcdCalls {
     this.#place = place;
   }
 
-  /** Makes a unary call. In the result, int64s are strings, bytes are buffers, defaults are set. */
+  /**
+   * Makes a unary gRPC call. The response has int64 fields as strings, bytes fields as buffers, and
+   * protobuf defaults for missing fields.
+   */
   async call(method: Method, request: JsonObject): Promise<JsonObject> {
     const asked = this.#messages.lookupType(`${method}Request`);
     const response = `${method}Response`;

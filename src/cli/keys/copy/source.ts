@@ -20,7 +20,7 @@ export interface SourceView {
   readonly count: number;
   /** Notes about this snapshot to show to the user. */
   readonly notes: readonly string[];
-  /** Yields the keys in order; repeatable. Throws `Outdated` if the revision was compacted. */
+  /** Yields all keys in order, on every call. Throws `Outdated` if the revision was compacted. */
   pages(): AsyncIterable<readonly SourceKey[]> | Iterable<readonly SourceKey[]>;
 }
 
@@ -56,7 +56,7 @@ export interface SourcePlace {
   readonly timeoutMs: number;
 }
 
-/** Thrown when a change in either store invalidates the comparison, which must be repeated. */
+/** Thrown when a change in the import source or in Synod means they must be compared again. */
 export class Outdated extends Error {
   override readonly name = 'Outdated';
 }

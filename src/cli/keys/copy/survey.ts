@@ -47,7 +47,7 @@ export class Survey {
     );
   }
 
-  /** Lists the first few keys with this kind of finding, one per line. */
+  /** Lists the first few keys in one category, such as conflicts, one per line. */
   named(kind: Kind): readonly string[] {
     const rest = this.counts[kind] - NAMED_KEYS;
     return [...(this.#named.get(kind) ?? []), ...(rest > 0 ? [`and ${rest} more`] : [])];

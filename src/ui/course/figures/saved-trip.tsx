@@ -1,4 +1,7 @@
-/** Two sequence diagrams of a write at a follower: with and without the leader's shared vote. */
+/**
+ * Two sequence diagrams of a write sent to a follower. They show the round trip saved when the
+ * leader piggybacks its own vote on the accept message.
+ */
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
 
@@ -32,7 +35,7 @@ const TEXT = texts(
 const FOLLOWER_X = 40;
 const LEADER_X = 220;
 const TOP = 35;
-/** The height of one message delay. */
+/** The vertical distance in the diagram between sending and receiving a message. */
 const DELAY = 45;
 
 export function SavedTrip(): JSX.Element {
