@@ -168,7 +168,7 @@ test.each(
       CONSUL.replace('"shop/port",', '"shop/port"'),
       'not JSON: line 9, column 3: a comma is missing',
     ],
-    [third('"value":1'), 'line 3: "value" must be a string'],
+    [third('"value":1'), 'line 3: "value" must be a valid Unicode string'],
     ['{"key":"","value":"1"}\n', 'line 1: "key" must be'],
     [`${GOOD}"b"\n`, 'line 2: expected an object'],
     [third('"value":"1","encoding":"hex"'), 'line 3: "encoding" must be'],
