@@ -1,7 +1,7 @@
 /**
  * A replica's process: reads the configuration, runs the replica, and exits in one of these ways:
  *
- *   status 0   after SIGTERM, SIGINT or the end of the launcher: a graceful shutdown
+ *   status 0   after SIGTERM or SIGINT, or when its launcher exits: a graceful shutdown
  *   status 1   at once: after a bug, a failed disk, a second signal, or a shutdown that took too long
  *   status 2   the configuration is invalid
  *   SIGKILL    like status 1, if a disk hangs and the process could not exit otherwise

@@ -53,7 +53,7 @@ async function offerKeys(completion: RootCommand, words: readonly string[]): Pro
   };
 }
 
-/** Without a cluster there is nothing to complete, which is not an error. */
+/** Keys for shell completion. An unreachable cluster gives none, and no error. */
 async function keysWith(prefix: string): Promise<readonly string[]> {
   try {
     const { credentials, endpoints } = destinationOf({}, process.env, () => undefined);

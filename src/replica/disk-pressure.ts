@@ -138,7 +138,7 @@ const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
     'replica, writes that add data are refused until space is freed; deletes are still accepted',
 };
 
-/** The operator's warning for a disk capacity level; `undefined` if there is enough space. */
+/** The warning about low disk space; `undefined` if there is enough space. */
 export function diskWarning(level: CapacityLevel): string | undefined {
   return WARNINGS[level];
 }

@@ -77,7 +77,7 @@ export class MemoryPressure {
     return this.#level;
   }
 
-  /** How full the memory for responses is. At `low`, only writes that add no data may store one. */
+  /** Free memory for idempotent responses. At `low`, only writes that add no data may use it. */
   get responseLevel(): CapacityLevel {
     return this.#responseLevel;
   }

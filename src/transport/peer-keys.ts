@@ -49,7 +49,7 @@ export function keysFor({ olderSecrets = [], previousSecret, secret }: PeerSecre
 }
 
 export class PeerKeys {
-  /** All accepted keys, newest first. */
+  /** The MAC keys that peers may sign with, newest first. */
   #accepted: readonly KeyObject[] = [];
   #newest: KeyObject;
   #previous: KeyObject | undefined;

@@ -16,7 +16,7 @@ export interface News {
     | 'chosen'
     | 'leads';
   readonly who?: string | undefined;
-  /** The command, or the link's destination replica, that the caption mentions. */
+  /** Text to insert into the caption: a command, or the name of a replica. */
   readonly what?: string | undefined;
 }
 

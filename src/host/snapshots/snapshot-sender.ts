@@ -85,7 +85,7 @@ interface Sending {
   waiting: { readonly request: SnapshotRequest; readonly done: Done } | undefined;
 }
 
-/** The progress of one receiver, for an operator. */
+/** The progress of a snapshot transfer to one peer, as shown to the operator. */
 export interface SnapshotProgress {
   readonly to: ReplicaId;
   readonly slot: Slot;

@@ -65,7 +65,7 @@ export class HistoryPruner {
     this.#deletedUpTo = oldestRevision;
   }
 
-  /** Starts age tracking from the state as opened. Call it once, after the first `load`. */
+  /** Starts tracking the age of the history. Call it once, after the first `load`. */
   begin({ historyBytes, revision, timeMs }: Omit<HistoryNow, 'compactedRevision'>): void {
     this.#ages.add(this.#open[0]?.timeMs ?? timeMs, revision, historyBytes);
   }

@@ -5,7 +5,7 @@
  * lists, so reading backwards finds each slot after all chain records that mention it.
  *
  * A damaged slot record does no harm if the state has applied that slot durably: the slot is
- * chosen, and the chain lists the ballot of the vote. The caller then trims the log above it.
+ * chosen, and the chain lists the ballot of the vote. The caller then trims the log past that slot.
  *
  * A damaged chain record does no harm either, if the state has applied every slot that it may list
  * and a later record lists the promise. A chain record proves two things: that no write is missing,

@@ -1,6 +1,8 @@
 /** Reads and writes that take one round trip at a follower. */
 import type { Mutant } from '../mutant.ts';
 
+const THREE = { replicas: 3, quorums: { phase1: 2, phase2: 2 } };
+
 export const SHARED_VOTES: readonly Mutant[] = [
   {
     id: 'O760',
@@ -14,8 +16,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
         replace: 'sendAfter(context, 0, ',
       },
     ],
-    plan: { replicas: 3 },
-    hints: [1],
+    plan: THREE,
+    hints: [4],
   },
   {
     id: 'O761',
@@ -29,8 +31,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    plan: { replicas: 3 },
-    hints: [1],
+    plan: THREE,
+    hints: [3],
   },
   {
     id: 'O762',
@@ -40,8 +42,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
     mutations: [
       { file: 'paxos/leader.ts', find: 'if (from === core.self) shareVote', replace: 'shareVote' },
     ],
-    plan: { replicas: 3 },
-    hints: [1],
+    plan: THREE,
+    hints: [3],
   },
   {
     id: 'O763',
@@ -55,8 +57,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
         replace: 'readIndex: core.learner.chosenUpTo,',
       },
     ],
-    plan: { replicas: 3 },
-    hints: [1],
+    plan: THREE,
+    hints: [32],
   },
   {
     id: 'O764',
@@ -70,8 +72,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
         replace: 'nonce }, core.learner.chosenUpTo);',
       },
     ],
-    plan: { replicas: 3 },
-    hints: [1],
+    plan: THREE,
+    hints: [30],
   },
   {
     id: 'O765',
@@ -81,8 +83,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
     mutations: [
       { file: 'paxos/reads.ts', find: 'message.chosenUpTo ?? readIndex', replace: 'readIndex' },
     ],
-    plan: { replicas: 3 },
-    hints: [1],
+    plan: THREE,
+    hints: [9],
   },
   {
     id: 'O766',
@@ -96,7 +98,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
         replace: 'isConfirmed',
       },
     ],
-    plan: { replicas: 5 },
-    hints: [1],
+    plan: { replicas: 5, quorums: { phase1: 3, phase2: 3 } },
+    hints: [3],
   },
 ];
