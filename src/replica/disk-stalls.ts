@@ -24,7 +24,8 @@ const HUNG_AFTER = 5;
 export class DiskSpeed {
   readonly #timeoutMs: number;
   #busyMs = 0;
-  #slowest = { tookMs: 0, atMs: 0 };
+  /** A sliding maximum: recent slow operations, from the oldest and slowest to the newest. */
+  #peaks: { readonly tookMs: number; readonly atMs: number }[] = [];
 
   constructor({ diskTimeoutMs }: { readonly diskTimeoutMs: number }) {
     this.#timeoutMs = diskTimeoutMs;
@@ -33,14 +34,15 @@ export class DiskSpeed {
   /** Updates the peak disk latency. `busyMs` is the age of the oldest pending disk operation. */
   tick(nowMs: number, busyMs: number): void {
     this.#busyMs = busyMs;
-    const isOld = nowMs - this.#slowest.atMs > REPORTED_FOR * this.#timeoutMs;
-    if (isOld || busyMs > this.#slowest.tookMs) this.#slowest = { tookMs: busyMs, atMs: nowMs };
+    const sinceMs = nowMs - REPORTED_FOR * this.#timeoutMs;
+    this.#peaks = this.#peaks.filter(({ atMs, tookMs }) => atMs >= sinceMs && tookMs > busyMs);
+    if (busyMs > REPORTED_FROM * this.#timeoutMs) this.#peaks.push({ tookMs: busyMs, atMs: nowMs });
   }
 
   /** The recent peak disk latency to report to peers; `undefined` if the disk is fast. */
   get slowMs(): number | undefined {
-    const { tookMs } = this.#slowest;
-    return tookMs > REPORTED_FROM * this.#timeoutMs ? Math.ceil(tookMs) : undefined;
+    const [slowest] = this.#peaks;
+    return slowest === undefined ? undefined : Math.ceil(slowest.tookMs);
   }
 
   get isHung(): boolean {

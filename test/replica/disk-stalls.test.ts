@@ -77,3 +77,13 @@ test('the time counts from the first pending proposal', () => {
   tickUntil(6_000);
   expect(probes).toEqual([5_900]);
 });
+
+test('when the slowest write ages out, the next slowest is reported', () => {
+  const speed = new DiskSpeed({ diskTimeoutMs: 1_000 });
+  speed.tick(1_500, 1_500);
+  speed.tick(2_990, 1_490);
+  speed.tick(3_510, 10);
+  expect(speed.slowMs).toBe(1_490);
+  speed.tick(5_000, 10);
+  expect(speed.slowMs).toBeUndefined();
+});
