@@ -48,7 +48,12 @@ class Bench {
     this.#report = { environment, options, ...measured };
   }
 
-  async run(): Promise<Report> {
+  /** Saves what was measured, even if a later measure fails. */
+  async run(): Promise<void> {
+    await this.#measure().finally(() => writeReport(this.#report));
+  }
+
+  async #measure(): Promise<void> {
     console.log(environmentText(this.#report));
     await this.#costs();
     const lines = this.#wants('load') ? linesNamed(this.#options.load) : [];
@@ -74,7 +79,6 @@ class Bench {
     if (this.#wants('watchers', 'stream')) await this.#watchers();
     if (this.#wants('turns')) await this.#turns();
     if (this.#wants('cli')) await this.#cli();
-    return this.#report;
   }
 
   async #costs(): Promise<void> {
@@ -305,7 +309,7 @@ async function main(options: BenchOptions): Promise<void> {
   const directory = options.directory ?? mkdtempSync(join(tmpdir(), 'synod-bench-'));
   mkdirSync(directory, { recursive: true });
   if (options.directory === undefined) atExit(() => remove(directory));
-  writeReport(await new Bench(options, directory).run());
+  await new Bench(options, directory).run();
 }
 
 /** Tries again if a replica that was just killed has written another file. */

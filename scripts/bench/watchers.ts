@@ -117,7 +117,9 @@ function open(at: SystemReplica, target: string, onEvent: () => void): Promise<S
     let head = '';
     socket.setEncoding('latin1');
     socket.once('error', (error) => {
-      reject(new Error(`watcher ${target}: ${error.message}`));
+      reject(
+        new Error(`watcher ${target}: ${error.message}; raise ulimit -n, or lower --watchers`),
+      );
     });
     socket.on('data', (text: string) => {
       if (!head.includes(BLANK)) {
