@@ -158,7 +158,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
       memory: options.directory,
     });
     const onSending = this.#feed.snapshotSent.bind(this.#feed);
-    this.#lifecycle = new Lifecycle({ ...options, stepWatchers, onSending }, (system) => {
+    const hasWatchers = (): boolean => this.#watches.hasWaiters || this.#lockWaits.hasWaiters;
+    const lifecycleOptions = { ...options, stepWatchers, onSending, hasWatchers };
+    this.#lifecycle = new Lifecycle(lifecycleOptions, (system) => {
       this.#watches.applied();
       this.#lockWaits.applied(system);
       // Skip access updates during a replay, since an older state would restore revoked tokens.
@@ -329,10 +331,12 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   watch(options: WatchOptions): Watch {
+    this.replica?.announcements.subscribe();
     return this.#watches.open(options);
   }
 
   awaitLock(name: Key, waiter: CommandId, done: (held: HeldLock) => void): () => void {
+    this.replica?.announcements.subscribe();
     return this.#lockWaits.add(name, waiter, done);
   }
 

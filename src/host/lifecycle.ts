@@ -24,6 +24,7 @@ import { Snapshots, type SnapshotsOptions } from './snapshots/snapshots.ts';
 
 export interface LifecycleOptions extends HostOptions {
   readonly stepWatchers: StepWatchers;
+  readonly hasWatchers: () => boolean;
   readonly onSending: SnapshotsOptions['onSending'];
 }
 

@@ -91,7 +91,7 @@ function handleInput(context: StepContext, input: Input): void {
       propose(context, input.bytes, input.awaitedBy);
       break;
     case 'announce':
-      announce(context);
+      announce(context, input.to);
       break;
     case 'stop':
       proposeStop(context, input.membership);

@@ -37,8 +37,8 @@ export type Input =
       readonly bytes: Uint8Array;
       readonly awaitedBy?: readonly ReplicaId[];
     }
-  /** Tells the peers of newly chosen slots now. Otherwise the next `accept` or heartbeat does. */
-  | { readonly type: 'announce' }
+  /** Tells these peers of the chosen slots now. Otherwise the next `accept` or heartbeat does. */
+  | { readonly type: 'announce'; readonly to: readonly ReplicaId[] }
   /** Ends the epoch and names the next membership. Only allowed while `canStop` is true. */
   | { readonly type: 'stop'; readonly membership: Membership }
   /** Asks for a read index. The nonce must be one that this replica never used before. */

@@ -29,21 +29,20 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   }
 }
 
-/** Whether this replica leads, and has not told its peers of all chosen slots. */
-export function hasUnannounced({ learner, membership, role }: CoreState): boolean {
-  if (role.name !== 'leader' || levelOf(membership) < ANNOUNCEMENTS) return false;
-  return role.announcedUpTo < learner.chosenUpTo;
+/** Whether this replica leads, and slots were chosen since its last message that listed them. */
+export function hasUnannounced({ learner, role }: CoreState): boolean {
+  return role.name === 'leader' && role.announcedUpTo < learner.chosenUpTo;
 }
 
-/** Tells all peers of newly chosen slots, so that their watches need not wait for a heartbeat. */
-export function announce(context: StepContext): void {
+/** Tells these peers of the chosen slots, so that their watches need not wait for a heartbeat. */
+export function announce(context: StepContext, to: readonly ReplicaId[]): void {
   const { core } = context;
-  if (core.role.name !== 'leader' || !hasUnannounced(core)) return;
+  if (core.role.name !== 'leader' || levelOf(core.membership) < ANNOUNCEMENTS) return;
   const { epoch } = core.membership;
   const { chosenUpTo } = core.learner;
   const message: Announce = { type: 'announce', epoch, ballot: core.role.ballot, chosenUpTo };
   core.role.announcedUpTo = chosenUpTo;
-  for (const peer of peersOf(core)) sendNow(context, peer, message);
+  for (const peer of peersOf(core)) if (to.includes(peer)) sendNow(context, peer, message);
 }
 
 /** Handles a heartbeat response. It proves liveness only if no later heartbeat was answered. */

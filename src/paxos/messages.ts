@@ -244,6 +244,8 @@ export interface Status {
    * The sender's recent peak disk latency; absent if its disk is fast, or below cluster level 4.
    */
   readonly slowDiskMs?: number;
+  /** Asks the leader for `announce` messages. Absent below cluster level 5. */
+  readonly subscribed?: true;
   /** For each other replica, the number of its latest log write known to have been durable. */
   readonly known: readonly {
     readonly id: ReplicaId;

@@ -82,6 +82,10 @@ export class MemoryPressure {
     return this.#responseLevel;
   }
 
+  get isCuttingHistory(): boolean {
+    return this.#isCuttingHistory;
+  }
+
   get limitBytes(): number {
     return this.#options.limits.keyMemoryBytes;
   }

@@ -43,6 +43,7 @@ export interface PeersOptions {
   readonly limits: { readonly statusMs: number; readonly tickMs: number };
   readonly version: string;
   readonly divergence: Divergence;
+  readonly announcements: { readonly isSubscribed: boolean };
   readonly adaptiveTimeout: { readonly extraMs: number };
 }
 
@@ -160,6 +161,7 @@ export class Peers {
       ...(tellsMemory ? { memory: memory.level } : {}),
       ...(memory.responseLevel === 'ok' ? {} : { responseMemory: memory.responseLevel }),
       ...(tellsSpeed ? { slowDiskMs } : {}),
+      ...(this.#options.announcements.isSubscribed ? { subscribed: true } : {}),
       known: log.known,
     };
     const text = JSON.stringify(status);

@@ -52,6 +52,8 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly stepWatchers: StepWatchers;
   /** Called after the state changes, with the system keys that were written. */
   readonly onApplied: (system: readonly Key[]) => void;
+  /** Whether a watch or a lock waiter waits for the next change. */
+  readonly hasWatchers: () => boolean;
   /** Called on a bug or a disk failure. The process must then exit with a non-zero status. */
   readonly onFatal: (error: Error) => void;
   readonly fetchSnapshot: FetchSnapshot;

@@ -18,7 +18,6 @@ import {
   NEWEST_LEVEL,
   USERS_AND_ROLES,
 } from '../paxos/cluster-level.ts';
-import { hasUnannounced } from '../paxos/heartbeats.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
@@ -27,6 +26,7 @@ import type { PeerMessage } from '../transport/messages/messages.ts';
 import type { ChosenResponse, ChosenRequest, KnownWrites } from '../transport/network.ts';
 import type { NotDoneReason, ReadGrant, ReadOptions, WriteDone, WriteOptions } from './outcomes.ts';
 import { AccessBootstrap } from './access-bootstrap.ts';
+import { Announcements } from './announcements.ts';
 import { Applier } from './applier.ts';
 import { BatchTiming, READ_BATCHING } from './batch-timing.ts';
 import { Divergence } from './divergence.ts';
@@ -59,6 +59,7 @@ import { StateFlusher } from './state-flusher.ts';
 export class Replica {
   readonly store: State;
   readonly peers: Peers;
+  readonly announcements: Announcements;
   readonly divergence: Divergence;
   readonly diskPressure: DiskPressure;
   readonly memoryPressure: MemoryPressure;
@@ -152,12 +153,14 @@ export class Replica {
       },
       onFailed: (error) => this.#loop.fail(error),
     });
+    const spaceRecovery = new SpaceRecovery(options);
     this.flusher = new StateFlusher({
       loop: this.#loop,
       store,
       applier: this.#applier,
       limits,
       clock,
+      isReclaiming: () => this.memoryPressure.isCuttingHistory || spaceRecovery.isDiskShort,
       onFlushed: () => this.divergence.flushed(store),
     });
     this.diskSpeed = new DiskSpeed(limits);
@@ -169,8 +172,14 @@ export class Replica {
       responseLevelOf: (peer) => this.peers.responseLevelOf(peer),
       write: this.write.bind(this),
     });
+    this.announcements = new Announcements({
+      loop: this.#loop,
+      hasWaiters: () => this.#writes.size > 0 || this.#reads.size > 0 || options.hasWatchers(),
+      sendStatus: () => this.peers.sendStatus(this.core, store.revision, this.diskSpeed.slowMs),
+    });
     this.peers = new Peers({
       ...options,
+      announcements: this.announcements,
       divergence: this.divergence,
       memory: this.memoryPressure,
       adaptiveTimeout: this.adaptiveTimeout,
@@ -188,7 +197,6 @@ export class Replica {
       peers,
     });
     this.#loop.begin(effects);
-    const spaceRecovery = new SpaceRecovery(options);
     this.trimmer = new LogTrimmer({ ...options, loop: this.#loop, spaceRecovery });
     this.#expiry = new Expiry({ ...options, loop: this.#loop, write: this.write.bind(this) });
     const accessBootstrap = new AccessBootstrap({
@@ -261,6 +269,7 @@ export class Replica {
     if (reason !== undefined && !isAllowed) return done({ type: 'refused', reason });
     const deadlineAtMs = this.#options.clock.nowMs() + options.deadlineMs;
     if (consistency === 'local') {
+      if (minRevision > this.store.revision) this.announcements.subscribe();
       const settle = this.peers.withStaleness(this.#loop, done);
       return this.#reads.addLocal({
         consistency,
@@ -327,6 +336,7 @@ export class Replica {
         return undefined;
       default:
         this.peers.note(from, message);
+        if (message.type === 'status') this.announcements.hear(from, message);
         this.adaptiveTimeout.hear(this.core, nowMs, from, message);
         return this.#loop.input({ type: 'message', from, message });
     }
@@ -467,7 +477,7 @@ export class Replica {
     const nowMs = this.#options.clock.nowMs();
     this.#proposer.run(nowMs);
     this.change.run();
-    if (hasUnannounced(this.core)) this.#loop.input({ type: 'announce' });
+    this.announcements.run(nowMs);
     this.#reads.startRound(nowMs);
     this.flusher.run();
     this.#housekeeping.onTurnEnd();

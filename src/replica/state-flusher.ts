@@ -27,6 +27,8 @@ export interface StateFlusherOptions {
   readonly applier: Applier;
   readonly limits: { readonly flushBytes: number; readonly flushMs: number };
   readonly clock: Clock;
+  /** Whether memory or disk space is short. Only a flush frees them. */
+  readonly isReclaiming?: () => boolean;
   readonly onFlushed?: () => void;
 }
 
@@ -108,7 +110,8 @@ export class StateFlusher {
     const isBusy =
       nowMs - this.#seenAtMs < limits.flushMs &&
       store.appliedUpTo !== store.durablyApplied &&
-      store.durablyApplied >= this.#awaitedUpTo;
+      store.durablyApplied >= this.#awaitedUpTo &&
+      this.#options.isReclaiming?.() !== true;
     return nowMs - this.#flushedAtMs >= limits.flushMs * (isBusy ? store.flushFactor : 1);
   }
 

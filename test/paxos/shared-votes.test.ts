@@ -1,6 +1,7 @@
 /** A follower that forms a quorum with its leader learns from votes, and confirms its own reads. */
 import { describe, expect, test } from 'vitest';
 import { readBound } from '../../src/paxos/core-state.ts';
+import { hasUnannounced } from '../../src/paxos/heartbeats.ts';
 import { knownAsOf } from '../../src/paxos/freshness.ts';
 import { Cores, type CoresOptions, type Envelope } from './cores.ts';
 
@@ -177,10 +178,12 @@ test('chosen slots are announced once, and not if an accept has carried them', (
   cores.propose(1, 'a');
   cores.deliver();
   cores.propose(1, 'b');
-  expect(cores.input(1, { type: 'announce' })).toEqual([]);
+  expect(hasUnannounced(cores.core(1))).toBe(false);
   cores.deliver();
-  cores.input(1, { type: 'announce' });
+  expect(hasUnannounced(cores.core(1))).toBe(true);
+  cores.input(1, { type: 'announce', to: [3] });
   cores.deliver();
   expect(cores.log(3)).toEqual(['NOOP', 'a', 'b']);
-  expect(cores.input(1, { type: 'announce' })).toEqual([]);
+  expect(cores.log(2)).toEqual(['NOOP', 'a']);
+  expect(hasUnannounced(cores.core(1))).toBe(false);
 });

@@ -68,6 +68,34 @@ test.each([3, 5])(
   },
 );
 
+test('a follower subscribes to announcements only while something waits there', () => {
+  const { follower, other, world } = start();
+  const subscribers = (): number[] => {
+    world.runMs(5_000);
+    return [follower, other].filter((id) => world.host(id).replica?.announcements.isSubscribed);
+  };
+  const watched = { type: 'key', key: 'a' } as const;
+  const watch = world.host(follower).watch({ watched, after: 0, withBefore: false });
+  watch.pull(() => undefined);
+  const stopWaiting = world.host(other).awaitLock('a', 'waiter', () => undefined);
+  expect(subscribers()).toEqual([follower, other]);
+  watch.close();
+  stopWaiting();
+  expect(subscribers()).toEqual([]);
+});
+
+test('a local read needs no heartbeat for a slot that was announced only to others', () => {
+  const { follower, leader, other, world } = start();
+  world.answered(world.read(other));
+  world.network.link(leader, follower).mutedType = 'heartbeat';
+  world.answered(world.write(leader, put('a')));
+  world.runMs(1.5 * DELAY_MS);
+  expect([follower, other].map((id) => world.host(id).store.revision)).toEqual([0, 1]);
+  const read = world.read(follower, { consistency: 'local', minRevision: 1 });
+  world.runMs(2.5 * DELAY_MS);
+  expect(read.answers).toMatchObject([{ type: 'granted', revision: 1 }]);
+});
+
 test('with five replicas, a write and a read at a follower take four', () => {
   const { follower, world } = start(5);
   expect(delaysOf(world, () => world.write(follower, put('a')))).toBe(4);

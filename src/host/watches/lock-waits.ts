@@ -35,6 +35,10 @@ export class LockWaits {
     this.#store = store;
   }
 
+  get hasWaiters(): boolean {
+    return this.#waits.size > 0;
+  }
+
   get size(): number {
     let size = 0;
     for (const waits of this.#waits.values()) size += waits.size;

@@ -118,6 +118,10 @@ export class Watches {
     this.#options = options;
   }
 
+  get hasWaiters(): boolean {
+    return this.#waiting.size > 0 || this.#ahead.length > 0;
+  }
+
   /**
    * Opens a watch, unless its first change would be below the compacted revision. A compaction
    * requested by a client does not cancel watches that are already open.

@@ -73,6 +73,7 @@ export const MESSAGE = z.discriminatedUnion('type', [
     memory: CAPACITY_LEVEL.exactOptional(),
     responseMemory: CAPACITY_LEVEL.exactOptional(),
     slowDiskMs: POSITIVE.exactOptional(),
+    subscribed: z.literal(true).exactOptional(),
     known: listOf(KNOWN_LOG, MAX_MEMBERS),
   }),
   variant('epochEnded', { epoch: POSITIVE, slot: POSITIVE }),

@@ -8,7 +8,8 @@ const RENEW: Operation = { type: 'leaseRenew', lease: 1 };
 function withLease(ttlMs: number): CalmWorld {
   const world = new CalmWorld(3).start();
   world.answered(world.write(world.leader, { type: 'leaseGrant', ttlMs }));
-  world.runMs(10);
+  // A heartbeat tells the followers of the lease.
+  world.runMs(100);
   return world;
 }
 
