@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { CoreState, InFlight, Leader } from '../../src/paxos/core-state.ts';
 import { noBeats } from '../../src/paxos/freshness.ts';
-import { DiskProbe } from '../../src/replica/disk-stalls.ts';
+import { DiskProbe, DiskSpeed } from '../../src/replica/disk-stalls.ts';
 
 const AFTER_MS = 1_000;
 const ENTRY: InFlight = {
