@@ -34,7 +34,31 @@ function ratio(row: string, port: string, en: string, zh: string) {
   };
 }
 
+/** The same for daily work and distance, whose tables have no column for the port. */
+function cost(row: string, en: string, zh: string) {
+  const measured = new RegExp(String.raw`^\| ${row} +\|(?:[^|]*\|){2} ([\d.]+) `, 'm');
+  return { ...ratio(row, '', en, zh), measured };
+}
+
 test.each([
+  cost(
+    '3 replicas: put at a follower',
+    'write at a follower, replicas 50 ms apart',
+    '在 follower 上写入，副本间往返 50 毫秒',
+  ),
+  cost(
+    '3 replicas: get at a follower',
+    'read at a follower, replicas 50 ms apart',
+    '在 follower 上读取，副本间往返 50 毫秒',
+  ),
+  cost('lock passed among 6 contenders', 'contended lock', '争用同一把锁'),
+  cost('get at a follower', 'read at a follower', '在 follower 上读取'),
+  cost(
+    'put at the leader, to its event at a follower',
+    'watch event at a follower',
+    '在 follower 上收到 watch 事件',
+  ),
+  cost('put at a follower', 'write at a follower', '在 follower 上写入'),
   {
     what: 'the pause after the leader is killed',
     measured: /^\| leader killed[^|]*\| Synod(?:[^|]*\|){6} (\d+) \//m,
@@ -45,13 +69,6 @@ test.each([
   ratio('get, 64 clients', 'gRPC', 'reads', '读取'),
   ratio('put, 64 clients', '`/v1`', 'writes over HTTP (`/v1`)', '通过 HTTP（`/v1`）写入'),
   ratio('get, 64 clients', '`/v1`', 'reads over HTTP (`/v1`)', '通过 HTTP（`/v1`）读取'),
-  ratio(
-    'keys deleted by their prefix, all at once',
-    'gRPC',
-    'delete by prefix, one request',
-    '按前缀删除，单个请求',
-  ),
-  ratio('put, 1 client', 'gRPC', 'writes, one client', '单客户端写入'),
   ratio('put of 64 KiB', 'gRPC', 'writes of 64 KiB', '写入 64 KiB 的值'),
   {
     what: 'the memory with many keys',

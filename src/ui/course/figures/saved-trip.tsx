@@ -1,6 +1,6 @@
 /**
  * Two sequence diagrams of a write sent to a follower. They show the round trip saved when the
- * leader piggybacks its own vote on the accept message.
+ * leader sends its own vote after the accept message.
  */
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
