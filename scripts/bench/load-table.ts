@@ -7,7 +7,7 @@ import { LINES } from './rows.ts';
 export const API_LABELS = { grpc: 'gRPC', v1: '`/v1`', json: 'JSON' } as const;
 
 export function loadText(samples: readonly Sample[], own: string, rival: string): string {
-  const header = ['', `${own} over`, own, rival, 'ratio (spread)'];
+  const header = ['', 'API', own, rival, 'ratio (spread)'];
   header.push(`CPU time: ${own}`, rival, `p50 / p99: ${own}`, rival, 'generator');
   const rows = LINES.flatMap(({ api, row }) => {
     const pair = samplesOf(samples, row.name, api);
