@@ -18,7 +18,8 @@ const TRIAL = `
   mount -t tmpfs none /mnt
   mkdir /mnt/new /mnt/work
   mount -t overlay overlay /srv -o lowerdir=/srv,upperdir=/mnt/new,workdir=/mnt/work`;
-const LIMIT_MS = 300_000;
+/** npm unpacks the package and its dependencies once for each machine. */
+const LIMIT_MS = 600_000;
 
 const REPLACED = {
   // As on a hardened machine.
