@@ -44,7 +44,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
       ...FLOOR_ASSERTIONS,
     ],
-    hints: [38],
+    hints: [30],
   },
   {
     id: 'M73a',
@@ -156,7 +156,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { ...SHORT_LOGS, crashEveryMs: 0, slowness: 0.2, slowMs: 150, loss: 0.1 },
-    hints: [3],
+    hints: [7],
   },
   {
     id: 'O332',
@@ -211,7 +211,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { ...SHORT_LOGS, lostStateEveryMs: 200 },
-    hints: [4],
+    hints: [6],
   },
   {
     id: 'O67',

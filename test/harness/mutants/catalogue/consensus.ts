@@ -93,7 +93,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     plan: OVERLAPPING_READS,
-    hints: [1],
+    hints: [28],
   },
   {
     id: 'O07',
@@ -172,7 +172,7 @@ export const CONSENSUS: readonly Mutant[] = [
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
       },
     ],
-    hints: [26],
+    hints: [3],
   },
   {
     id: 'O12',

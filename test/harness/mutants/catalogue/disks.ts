@@ -16,7 +16,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, events: 500, frozen: 1 },
-    hints: [9],
+    hints: [23],
   },
   {
     id: 'O91',

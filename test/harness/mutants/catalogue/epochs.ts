@@ -134,7 +134,7 @@ export const EPOCHS: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_MEMBERS,
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O82',
@@ -149,7 +149,7 @@ export const EPOCHS: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_MEMBERS,
-    hints: [1],
+    hints: [22],
   },
   {
     id: 'O83',
@@ -175,6 +175,6 @@ export const EPOCHS: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_MEMBERS,
-    hints: [1],
+    hints: [4],
   },
 ];

@@ -194,6 +194,6 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_RIGHTS,
-    hints: [1],
+    hints: [2],
   },
 ];

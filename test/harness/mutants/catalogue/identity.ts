@@ -24,7 +24,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
-    hints: [3],
+    hints: [7],
   },
   {
     id: 'O130b',
@@ -45,7 +45,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
-    hints: [3],
+    hints: [8],
   },
   {
     id: 'O131',
@@ -60,7 +60,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_MEMBERS,
-    hints: [2],
+    hints: [3],
   },
   {
     id: 'O132',

@@ -114,7 +114,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  startCampaign(context, undefined);',
       },
     ],
-    hints: [57],
+    hints: [19],
   },
   {
     id: 'M46',

@@ -34,7 +34,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "this.settle(request, { type: 'notApplied', reason: 'deadline' });",
       },
     ],
-    hints: [10],
+    hints: [3],
   },
   {
     id: 'O22',
@@ -230,7 +230,7 @@ export const REPLICA: readonly Mutant[] = [
       pauseEveryMs: 200,
       pauseMs: 500,
     },
-    hints: [2],
+    hints: [6],
   },
   {
     id: 'O94',

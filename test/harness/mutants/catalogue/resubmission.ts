@@ -90,7 +90,7 @@ export const RESUBMISSION: readonly Mutant[] = [
       },
     ],
     like: 72,
-    hints: [8],
+    hints: [1],
   },
   {
     id: 'O208',

@@ -17,7 +17,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [4],
+    hints: [5],
   },
   {
     id: 'O761',
@@ -58,7 +58,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [32],
+    hints: [5],
   },
   {
     id: 'O764',
@@ -73,7 +73,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [30],
+    hints: [5],
   },
   {
     id: 'O765',
@@ -84,7 +84,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       { file: 'paxos/reads.ts', find: 'message.chosenUpTo ?? readIndex', replace: 'readIndex' },
     ],
     plan: THREE,
-    hints: [9],
+    hints: [5],
   },
   {
     id: 'O766',
