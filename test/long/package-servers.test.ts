@@ -18,8 +18,7 @@ const TRIAL = `
   mount -t tmpfs none /mnt
   mkdir /mnt/new /mnt/work
   mount -t overlay overlay /srv -o lowerdir=/srv,upperdir=/mnt/new,workdir=/mnt/work`;
-/** npm unpacks the package and its dependencies once for each machine. */
-const LIMIT_MS = 600_000;
+const LIMIT_MS = 300_000;
 
 const REPLACED = {
   // As on a hardened machine.
