@@ -111,7 +111,9 @@ export const CLUSTER_KINDS: readonly Kind[] = [
       client.ask('RoleGrantPermission', { name: role, perm: rangeOf(n) }),
     );
     await many(users.length, 16, async (n) => {
-      await client.ask('UserAdd', { name: users[n], options: { no_password: true } });
+      // Hashing is slow, so only the user who logs in below has a password.
+      const login = n === 0 ? { password: 'first' } : { options: { no_password: true } };
+      await client.ask('UserAdd', { name: users[n], ...login });
       await client.ask('UserGrantRole', { user: users[n], role });
     });
     await client.ask('UserChangePassword', { name, password: 'secret' });
