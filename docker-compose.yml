@@ -55,7 +55,6 @@ x-from-shell: &from-shell
   SYNOD_TIMING_LEASE_DRIFT_PER_MILLE:
   SYNOD_TIMING_REQUEST_MS:
   SYNOD_TIMING_STATE_FLUSH_MS:
-  SYNOD_TIMING_HISTORY_MS:
   SYNOD_TIMING_LOG_AGE_MS:
   SYNOD_TIMING_SNAPSHOT_IDLE_MS:
   SYNOD_TIMING_CLOSE_MS:
@@ -86,6 +85,8 @@ x-environment: &environment
   SYNOD_LISTEN_CLIENT_HOST: 0.0.0.0
   SYNOD_LISTEN_PEER_HOST: 0.0.0.0
   SYNOD_SECRET_FILE: /secret/secret
+  # A day of history, for "synod undo".
+  SYNOD_TIMING_HISTORY_MS: ${SYNOD_TIMING_HISTORY_MS:-86400000}
   # For the command: docker compose exec replica-1 synod status
   SYNOD_ENDPOINTS: http://replica-1:7600,http://replica-2:7600,http://replica-3:7600
   # The client URLs must work on this machine, because clients may be redirected to them.

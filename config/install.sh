@@ -2,10 +2,11 @@
 # Installs a folder from `synod init` on this machine, and starts its replica under systemd. Run it
 # again to install new certificates, a new secret or a changed configuration.
 #
-#   sudo sh FOLDER/install.sh [PACKED_FILE]
+#   sudo sh FOLDER/install.sh [--restore] [PACKED_FILE]
 #
 # Given the `npm pack` tarball, it also installs Synod. It restarts a running replica for a new
 # version, setting, admin token or unit; certificates and the secret only need a reload.
+# With --restore, it replaces the replica's data by what `synod init --restore` put in the folder.
 set -eu
 # Make installed files readable by the service, and restore directories that sudo may drop from PATH.
 umask 022
@@ -31,14 +32,31 @@ probe() {
 }
 
 here=$(dirname "$0")
-[ $# -le 1 ] || fail 'it takes one argument at most: the file of npm pack'
+restore=no
+for word; do
+  shift
+  if [ "$word" = --restore ]; then restore=yes; else set -- "$@" "$word"; fi
+done
+[ $# -le 1 ] || fail 'it takes one argument at most, besides --restore: the file of npm pack'
 [ -e "$here/config.json" ] || fail 'run the copy in a folder of "synod init"'
 [ "$(id -u)" = 0 ] || fail 'it needs root: run it with sudo'
 command -v systemctl > /dev/null ||
   fail "this machine has no systemd; let its service manager run: synod serve --config $here/config.json"
+# Restored data is installed only once. A second time, the replica would forget its votes.
+cluster=$(cat "$here/restored" 2> /dev/null || true)
+data=/var/lib/synod/replica
+if [ -z "$cluster" ]; then
+  [ $restore = no ] || fail 'this folder has no restored data: run "synod init --restore", and copy it again'
+elif grep -qs "$cluster" /etc/synod/restored $data/genesis.json; then
+  [ $restore = no ] || echo 'This restore is already installed, so the data stays as it is.'
+  restore=no
+elif [ $restore = no ]; then
+  fail "this folder has restored data: add --restore to install it or, if that cluster has run before, delete $here/restored*"
+fi
 if [ -e /etc/synod/config.json ]; then
   own=$(grep '"replicaId"' /etc/synod/config.json || true)
-  cmp -s "$here/ca.crt" /etc/synod/ca.crt && [ "$own" = "$(grep '"replicaId"' "$here/config.json")" ] ||
+  cmp -s "$here/ca.crt" /etc/synod/ca.crt &&
+    { [ $restore = yes ] || [ "$own" = "$(grep '"replicaId"' "$here/config.json")" ]; } ||
     fail 'this machine has another replica; stop it, and move /etc/synod and /var/lib/synod away first'
 fi
 if [ $# = 1 ]; then
@@ -56,6 +74,23 @@ node -e '
 ' "$(id -u synod)" "$(id -g synod)" ||
   fail 'the user synod cannot run Synod: make Node and the package readable for all users'
 install -d -m 755 /etc/synod
+if [ $restore = yes ]; then
+  install -d -m 700 -o synod -g synod /var/lib/synod
+  rm -rf $data-new
+  cp -R "$here/restored-$cluster" $data-new
+  chown -R synod: $data-new
+  sync
+  [ ! -e /etc/systemd/system/synod.service ] || systemctl stop synod
+  if [ -e $data ]; then
+    aside=$data-before-$(date -u +%Y%m%dT%H%M%SZ)
+    mv $data "$aside"
+    echo "The old data is in $aside. Delete it when you no longer need it."
+  fi
+  install -m 644 "$here/config.json" /etc/synod
+  mv $data-new $data
+  echo "$cluster" >> /etc/synod/restored
+  rm -rf "$here/restored-$cluster" /etc/synod/restart-pending
+fi
 # This marker file records a pending restart, in case the script is interrupted.
 pending=/etc/synod/restart-pending
 [ $# = 0 ] && cmp -s "$here/config.json" /etc/synod/config.json &&
@@ -84,4 +119,9 @@ else
 fi
 probe $goal 120 || fail "/$goal of the replica still fails after two minutes: see \"journalctl -u synod\""
 rm -f $pending
+# A backup process of the old version cannot read the backups of an upgraded cluster.
+if [ $# = 1 ] && systemctl is-enabled --quiet synod-backup 2> /dev/null; then
+  echo 'Restarting the backup service.'
+  systemctl restart synod-backup
+fi
 echo "The replica runs, and \"journalctl -u synod\" shows its log. You can delete $here."

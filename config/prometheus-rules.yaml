@@ -123,6 +123,15 @@ groups:
           summary: 'The {{ $labels.port }} certificate of {{ $labels.instance }} expires soon, or has expired.'
           description: Replace its files. The replica reads them within ten seconds.
 
+      # Backups from cron have no schedule that the cluster knows, so they are expected daily.
+      - alert: SynodBackupIsOld
+        expr: min by (job) (synod_backup_overdue) == 1 or min by (job) (synod_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backups of {{ $labels.job }} have stopped.'
+          description: Check that "synod backup" is running, and read its log.
+
       - alert: SynodPeerRefused
         expr: sum by (job, instance, reason) (rate(synod_peer_refusals_total[5m])) > 0
         for: 5m

@@ -10,6 +10,7 @@ import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
 import { PastEvents } from './api/reports/past-events.ts';
 import { tlsFailureLog } from './certificates/failure-log.ts';
+import { ignoredMembersWarning } from './host/ignored-members.ts';
 import { MAX_TTL_MS } from './kv/lifetime.ts';
 import type { Config } from './config/config.ts';
 import { etcdAddressOf, etcdUrlOf } from './config/etcd-settings.ts';
@@ -135,7 +136,13 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     monitor.metrics.add(runningMetrics(host));
     const stopMs = STOP_SHARE * config.timing.closeMs;
     opened.push(() => new Promise((done) => host.close(stopMs, done)));
-    const stopReviews = SCHEDULER.every(REVIEW_MS, () => events.review(host.status().members));
+    let logged: readonly string[] = [];
+    const stopReviews = SCHEDULER.every(REVIEW_MS, () => {
+      events.review(host.status().members);
+      const warnings = recoveryWarnings(parts);
+      for (const warning of warnings) if (!logged.includes(warning)) logger.warn(warning);
+      logged = warnings;
+    });
     opened.push(async () => stopReviews());
     const { tls } = options.credentials;
     const api = createApiContext({
@@ -313,6 +320,11 @@ function watchDisk({ config, logger }: ServerOptions, { path }: DataDirectory) {
   return openDiskMonitor(path, { marks, onFailed });
 }
 
+function recoveryWarnings({ api, host, options }: Parts): readonly string[] {
+  const ignored = ignoredMembersWarning(options.config.members, host?.replica);
+  return [...(ignored === undefined ? [] : [ignored]), ...(api?.backupAge.warnings ?? [])];
+}
+
 function buildHost(parts: Parts, network: HttpNetwork): Host {
   const { options, directory, diskSpace, monitor } = parts;
   const { adminToken, config, credentials, logger, onFatal, onRejoined, version } = options;
@@ -344,6 +356,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       ...credentials.warnings,
       ...network.warnings(),
       ...monitor.warnings,
+      ...recoveryWarnings(parts),
     ],
     askCapacity: (member, done) => {
       if (member === config.replicaId) done(migrationCapacityOf(parts));

@@ -13,12 +13,14 @@ import type { OnLimit } from './metrics/limit-warnings.ts';
 import { Metrics } from './metrics/metrics.ts';
 import { certificateMetrics, statusMetrics, type Validity } from './metrics/replica-metrics.ts';
 import { Traffic } from './metrics/traffic.ts';
+import { BackupAge } from './reports/backup-age.ts';
 import { ClusterReports, NO_SOURCES, type ReportSources } from './reports/cluster-reports.ts';
 import { ResumePoints } from './resume-points.ts';
 
 export interface ApiContext {
   readonly access: AccessControl;
   readonly audit: Audit;
+  readonly backupAge: BackupAge;
   readonly capacity: Capacity;
   readonly catchUp: CatchUp;
   readonly intake: Intake;
@@ -48,10 +50,16 @@ export function createApiContext(options: ApiOptions): ApiContext {
   const intake = new Intake();
   const traffic = new Traffic(clock.nowMs());
   const sources = options.reportSources ?? NO_SOURCES;
-  metrics.add({ ...statusMetrics(replica), ...certificateMetrics(certificates) });
+  const backupAge = new BackupAge(replica);
+  metrics.add({
+    ...statusMetrics(replica),
+    ...backupAge.metrics,
+    ...certificateMetrics(certificates),
+  });
   return {
     access: new AccessControl(options),
     audit: new Audit(options),
+    backupAge,
     capacity,
     catchUp: new CatchUp(replica, intake),
     intake,

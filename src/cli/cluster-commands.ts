@@ -1,6 +1,6 @@
 /** Declares the cluster commands, with their options and help. */
-import type { StrictCommand } from '../process/command-line/strict-command.ts';
-import { declare, runs, withoutCluster } from './command-tree.ts';
+import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
+import { declare, runs, withIdentity, withoutCluster } from './command-tree.ts';
 
 export function addClusterCommands(program: StrictCommand): void {
   const status = declare(program, {
@@ -70,34 +70,49 @@ export function addClusterCommands(program: StrictCommand): void {
   const backup = declare(
     program,
     {
-      usage: 'backup FILE | --every TIME DIR',
-      summary: 'take and verify a backup, once or on a schedule',
+      usage: 'backup DEST | --every TIME DEST | --follow DEST',
+      summary: 'back up once, on a schedule, or continuously',
+      description:
+        'DEST is a file, a folder or s3://BUCKET/PATH. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and takes AWS_REGION and AWS_ENDPOINT_URL.',
       examples: [
         ['backup today.backup', ''],
         ['backup today.backup.gz', 'gzipped'],
         ['backup - | ssh vault "cat > today.backup"', 'to standard output'],
         ['backup verify today.backup', 'verify an existing backup'],
         ['backup --every 1h --keep 24 /var/backups/synod', 'runs until it is stopped'],
+        ['backup --follow s3://backups/prod', 'can restore any moment'],
       ],
     },
     '[place]',
   )
-    .option('--every <time>', 'take a backup at this interval')
+    .option('--every <time>', 'take a backup at this interval (with --follow: 1d)')
     .option('--keep <N>', 'with --every: number of backups to keep (default: 24)')
-    .option('--force', 'replace FILE if it exists');
-  runs(backup, async () => (await import('./cluster/backup.ts')).backup);
+    .option('--follow', 'keep an archive of backups and the log between them')
+    .option('--retain <time>', 'with --follow: how far back it reaches (default: 7d)')
+    .addOption(
+      new StrictOption(
+        '--encrypt-to <recipient>',
+        'encrypt for this public key of age; may be repeated',
+      ).repeatable(),
+    )
+    .option('--force', 'replace the file if it exists');
+  runs(backup, async () => (await import('./backup/backup.ts')).backup);
 
   const verify = declare(
     backup,
     {
-      usage: 'verify FILE|-',
-      summary: 'check the integrity of a backup',
-      description: 'It may be gzipped, or come from a pipe. Needs no cluster.',
+      usage: 'verify SOURCE|-',
+      summary: 'check a backup or an archive',
+      description:
+        'For an archive, it shows the periods that can be restored. A backup may be gzipped, or come from a pipe. Needs no cluster.',
       examples: [['backup verify today.backup', '']],
     },
     '<file>',
   );
-  runs(withoutCluster(verify), async () => (await import('./cluster/backup.ts')).verifyBackup);
+  runs(
+    withoutCluster(withIdentity(verify)),
+    async () => (await import('./backup/verify.ts')).verifyBackup,
+  );
 
   const compact = declare(
     program,

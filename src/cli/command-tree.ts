@@ -88,6 +88,21 @@ export function runsAlone(
   });
 }
 
+export function withIdentity(command: StrictCommand): StrictCommand {
+  return command.option(
+    '--identity <file>',
+    'private key from age-keygen, for an encrypted backup',
+  );
+}
+
+/** Adds the options of a command that reads a backup or an archive. */
+export function withSourceOptions(
+  command: StrictCommand,
+  to = 'the moment in an archive',
+): StrictCommand {
+  return withIdentity(command.option('--to <moment>', `${to}: a revision, 10m (ago), or ISO 8601`));
+}
+
 /** Environment variables that `synod` sets for the programs it runs, but never reads itself. */
 const PASSED_ON = /^SYNOD_(EVENT|KEY|VALUE|FENCE)$/;
 

@@ -1,6 +1,6 @@
 /** Declares the key commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs } from './command-tree.ts';
+import { declare, runs, withSourceOptions } from './command-tree.ts';
 
 export function addKeyCommands(program: StrictCommand): void {
   const get = declare(
@@ -22,7 +22,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--prefix', 'print all keys that begin with KEY, with their values')
     .option('--revision <N>', 'read the store as it was at this revision');
   get.advice.set('--keys-only', 'to list keys:  synod ls PREFIX');
-  runs(withKey64(withConsistency(get)), async () => (await import('./keys/get.ts')).get);
+  runs(withFrom(withKey64(withConsistency(get))), async () => (await import('./keys/get.ts')).get);
 
   const put = declare(
     program,
@@ -98,7 +98,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--revision <N>', 'list the store as it was at this revision')
     .option('-0, --null', 'end each key with a zero byte, for xargs -0');
   runs(
-    withConsistency(withOrderAndFilter(withEnds(ls))),
+    withFrom(withConsistency(withOrderAndFilter(withEnds(ls)))),
     async () => (await import('./keys/list.ts')).list,
   );
 
@@ -171,6 +171,8 @@ export function addKeyCommands(program: StrictCommand): void {
   ).option('--limit <N>', 'show at most this many');
   runs(withKey64(history), async () => (await import('./keys/history.ts')).history);
 
+  addUndoCommands(program);
+
   const exporting = declare(
     program,
     {
@@ -182,7 +184,7 @@ export function addKeyCommands(program: StrictCommand): void {
     },
     '[prefix]',
   ).option('--revision <N>', 'export the store as it was at this revision');
-  runs(exporting, async () => (await import('./keys/export.ts')).exportKeys);
+  runs(withFrom(exporting), async () => (await import('./keys/export.ts')).exportKeys);
 
   const importing = declare(
     program,
@@ -220,6 +222,60 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--from-cert <file>', 'client certificate for the source')
     .option('--from-key <file>', 'private key of that certificate');
   runs(importing, async () => (await import('./keys/import.ts')).importKeys);
+}
+
+function addUndoCommands(program: StrictCommand): void {
+  const undo = declare(
+    program,
+    {
+      usage: 'undo REVISION[..REVISION]',
+      summary: 'reverse the changes of a revision',
+      description:
+        'It shows what it would write, and asks. Keys that have changed again are listed and left alone; the exit status is then 4.',
+      examples: [
+        ['undo 42', ''],
+        ['undo 42..57 --prefix config/ --dry-run', 'only show what it would change'],
+      ],
+    },
+    '<revisions>',
+  )
+    .addOption(
+      new StrictOption('--prefix <prefix>', 'only the keys that begin with this').allowEmpty(),
+    )
+    .option('--deletes', 'only bring back deleted keys');
+  runs(withPreview(withEnds(undo)), async () => (await import('./keys/undo/undo.ts')).undo);
+
+  const rollback = declare(
+    program,
+    {
+      usage: 'rollback PREFIX --to MOMENT',
+      summary: 'set a prefix back to a revision or time',
+      description:
+        'It restores changed and deleted keys, and deletes newer ones. It shows the moment and the keys, and asks.',
+      examples: [
+        ['rollback config/ --to 10m', 'as ten minutes ago'],
+        ['rollback config/ --from today.backup', ''],
+        ['rollback config/ --from s3://backups/prod --to 2026-03-01T14:05Z', ''],
+      ],
+    },
+    '<prefix>',
+  ).option('--from <source>', 'take the keys from a backup or an archive');
+  runs(
+    withPreview(withKey64(withSourceOptions(rollback, 'the moment'))),
+    async () => (await import('./keys/undo/rollback.ts')).rollback,
+  );
+}
+
+function withPreview(command: StrictCommand): StrictCommand {
+  return command
+    .option('--dry-run', 'list every change, and write nothing')
+    .option('-y, --yes', 'skip the confirmation prompt');
+}
+
+function withFrom(command: StrictCommand): StrictCommand {
+  return withSourceOptions(
+    command.option('--from <source>', 'read a backup or an archive instead of the cluster'),
+  );
 }
 
 function withKey64(command: StrictCommand): StrictCommand {

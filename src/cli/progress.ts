@@ -1,4 +1,5 @@
 /** Progress reporting: a line updated in place on a terminal, and an occasional line otherwise. */
+import type { Reporter } from '../backup/reporter.ts';
 import type { Output } from './output.ts';
 
 const TERMINAL_MS = 200;
@@ -49,6 +50,17 @@ export class Progress {
     }
     return parts.join('  ');
   }
+}
+
+export function reporterOf(out: Output): Reporter {
+  return {
+    note: (text) => out.note(text),
+    meter: (unit, total) => new Progress(out, { unit, total }),
+  };
+}
+
+export function keyCount(keys: number): string {
+  return amount(keys, keys === 1 ? 'key' : 'keys');
 }
 
 export function amount(number: number, unit: string): string {

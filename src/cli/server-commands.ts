@@ -5,7 +5,9 @@ import { wholeNumber } from '../process/command-line/option-values.ts';
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import { refuseWindows, startServer } from '../process/server-loader.ts';
 import type { RecoveryOptions } from '../recovery/recover.ts';
-import { declare } from './command-tree.ts';
+import type { RestoreOptions } from './backup/restore.ts';
+import type { SourceFlags } from './backup/source-options.ts';
+import { declare, withSourceOptions } from './command-tree.ts';
 
 const MAX_REPLICAS = 9;
 const PORTS_OF_A_REPLICA = 10;
@@ -57,18 +59,30 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
     )
     .option('--data <dir>', 'folder for the data, the logs and the secret (default: ./data)')
     .option('--fresh', 'delete the data of an earlier cluster first')
-    .option('--restore <backup>', 'begin a new cluster with the keys of this backup')
+    .option('--restore <backup>', 'begin a new cluster with the keys of this backup or archive')
     .option(
       '--etcd',
       'also serve etcd clients, at each client port plus 2; the cluster keeps these ports',
     )
     .addHelpText('after', DEV_SETTINGS);
-  dev.action(async (flags: ClusterFlags) => {
-    refuseWindows();
-    await noteContext();
-    const { runCluster } = await import('../dev/cluster.ts');
-    await runCluster(flags, dev.settingSources, calledAs);
-  });
+  withSourceOptions(dev).action(
+    async (options: Omit<ClusterFlags, 'restore'> & SourceFlags & { restore?: string }) => {
+      refuseWindows();
+      const { identity, restore: source, to, ...flags } = options;
+      if (source === undefined && (to ?? identity) !== undefined)
+        dev.error('--to and --identity require --restore');
+      const restore: ClusterFlags['restore'] =
+        source === undefined
+          ? undefined
+          : async (replica) => {
+              const { restoreReplicas } = await import('./backup/restore.ts');
+              return (await restoreReplicas(source, options, replica)).moment;
+            };
+      await noteContext();
+      const { runCluster } = await import('../dev/cluster.ts');
+      await runCluster({ ...flags, restore }, dev.settingSources, calledAs);
+    },
+  );
 }
 
 async function noteContext(): Promise<void> {
@@ -116,15 +130,16 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
   const restore = declare(
     program,
     {
-      usage: 'restore FILE --config FILE',
-      summary: 'make a new cluster from a backup',
+      usage: 'restore SOURCE --config FILE',
+      summary: 'make a new cluster from a backup or archive',
       description:
         'It fills the data directory of a new replica. Started on it, the replica is a cluster of ' +
-        'its own, to which others can be added. The backup may be gzipped, a pipe, or - for ' +
-        'standard input.',
+        'its own, to which others can be added. SOURCE is a file, a folder, s3://BUCKET/PATH, or - ' +
+        'for standard input. For a cluster from "synod init", use "synod init --restore".',
       examples: [
         ['restore today.backup --config replica-1.json', ''],
         ['restore - --config replica-1.json < today.backup.gz', ''],
+        ['restore s3://backups/prod --to 10m --config replica-1.json', ''],
       ],
     },
     '[file]',
@@ -134,7 +149,7 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
     .option('--file <backup>', 'another way to name the backup')
     .option('--config <file>', NEW_CONFIG)
     .addHelpText('after', SETTINGS_AND_STATUS);
-  restore.action(async (named: string | undefined, options: { file?: string; config?: string }) => {
+  withSourceOptions(restore).action(async (named: string | undefined, options: RestoreOptions) => {
     refuseWindows();
     const { config, file = named } = options;
     if (isInstalled && [file, config, ...restore.words.settings].every((one) => one === undefined))
@@ -143,8 +158,8 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
       restore.error(`name one backup, not ${named} and ${options.file}`);
     }
     await (
-      await import('../recovery/restore.ts')
-    ).restore({ file, config }, restore.settingSources);
+      await import('./backup/restore.ts')
+    ).restore({ ...options, file }, restore.settingSources);
   });
 }
 
@@ -158,7 +173,7 @@ function addRecover(program: StrictCommand): void {
     summary: 'rebuild a cluster that lost most of its replicas',
     description:
       'It shows what is left, and changes nothing. With --write it makes a new cluster of one ' +
-      'replica from the best of it. docs/guide/operations.md describes the whole procedure.',
+      'replica from the best of it. docs/guide/backup.md describes the whole procedure.',
     examples: [
       ['recover --dir /var/lib/synod', 'changes nothing yet'],
       ['recover --dir /var/lib/synod --write --config new-1.json', ''],
@@ -173,7 +188,8 @@ function addRecover(program: StrictCommand): void {
       '--write',
       'create the data directory named in the configuration, and fence the remaining ones, so that no replica can start on them',
     )
-    .option('--past-lost', 'with --write: also recover the slots after a lost one')
+    .option('--backup <file>', 'write the result as a backup instead, for "synod init --restore"')
+    .option('--past-lost', 'with --write or --backup: also recover the slots after a lost one')
     .option('--config <file>', `with --write: ${NEW_CONFIG}`)
     .addHelpText('after', SETTINGS_AND_STATUS);
   recover.action(async (options: RecoveryOptions) => {

@@ -1,14 +1,14 @@
 /** Declares `synod init` and `synod context`, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import type * as ContextCommands from './cluster/context.ts';
-import { declare, type Declaration, runs, runsAlone } from './command-tree.ts';
+import { declare, type Declaration, runs, runsAlone, withSourceOptions } from './command-tree.ts';
 import type { InitOptions } from './init/init.ts';
 
 export function addSetupCommands(program: StrictCommand): void {
   const init = declare(
     program,
     {
-      usage: 'init HOST... | --add HOST | --renew WHAT',
+      usage: 'init HOST... | --add HOST | --renew WHAT | --restore SOURCE [HOST...]',
       summary: 'write the files of a secured cluster',
       description:
         'Each machine gets a folder with its configuration, its certificate, the secrets and a ' +
@@ -18,6 +18,7 @@ export function addSetupCommands(program: StrictCommand): void {
         ['init 10.0.0.1 10.0.0.2 10.0.0.3', ''],
         ['init localhost:7600 localhost:7610 localhost:7620', 'to try it here'],
         ['init --add 10.0.0.4', ''],
+        ['init --restore s3://backups/prod', 'after losing all data'],
       ],
     },
     '[hosts...]',
@@ -32,8 +33,9 @@ export function addSetupCommands(program: StrictCommand): void {
         'certificates',
         'secret',
       ]),
-    );
-  runsAlone(init, async (out) =>
+    )
+    .option('--restore <source>', "give each machine's folder the data of a backup or archive");
+  runsAlone(withSourceOptions(init), async (out) =>
     (await import('./init/init.ts')).init(init.words.args, init.opts<InitOptions>(), out),
   );
   addContextCommands(program);

@@ -106,7 +106,7 @@ export async function runCluster(
 
 /** Restores a backup into a new cluster, and returns a summary for the user. */
 async function restore(
-  file: string,
+  fill: NonNullable<ClusterFlags['restore']>,
   { addresses }: Launcher,
   { folder, shape }: { readonly folder: string; readonly shape: ClusterShape },
 ): Promise<string> {
@@ -115,7 +115,7 @@ async function restore(
   }
   prepareFolder(folder, shape, { founders: 1 });
   try {
-    return await restoreInto(folder, file, addresses);
+    return await restoreInto(folder, fill, addresses);
   } catch (error) {
     deleteCluster(folder);
     throw error;

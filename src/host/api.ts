@@ -54,6 +54,11 @@ export type StoreReader = Pick<
   | 'changes'
   | 'keyHistory'
   | 'reclaimer'
+  | 'index'
+  | 'timeline'
+  | 'waiting'
+  | 'appliedUpTo'
+  | 'hash'
 >;
 
 /** Progress of a snapshot transfer between two replicas. */

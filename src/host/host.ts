@@ -5,6 +5,7 @@
  * why.
  */
 import type { CommandId } from '../kv/command-id.ts';
+import { NO_DEFERRED_WRITES } from '../kv/deferred-writes.ts';
 import type { Key } from '../kv/key.ts';
 import type { Operation } from '../kv/operation.ts';
 import { assert } from '../paxos/assert.ts';
@@ -90,6 +91,9 @@ const EMPTY_STORE: StoreReader = {
   oldestRevision: 0,
   compactedRevision: 0,
   flushedRevision: 0,
+  appliedUpTo: 0,
+  hash: '',
+  waiting: NO_DEFERRED_WRITES,
   agingRevision: () => 0,
   item: () => undefined,
   itemToReplace: () => undefined,

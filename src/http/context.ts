@@ -95,6 +95,7 @@ export class HttpContext implements ApiContext {
   readonly responses = new ResponseCounts();
   readonly traffic: Traffic;
   readonly reports: ClusterReports;
+  readonly backupAge: ApiContext['backupAge'];
   readonly metrics: Metrics;
   readonly pages: ApiPages;
   readonly webUi: WebUiFiles;
@@ -135,6 +136,7 @@ export class HttpContext implements ApiContext {
     this.clock = options.clock;
     this.logger = options.logger;
     this.logLevel = options.logLevel;
+    this.backupAge = api.backupAge;
     this.etcdUrl = options.etcdUrl;
     this.otherLimits = options.otherLimits ?? {};
     this.peerRefusals = options.peerRefusals;

@@ -1,5 +1,6 @@
 /** The routes of the HTTP API, as one fastify plugin per resource folder. */
 import { accessRoutes } from './access/routes.ts';
+import { backupRoutes } from './backups/routes.ts';
 import { clusterRoutes } from './cluster/routes.ts';
 import { keyRoutes } from './keys/routes.ts';
 import { leaseRoutes } from './leases/routes.ts';
@@ -8,6 +9,7 @@ import { lockRoutes } from './locks/routes.ts';
 import { logRoutes } from './log/routes.ts';
 import { statusRoutes } from './status/routes.ts';
 import { transactionRoutes } from './transactions/routes.ts';
+import { undoRoutes } from './undo/routes.ts';
 import { watchRoutes } from './watches/routes.ts';
 import { webUiRoutes } from './web-ui/routes.ts';
 
@@ -17,10 +19,12 @@ export const RESOURCES = [
   listRoutes,
   transactionRoutes,
   watchRoutes,
+  undoRoutes,
   leaseRoutes,
   lockRoutes,
   accessRoutes,
   clusterRoutes,
+  backupRoutes,
   logRoutes,
   statusRoutes,
   webUiRoutes,

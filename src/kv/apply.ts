@@ -24,6 +24,7 @@ import { incremented, itemAfter, lifetimeChange, lifetimeOf } from './item-chang
 import { type Item, readItem, valueLength } from './item.ts';
 import { rangeOfPrefix } from './key-range.ts';
 import type { Key } from './key.ts';
+import { applyRecordBackup } from './last-backup.ts';
 import { leaseSteps } from './leases/lock-and-lease-grants.ts';
 import { isLeaseOperation } from './leases/lease-codec.ts';
 import type { EndLimits } from './leases/lease-end.ts';
@@ -67,6 +68,7 @@ export function* applySteps(
     return applyCompact(view, operation, context);
   }
   if (operation.type === 'firstRevision') return applyFirstRevision(context);
+  if (operation.type === 'recordBackup') return applyRecordBackup(view, operation, context);
   if (operation.type === 'deleteRange') {
     const steps = limits.deletedKeys === undefined ? deleteRangeSteps : bulkDeleteSteps;
     return yield* steps(view, operation.prefix, context.revision, limits);

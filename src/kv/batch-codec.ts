@@ -1,28 +1,36 @@
 /**
  * Binary encoding of a batch, which holds the client commands of one log slot, in order:
  *
- *   format (1 byte)  [round  leader]  number of commands  then for each command: length  bytes
+ *   format (1 byte)  [round  leader  [wallMs]]  number of commands  then for each: length  bytes
  *
  * Format 2 has the ballot in which the batch was first proposed (replica/writes/stamp.ts). Format
- * 1, used below cluster level 4, has none.
+ * 1, used below cluster level 4, has none. Format 3, from level 5, adds the leader's wall clock.
+ * It lets an operator name a moment to go back to, and never affects what a command does.
  */
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 
 const PLAIN = 1;
 const STAMPED = 2;
+const DATED = 3;
 
 export interface BatchBallot {
   readonly round: number;
   readonly leader: number;
 }
 
-export function encodeBatch(commands: readonly Uint8Array[], ballot?: BatchBallot): Uint8Array {
+export function encodeBatch(
+  commands: readonly Uint8Array[],
+  ballot?: BatchBallot,
+  wallMs = 0,
+): Uint8Array {
+  const format = ballot === undefined ? PLAIN : wallMs > 0 ? DATED : STAMPED;
   const counts = ballot === undefined ? [] : [ballot.round, ballot.leader];
+  if (format === DATED) counts.push(Math.ceil(wallMs));
   let length = batchOverhead(commands.length);
   for (const count of counts) length += countLength(count);
   for (const command of commands) length += batchedLength(command.length);
   const writer = new ByteWriter(length);
-  writer.writeByte(ballot === undefined ? PLAIN : STAMPED);
+  writer.writeByte(format);
   for (const count of counts) writer.writeCount(count);
   writer.writeCount(commands.length);
   for (const command of commands) {
@@ -35,7 +43,7 @@ export function encodeBatch(commands: readonly Uint8Array[], ballot?: BatchBallo
 /** Splits a batch into its commands without copying them. Throws if the bytes are malformed. */
 export function decodeBatch(bytes: Uint8Array): readonly Uint8Array[] {
   const reader = new ByteReader(bytes, 'batch');
-  readBallot(reader);
+  readHeader(reader);
   const commands: Uint8Array[] = [];
   for (let left = reader.readCount(); left > 0; left -= 1) {
     commands.push(reader.readBytes(reader.readCount()));
@@ -46,17 +54,23 @@ export function decodeBatch(bytes: Uint8Array): readonly Uint8Array[] {
 
 /** The ballot in which the batch was first proposed; `undefined` for format 1, which has none. */
 export function ballotOfBatch(bytes: Uint8Array): BatchBallot | undefined {
-  return readBallot(new ByteReader(bytes, 'batch'));
+  return readHeader(new ByteReader(bytes, 'batch'))?.ballot;
 }
 
-function readBallot(reader: ByteReader): BatchBallot | undefined {
+/** When the batch was first proposed, in ms since 1970; 0 if that was not recorded. */
+export function wallMsOfBatch(bytes: Uint8Array): number {
+  return readHeader(new ByteReader(bytes, 'batch'))?.wallMs ?? 0;
+}
+
+function readHeader(reader: ByteReader): { ballot: BatchBallot; wallMs: number } | undefined {
   const format = reader.readByte();
   if (format === PLAIN) return undefined;
-  if (format !== STAMPED) reader.refuse(`unknown format ${format}`);
-  return { round: reader.readCount(), leader: reader.readCount() };
+  if (format !== STAMPED && format !== DATED) reader.refuse(`unknown format ${format}`);
+  const ballot = { round: reader.readCount(), leader: reader.readCount() };
+  return { ballot, wallMs: format === DATED ? reader.readCount() : 0 };
 }
 
-/** Size of a batch without its ballot and its commands. */
+/** Size of a batch without its ballot, its time and its commands. */
 export function batchOverhead(commands: number): number {
   return 1 + countLength(commands);
 }

@@ -11,9 +11,9 @@
  *
  * Transactions and operations on leases, locks and access control have shapes of their own, followed
  * by the bytes described in transaction-codec.ts, lease-codec.ts and access-codec.ts. So do the
- * operations of revisions.ts, where a compaction is followed by its revision. Numbers and strings are
- * written as in bytes.ts. A list of revisions is preceded by its length. Every command has exactly
- * one encoding.
+ * operations of last-backup.ts and revisions.ts, where a compaction is followed by its revision.
+ * Numbers and strings are written as in bytes.ts. A list of revisions is preceded by its length.
+ * Every command has exactly one encoding.
  */
 import {
   readAccessOperation,
@@ -26,6 +26,7 @@ import { COMMAND_ID_BYTES, readCommandId, writeCommandId } from './command-id.ts
 import { HASH_BYTES, MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from './idempotency.ts';
 import { MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES } from './item.ts';
 import { type Key, MAX_KEY_BYTES, MIN_KEY_BYTES } from './key.ts';
+import { readLastBackup, writeLastBackup } from './last-backup.ts';
 import {
   isLeaseOperation,
   readFence,
@@ -65,6 +66,7 @@ const IF_MATCH_UNIT = 8;
 const LEASE_OR_LOCK = DELETE_RANGE + IF_MATCH_UNIT;
 const COMPACT = TRANSACTION + IF_MATCH_UNIT;
 const FIRST_REVISION = DELETE_RANGE + 2 * IF_MATCH_UNIT;
+const RECORD_BACKUP = TRANSACTION + 2 * IF_MATCH_UNIT;
 const IF_NONE_MATCH_UNIT = 32;
 const ACCESS = DELETE_RANGE + IF_NONE_MATCH_UNIT;
 const LIFETIME = 128;
@@ -146,6 +148,7 @@ function writeOperation(sink: ByteSink, operation: Operation): void {
   if (operation.type === 'transaction') return writeTransaction(sink, operation);
   if (operation.type === 'compact') return sink.writeCount(operation.revision);
   if (operation.type === 'firstRevision') return undefined;
+  if (operation.type === 'recordBackup') return writeLastBackup(sink, operation);
   if (isLeaseOperation(operation)) return writeLeaseOperation(sink, operation);
   if (!('key' in operation)) return writeAccessOperation(sink, operation);
   writeKey(sink, operation.key, MIN_KEY_BYTES);
@@ -213,6 +216,8 @@ function shapeOf(operation: Operation): number {
       return COMPACT;
     case 'firstRevision':
       return FIRST_REVISION;
+    case 'recordBackup':
+      return RECORD_BACKUP;
     case 'accessBegin':
     case 'accessSwitch':
     case 'tokenCreate':
@@ -266,6 +271,7 @@ function readOperation(reader: ByteReader, shape: number): Operation {
   if (shape === TRANSACTION) return readTransaction(reader);
   if (shape === COMPACT) return { type: 'compact', revision: reader.readCount() };
   if (shape === FIRST_REVISION) return { type: 'firstRevision' };
+  if (shape === RECORD_BACKUP) return { type: 'recordBackup', ...readLastBackup(reader) };
   if (shape === LEASE_OR_LOCK) return readLeaseOperation(reader);
   if (shape === ACCESS) return readAccessOperation(reader);
   const key = reader.readString(MAX_KEY_BYTES);

@@ -3,6 +3,7 @@ import type { AccessOperation, Sender } from './access/access-operations.ts';
 import type { CommandId } from './command-id.ts';
 import type { IdempotencyKey } from './idempotency.ts';
 import type { Key } from './key.ts';
+import type { RecordBackup } from './last-backup.ts';
 import type { Fence, LeaseOperation } from './leases/lease-operations.ts';
 import type { RequestedLifetime } from './lifetime.ts';
 import type { Compact, FirstRevision } from './revisions.ts';
@@ -64,6 +65,7 @@ export type Operation =
   | Transaction
   | Compact
   | FirstRevision
+  | RecordBackup
   | LeaseOperation
   | AccessOperation;
 
@@ -82,6 +84,7 @@ export function writesKey(operation: Operation, test: (key: Key) => boolean): bo
     case 'deleteRange':
     case 'compact':
     case 'firstRevision':
+    case 'recordBackup':
     case 'leaseGrant':
     case 'leaseRenew':
     case 'leaseRevoke':

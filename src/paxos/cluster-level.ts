@@ -19,6 +19,7 @@
  *      - missed slots and snapshots are streamed
  *      - a client keeps its position in the queue of a lock from one request to the next
  *      - reads and writes at a follower take one round trip
+ *      - batches carry the leader's wall clock, and the state records the last backup
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -86,6 +87,10 @@ export const ANNOUNCEMENTS: Level = 5;
 export const CONFIRMING_READS: Level = 5;
 /** From this cluster level on, a follower can learn from the leader's vote (shared-votes.ts). */
 export const SHARED_VOTES: Level = 5;
+/** From this cluster level on, batches carry the leader's wall clock (kv/batch-codec.ts). */
+export const WALL_CLOCK: Level = 5;
+/** From this cluster level on, the state records the last good backup (kv/last-backup.ts). */
+export const BACKUP_RECORD: Level = 5;
 
 /** A membership's cluster level. Level 1 is implicit, as version 0.1.0 rejects unknown fields. */
 export function levelOf(membership: { readonly level?: Level }): Level {

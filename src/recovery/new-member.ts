@@ -7,6 +7,10 @@ import type { NewCluster } from '../storage/directory/new-cluster.ts';
 /** The instruction printed for the operator once the new cluster exists. */
 export const NEXT_STEP = 'start this replica, then add others with "synod members add"';
 
+export const CLOCK_WARNING =
+  "the revisions in this data are ahead of this machine's clock, so new revisions and lease " +
+  'ids may repeat those of an earlier restore. If the clock is wrong, set it and start over';
+
 /** Loads the new replica's configuration. Throws a `UsageError` if it is missing or invalid. */
 export function loadNewMember(file: string | undefined, settings: ConfigSources): OwnMember {
   const argv = file === undefined ? settings.argv : [`--config=${file}`, ...settings.argv];
@@ -28,11 +32,6 @@ export function warningsOn({ config, replicaId }: OwnMember, made: NewCluster): 
         'each would be a cluster of its own. Start them with empty data directories, and add them',
     );
   }
-  if (made.isClockBehind) {
-    warnings.push(
-      "the revisions in this data are ahead of this machine's clock, so new revisions and lease " +
-        'ids may repeat those of an earlier restore. If the clock is wrong, set it and start over',
-    );
-  }
+  if (made.isClockBehind) warnings.push(CLOCK_WARNING);
   return warnings.map((warning) => `warning: ${warning}\n`).join('');
 }

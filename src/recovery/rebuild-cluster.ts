@@ -5,10 +5,13 @@
  * directory: fenced directories can still be read.
  */
 import { accessSync, constants } from 'node:fs';
+import { rename, rm, writeFile } from 'node:fs/promises';
 import { messageOf } from '../config/unknown-values.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
+import type { Database } from '../storage/database/database.ts';
+import { openLevelDatabase } from '../storage/database/level-database.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 import { makeDurableDirectory } from '../storage/directory/durable-file.ts';
 import { writeFence } from '../storage/directory/fence.ts';
@@ -17,10 +20,15 @@ import {
   type NewCluster,
   type NewClusterOptions,
 } from '../storage/directory/new-cluster.ts';
-import { continueWith, fillState } from '../storage/directory/new-state.ts';
+import { continueWith, fillState, flushState } from '../storage/directory/new-state.ts';
 import { REVISION_GAP, skipNumbers } from '../storage/directory/unused-numbers.ts';
 import type { Engine } from '../storage/engine/engine.ts';
-import { EMPTY_META } from '../storage/state/state-meta.ts';
+import {
+  backupOf,
+  type CheckedBackup,
+  checkWhileStoring,
+} from '../storage/state/backup-streams.ts';
+import { EMPTY_META, type StateIdentity } from '../storage/state/state-meta.ts';
 import { commandOf, type Plan } from './plan.ts';
 import { Replay } from './replay.ts';
 import type { SurvivorsRead } from './survivors.ts';
@@ -35,20 +43,14 @@ export async function rebuildCluster(
   plan: Plan,
   options: RebuildOptions,
 ): Promise<NewCluster> {
-  const { best, evidence, survivors } = read;
-  if (evidence.appliedUpTo === 0 && plan.steps.length === 0) {
-    throw new StorageError(
-      'there is nothing to recover: no state, and no log that starts with slot 1',
-    );
-  }
+  const { survivors } = read;
+  refuseNothing(read, plan);
   const { at, clusterId, dataDir } = options;
   prepare(dataDir);
   try {
     const place = { ...options, epoch: plan.highestEpoch + 1, nowMs: Date.parse(at) };
     return await makeNewCluster(place, async (database, identity) => {
-      const source = { items: best?.items() ?? [], meta: best?.meta ?? EMPTY_META };
-      const engine = await fillState(database, identity, source);
-      await takeOver(read, plan, engine);
+      const engine = await recoverState(read, plan, database, identity);
       for (const { directory } of survivors) writeFence(directory.root, { clusterId, at });
       return engine;
     });
@@ -56,6 +58,58 @@ export async function rebuildCluster(
     const detail = messageOf(cause);
     throw new StorageError(`${detail}. Delete ${dataDir}, which is incomplete`, { cause });
   }
+}
+
+/** Builds the recovered state in the directory `scratch`, and writes it to `file` as a backup. */
+export async function saveAsBackup(
+  read: SurvivorsRead,
+  plan: Plan,
+  file: string,
+  scratch: string,
+): Promise<CheckedBackup> {
+  refuseNothing(read, plan);
+  const [clusterId = ''] = read.survivors.flatMap(
+    ({ directory }) => directory.genesis?.clusterId ?? [],
+  );
+  const database = await openLevelDatabase(scratch);
+  const partial = `${file}.partial`;
+  try {
+    const engine = await recoverState(read, plan, database, {
+      clusterId,
+      replicaId: 0,
+      incarnation: '',
+    });
+    await flushState(engine);
+    return await checkWhileStoring(
+      backupOf(engine, { clusterId, epoch: plan.highestEpoch }),
+      async (bytes) => {
+        await writeFile(partial, bytes, { mode: 0o600, flush: true });
+        await rename(partial, file);
+      },
+    );
+  } finally {
+    await rm(partial, { force: true });
+    await database.close();
+  }
+}
+
+function refuseNothing({ evidence }: SurvivorsRead, { steps }: Plan): void {
+  if (evidence.appliedUpTo > 0 || steps.length > 0) return;
+  throw new StorageError(
+    'there is nothing to recover: no state, and no log that starts with slot 1',
+  );
+}
+
+async function recoverState(
+  read: SurvivorsRead,
+  plan: Plan,
+  database: Database,
+  identity: StateIdentity,
+): Promise<Engine> {
+  const source = { items: read.best?.items() ?? [], meta: read.best?.meta ?? EMPTY_META };
+  const engine = await fillState(database, identity, source);
+  await takeOver(read, plan, engine);
+  return engine;
 }
 
 function prepare(dataDir: string): void {

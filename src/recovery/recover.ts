@@ -3,10 +3,11 @@
  * replicas for good. Shows what the remaining data directories have for each slot, and changes
  * nothing in them. With `--write --config FILE` it makes a new cluster of one replica from the best
  * of that data, in the data directory named by the configuration. It also fences the remaining
- * directories, so that no replica can start on them.
+ * directories, so that no replica can start on them. With `--backup FILE` it writes that data as a
+ * backup instead, and fences nothing.
  */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { unknownFlag } from '../config/config.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
@@ -15,7 +16,7 @@ import { messageOf } from '../config/unknown-values.ts';
 import { MAX_MEMBERS } from '../paxos/membership.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
-import { rebuildCluster } from './rebuild-cluster.ts';
+import { rebuildCluster, saveAsBackup } from './rebuild-cluster.ts';
 import { planRecovery } from './plan.ts';
 import { slotLines, summaryLines, survivorLines } from './report.ts';
 import { openScratch, refuseWithin, type Scratch } from './scratch-directory.ts';
@@ -36,10 +37,11 @@ export interface RecoveryOptions {
   readonly write?: boolean;
   readonly pastLost?: boolean;
   readonly config?: string;
+  /** A file to which the recovered state is written as a backup, instead of a data directory. */
+  readonly backup?: string;
 }
 
 const CLUSTER_ID_BYTES = 16;
-const INTERRUPTED = 1;
 
 function print(lines: readonly string[]): void {
   for (const line of lines) process.stdout.write(`${line}\n`);
@@ -57,14 +59,18 @@ export async function recover(options: RecoveryOptions, settings: ConfigSources)
 }
 
 function checkOptions(options: RecoveryOptions, { argv, otherFlags = [] }: ConfigSources): void {
-  const { config, dir = [], pastLost, write } = options;
+  const { backup, config, dir = [], pastLost, write } = options;
   const flags = argv.map((word) => word.replace(/=.*/s, ''));
   const unknown = flags.map((flag) => unknownFlag(flag, [...otherFlags, '--help'])).find(Boolean);
   if (unknown !== undefined) throw new UsageError(unknown);
   if (dir.length === 0) throw new UsageError('--dir: name at least one data directory');
   if (dir.length > MAX_MEMBERS) throw new UsageError(`--dir: at most ${MAX_MEMBERS} directories`);
   if (config !== undefined) flags.unshift('--config');
-  if (pastLost === true) flags.unshift('--past-lost');
+  if (backup !== undefined && write === true)
+    throw new UsageError('give --write or --backup, not both');
+  if (backup !== undefined && existsSync(backup))
+    throw new UsageError(`${backup} exists: choose another name`);
+  if (pastLost === true && backup === undefined) flags.unshift('--past-lost');
   if (write !== true && flags.length > 0) {
     throw new UsageError(`${flags[0]}: can only be used with --write`);
   }
@@ -79,9 +85,9 @@ async function withCopies(options: RecoveryOptions, own: OwnMember | undefined):
     refuseNonEmpty(own.dataDir, 'a recovery needs an empty directory');
     refuseWithin(resolve(own.dataDir), roots);
   }
+  if (options.backup !== undefined) refuseWithin(resolve(options.backup), roots);
   const scratch = openScratch(options.scratch, roots);
   const closers: Closers = [];
-  removeOnSignals(scratch);
   try {
     await reportAndRebuild({ roots, options, own, scratch, closers });
   } finally {
@@ -113,6 +119,19 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
   const plan = planRecovery(read, { pastLost: options.pastLost === true });
   for (const survivor of read.survivors) print(survivorLines(survivor, read));
   print([...slotLines(plan, options.slots === true), ...summaryLines(plan, read)]);
+  if (options.backup !== undefined) {
+    const { head, keys } = await saveAsBackup(
+      read,
+      plan,
+      options.backup,
+      join(scratch.path, 'new'),
+    );
+    print([
+      '',
+      `wrote ${options.backup}: ${keys.toLocaleString('en')} keys, as of revision ${head.revision}`,
+      'before you restore it, make sure that the old replicas never start again',
+    ]);
+  }
   if (own === undefined) return;
   const { address, dataDir, replicaId } = own;
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
@@ -126,13 +145,4 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
     NEXT_STEP,
   ]);
   process.stderr.write(warningsOn(own, made));
-}
-
-function removeOnSignals(scratch: Scratch): void {
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    process.once(signal, () => {
-      scratch.remove();
-      process.exit(INTERRUPTED);
-    });
-  }
 }

@@ -18,14 +18,19 @@ const { applyCommands, applyKeys, changedKeys, leases, idempotency, unflushedByt
 export class Replay {
   readonly #store: State;
   readonly #firstLevel: Level;
+  readonly #lastRevision: number | undefined;
   #applier: Applier;
   #repeated: RepeatedWrites | undefined;
   /** Resolves the promise of the pending `apply` call. */
   #applied: () => void = () => undefined;
   #failed: (error: Error) => void = () => undefined;
 
-  /** `firstLevel` is the cluster level at which the old cluster was created. */
-  constructor(store: State, firstLevel: Level) {
+  /**
+   * `firstLevel` is the cluster level at which the old cluster was created. Commands after
+   * `lastRevision` are skipped.
+   */
+  constructor(store: State, firstLevel: Level, lastRevision?: number) {
+    this.#lastRevision = lastRevision;
     this.#store = store;
     this.#firstLevel = firstLevel;
     this.#applier = this.#applierOf(store);
@@ -57,6 +62,7 @@ export class Replay {
       store,
       access: readAccess(store),
       firstLevel: this.#firstLevel,
+      lastRevision: this.#lastRevision,
       limits: { applyCommands, applyKeys, changedKeys, leases, idempotency, unflushedBytes },
       defer: (resume) => void setImmediate(() => this.#guard(resume)),
       onAnswer: () => undefined,

@@ -24,7 +24,7 @@ import {
   type View,
   type Write,
 } from '../kv/apply-context.ts';
-import { ballotOfBatch, decodeBatch } from '../kv/batch-codec.ts';
+import { ballotOfBatch, decodeBatch, wallMsOfBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import { valueLength } from '../kv/item.ts';
@@ -59,6 +59,7 @@ export interface AppliedStore extends StoreBeforeSlot {
   applySteps(change: {
     readonly slot: Slot;
     readonly timeMs: number;
+    readonly wallMs: number;
     readonly ballot?: Ballot;
     readonly membership?: Membership;
     readonly revisions: readonly RevisionWrites[];
@@ -78,6 +79,8 @@ export interface ApplierOptions {
     readonly applyKeys: number;
     readonly unflushedBytes: number;
   };
+  /** For a restore: commands after this revision are skipped, even in the middle of a slot. */
+  readonly lastRevision?: number | undefined;
   /** Runs `resume` in a later turn of the replica loop. */
   readonly defer: (resume: () => void) => void;
   readonly onAnswer: (id: CommandId, slot: Slot, answer: CommandAnswer) => void;
@@ -260,6 +263,7 @@ export class Applier {
     const work = new SlotWork(timeAfter(store, command, this.#level), store, this.#access);
     const commands = commandsToApply(command, store.ballot);
     for (const bytes of commands) {
+      if (work.revision === this.#options.lastRevision) break;
       yield 'command';
       work.isLastCommand = work.answers.length === commands.length - 1;
       const decoded = decodeCommand(bytes);
@@ -282,7 +286,9 @@ export class Applier {
     const { isCompaction, noted, revisions, timeMs } = work;
     const ballot = ballotAfter(store.ballot, command, this.#level);
     const next = command.type === 'stop' ? { membership: command.membership } : {};
-    yield* store.applySteps({ slot, timeMs, revisions, noted, isCompaction, ballot, ...next });
+    const wallMs = wallMsOf(command);
+    const change = { slot, timeMs, wallMs, revisions, noted, isCompaction, ballot, ...next };
+    yield* store.applySteps(change);
     this.#access = work.access;
     for (const { id, answer } of work.answers) onAnswer(id, slot, answer);
     onApplied(slot, work.system);
@@ -325,6 +331,11 @@ export class Applier {
     if (answer.type === 'compacted') work.isCompaction = true;
     work.answers.push({ id: command.id, answer });
   }
+}
+
+/** The leader's wall clock when it proposed the command; 0 if that was not recorded. */
+export function wallMsOf(command: Command): number {
+  return command.type === 'batch' ? wallMsOfBatch(command.bytes) : 0;
 }
 
 function* changeAccess(work: SlotWork, writes: readonly Write[]): Pausable<void> {

@@ -45,7 +45,7 @@ export interface ReplicaOptions extends OpenedStorage {
   /** Prefix of this replica's command ids: 16 random hex digits, new at every start. */
   readonly bootNonce: string;
   readonly version: string;
-  /** Wall clock time in ms since 1970, to detect a suspended machine (read-lease.ts) and skew. */
+  /** Wall clock in ms since 1970: dates batches, and detects skew and a suspended machine. */
   readonly wallMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;

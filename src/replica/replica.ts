@@ -11,6 +11,7 @@ import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
 import type { Slot } from '../paxos/command.ts';
 import {
   ACCESS_CONTROL,
+  BACKUP_RECORD,
   ETCD_OPERATIONS,
   type Level,
   levelOf,
@@ -496,6 +497,7 @@ export class Replica {
     const level = levelOf(this.core.membership);
     if (level < ACCESS_CONTROL && isAccessOperation(operation)) return 'levelTooLow';
     if (level < USERS_AND_ROLES && operation.type === 'usersChange') return 'levelTooLow';
+    if (level < BACKUP_RECORD && operation.type === 'recordBackup') return 'levelTooLow';
     if (level < LOCK_TICKETS && operation.type === 'lockAcquire' && operation.ticket)
       return 'levelTooLow';
     return level < ETCD_OPERATIONS && isEtcdOperation(operation) ? 'levelTooLow' : undefined;

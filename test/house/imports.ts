@@ -18,6 +18,7 @@ export const ORDER = [
   'src/process',
   'src/recovery',
   'src/client',
+  'src/backup',
   'src/course',
   'src/dev',
   'src/embed',

@@ -17,6 +17,7 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from '../../src/replica/outcomes.ts';
+import { NO_DEFERRED_WRITES } from '../../src/kv/deferred-writes.ts';
 import { isForbidden } from '../../src/kv/access/access-check.ts';
 import { isAccessOperation } from '../../src/kv/access/access-codec.ts';
 import { readAccess } from '../../src/kv/access/access-records.ts';
@@ -78,6 +79,18 @@ interface Past {
 
 /** Keeps every revision of every key, so that a page can be read at any revision. */
 class MemoryStore implements StoreReader {
+  readonly waiting = NO_DEFERRED_WRITES;
+  readonly hash = '';
+  readonly appliedUpTo = 0;
+  readonly index = {
+    count: () => 0,
+    bytesIn: () => 0,
+    tombstoneBytesIn: () => 0,
+    get: (key: Key) => {
+      const last = this.#history.get(key)?.at(-1);
+      return last && { revision: last.revision, isDeleted: last.item === undefined };
+    },
+  };
   compactedRevision = 0;
   revision = 0;
   oldestRevision = 0;

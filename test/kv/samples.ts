@@ -217,6 +217,11 @@ export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
   { arbitrary: anyTransaction(anyKey, anyValue), weight: 2 },
   fc.record({ type: fc.constant('compact' as const), revision: anyRevision }),
   fc.record({ type: fc.constant('firstRevision' as const) }),
+  fc.record({
+    type: fc.constant('recordBackup' as const),
+    wallMs: fc.maxSafeNat(),
+    everyMs: fc.nat(),
+  }),
 );
 
 const anyId = fc

@@ -43,6 +43,7 @@ export function namesIn(operation: Operation): readonly string[] {
       return [operation.isOn ? 'on' : 'off'];
     case 'accessBegin':
     case 'firstRevision':
+    case 'recordBackup':
     case 'expire':
       return [];
     default:

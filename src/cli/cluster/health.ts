@@ -1,6 +1,7 @@
 /** `synod health`: exit status 8 if a check fails, for monitoring and scripts. */
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
+import { roundedDuration } from '../durations.ts';
 import { EXIT } from '../../process/exit-status.ts';
 import { bestOf, countVoters, viewFrom, votersSentence } from './cluster-view.ts';
 
@@ -28,6 +29,7 @@ export async function health({ session }: Call<object>): Promise<number> {
       { check: 'leader', ok: view.leader !== null, detail: leaderOf(view) },
       { check: 'quorum', ok: isServing, detail: votersSentence(voters, view) },
       ...memberChecks(view),
+      ...backupChecks(view),
     );
   }
   const isHealthy = checks.every(({ ok }) => ok);
@@ -77,6 +79,12 @@ function warningsOf(
     view?.ready === false ? `replica ${view.replica} is not ready: ${view.reasons.join('; ')}` : [],
   );
   return [...known, ...new Set([...others, ...notReady])];
+}
+
+function backupChecks({ backup }: ClusterStatus): readonly Check[] {
+  if (backup === undefined) return [];
+  const age = roundedDuration(`${Math.ceil(backup.ageMs / 1000)}s`);
+  return [{ check: 'backup', ok: !backup.overdue, detail: `the last good one is ${age} old` }];
 }
 
 function leaderOf({ leader }: ClusterStatus): string {

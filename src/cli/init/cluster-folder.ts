@@ -3,6 +3,7 @@
  *
  *     operator/   the CA and its key, the cluster secret and the admin token; never deployed
  *     HOST/       the files to install on one machine
+ *     retired/    the folders of machines that a restore has replaced
  */
 import { randomBytes, X509Certificate } from 'node:crypto';
 import {
@@ -21,7 +22,7 @@ import type { ConnectOptions } from '../../client/client.ts';
 import { loadConfig } from '../../config/config.ts';
 import type { Config } from '../../config/settings-schema.ts';
 import { UsageError } from '../../process/exit-status.ts';
-import { configOf, folderOf, type Machine, type Member } from './machines.ts';
+import { folderOf, type Machine } from './machines.ts';
 
 const SECRET_BYTES = 32;
 const PRIVATE_FOLDER = 0o700;
@@ -90,7 +91,7 @@ export class ClusterFolder {
     return configs;
   }
 
-  async addMachine(machine: Machine, members: readonly Member[], hasEtcd: boolean): Promise<void> {
+  async addMachine(machine: Machine, settings: object): Promise<void> {
     const folder = this.pathOf(machine);
     mkdirSync(folder, { recursive: true, mode: PRIVATE_FOLDER });
     await this.issueCertificate(folder, machine);
@@ -98,7 +99,7 @@ export class ClusterFolder {
       copyFileSync(this.operatorFile(name), path.join(folder, name));
     }
     for (const name of ['synod.service', 'install.sh'] as const) this.copyShipped(folder, name);
-    const config = JSON.stringify(configOf(machine, members, hasEtcd), undefined, 2);
+    const config = JSON.stringify(settings, undefined, 2);
     writeFileSync(path.join(folder, 'config.json'), `${config}\n`);
   }
 

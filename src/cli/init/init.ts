@@ -7,17 +7,25 @@ import { isLoopback } from '../../config/loopback.ts';
 import type { Config } from '../../config/settings-schema.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import { SYNOD } from '../../dev/called-as.ts';
-import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { noteVariables } from '../cluster/context.ts';
 import { checkContextName, readContexts, withContext, writeContexts } from '../contexts.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
-import { shellCommand } from '../../client/shell-words.ts';
+import type { SourceFlags } from '../backup/source-options.ts';
 import { ClusterFolder } from './cluster-folder.ts';
-import { checkMachines, type Machine, machineOf, memberOf, parseMachine } from './machines.ts';
+import {
+  checkMachines,
+  configOf,
+  machineOf,
+  memberOf,
+  parseMachine,
+  parseMachines,
+} from './machines.ts';
+import { installCommand, showStart } from './start-commands.ts';
 
-export interface InitOptions {
+export interface InitOptions extends SourceFlags {
+  readonly restore?: string;
   readonly dir: string;
   readonly name?: string;
   readonly etcd?: boolean;
@@ -28,9 +36,17 @@ export interface InitOptions {
 const ASK_MS = 3_000;
 
 export async function init(hosts: readonly string[], options: InitOptions, out: Output) {
-  const { add, dir, renew } = options;
-  for (const name of ['name', 'etcd'] as const) refuseBeside(options, name, ['add', 'renew']);
-  refuseBeside(options, 'add', ['renew']);
+  const { add, dir, renew, restore } = options;
+  for (const name of ['name', 'etcd'] as const)
+    refuseBeside(options, name, ['add', 'renew', 'restore']);
+  refuseBeside(options, 'add', ['renew', 'restore']);
+  refuseBeside(options, 'renew', ['restore']);
+  if (restore !== undefined) {
+    const { restoreCluster } = await import('./restore-cluster.ts');
+    return restoreCluster(new ClusterFolder(dir), hosts, { ...options, restore }, out);
+  }
+  if ((options.to ?? options.identity) !== undefined)
+    throw new UsageError('--to and --identity require --restore');
   if ((hosts.length === 0) === ((add ?? renew) === undefined)) {
     throw new UsageError('give the hosts of a new cluster, or one of --add and --renew');
   }
@@ -46,12 +62,7 @@ async function create(
   { etcd = false, name = path.basename(path.resolve(folder.path)) }: InitOptions,
   out: Output,
 ): Promise<void> {
-  const texts = hosts.flatMap((list) => list.split(','));
-  const machines = texts.map((text, at) => parseMachine(text, at + 1));
-  if (machines.length > MAX_MEMBERS) {
-    throw new UsageError(`a cluster has at most ${MAX_MEMBERS} replicas: use three or five`);
-  }
-  checkMachines(machines);
+  const machines = parseMachines(hosts);
   checkContextName(name);
   if (!folder.isEmpty) {
     throw new CommandError(EXIT.failed, `${folder.path} exists, and nothing was changed`, [
@@ -72,7 +83,8 @@ async function create(
   const context = { name, endpoints, tokenFile, cacert: folder.operatorFile('ca.crt') };
   try {
     folder.create();
-    for (const machine of machines) await folder.addMachine(machine, members, etcd);
+    for (const machine of machines)
+      await folder.addMachine(machine, configOf(machine, members, etcd));
     writeContexts(process.env, { current: name, contexts: withContext(saved, context) });
   } catch (error) {
     folder.clear();
@@ -107,7 +119,7 @@ async function addMachine(folder: ClusterFolder, host: string, out: Output): Pro
   checkMachines([...members.map(machineOf), machine]);
   const member = memberOf(machine);
   const hasEtcd = configs.some(({ listen }) => listen.etcd.port !== undefined);
-  await folder.addMachine(machine, [...members, member], hasEtcd);
+  await folder.addMachine(machine, configOf(machine, [...members, member], hasEtcd));
   out.line(`Wrote ${folder.pathOf(machine)}, for replica ${member.id}.\n`);
   showStart(folder, [machine], out);
   out.line(`\nThen:  ${SYNOD} members add ${member.id} ${member.peerUrl} ${member.clientUrl}`);
@@ -170,29 +182,4 @@ async function renewFiles(folder: ClusterFolder, what: string, out: Output): Pro
   const remote = machines.filter(([, { host }]) => !isLoopback(host));
   if (remote.length > 0) out.line('Install each folder again. The replicas keep running:');
   for (const [place, machine] of remote) out.line(`  ${installCommand(place, machine)}`);
-}
-
-function showStart(folder: ClusterFolder, machines: readonly Machine[], out: Output): void {
-  const isHere = machines.every(({ host }) => isLoopback(host));
-  out.line(
-    isHere
-      ? 'Start each replica in a terminal of its own:'
-      : 'Start each replica. If Synod is not installed there, give install.sh the packed file:',
-  );
-  for (const machine of machines) {
-    const place = folder.pathOf(machine);
-    const serve = shellCommand([
-      ...SYNOD.split(' '),
-      'serve',
-      '--config',
-      path.join(place, 'config.json'),
-    ]);
-    out.line(`  ${isHere ? serve : installCommand(place, machine)}`);
-  }
-}
-
-function installCommand(place: string, { host }: Machine): string {
-  const target = host.includes(':') ? `[${host}]:` : `${host}:`;
-  const install = ['ssh', host, 'sudo', 'sh', `${path.basename(place)}/install.sh`];
-  return `${shellCommand(['scp', '-rp', place, target])} && ${shellCommand(install)}`;
 }

@@ -1,6 +1,8 @@
 /** Parses the hosts passed to `synod init`, and builds each machine's configuration. */
 import { isIP } from 'node:net';
 import { isLoopback } from '../../config/loopback.ts';
+import { UNDO_HISTORY } from '../../config/undo-history.ts';
+import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import { UsageError } from '../../process/exit-status.ts';
 
 export interface Machine {
@@ -34,6 +36,17 @@ export function parseMachine(text: string, id: number): Machine {
     );
   }
   return { id, host: host.toLowerCase(), port: Number(port) };
+}
+
+/** Parses and checks all machines of a cluster. An argument may list several, with commas. */
+export function parseMachines(hosts: readonly string[]): readonly Machine[] {
+  const texts = hosts.flatMap((list) => list.split(','));
+  const machines = texts.map((text, at) => parseMachine(text, at + 1));
+  if (machines.length > MAX_MEMBERS) {
+    throw new UsageError(`a cluster has at most ${MAX_MEMBERS} replicas: use three or five`);
+  }
+  checkMachines(machines);
+  return machines;
 }
 
 /** Throws if the machines have overlapping ports, or mix loopback and remote addresses. */
@@ -70,7 +83,7 @@ export function folderOf({ host, port }: Machine): string {
 }
 
 /** Builds a machine's configuration. Paths are relative, so the folder can be moved. */
-export function configOf(machine: Machine, members: readonly Member[], hasEtcd: boolean): object {
+export function configOf(machine: Machine, members: readonly Member[], hasEtcd: boolean) {
   const { host: name, id, port } = machine;
   const host = isLoopback(name) ? name : '::';
   const own = { certFile: 'replica.crt', keyFile: 'replica.key', caFile: 'ca.crt' };
@@ -87,6 +100,7 @@ export function configOf(machine: Machine, members: readonly Member[], hasEtcd: 
     adminTokenFile: 'admin-token',
     tls: { client: own, peer: { ...own, requireCertificate: true } },
     members,
+    ...UNDO_HISTORY,
     log: { level: 'info' },
   };
 }

@@ -2,10 +2,12 @@
 import { type Range, SynodError } from '../../client/client.ts';
 import { isObject, listIn, numberIn, objectOf } from '../../client/json.ts';
 import { keyField } from '../../client/names.ts';
+import { shellCommand } from '../../client/shell-words.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
-import { refuseBeside } from '../option-pairs.ts';
+import { flagOf, refuseBeside } from '../option-pairs.ts';
 import { Progress } from '../progress.ts';
+import type { Session } from '../session.ts';
 import { type KeyOptions, keyArgument, keyWords } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
 import { conditionsOf, fenceOf, type WriteOptions } from './write-options.ts';
@@ -73,11 +75,28 @@ async function deleteSeveral({ args, options, session }: Call<DeleteOptions>): P
   const result = await session.write(write, ({ kv }, call) =>
     kv.txn(deletionOf(keys.map(keyField)), { fence, ...call }),
   );
+  const results = 'results' in result ? result.results : undefined;
+  if (results?.some(isDeletion) === true) noteUndo(session, [`${result.revision}`]);
   if (session.isJson) return session.out.json(result);
-  const json = objectOf(result);
-  const deleted = listIn(json, 'results').filter((one) => isObject(one) && one['deleted'] === 1);
+  const deleted = listIn(objectOf(result), 'results').filter(isDeletion);
   if (deleted.length === 0) throw new CommandError(EXIT.noKey, 'none of these keys exists');
   session.out.done(result.revision, startMs, `${deleted.length} deleted`);
+}
+
+function isDeletion(result: unknown): boolean {
+  return isObject(result) && result['deleted'] === 1;
+}
+
+/** The command names the same cluster as this one, since a revision means nothing elsewhere. */
+function noteUndo({ options, out }: Session, words: readonly string[]): void {
+  const { cacert, cert, context, endpoints, key, tokenFile } = options;
+  const cluster = flagsOf({ context, endpoints, tokenFile, cacert, cert, key });
+  out.note(`To undo this:  ${shellCommand(['synod', 'undo', ...words, ...cluster])}`);
+}
+
+function flagsOf(options: object): readonly string[] {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return given.map(([name, value]) => `${flagOf(name)}=${value}`);
 }
 
 async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<void> {
@@ -98,6 +117,7 @@ async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<voi
       throw error;
     });
   if (result === undefined) return deleteInSteps(call, range);
+  if ('deleted' in result && result.deleted > 0) noteUndo(session, [`${result.revision}`]);
   if (session.isJson) return session.out.json(result);
   const deleted = `${numberIn(objectOf(result), 'deleted').toLocaleString('en')} deleted`;
   session.out.done(result.revision, startMs, deleted);
@@ -118,12 +138,26 @@ function rangeText({ end, prefix = '', start }: Range): string {
   return `everything ${parts.length === 0 ? 'in the cluster' : parts.join(', ')}`;
 }
 
+/** Calls `report` if the process ends, also by Ctrl-C, before the returned function is called. */
+function onInterruption(report: () => void): () => void {
+  const stop = (signal: NodeJS.Signals): void => {
+    report();
+    process.kill(process.pid, signal);
+  };
+  process.once('exit', report).once('SIGINT', stop).once('SIGTERM', stop);
+  return () => void process.off('exit', report).off('SIGINT', stop).off('SIGTERM', stop);
+}
+
 /** Deletes a range that is too large for one request. Not atomic: clients see each batch. */
 async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<void> {
   const { options, session } = call;
   const { out } = session;
-  const { count } = await session.read(({ kv }, given) => kv.count(range, given));
+  const { count, revision: before } = await session.read(({ kv }, given) => kv.count(range, given));
   out.note(`${count.toLocaleString('en')} keys are too many to delete at once: deleting in steps`);
+  // Other clients write between the steps, so the undo is limited to the deletes in this range.
+  const undoUpTo = (last: number | 'now'): void =>
+    noteUndo(session, [`${before + 1}..${last}`, '--deletes', ...flagsOf(range)]);
+  const ended = onInterruption(() => undoUpTo('now'));
   const progress = new Progress(out, { unit: 'keys', total: count });
   const startMs = performance.now();
   let deleted = 0;
@@ -152,6 +186,8 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
     progress.at(deleted);
   }
   progress.end();
+  ended();
+  if (deleted > 0) undoUpTo(revision);
   if (session.isJson) out.json({ deleted, revision });
   else out.done(revision, startMs, `${deleted.toLocaleString('en')} deleted`);
 }

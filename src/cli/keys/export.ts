@@ -1,14 +1,21 @@
 /** `synod export`: one line of JSON for each key, which `synod import` reads. */
 import { needWholeOutput } from '../../process/lost-output.ts';
+import type { SavedKeys } from '../backup/saved-keys.ts';
+import { orFromBackup } from './from-backup.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { amount, Progress } from '../progress.ts';
+import { keyCount, Progress } from '../progress.ts';
 
 export interface ExportOptions {
   readonly revision?: string;
 }
 
-export async function exportKeys({ args, options, session }: Call<ExportOptions>): Promise<void> {
+export const exportKeys = orFromBackup(printKeys);
+
+async function printKeys(
+  { args, options, session }: Call<ExportOptions>,
+  saved?: SavedKeys,
+): Promise<void> {
   const [prefix = ''] = args;
   const { out } = session;
   const revision =
@@ -17,9 +24,10 @@ export async function exportKeys({ args, options, session }: Call<ExportOptions>
   const progress = new Progress(out, { unit: 'keys' });
   let keys = 0;
   let at = 0;
-  for await (const page of session.pages(({ kv }, call) =>
-    kv.range({ prefix }, { revision, ...call }),
-  )) {
+  const pages =
+    saved?.pages({ prefix }) ??
+    session.pages(({ kv }, call) => kv.range({ prefix }, { revision, ...call }));
+  for await (const page of pages) {
     const { items } = page;
     await out.bytes(items.map((item) => `${JSON.stringify(item)}\n`).join(''));
     keys += items.length;
@@ -28,5 +36,5 @@ export async function exportKeys({ args, options, session }: Call<ExportOptions>
     if (!out.isTerminal) progress.at(keys);
   }
   if (!out.isTerminal) progress.end();
-  out.note(`${amount(keys, keys === 1 ? 'key' : 'keys')}, as of revision ${at}`);
+  out.note(`${keyCount(keys)}, as of revision ${at}`);
 }

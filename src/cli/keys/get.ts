@@ -3,6 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { isObject } from '../../client/json.ts';
 import type { ReadOptions } from '../../client/options.ts';
 import type { ItemJson } from '../../client/routes/kv.ts';
+import type { SavedKeys } from '../backup/saved-keys.ts';
+import { orFromBackup } from './from-backup.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
@@ -23,7 +25,12 @@ export interface GetOptions extends KeyOptions {
 const NEWLINE = 10;
 const MAX_SHOWN = 120;
 
-export async function get({ args, options, session }: Call<GetOptions>): Promise<void> {
+export const get = orFromBackup(printKey);
+
+async function printKey(
+  { args, options, session }: Call<GetOptions>,
+  saved?: SavedKeys,
+): Promise<void> {
   const { consistency, meta = false } = options;
   const { out } = session;
   const revision =
@@ -33,26 +40,37 @@ export async function get({ args, options, session }: Call<GetOptions>): Promise
   if (options.prefix === true) {
     refuseBeside(options, 'prefix', ['meta']);
     const prefix = key === '' ? '' : keyArgument(key, options);
-    const pages = session.pages(({ kv }, call) => kv.range({ prefix }, { ...wanted, ...call }));
+    const pages =
+      saved?.pages({ prefix }) ??
+      session.pages(({ kv }, call) => kv.range({ prefix }, { ...wanted, ...call }));
     for await (const { items } of pages) await printItems(items, session);
     return;
   }
   const target = keyArgument(args[0], options);
+  const found = await saved?.get(target);
+  if (saved && !found)
+    throw new CommandError(EXIT.noKey, `"${key}" does not exist at ${saved.moment}`);
   if (meta || session.isJson) {
-    const item = await explained({ key }, () =>
-      session.read(({ kv }, call) => kv.get(target, { ...wanted, ...call })),
-    );
+    const item =
+      found ??
+      (await explained({ key }, () =>
+        session.read(({ kv }, call) => kv.get(target, { ...wanted, ...call })),
+      ));
     return session.isJson ? out.json(item) : out.pairs(describeItem(item, out));
   }
-  const { body } = await explained({ key }, () =>
-    session.read(({ kv }, call) => kv.value(target, { ...wanted, ...call })),
-  );
+  const { body } = found
+    ? { body: Buffer.from(found.value, found.encoding) }
+    : await explained({ key }, () =>
+        session.read(({ kv }, call) => kv.value(target, { ...wanted, ...call })),
+      );
   const value = Buffer.from(body);
   if (out.isTerminal && !isText(value)) {
     throw new CommandError(
       EXIT.failed,
       `the value is not text, and would confuse the terminal (${value.length} bytes)`,
-      [`write it to a file:  ${shellCommand(['synod', 'get', ...keyWords(key, options)])} > FILE`],
+      [
+        `write it to a file:  ${shellCommand(['synod', ...(saved ? process.argv.slice(2) : ['get', ...keyWords(key, options)])])} > FILE`,
+      ],
     );
   }
   await out.bytes(value);

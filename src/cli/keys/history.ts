@@ -11,7 +11,8 @@ export interface HistoryOptions extends KeyOptions {
   readonly limit?: string;
 }
 
-const HEAD = ['REVISION', 'VERSION', 'VALUE'];
+/** The time comes last, because scripts select the other columns by position. */
+const HEAD = ['REVISION', 'VERSION', 'VALUE', 'TIME'];
 const PAGE_ITEMS = 100;
 
 export async function history({ args, options, session }: Call<HistoryOptions>): Promise<void> {
@@ -25,13 +26,15 @@ export async function history({ args, options, session }: Call<HistoryOptions>):
     for await (const page of session.pages(({ kv }, call) =>
       kv.history(target, { limit, ...call }),
     )) {
-      const entries = page.items.slice(0, left);
+      const entries = page.items
+        .slice(0, left)
+        .map((item, at) => Object.assign(item, { time: page.times?.[at] ?? undefined }));
       left -= entries.length;
       if (session.isJson) for (const entry of entries) out.json(entry);
       else
         out.table(
           HEAD,
-          entries.map((entry) => rowOf(entry, out)),
+          entries.map((entry) => [...rowOf(entry, out), entry.time ?? '-']),
           { hasHead },
         );
       hasHead = false;

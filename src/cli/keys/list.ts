@@ -3,6 +3,8 @@ import type { Selection } from '../../client/client.ts';
 import { isObject } from '../../client/json.ts';
 import type { ReadOptions } from '../../client/options.ts';
 import type { RangePage } from '../../client/routes/kv.ts';
+import type { SavedKeys } from '../backup/saved-keys.ts';
+import { orFromBackup } from './from-backup.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { refuseBeside } from '../option-pairs.ts';
@@ -31,7 +33,12 @@ export interface ListOptions {
 const HEAD = ['KEY', 'REVISION', 'BYTES', 'ENDS IN'];
 const PAGE_ITEMS = 1000;
 
-export async function list({ args, options, session }: Call<ListOptions>): Promise<void> {
+export const list = orFromBackup(listKeys);
+
+async function listKeys(
+  { args, options, session }: Call<ListOptions>,
+  saved?: SavedKeys,
+): Promise<void> {
   const {
     consistency,
     count = false,
@@ -53,16 +60,20 @@ export async function list({ args, options, session }: Call<ListOptions>): Promi
   const range = { prefix, start, end, order, descending, ...filterOf(options) };
   const at = { revision, consistency };
   if (count) {
-    const counted = await session.read(({ kv }, call) => kv.count(range, { ...at, ...call }));
+    const counted = saved
+      ? await countIn(saved, range)
+      : await session.read(({ kv }, call) => kv.count(range, { ...at, ...call }));
     return session.out.json(session.isJson ? counted : counted.count);
   }
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
   const isShort = !long && !session.isJson;
   const limit = Math.min(left, PAGE_ITEMS);
   let isFirst = true;
-  const pages = session.pages<RangePage<unknown>>(({ kv }, call) =>
-    (isShort ? kv.keys : kv.range)(range, { ...at, delimiter, limit, ...call }),
-  );
+  const pages =
+    saved?.pages(range, { delimiter: delimiter ?? '', limit: left }) ??
+    session.pages<RangePage<unknown>>(({ kv }, call) =>
+      (isShort ? kv.keys : kv.range)(range, { ...at, delimiter, limit, ...call }),
+    );
   for await (const page of pages) {
     const entries = entriesOf(page).slice(0, left);
     left -= entries.length;
@@ -70,6 +81,12 @@ export async function list({ args, options, session }: Call<ListOptions>): Promi
     isFirst = false;
     if (left === 0) return;
   }
+}
+
+async function countIn(saved: SavedKeys, range: Selection) {
+  let count = 0;
+  for await (const { items } of saved.pages(range)) count += items.length;
+  return { revision: saved.head.revision, count };
 }
 
 function filterOf(options: ListOptions): Selection {

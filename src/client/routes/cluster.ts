@@ -63,6 +63,13 @@ export interface ClusterStatus {
   readonly replica: number;
   /** The URL of the replica's etcd port, if enabled. */
   readonly etcdUrl?: string;
+  /** The last good backup, if one has been taken. `everyMs` is 0 without a schedule. */
+  readonly backup?: {
+    readonly time: string;
+    readonly ageMs: number;
+    readonly everyMs: number;
+    readonly overdue: boolean;
+  };
   readonly role: 'leader' | 'follower' | 'candidate' | 'starting';
   readonly ballot: Ballot;
   readonly ready: boolean;

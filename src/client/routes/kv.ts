@@ -12,9 +12,11 @@ import {
   WHOLE,
 } from '../arguments.ts';
 import { toBase64Url } from '../bytes.ts';
+import { serverEventsIn } from '../event-stream.ts';
 import type { Page, Selection } from '../listing.ts';
 import { type Key, keyTarget } from '../names.ts';
 import {
+  CALL,
   CONDITION,
   type ConditionOptions,
   contentTypeOf,
@@ -33,11 +35,11 @@ import {
   SELECTION,
   TRACED,
 } from '../options.ts';
-import type { Query, Request } from '../requests.ts';
-import type { BufferedResponse } from '../responses.ts';
+import type { CallOptions, Query, Request } from '../requests.ts';
+import type { BufferedResponse, StreamedResponse } from '../responses.ts';
 import { type Transaction, transactionJson } from '../transaction.ts';
 import { type TracedOptions, type WriteParts, writeRequest } from '../write.ts';
-import { jsonBody, read, returning, route, type Traced } from './call.ts';
+import { get, jsonBody, read, returning, route, type Traced } from './call.ts';
 
 /** A key in JSON: a string or, if it is not UTF-8, its bytes in base64url. */
 export type KeyJson = string | { readonly key64: string };
@@ -64,6 +66,47 @@ export interface RangePage<Entry> extends Page<Entry> {
 }
 
 export type HistoryJson = ItemJson | { readonly revision: number; readonly deleted: true };
+
+export interface HistoryPage extends Page<HistoryJson> {
+  /** When each item was written, in ISO 8601, if that is known. Absent before version 0.5.0. */
+  readonly times?: readonly (string | null)[];
+}
+
+/** Names a moment in the history by at most one of these. The default is now. */
+export interface MomentOptions extends CallOptions {
+  readonly revision?: number | undefined;
+  /** Milliseconds since 1970. */
+  readonly timeMs?: number | undefined;
+  readonly agoMs?: number | undefined;
+}
+
+export interface Moment {
+  readonly revision: number;
+  /** When the revision was written, in ISO 8601, if that is known. */
+  readonly time?: string;
+  readonly clusterId: string;
+  /** The present cluster time, by which keys expire. */
+  readonly clusterTimeMs: number;
+}
+
+export interface UndoOptions extends CallOptions, KeyRange {
+  /** The last revision to undo. By default, only the first is undone. */
+  readonly to?: number | undefined;
+  /** Undoes only the deletes among the changes. */
+  readonly deletes?: boolean | undefined;
+}
+
+/** What it takes to set one key back. */
+export interface Reversal extends Pick<ItemJson, 'key' | 'key64'> {
+  /** The key can be set back, has changed again, or already is as it was. */
+  readonly event: 'revert' | 'conflict' | 'same';
+  /** The key's present revision; 0 if it does not exist. */
+  readonly current: number;
+  /** With `revert`: the item to write. Without it, the key is to be deleted. */
+  readonly before?: ItemJson | undefined;
+}
+
+export type UndoEvent = Reversal | { readonly event: 'bookmark'; readonly revision: number };
 
 /** The response to a retried write whose original response was too large to store. */
 export interface Truncated {
@@ -149,8 +192,32 @@ export const KV = {
   history: route([THE_KEY, options(PAGE)], (key: Key, options: PageOptions = {}) => {
     const { path, query } = keyTarget('/v1/history', key);
     const page = { ...query, limit: options.limit, cursor: options.cursor };
-    return returning<Page<HistoryJson>>('items', read(path, options, page));
+    return returning<HistoryPage>('items', read(path, options, page));
   }),
+  /** Returns the time of a revision, or the last revision at or before a time. */
+  moment: route(
+    [options({ revision: NUMBER, timeMs: NUMBER, agoMs: NUMBER, ...CALL })],
+    (options: MomentOptions = {}) => {
+      const { agoMs, revision, timeMs } = options;
+      return returning<Moment>(
+        'clusterId',
+        get('/v1/moment', options, { revision, timeMs, agoMs }),
+      );
+    },
+  ),
+  /** Streams what it takes to undo the revisions from `from` on. Changes nothing. */
+  undoPlan: route(
+    [argument('the revision', WHOLE), options({ to: NUMBER, deletes: FLAG, ...RANGE, ...CALL })],
+    (from: number, options: UndoOptions = {}) => ({
+      ...get('/v1/undo', options, {
+        from,
+        to: options.to,
+        deletes: options.deletes,
+        ...rangeQuery(options),
+      }),
+      follow: undoEventsIn,
+    }),
+  ),
   put: route(
     [THE_KEY, argument('the value', VALUE), options(PUT)],
     (key: Key, body: string | Uint8Array, options: KvPutOptions = {}) => {
@@ -201,6 +268,12 @@ export const KV = {
       ),
   ),
 };
+
+async function* undoEventsIn(response: StreamedResponse): AsyncIterable<UndoEvent> {
+  for await (const { data, event } of serverEventsIn(response)) {
+    if (event !== undefined) yield JSON.parse(data);
+  }
+}
 
 function readKey(key: Key, options: RevisionOptions = {}, more: Query = {}): Request {
   const { path, query } = keyTarget(KEYS, key);

@@ -67,6 +67,13 @@ export interface LogOptions extends CallOptions {
   readonly to?: number | undefined;
 }
 
+export interface GoodBackup extends CallOptions {
+  /** How long ago the backup was requested. */
+  readonly ageMs?: number | undefined;
+  /** How soon the next backup is expected. The cluster warns if it is overdue. */
+  readonly everyMs?: number | undefined;
+}
+
 /** An event from a replica. Its other fields depend on `event`. */
 export interface ReplicaEvent extends JsonObject {
   readonly event: string;
@@ -144,6 +151,24 @@ export const MAINTENANCE = {
     ...get('/v1/snapshot', options),
     follow: (response: StreamedResponse) => response,
   })),
+  /** Streams the chosen slots from `from` on, as a log file of an archive. */
+  backupLog: route(
+    [options({ from: NUMBER, ...CALL })],
+    (options: Omit<LogOptions, 'to'> = {}) => ({
+      ...get('/v1/backup/log', options, { from: options.from }),
+      follow: (response: StreamedResponse) => response,
+    }),
+  ),
+  /** Tells the cluster that a backup has been stored, so that it can report its age. */
+  recordBackup: route(
+    [options({ ageMs: NUMBER, everyMs: NUMBER, ...CALL })],
+    (options: GoodBackup = {}) =>
+      returning<{ readonly revision: number }>('revision', {
+        ...get('/v1/backup/done', options),
+        method: 'POST',
+        ...jsonBody({ ageMs: options.ageMs, everyMs: options.everyMs }),
+      }),
+  ),
 };
 
 /** Parses `/readyz`. For a 503 with another cause, such as overload, `detail` is the reason. */

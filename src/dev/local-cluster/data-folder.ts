@@ -26,6 +26,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
+import { UNDO_HISTORY } from '../../config/undo-history.ts';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import type { CalledAs } from '../called-as.ts';
@@ -172,7 +173,7 @@ export function prepareFolder(
   for (const address of addresses) {
     const plan = planOf(folder, address);
     const members = addresses.filter(({ id }) => id <= founders || id === plan.id);
-    writeConfig(plan, members, { secretFile });
+    writeConfig(plan, members, { secretFile, settings: UNDO_HISTORY });
     rmSync(plan.logFile, { force: true });
   }
 }

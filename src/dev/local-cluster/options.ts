@@ -5,6 +5,7 @@ import { UsageError } from '../../process/exit-status.ts';
 import type { CalledAs } from '../called-as.ts';
 import { type ClusterShape, dataFolder, hasLinks } from './data-folder.ts';
 import { SETTINGS, type SharedSettings, sharedSettingsOf } from './shared-settings.ts';
+import type { NewReplica } from '../../storage/directory/new-cluster.ts';
 
 const DEFAULT_REPLICAS = 3;
 const DEFAULT_PORT = 7600;
@@ -14,8 +15,8 @@ export interface ClusterFlags {
   readonly data?: string;
   readonly fresh?: boolean;
   readonly etcd?: boolean;
-  /** The backup file to restore. */
-  readonly restore?: string;
+  /** Fills the first replica's directory from a backup, and names the moment that it restored. */
+  readonly restore?: ((replica: NewReplica) => Promise<string>) | undefined;
   readonly replicas?: number;
   readonly port?: number;
 }

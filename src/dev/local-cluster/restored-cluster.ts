@@ -1,34 +1,25 @@
 /** `synod dev --restore`: restores a backup into one replica, then adds the others one by one. */
-import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { CLUSTER, type NewMember } from '../../client/routes/cluster.ts';
-import { restoreBackup } from '../../storage/directory/restore-backup.ts';
+import type { NewReplica } from '../../storage/directory/new-cluster.ts';
 import { sendOnce } from '../processes/replica-requests.ts';
 import { clusterStatus } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';
 import { planOf, type ReplicaAddress } from './data-folder.ts';
 
-const CLUSTER_ID_BYTES = 16;
 const JOIN_MS = 60_000;
 const UNAUTHORIZED = 401;
 
 /** Restores a backup into the first replica, which must not be running yet. Returns a summary. */
 export async function restoreInto(
   folder: string,
-  file: string,
+  fill: (replica: NewReplica) => Promise<string>,
   [first]: readonly ReplicaAddress[],
 ): Promise<string> {
   if (first === undefined) throw new Error('a cluster needs a replica');
-  if (file !== '-' && !existsSync(file)) throw new Error(`there is no backup ${file}`);
   const { clientUrl, id, peerUrl } = first;
-  const { head } = await restoreBackup({
-    file,
-    dataDir: planOf(folder, first).directory,
-    replicaId: id,
-    address: { peerUrl, clientUrl },
-    clusterId: randomBytes(CLUSTER_ID_BYTES).toString('hex'),
-  });
-  return `the backup was restored, as of revision ${head.revision}`;
+  const dataDir = planOf(folder, first).directory;
+  const moment = await fill({ dataDir, replicaId: id, address: { peerUrl, clientUrl } });
+  return `the backup was restored, as of ${moment}`;
 }
 
 /** Adds the remaining replicas one by one. Resolves when all of them are voters. */

@@ -1,4 +1,4 @@
-/** Cluster-wide routes: status, leadership transfer, compaction, backups and membership. */
+/** Cluster-wide routes: status, leadership transfer, compaction and membership. */
 import type { FastifyInstance } from 'fastify';
 import { successorRefusal } from '../../api/successor.ts';
 import type { ReplicaStatus } from '../../host/api.ts';
@@ -33,7 +33,6 @@ import {
   WRITE_HEADERS,
 } from '../route-spec.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
-import { BACKUP, serveBackup } from './backup-route.ts';
 import { memberRoutes } from './member-routes.ts';
 import { route } from '../router.ts';
 
@@ -42,7 +41,6 @@ export async function clusterRoutes(app: FastifyInstance): Promise<void> {
   app.get('/v1/cluster/reports', route(REPORTS, serveReports));
   app.post('/v1/cluster/leader', route(TRANSFER, serveLeaderTransfer));
   app.post('/v1/compact', route(COMPACT, serveCompact));
-  app.get('/v1/snapshot', { ...route(BACKUP, serveBackup), exposeHeadRoute: false });
   app.register(memberRoutes);
 }
 
@@ -151,7 +149,8 @@ function serveReports(exchange: HttpExchange): void {
   );
 }
 
-function jsonStatus(status: ReplicaStatus, { etcdUrl, leaderUrl, replica }: HttpContext): string {
+function jsonStatus(status: ReplicaStatus, context: HttpContext): string {
+  const { backupAge, etcdUrl, leaderUrl, replica } = context;
   const { clusterId, epoch, leader, members, replicaId, role, ballot } = status;
   return JSON.stringify({
     clusterId: clusterId ?? null,
@@ -173,6 +172,7 @@ function jsonStatus(status: ReplicaStatus, { etcdUrl, leaderUrl, replica }: Http
     floor: status.floor,
     transfers: status.transfers,
     members,
+    backup: backupAge.status,
   });
 }
 

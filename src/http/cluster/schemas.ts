@@ -65,6 +65,15 @@ export const clusterSchema = z
     floor: slot,
     transfers: z.array(Transfer).describe('snapshots that are being sent or received'),
     members: z.array(Member),
+    backup: z
+      .object({
+        time: z.string().describe('in ISO 8601'),
+        ageMs: z.int().min(0),
+        everyMs: z.int().min(0).describe('how often backups are expected; 0 without a schedule'),
+        overdue: z.boolean(),
+      })
+      .optional()
+      .describe('the last good backup, if one has been taken'),
   })
   .describe('The cluster as this replica sees it.')
   .register(COMPONENTS, { id: 'Cluster' });

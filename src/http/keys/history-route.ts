@@ -2,7 +2,7 @@
  * `GET /v1/history/{key}`: the revisions of a key that are still kept, newest first, page by page.
  */
 import { loadLeases } from '../../api/item-leases.ts';
-import type { HistoryEntry } from '../../host/api.ts';
+import type { HistoryEntry, StoreReader } from '../../host/api.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
 import type { KeyHistoryDone } from '../../storage/state/state.ts';
@@ -135,7 +135,8 @@ function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant:
         ? `"${formatCursor({ revision, next: `${last.revision}` }, digest)}"`
         : 'null';
     const json = withCommas(items, (entry) => jsonEntry(key, entry, context.ttlOf));
-    const body = [`{"revision":${revision},"items":[`, json, `],"next":${next}}`];
+    const times = JSON.stringify(timesOf(items, context.replica.store));
+    const body = [`{"revision":${revision},"items":[`, json, `],"times":${times},"next":${next}}`];
     respondInPieces(exchange, revision, body, consistencyHeaders(grant));
   };
   readPageWhenRoom(exchange, history.options.deadlineMs, (ended) =>
@@ -145,6 +146,11 @@ function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant:
       ),
     ),
   );
+}
+
+function timesOf(entries: readonly HistoryEntry[], { timeline }: StoreReader): (string | null)[] {
+  const times = entries.map(({ revision }) => timeline?.wallMsOf(revision));
+  return times.map((wallMs) => (wallMs === undefined ? null : new Date(wallMs).toISOString()));
 }
 
 function jsonEntry(key: Key, { item, revision }: HistoryEntry, ttl: TtlOf): Texts {

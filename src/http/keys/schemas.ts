@@ -93,6 +93,10 @@ export const historyPageSchema = z
   .object({
     revision,
     items: z.array(z.union([itemSchema, z.object({ revision, deleted: z.literal(true) })])),
+    times: z
+      .array(z.union([z.string(), z.null()]))
+      .optional()
+      .describe('when each item was written, in ISO 8601; null if that is no longer known'),
     next,
   })
   .describe('One page of the revisions of a key, newest first.')

@@ -144,6 +144,7 @@ function jsonOperationFields(operation: Operation): Texts {
     case 'compact':
       return `"op":"compact","revision":${operation.revision}`;
     case 'firstRevision':
+    case 'recordBackup':
       return '"op":"firstRevision"';
     case 'accessBegin':
     case 'accessSwitch':

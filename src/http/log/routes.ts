@@ -137,7 +137,8 @@ function parseRange(exchange: HttpExchange): LogRange {
   return { from: first, to: last, maxBytes: limits.listBytes };
 }
 
-function readLog(
+/** Calls `done` with entries of the log, or refuses the request. */
+export function readLog(
   exchange: HttpExchange,
   range: LogRange,
   done: (entries: readonly LogEntry[]) => void,

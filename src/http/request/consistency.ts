@@ -83,6 +83,13 @@ export function readWith(
   });
 }
 
+/** A linearizable read, for a route that offers no other. `serve` may throw a `Problem`. */
+export function readLatest(exchange: HttpExchange, serve: () => void): void {
+  const deadlineMs = exchange.context.limits.requestMs;
+  const options = { deadlineMs, maxStalenessMs: Infinity, requiresLeader: prefersLeader(exchange) };
+  readWith(exchange, { consistency: 'linearizable', ...options }, () => exchange.attempt(serve));
+}
+
 /**
  * The error for a refused read. A timeout while waiting for `Min-Revision` gets its own message,
  * because this cluster may never have had that revision.

@@ -15,6 +15,7 @@ import { isAccessOperation } from '../../kv/access/access-codec.ts';
 import type { Operation } from '../../kv/operation.ts';
 import {
   ACCESS_CONTROL,
+  BACKUP_RECORD,
   ETCD_OPERATIONS,
   LOCK_TICKETS,
   type Level,
@@ -47,7 +48,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   responsesFull: ['idempotency_full', RESPONSE_REFUSAL],
 };
 
-function needsLevel(level: Level): string {
+export function needsLevel(level: Level): string {
   return (
     `this needs level ${level} of the cluster: upgrade every replica to version ` +
     `${firstVersionOf(level)} or later, then raise the level with "synod upgrade finish" or POST /v1/cluster/level`
@@ -147,6 +148,8 @@ function notApplied(reason: NotDoneReason, operation: Operation | undefined): Pr
   const isOfAccess = operation !== undefined && isAccessOperation(operation);
   if (reason === 'levelTooLow' && operation?.type === 'lockAcquire')
     return new Problem('level_too_low', needsLevel(LOCK_TICKETS));
+  if (reason === 'levelTooLow' && operation?.type === 'recordBackup')
+    return new Problem('level_too_low', needsLevel(BACKUP_RECORD));
   if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
   return new Problem('access_refused', needsLevel(ACCESS_CONTROL));
 }

@@ -76,6 +76,7 @@ export function mayDo(
     case 'transaction':
       return mayTransact(rules, operation);
     case 'compact':
+    case 'recordBackup':
       return mayWriteCluster(rules);
     case 'firstRevision':
       return true;

@@ -10,7 +10,7 @@ import { encodeBatch } from '../../kv/batch-codec.ts';
 import { encodeCommand } from '../../kv/command-codec.ts';
 import { isTimeless, type Operation } from '../../kv/operation.ts';
 import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { ACCESS_CONTROL, levelOf } from '../../paxos/cluster-level.ts';
+import { ACCESS_CONTROL, levelOf, WALL_CLOCK } from '../../paxos/cluster-level.ts';
 import { isNoopChosen } from '../../paxos/core-state.ts';
 import { bytesInFlight, canPropose } from '../../paxos/leader.ts';
 import type { WriteDone, WriteOptions } from '../outcomes.ts';
@@ -36,6 +36,7 @@ export interface ProposerOptions
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly store: ForwardingOptions['store'] & LeaseStore;
   readonly bootNonce: string;
+  readonly wallMs: () => number;
   readonly limits: WriteTracesOptions['limits'] &
     ForwardingOptions['limits'] & { readonly slotBytes: number };
 }
@@ -149,10 +150,12 @@ export class Proposer {
     if (!this.#timing.isDue(writes.unsent, clock.nowMs())) return;
     const stamp = stampOf(loop.core.membership, ballot);
     const attempt: Attempt = { to: 'log', stamp, sentAtMs: nowMs, repeats: 0 };
+    const wallMs = levelOf(loop.core.membership) >= WALL_CLOCK ? this.#options.wallMs() : 0;
     while (this.#next() !== undefined && this.#canPropose()) {
       const { awaitedBy, commands } = this.#cutBatch(attempt);
       if (this.#traced.length > 0) this.#traceNext(commands.length);
-      loop.input({ type: 'propose', bytes: encodeBatch(commands, stamp?.ballot), awaitedBy });
+      const bytes = encodeBatch(commands, stamp?.ballot, wallMs);
+      loop.input({ type: 'propose', bytes, awaitedBy });
     }
   }
 

@@ -9,6 +9,15 @@ export class StorageError extends Error {
   override readonly name: string = 'StorageError';
 }
 
+/** A backup or archive has a format that only a later version of Synod knows. */
+export class NewerFormatError extends StorageError {
+  override readonly name = 'NewerFormatError';
+
+  constructor(what: string) {
+    super(`${what} was written by a newer version of Synod: upgrade Synod on this machine`);
+  }
+}
+
 /**
  * A write failed because the disk is full, and was never acknowledged as durable. This is the only
  * write failure after which the log can safely be reopened.

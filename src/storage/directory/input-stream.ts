@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { StorageError } from '../database/storage-error.ts';
+import type { ByteStream } from '../state/backup-streams.ts';
 
 /** Names for stdin. They are never opened: that fails if it is a socket (Node, systemd). */
 const STANDARD_INPUT = new Set(['-', '/dev/stdin', '/dev/fd/0']);
@@ -12,41 +13,65 @@ export function isStandardInput(path: string): boolean {
   return STANDARD_INPUT.has(path);
 }
 
-/** Streams the input once, decompressing it if it is gzipped. Throws a `StorageError`. */
-export async function* inputStream(path: string): AsyncGenerator<Buffer, void, undefined> {
-  const name = isStandardInput(path) ? 'standard input' : path;
+/** Streams the input once, as it is. Throws a `StorageError`. */
+export async function* rawInput(path: string): ByteStream {
   if (isStandardInput(path) && process.stdin.isTTY) {
     throw new StorageError('standard input is a terminal: name a file, or pipe one in');
   }
   const source: Readable = isStandardInput(path) ? process.stdin : createReadStream(path);
   try {
-    yield* unpacked(source[Symbol.asyncIterator]());
+    yield* source;
   } catch (cause) {
     if (!(cause instanceof Error && 'code' in cause)) throw cause;
-    const problem = String(cause.code).startsWith('Z_')
-      ? `${name} is gzipped, and truncated or damaged`
-      : `cannot read ${name}`;
-    throw new StorageError(`${problem}: ${cause.message}`, { cause });
+    throw new StorageError(`cannot read ${nameOf(path)}: ${cause.message}`, { cause });
   } finally {
     source.destroy();
   }
 }
 
+/** Streams the input once, decompressing it if it is gzipped. Throws a `StorageError`. */
+export async function* inputStream(path: string, source = rawInput(path)): ByteStream {
+  try {
+    yield* unpacked(source);
+  } catch (cause) {
+    if (!(cause instanceof Error && 'code' in cause && String(cause.code).startsWith('Z_')))
+      throw cause;
+    throw new StorageError(
+      `${nameOf(path)} is gzipped, and truncated or damaged: ${cause.message}`,
+      { cause },
+    );
+  } finally {
+    // Do not wait for this: zlib reads ahead, and a pipe may never deliver.
+    source.return().catch(() => undefined);
+  }
+}
+
+function nameOf(path: string): string {
+  return isStandardInput(path) ? 'standard input' : path;
+}
+
 /** Decompresses the stream if it has gzip's magic bytes. zlib's error codes begin with `Z_`. */
-export async function* unpacked(
+export async function* unpacked(source: AsyncIterator<Buffer>): ByteStream {
+  const { all, start } = await peek(source, GZIP.length);
+  // The callback can ignore errors, because iterating over the gunzip stream throws them too.
+  yield* start.indexOf(GZIP) === 0 ? pipeline(all, createGunzip(), () => undefined) : all;
+}
+
+/** Reads at least `bytes` bytes, if there are that many, without taking them from `all`. */
+export async function peek(
   source: AsyncIterator<Buffer>,
-): AsyncGenerator<Buffer, void, undefined> {
+  bytes: number,
+): Promise<{ readonly start: Buffer; readonly all: ByteStream }> {
   let start = Buffer.alloc(0);
-  // Keep reading until the gzip magic bytes are complete: a pipe may deliver one byte at a time.
-  while (start.length < GZIP.length) {
+  // A pipe may deliver one byte at a time.
+  while (start.length < bytes) {
     const next = await source.next();
     if (next.done === true) break;
     start = Buffer.concat([start, next.value]);
   }
-  async function* all(): AsyncGenerator<Buffer, void, undefined> {
+  async function* all(): ByteStream {
     if (start.length > 0) yield start;
     yield* { [Symbol.asyncIterator]: () => source };
   }
-  // The callback can ignore errors, because iterating over the gunzip stream throws them too.
-  yield* start.indexOf(GZIP) === 0 ? pipeline(all, createGunzip(), () => undefined) : all();
+  return { start, all: all() };
 }

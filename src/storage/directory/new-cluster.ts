@@ -1,28 +1,41 @@
 /**
- * Creates a single-replica cluster from a state, in an empty data directory. The cluster gets a new
- * id and a higher epoch, so that members of the old cluster are never mistaken for its own. Its
- * revisions and lease ids start above any issued before (unused-numbers.ts). The history is
- * dropped, so clients must restart their watches. More replicas can then be added as usual.
+ * Creates a cluster from a state, in empty data directories. The cluster gets a new id and a higher
+ * epoch, so that members of the old cluster are never mistaken for its own. Its revisions and lease
+ * ids start above any issued before (unused-numbers.ts). The history is dropped, so clients must
+ * restart their watches.
  */
-import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { encodeLastBackup, LAST_BACKUP_KEY, lastBackupIn } from '../../kv/last-backup.ts';
+import { assert } from '../../paxos/assert.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
-import { type Address, type Epoch, majorities, type Membership } from '../../paxos/membership.ts';
-import { openDataDirectory } from './data-directory.ts';
+import {
+  type Address,
+  type Epoch,
+  majorities,
+  type Member,
+  type Membership,
+} from '../../paxos/membership.ts';
+import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import type { Database } from '../database/database.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { StateIdentity } from '../state/state-meta.ts';
-import { continueWith, flushState } from './new-state.ts';
+import { continueWith, flushState, replaceItem } from './new-state.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { markFinished, refuseUnfinished, UNFINISHED } from './directory-marks.ts';
 import { compactAll, type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
 
-export interface NewClusterOptions {
+export interface NewReplica {
   readonly dataDir: string;
   readonly replicaId: ReplicaId;
   readonly address: Address;
+}
+
+export interface NewClusterOptions extends NewReplica {
+  /** More voters, in ascending order of their ids. Each gets the same state. */
+  readonly others?: readonly NewReplica[];
   /** The new cluster's id: 32 random hexadecimal digits. */
   readonly clusterId: string;
   /** The new cluster's epoch. Must be higher than any epoch of the old cluster. */
@@ -35,6 +48,8 @@ export interface NewCluster extends FirstRevision {
   readonly membership: Membership;
   readonly appliedUpTo: Slot;
 }
+
+type Fill = (database: Database, identity: StateIdentity) => Promise<Engine>;
 
 /** A directory that ext4 creates at the root of every volume. */
 const MADE_BY_FILE_SYSTEM = 'lost+found';
@@ -56,37 +71,87 @@ export function emptyAgain(dataDir: string): void {
 }
 
 /**
- * Creates a single-replica cluster whose state is built by `fill` (new-state.ts). If interrupted,
- * the directory stays marked as unfinished and no replica can use it (directory-marks.ts).
+ * Creates a cluster whose state is built by `fill` (new-state.ts), once for each replica. If
+ * interrupted, the directories stay marked as unfinished and no replica can use them
+ * (directory-marks.ts).
  */
-export async function makeNewCluster(
-  { address, clusterId, dataDir, epoch, nowMs, replicaId }: NewClusterOptions,
-  fill: (database: Database, identity: StateIdentity) => Promise<Engine>,
-): Promise<NewCluster> {
-  const directory = await openDataDirectory(dataDir, { replicaId, isUnfinished: true });
+export async function makeNewCluster(options: NewClusterOptions, fill: Fill): Promise<NewCluster> {
+  const { clusterId, epoch, nowMs, others = [] } = options;
+  const owner = serviceOwner(options.dataDir);
+  const directories: DataDirectory[] = [];
+  const members: Member[] = [];
+  let made: NewCluster | undefined;
   try {
-    const { incarnation, state } = directory;
-    directory.noteLevel(NEWEST_LEVEL);
-    const engine = await fill(state, { clusterId, replicaId, incarnation });
-    const membership: Membership = {
-      clusterId,
-      epoch,
-      members: [{ id: replicaId, incarnation, role: 'voter', ...address }],
-      quorums: majorities(1),
-      ...levelPart(NEWEST_LEVEL),
-    };
-    const { appliedUpTo } = engine;
-    const { isClockBehind, revision } = firstRevision(engine.revision, nowMs);
-    skipNumbers(engine, revision);
-    compactAll(engine);
-    const epochStart = { membership, ballot: ZERO_BALLOT, epochFrom: appliedUpTo + 1 };
-    continueWith(engine, { ...engine.meta, ...epochStart, base: appliedUpTo });
-    await flushState(engine);
-    const stored = directory.storeGenesis(membership);
-    if (stored.type === 'refused') throw new StorageError(stored.reason);
-    markFinished(directory.path);
-    return { membership, appliedUpTo, revision, isClockBehind };
+    for (const { address, dataDir, replicaId } of [options, ...others]) {
+      const directory = await openDataDirectory(dataDir, { replicaId, isUnfinished: true });
+      directories.push(directory);
+      members.push({
+        id: replicaId,
+        incarnation: directory.incarnation,
+        role: 'voter',
+        ...address,
+      });
+    }
+    const quorums = majorities(members.length);
+    const membership = { clusterId, epoch, members, quorums, ...levelPart(NEWEST_LEVEL) };
+    for (const directory of directories)
+      made = await fillDirectory(directory, membership, nowMs, fill);
+    for (const { path } of directories) markFinished(path);
   } finally {
-    await directory.close();
+    for (const directory of directories) await directory.close();
   }
+  owner?.takeOver();
+  assert(made !== undefined, 'a cluster has a replica');
+  return made;
+}
+
+async function fillDirectory(
+  directory: DataDirectory,
+  membership: Membership,
+  nowMs: number,
+  fill: Fill,
+): Promise<NewCluster> {
+  const { incarnation, replicaId, state } = directory;
+  directory.noteLevel(NEWEST_LEVEL);
+  const engine = await fill(state, { clusterId: membership.clusterId, replicaId, incarnation });
+  const { appliedUpTo } = engine;
+  const { isClockBehind, revision } = firstRevision(engine.revision, nowMs);
+  skipNumbers(engine, revision);
+  compactAll(engine);
+  forgetBackupSchedule(engine);
+  const epochStart = { membership, ballot: ZERO_BALLOT, epochFrom: appliedUpTo + 1 };
+  continueWith(engine, { ...engine.meta, ...epochStart, base: appliedUpTo });
+  await flushState(engine);
+  const stored = directory.storeGenesis(membership);
+  if (stored.type === 'refused') throw new StorageError(stored.reason);
+  return { membership, appliedUpTo, revision, isClockBehind };
+}
+
+/** The new cluster keeps reporting the age of the last backup, but does not start out overdue. */
+function forgetBackupSchedule(engine: Engine): void {
+  const item = engine.waiting.writes.get(LAST_BACKUP_KEY) ?? engine.item(LAST_BACKUP_KEY);
+  if (item === undefined) return;
+  const value = encodeLastBackup({ ...lastBackupIn(item), everyMs: 0 });
+  replaceItem(engine, engine.meta, LAST_BACKUP_KEY, () => value);
+}
+
+/**
+ * If root restores into a folder of another user, such as the service's /var/lib/synod, that user
+ * must own the result. Call it before the directory is created, and `takeOver` once it is closed.
+ */
+function serviceOwner(dataDir: string): { takeOver(): void } | undefined {
+  if (process.getuid?.() !== 0) return undefined;
+  let top = resolve(dataDir);
+  while (!existsSync(dirname(top))) top = dirname(top);
+  const { gid, uid } = statSync(existsSync(top) ? top : dirname(top));
+  if (uid === 0) return undefined;
+  const giveAway = (path: string): void => {
+    for (const entry of readdirSync(path, { withFileTypes: true })) {
+      if (entry.name === MADE_BY_FILE_SYSTEM) continue;
+      if (entry.isDirectory()) giveAway(join(path, entry.name));
+      else lchownSync(join(path, entry.name), uid, gid);
+    }
+    lchownSync(path, uid, gid);
+  };
+  return { takeOver: () => giveAway(top) };
 }

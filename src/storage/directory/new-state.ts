@@ -1,8 +1,11 @@
 /** Builds the state of a new cluster. The result is always an engine, whatever the source. */
+import type { Key } from '../../kv/key.ts';
+import { systemItem } from '../../kv/system-records.ts';
 import type { Database } from '../database/database.ts';
 import type { Engine } from '../engine/engine.ts';
 import { openEngine } from '../engine/open-engine.ts';
 import type { StateIdentity, StateMeta } from '../state/state-meta.ts';
+import type { StateOptions } from '../state/state-options.ts';
 import type { PageEntry, State } from '../state/state.ts';
 
 export interface StateSource {
@@ -19,9 +22,10 @@ export async function fillState(
   database: Database,
   identity: StateIdentity,
   source: StateSource,
+  options: StateOptions = {},
 ): Promise<Engine> {
   const engine = await new Promise<Engine>((resolve, reject) => {
-    openEngine(database, identity, {}, (error, opened) => {
+    openEngine(database, identity, options, (error, opened) => {
       if (opened === undefined) reject(error ?? new Error('the state did not open'));
       else resolve(opened);
     });
@@ -38,6 +42,22 @@ export async function fillState(
 /** Replaces the engine's meta record (slot, revision, ...). Earlier revisions become unreadable. */
 export function continueWith(engine: Engine, meta: StateMeta): void {
   engine.endImport({ ...meta, oldestRevision: meta.revision });
+}
+
+/** Replaces a system record and the meta record, outside of any revision. */
+export function replaceItem(
+  engine: Engine,
+  meta: StateMeta,
+  key: Key,
+  change: (before: Uint8Array | undefined) => Uint8Array,
+): void {
+  const { waiting } = meta;
+  const before = engine.item(key);
+  engine.importItem(key, systemItem(before, change(before?.value), meta.revision));
+  // Drop any deferred write of this key, which would overwrite it at the next revision.
+  const writes = new Map(waiting?.writes);
+  writes.delete(key);
+  continueWith(engine, waiting === undefined ? meta : { ...meta, waiting: { ...waiting, writes } });
 }
 
 export async function flushIfDue(state: State): Promise<void> {

@@ -4,17 +4,15 @@
  * queue and the numbers of access tokens are all revisions.
  */
 import { ByteWriter, countLength } from '../../kv/bytes.ts';
-import type { Key } from '../../kv/key.ts';
 import {
   decodeLeaseCounters,
   encodeLeaseCounters,
   LEASE_COUNTERS,
 } from '../../kv/leases/lease-records.ts';
 import { COMPACTION_KEY } from '../../kv/revisions.ts';
-import { systemItem } from '../../kv/system-records.ts';
 import type { Engine } from '../engine/engine.ts';
-import { metaAt, type StateMeta } from '../state/state-meta.ts';
-import { continueWith } from './new-state.ts';
+import { metaAt } from '../state/state-meta.ts';
+import { replaceItem } from './new-state.ts';
 
 /** Revisions to skip after data loss, to avoid reuse. Covers 200,000 s at 5,000 writes a second. */
 export const REVISION_GAP = 1_000_000_000;
@@ -61,25 +59,9 @@ export function skipNumbers(engine: Engine, revision: number): void {
  */
 export function compactAll(engine: Engine): void {
   const { meta } = engine;
-  const { waiting } = meta;
   // Compact one revision lower: compacting at N keeps the change at N, which a new cluster lacks.
   const revision = meta.revision - 1;
-  const writes = new Map(waiting?.writes);
-  // Drop any deferred compaction, which would overwrite this one at the next revision.
-  writes.delete(COMPACTION_KEY);
-  const rest = waiting === undefined ? meta : { ...meta, waiting: { ...waiting, writes } };
   const writer = new ByteWriter(countLength(revision));
   writer.writeCount(revision);
-  replaceItem(engine, rest, COMPACTION_KEY, () => writer.finish());
-}
-
-function replaceItem(
-  engine: Engine,
-  meta: StateMeta,
-  key: Key,
-  change: (before: Uint8Array | undefined) => Uint8Array,
-): void {
-  const before = engine.item(key);
-  engine.importItem(key, systemItem(before, change(before?.value), meta.revision));
-  continueWith(engine, meta);
+  replaceItem(engine, meta, COMPACTION_KEY, () => writer.finish());
 }

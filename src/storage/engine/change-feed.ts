@@ -7,13 +7,48 @@ import type { ChangedItem, Changes, ChangesQuery } from '../state/state.ts';
 import type { ChangeFinder } from './change-finder.ts';
 import type { Contents } from './contents.ts';
 import type { RevisionSpan } from './history.ts';
-import { EXPIRED, lengthAt, readRecord, revisionAt, type StoredRecord } from './record.ts';
+import {
+  EXPIRED,
+  lengthAt,
+  readRecord,
+  revisionAt,
+  type Span,
+  type StoredRecord,
+} from './record.ts';
 import { BATCH_BYTES, BATCH_RECORDS, type Pointer } from './record-reader.ts';
 import { NEXT_TURN, type Task } from './task.ts';
 
 /** After scanning this many bytes, a read stops at the next revision even if it found nothing. */
 const MAX_SCANNED_BYTES = 8 * 1024 * 1024;
 const TURN_BYTES = BATCH_BYTES / 4;
+/** A scan reads smaller revision spans together, up to about this size. */
+const GROUPED_BYTES = 32 * 1024;
+
+/** Revision spans that follow each other in one segment. */
+interface SpanRun extends Span {
+  readonly spans: readonly [RevisionSpan, ...RevisionSpan[]];
+}
+
+/** Groups adjacent revision spans into one read, since each read waits for the event loop. */
+export function adjacentSpans(
+  { history, segments }: Contents,
+  after: number,
+  offset: number,
+  maxBytes: number,
+): SpanRun | undefined {
+  const first = history.spanAfter(after, offset);
+  if (first === undefined) return undefined;
+  const spans: [RevisionSpan, ...RevisionSpan[]] = [first];
+  let end = first.offset + first.length;
+  while (end - Math.max(offset, first.offset) <= maxBytes && !segments.isInMemory(end)) {
+    const next = history.spanAfter(after, end);
+    if (next?.offset !== end || next.revision - first.revision > BATCH_RECORDS) break;
+    if (segments.holding(end) !== segments.holding(first.offset)) break;
+    spans.push(next);
+    end += next.length;
+  }
+  return { offset: first.offset, length: end - first.offset, spans };
+}
 
 /**
  * Visits the changes of a revision span that are newer than `after`. Stops and returns false if
@@ -21,7 +56,7 @@ const TURN_BYTES = BATCH_BYTES / 4;
  */
 export function* visitChanges(
   { segments }: Contents,
-  span: RevisionSpan,
+  span: Span,
   after: number,
   visit: (record: StoredRecord) => boolean,
 ): Task<boolean> {
@@ -92,7 +127,10 @@ class ChangePage {
     const visit = (record: StoredRecord): boolean =>
       record.offset < this.#offset || this.#visit(record);
     for (let pauseAt = TURN_BYTES; after >= contents.history.oldestRevision;) {
-      const span = after < this.#upTo ? contents.history.spanAfter(after, this.#offset) : undefined;
+      const span =
+        after < this.#upTo
+          ? adjacentSpans(contents, after, this.#offset, GROUPED_BYTES)
+          : undefined;
       if (span === undefined || !(yield* visitChanges(contents, span, after, visit))) return true;
       if (this.#scanned < pauseAt) continue;
       pauseAt = this.#scanned + TURN_BYTES;

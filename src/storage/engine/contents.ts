@@ -85,7 +85,7 @@ export class Contents {
   }
 
   /** Appends a change and returns its record's size. Deleting a missing key is a no-op. */
-  change({ isExpired, item, key }: Write, revision: number, timeMs: number): number {
+  change({ isExpired, item, key }: Write, revision: number, timeMs: number, wallMs = 0): number {
     const { oldestRevision } = this.history;
     const found = this.index.get(key);
     // Ignore a tombstone that has left the history: it awaits sweeping and its segment may be gone.
@@ -106,7 +106,7 @@ export class Contents {
     const segment = this.segments.holding(record.offset);
     segment.lastRevision = revision;
     if (before !== undefined) this.segments.holding(before.offset).lastSuperseded = revision;
-    this.history.add(record, segment, timeMs, isReplacing ? before.length : 0);
+    this.history.add(record, segment, timeMs, isReplacing ? before.length : 0, wallMs);
     this.appended.bytes += record.length;
     if (item === undefined) this.appended.deletions += 1;
     return record.length;

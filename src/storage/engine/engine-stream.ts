@@ -3,7 +3,8 @@
  *
  *   'a'                 format marker of an engine stream
  *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
- *   'c' offset (8)      digest, cluster time (8), role (1), digest, content: a later change
+ *   'c' offset (8)      digest, cluster time (8), role (1), [wall clock (8)], digest, content:
+ *                       a later change
  *   'm'                 the meta record
  *
  * The first digest of a change covers the rest of its entry. The offset only orders the changes. In
@@ -21,7 +22,7 @@ import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import { META_KEY, writeMeta } from '../state/state-meta.ts';
 import type { PartDone, StatePart, StateView } from '../state/state-view.ts';
-import { visitChanges } from './change-feed.ts';
+import { adjacentSpans, visitChanges } from './change-feed.ts';
 import type { Contents } from './contents.ts';
 import type { Manifest } from './manifest.ts';
 import type { RevisionSpan } from './history.ts';
@@ -45,12 +46,14 @@ const ITEM_TAG = 0x62;
 const CHANGE_TAG = 0x63;
 const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
 const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
+/** Flag in the role of a change, from cluster level 5: the leader's wall clock follows. */
+const DATED = 0x80;
 const NOTHING: StatePart = { entries: [], more: false };
 
 /** Receives the decoded items and changes of an engine stream. */
 export interface Importer {
   importItem(key: Key, item: Item): void;
-  importChange(change: Write & { readonly revision: number }, timeMs: number): void;
+  importChange(change: Write & { readonly revision: number }, timeMs: number, wallMs: number): void;
 }
 
 export function isEngineStream(firstKey: Uint8Array): boolean {
@@ -71,9 +74,12 @@ export function importEntry(importer: Importer, [entryKey, stored]: Entry): void
     if (item === undefined || !itemKey(key).equals(entryKey)) throw damaged('it has the wrong key');
     importer.importItem(key, item);
   } else if (entryKey[0] === CHANGE_TAG && entryKey.length === 1 + UINT64_BYTES) {
-    const { item, key, revision } = contentIn(value, CHANGE_PREFIX_BYTES);
-    const isExpired = value[ROLE_AT] === EXPIRED;
-    importer.importChange({ key, item, isExpired, revision }, value.readDoubleBE(DIGEST_BYTES));
+    const role = value[ROLE_AT] ?? 0;
+    const wallBytes = (role & DATED) === 0 ? 0 : UINT64_BYTES;
+    const { item, key, revision } = contentIn(value, CHANGE_PREFIX_BYTES + wallBytes);
+    const change = { key, item, isExpired: (role & EXPIRED) !== 0, revision };
+    const wallMs = wallBytes === 0 ? 0 : value.readDoubleBE(CHANGE_PREFIX_BYTES);
+    importer.importChange(change, value.readDoubleBE(DIGEST_BYTES), wallMs);
   } else {
     throw damaged('its key has an unknown format');
   }
@@ -101,12 +107,14 @@ function keyAfter(entryKey: Buffer): Key {
   return entryKey[1] === 0 ? name : systemKey(name);
 }
 
-function changeEntry(record: StoredRecord, timeMs: number): Entry {
+function changeEntry(record: StoredRecord, { timeMs, wallMs }: RevisionSpan): Entry {
   const key = Buffer.alloc(1 + UINT64_BYTES, CHANGE_TAG);
   writeUint64(key, record.offset, 1);
-  const value = Buffer.concat([Buffer.alloc(CHANGE_PREFIX_BYTES), ...portableParts(record)]);
+  const prefix = Buffer.alloc(CHANGE_PREFIX_BYTES + (wallMs > 0 ? UINT64_BYTES : 0));
+  const value = Buffer.concat([prefix, ...portableParts(record)]);
   value.writeDoubleBE(timeMs, DIGEST_BYTES);
-  value[ROLE_AT] = record.role & EXPIRED;
+  value[ROLE_AT] = (record.role & EXPIRED) | (wallMs > 0 ? DATED : 0);
+  if (wallMs > 0) value.writeDoubleBE(wallMs, CHANGE_PREFIX_BYTES);
   writeDigest(value);
   return [key, value];
 }
@@ -214,36 +222,16 @@ export class EngineView implements StateView {
   *#addChanges(from: number, part: Part): Task<boolean> {
     const after = this.#oldestRevision;
     for (let offset = from; ; yield NEXT_TURN) {
-      const spans = this.#spansFrom(offset, part.left);
-      const [first, last] = [spans[0], spans.at(-1)];
-      if (first === undefined || last === undefined) return true;
-      const end = last.offset + last.length;
-      const merged = { ...last, offset: first.offset, length: end - first.offset };
+      const run = adjacentSpans(this.#contents, after, offset, part.left);
+      if (run === undefined) return true;
       let isPast = false;
-      const isWhole = yield* visitChanges(this.#contents, merged, after, (record) => {
+      const isWhole = yield* visitChanges(this.#contents, run, after, (record) => {
         isPast = record.revision > this.revision;
-        const { timeMs } = spans.findLast((span) => span.offset <= record.offset) ?? first;
-        return !isPast && (record.offset < offset || part.add(changeEntry(record, timeMs)));
+        const span = run.spans.findLast((one) => one.offset <= record.offset) ?? run.spans[0];
+        return !isPast && (record.offset < offset || part.add(changeEntry(record, span)));
       });
       if (!isWhole) return isPast;
-      offset = end;
+      offset = run.offset + run.length;
     }
-  }
-
-  /** Groups adjacent revision spans into one read, since each read waits for the event loop. */
-  #spansFrom(offset: number, maxBytes: number): readonly RevisionSpan[] {
-    const { history, segments } = this.#contents;
-    const first = history.spanAfter(this.#oldestRevision, offset);
-    if (first === undefined) return [];
-    const spans = [first];
-    for (let end = first.offset + first.length; end - Math.max(offset, first.offset) <= maxBytes;) {
-      const next = history.spanAfter(this.#oldestRevision, end);
-      if (next?.offset !== end || next.revision - first.revision > BATCH_RECORDS) break;
-      if (segments.isInMemory(end) || segments.holding(end) !== segments.holding(first.offset))
-        break;
-      spans.push(next);
-      end += next.length;
-    }
-    return spans;
   }
 }

@@ -172,6 +172,10 @@ export class Engine implements State, Importer {
     return this.#contents.index;
   }
 
+  get timeline(): State['timeline'] {
+    return this.#contents.history;
+  }
+
   get memoryBytes(): number {
     return this.#contents.index.bytes;
   }
@@ -334,7 +338,7 @@ export class Engine implements State, Importer {
     if (isLong) this.#beforeSlot = this.#contents.cut();
     for (const { revision, writes } of change.revisions) {
       for (const write of writes) {
-        const bytes = this.#contents.change(write, revision, meta.timeMs);
+        const bytes = this.#contents.change(write, revision, meta.timeMs, change.wallMs);
         if (isLong) yield bytes;
       }
     }
@@ -373,8 +377,8 @@ export class Engine implements State, Importer {
   }
 
   /** Import step 2: adds a later change. Changes must arrive in revision order. */
-  importChange(change: Write & { readonly revision: number }, timeMs: number): void {
-    this.#contents.change(change, change.revision, timeMs);
+  importChange(change: Write & { readonly revision: number }, timeMs: number, wallMs = 0): void {
+    this.#contents.change(change, change.revision, timeMs, wallMs);
   }
 
   /**

@@ -165,6 +165,7 @@ export class Flusher {
       ({ checkpoint } = this.#complete);
       this.#complete = undefined;
     }
+    const merged = history.merge(this.#contents.segments);
     const added = history.store(end);
     const flushedRevision = this.#manifest.meta.revision;
     const deleted = history.age({ ...meta, compactedRevision, flushedRevision });
@@ -180,7 +181,7 @@ export class Flusher {
       size,
       progress,
     };
-    return { manifest, writes: [...added, ...deleted] };
+    return { manifest, writes: [...merged, ...added, ...deleted] };
   }
 
   /** Whether a segment must stay in the manifest. `segment` may be an earlier copy of its entry. */

@@ -2,7 +2,9 @@
  * Maps revisions to the offsets of their changes, and decides how much history is retained.
  * Consecutive changes in a segment share a revision span. Each span is one record in the database:
  *
- *   'f' offset (8)    length  revision  cluster time  size of what was superseded (8 each)
+ *   'f' offset (8)    length  revision  cluster time  size of what was superseded  [wall clock]
+ *
+ * Each field has 8 bytes. The wall clock is there from cluster level 5.
  */
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
@@ -10,7 +12,8 @@ import { scanRange } from '../database/scans.ts';
 import { HistoryAges } from '../state/history-ages.ts';
 import { openRecord, sealRecord, type StateMeta } from '../state/state-meta.ts';
 import { COMPACTED_MS, type HistoryLimits, SMALL_HISTORY_BYTES } from '../state/state-options.ts';
-import type { Segment } from './segments.ts';
+import type { DatedRevision, Timeline } from '../state/state.ts';
+import type { Segment, Segments } from './segments.ts';
 import type { StoredRecord } from './record.ts';
 import type { Task } from './task.ts';
 
@@ -20,6 +23,8 @@ export interface RevisionSpan {
   /** Revision of the span's last change. The next span may hold more changes of that revision. */
   revision: number;
   timeMs: number;
+  /** The leader's wall clock at the span's last change, or 0 if it was not recorded. */
+  wallMs: number;
   /** Total size of the records that the span's changes superseded. */
   superseded: number;
 }
@@ -32,15 +37,28 @@ interface Now extends Pick<StateMeta, 'revision' | 'timeMs'> {
   readonly flushedRevision: number;
 }
 
+interface SpanLimits extends HistoryLimits {
+  readonly spanBytes: number;
+  readonly recentSpans: number;
+}
+
+/** Wall-clock resolution of the history: at first, and after its spans have been merged. */
+const RECENT_MS = 100;
+const MERGED_MS = 1_000;
+
 const SPAN_TAG = 0x66;
 export const SPAN_KEYS = { gte: Buffer.of(SPAN_TAG), lt: Buffer.of(SPAN_TAG + 1) } as const;
 
-export class History {
-  readonly #limits: HistoryLimits & { readonly spanBytes: number };
+export class History implements Timeline {
+  readonly #limits: SpanLimits;
   readonly #ages: HistoryAges;
   /** Revision spans in offset order. The first `#stored` of them are in the database. */
   readonly #spans: RevisionSpan[];
   #stored: number;
+  /** Index of the span that `merge` tries to extend next. */
+  #merging = 0;
+  /** The last span that has expired. It tells since when the oldest revision was current. */
+  #expired: DatedRevision | undefined;
   /** The open revision span, which the next change extends if its record is adjacent. */
   #open: RevisionSpan | undefined;
   readonly #kept = new Set<{ readonly revision: number }>();
@@ -51,11 +69,7 @@ export class History {
   /** History up to this revision is to be discarded, regardless of the retention limits. */
   #discarded = 0;
 
-  constructor(
-    limits: HistoryLimits & { readonly spanBytes: number },
-    spans: RevisionSpan[],
-    oldestRevision: number,
-  ) {
+  constructor(limits: SpanLimits, spans: RevisionSpan[], oldestRevision: number) {
     this.#limits = limits;
     this.#ages = new HistoryAges(limits);
     this.#spans = spans;
@@ -96,17 +110,27 @@ export class History {
   }
 
   /** Adds a change to the history. `superseded` is the size of the record that it replaced. */
-  add(change: StoredRecord, segment: Segment, timeMs: number, superseded: number): void {
+  add(
+    change: StoredRecord,
+    segment: Segment,
+    timeMs: number,
+    superseded: number,
+    wallMs: number,
+  ): void {
     const { length, offset, revision } = change;
     let span = this.#open;
-    const isNext = span !== undefined && span.offset + span.length === offset;
+    const isNext =
+      span !== undefined &&
+      span.offset + span.length === offset &&
+      isSameInterval(span.wallMs, wallMs, RECENT_MS);
     if (span === undefined || !isNext || segment.offset === offset) {
-      span = { offset, length: 0, revision, timeMs, superseded: 0 };
+      span = { offset, length: 0, revision, timeMs, wallMs, superseded: 0 };
       this.#spans.push(span);
     }
     span.length += length;
     span.revision = revision;
     span.timeMs = timeMs;
+    span.wallMs = wallMs;
     span.superseded += superseded;
     this.#open = span.length < this.#limits.spanBytes ? span : undefined;
   }
@@ -128,6 +152,47 @@ export class History {
       else low = middle + 1;
     }
     return this.#spans[low];
+  }
+
+  wallMsOf(revision: number): number | undefined {
+    if (revision <= this.oldestRevision) return undefined;
+    return this.spanAfter(revision - 1, 0)?.wallMs || undefined;
+  }
+
+  /** Searches from the newest span, so that an earlier leader's wrong clock does not matter. */
+  revisionAt(wallMs: number): DatedRevision | undefined {
+    const span = this.#spans.findLast((one) => one.wallMs <= wallMs) ?? this.#expired;
+    if (span === undefined || span.wallMs === 0 || span.wallMs > wallMs) return undefined;
+    return { revision: span.revision, wallMs: span.wallMs };
+  }
+
+  /**
+   * Merges older spans of the same second, and returns the writes for that. Each flush ends a span,
+   * so a day of light traffic would otherwise keep nearly a million of them in memory. Call it
+   * before `store`: a span must not be partly on disk.
+   */
+  merge(segments: Pick<Segments, 'holding'>): readonly DatabaseWrite[] {
+    const { recentSpans, spanBytes } = this.#limits;
+    const writes: DatabaseWrite[] = [];
+    while (this.#merging + 1 < this.#stored - recentSpans) {
+      const [first, next] = this.#spans.slice(this.#merging, this.#merging + 2);
+      if (first === undefined || next === undefined) break;
+      const { offset } = first;
+      const length = first.length + next.length;
+      const isSameSecond = first.wallMs > 0 && isSameInterval(first.wallMs, next.wallMs, MERGED_MS);
+      const fits = isSameSecond && offset + first.length === next.offset && length <= spanBytes;
+      if (!fits || segments.holding(offset) !== segments.holding(next.offset)) {
+        this.#merging += 1;
+        continue;
+      }
+      const { revision, timeMs, wallMs } = next;
+      const superseded = first.superseded + next.superseded;
+      const merged = { offset, length, revision, timeMs, wallMs, superseded };
+      this.#spans.splice(this.#merging, 2, merged);
+      this.#stored -= 1;
+      writes.push(spanWrite(merged), { key: spanKey(next.offset) });
+    }
+    return writes;
   }
 
   /** Keeps the history from this revision on until the returned function is called. */
@@ -159,6 +224,8 @@ export class History {
     const young = this.#spans.findIndex(({ revision }) => revision > this.oldestRevision);
     const gone = this.#spans.splice(0, young < 0 ? this.#stored : Math.min(young, this.#stored));
     this.#stored -= gone.length;
+    this.#merging = Math.max(0, this.#merging - gone.length);
+    this.#expired = gone.at(-1) ?? this.#expired;
     for (const { superseded } of gone) this.#bytes -= superseded;
     return gone.map(({ offset }) => ({ key: spanKey(offset) }));
   }
@@ -184,16 +251,22 @@ export class History {
   }
 }
 
+function isSameInterval(oneMs: number, otherMs: number, intervalMs: number): boolean {
+  return Math.ceil(oneMs / intervalMs) === Math.ceil(otherMs / intervalMs);
+}
+
 function spanKey(offset: number): Buffer {
   const key = Buffer.alloc(1 + UINT64_BYTES, SPAN_TAG);
   writeUint64(key, offset, 1);
   return key;
 }
 
-function spanWrite({ length, offset, revision, superseded, timeMs }: RevisionSpan): DatabaseWrite {
+function spanWrite(span: RevisionSpan): DatabaseWrite {
+  const { length, offset, revision, superseded, timeMs, wallMs } = span;
   const key = spanKey(offset);
-  const content = Buffer.allocUnsafe(4 * UINT64_BYTES);
-  for (const [at, number] of [length, revision, timeMs, superseded].entries()) {
+  const fields = [length, revision, timeMs, superseded, ...(wallMs > 0 ? [wallMs] : [])];
+  const content = Buffer.allocUnsafe(fields.length * UINT64_BYTES);
+  for (const [at, number] of fields.entries()) {
     content.writeDoubleBE(number, at * UINT64_BYTES);
   }
   return { key, value: sealRecord(key, content) };
@@ -210,6 +283,7 @@ export function* readRevisionSpans(database: Database): Task<RevisionSpan[]> {
       length: field(0),
       revision: field(1),
       timeMs: field(2),
+      wallMs: content.length > 4 * UINT64_BYTES ? field(4) : 0,
       superseded: field(3),
     });
     return true;

@@ -31,6 +31,8 @@ export interface EngineOptions {
   readonly checkpointBytes?: number;
   /** Size of a revision span, the unit in which history is located and expired. */
   readonly spanBytes?: number;
+  /** This many of the newest revision spans are not merged. */
+  readonly recentSpans?: number;
   /** Minimum byte budget per flush for checkpointing, and likewise for cleaning. */
   readonly workBytes?: number;
   /** Maximum entries per index page. */
@@ -45,6 +47,7 @@ const DEFAULTS = {
   segmentBytes: 64 * MIB,
   checkpointBytes: 16 * MIB,
   spanBytes: 64 * 1024,
+  recentSpans: 8192,
   workBytes: 4 * MIB,
 } as const;
 

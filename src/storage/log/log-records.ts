@@ -213,7 +213,7 @@ export function encodeAccepted(
   });
 }
 
-function contentOf(command: Command): { readonly kind: number; readonly bytes: Uint8Array } {
+export function contentOf(command: Command): { readonly kind: number; readonly bytes: Uint8Array } {
   switch (command.type) {
     case 'batch':
       return { kind: BATCH_KIND, bytes: command.bytes };
@@ -245,10 +245,20 @@ export function digestOfAccepted(stored: Uint8Array): string {
 function decodeCommand(value: Buffer, slot: Slot): Command {
   const kind = value[CHECKSUM_BYTES + BALLOT_BYTES];
   const timeMs = value.readDoubleBE(COMMAND_AT - TIME_BYTES);
-  if (kind === BATCH_KIND) return { type: 'batch', timeMs, bytes: value.subarray(COMMAND_AT) };
-  if (kind === NOOP_KIND) return { type: 'noop', timeMs, ballot: readBallot(value, COMMAND_AT) };
+  return commandOf(slot, kind, timeMs, value.subarray(COMMAND_AT));
+}
+
+/** The inverse of `contentOf`. Throws a `DamagedRecordError`. */
+export function commandOf(
+  slot: Slot,
+  kind: number | undefined,
+  timeMs: number,
+  bytes: Buffer,
+): Command {
+  if (kind === BATCH_KIND) return { type: 'batch', timeMs, bytes };
+  if (kind === NOOP_KIND) return { type: 'noop', timeMs, ballot: readBallot(bytes, 0) };
   if (kind === STOP_KIND) {
-    const membership = decodeMembership(value.subarray(COMMAND_AT));
+    const membership = decodeMembership(bytes);
     if (typeof membership !== 'string') return { type: 'stop', timeMs, membership };
     throw new DamagedRecordError(`slot ${slot}`, `a stop without a membership: ${membership}`);
   }

@@ -18,7 +18,7 @@ import { UINT32_BYTES } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
 import { EtcdTrailer } from './etcd-trailer.ts';
 import { decodeRecords, encodeRecords } from './snapshot-chunk.ts';
-import { StorageError } from '../database/storage-error.ts';
+import { NewerFormatError, StorageError } from '../database/storage-error.ts';
 
 export interface BackupHead {
   readonly clusterId: string;
@@ -48,15 +48,17 @@ const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^6d6574612e6a736f6e00/, `it is a snapshot of Consul. ${IMPORT} Consul`],
   [/^(28b52ffd|fd377a58|425a68|504b0304|1f8b|.{514}7573746172)/, 'it is packed: unpack it first'],
   [/^(fffe|feff|efbbbf)/, 'it was saved as text. In PowerShell, name the file instead of using >'],
+  [/^7b22666f726d6174223a2273796e6f642d/, 'it is one file of an archive: name the whole archive'],
   [/^7b226b6579/, 'it looks like an export, which "synod import" reads'],
 ];
 
 const OTHER_VERSION = `is not from ${FIRST_VERSION} to ${NEWEST_VERSION}: another version wrote it`;
 
 const formatSchema = z.object({ format: z.literal(FORMAT) });
+const newerSchema = z.object({ version: z.int().gt(NEWEST_VERSION) });
 const headSchema = z.strictObject({
   ...formatSchema.shape,
-  version: z.int().min(FIRST_VERSION, OTHER_VERSION).max(NEWEST_VERSION, OTHER_VERSION),
+  version: z.int().min(FIRST_VERSION, OTHER_VERSION),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   epoch: z.int().positive(),
   slot: z.int().nonnegative(),
@@ -96,6 +98,8 @@ export class BackupWriter {
 
 export interface BackupReader {
   readonly head: BackupHead;
+  /** The level of the cluster when the backup was taken. */
+  readonly level: Level;
   /**
    * The records in key order, one batch per frame. Throws a `StorageError` if the backup is
    * damaged; the checksum is only verified at the end.
@@ -109,10 +113,12 @@ export async function readBackup(stream: AsyncIterable<Buffer>): Promise<BackupR
   const line = await bytes.line(MAX_HEAD_BYTES);
   const json = parseJson(line.toString());
   if (!formatSchema.safeParse(json).success) throw noBackup(line);
+  if (newerSchema.safeParse(json).success) throw new NewerFormatError('the backup');
   const parsed = headSchema.safeParse(json);
   if (!parsed.success) throw new StorageError(`not a backup: ${z.prettifyError(parsed.error)}`);
-  const { clusterId, epoch, revision, slot } = parsed.data;
-  return { head: { clusterId, epoch, slot, revision }, frames: framesOf(bytes) };
+  const { clusterId, epoch, revision, slot, version } = parsed.data;
+  const level = FIRST_LEVEL + version - FIRST_VERSION;
+  return { head: { clusterId, epoch, slot, revision }, level, frames: framesOf(bytes) };
 }
 
 function noBackup(start: Buffer): StorageError {
@@ -226,7 +232,7 @@ function lengthOf(length: number): Buffer {
   return bytes;
 }
 
-function parseJson(text: string): unknown {
+export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

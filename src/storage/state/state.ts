@@ -20,11 +20,26 @@ import type { DamagedStateError } from '../database/storage-error.ts';
 import type { SpaceReclaimer } from './space-reclaimer.ts';
 import type { StateView, ViewContent } from './state-view.ts';
 
-/** Key counts and memory use of the index, by key range (engine/index/key-index.ts). */
+/** What the index knows without reading the disk (engine/index/key-index.ts). */
 export interface IndexUsage {
+  /** The key's newest change. A deletion is known for as long as it is in the history. */
+  get(key: Key): { readonly revision: number; readonly isDeleted: boolean } | undefined;
   count(start: Key, end: Key | undefined): number;
   bytesIn(start: Key, end: Key | undefined): number;
   tombstoneBytesIn(start: Key, end: Key | undefined): number;
+}
+
+/** A revision, and the leader's wall clock when it was written. */
+export interface DatedRevision {
+  readonly revision: number;
+  readonly wallMs: number;
+}
+
+/** Converts between revisions and wall-clock time. `undefined` means that no time is retained. */
+export interface Timeline {
+  wallMsOf(revision: number): number | undefined;
+  /** The last revision that is known to have been written at or before `wallMs`. */
+  revisionAt(wallMs: number): DatedRevision | undefined;
 }
 
 export interface State {
@@ -73,6 +88,8 @@ export interface State {
   readonly migration?: MigrationStatus | undefined;
   /** Frees disk space and memory on demand. Absent in the legacy store. */
   readonly reclaimer?: SpaceReclaimer | undefined;
+  /** Absent in the legacy store. */
+  readonly timeline?: Timeline | undefined;
 
   /** The newest revision that is discarded, or at least halfway to a retention limit. */
   agingRevision(nowMs: number): number;
@@ -152,6 +169,8 @@ export type CountDone = (error: Error | undefined, count: number | 'compacted') 
 export interface StateChange {
   readonly slot: Slot;
   readonly timeMs: number;
+  /** The leader's wall clock. Absent or 0 if it was not recorded. */
+  readonly wallMs?: number;
   /** The state's `ballot` after the slot (see `StateMeta`). Absent if unchanged. */
   readonly ballot?: Ballot;
   /** The new membership, if the slot holds a stop command. */

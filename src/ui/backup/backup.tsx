@@ -27,8 +27,11 @@ const TEXT = texts(
     done: (name: string, size: string) => `The backup is complete: ${name}, ${size}.`,
     broken: 'The connection broke before the backup was complete, so no file was saved. Try again.',
     curl: 'The request. Use it for regular backups, and for stores of many gigabytes.',
+    archive: 'A continuous archive, in a folder or in S3, can restore any moment:',
     restore: 'Restore',
-    how: 'A backup becomes a new cluster of one replica. Its configuration names itself as the only member, and an empty data directory.',
+    secured:
+      'For a cluster from “synod init”, this prepares the data of all machines, and prints how to install it:',
+    how: 'Otherwise a backup becomes a new cluster of one replica. Its configuration names itself as the only member, and an empty data directory.',
     others: 'Then start that replica, and add the others in its web UI, under “Members”.',
   },
   {
@@ -41,8 +44,10 @@ const TEXT = texts(
     done: (name: string, size: string) => `备份已完成：${name}，${size}。`,
     broken: '连接中断，备份未完成，文件未保存。请重试。',
     curl: '等效命令。定期备份或数据量达到数 GB 时，建议使用命令行。',
+    archive: '持续归档可存放在本地目录或 S3 中，能恢复到任意时间点：',
     restore: '恢复',
-    how: '从备份恢复会得到一个单副本的新集群。配置文件的成员列表中只能有该副本，且数据目录必须为空。',
+    secured: '若集群由“synod init”创建，以下命令会为每台机器准备好数据，并给出安装命令：',
+    how: '其他情况下，从备份恢复会得到一个单副本的新集群。配置文件的成员列表中只能有该副本，且数据目录必须为空。',
     others: '恢复后启动该副本，再到“成员”页面添加其他副本。',
   },
 );
@@ -61,7 +66,11 @@ export function Backup(): JSX.Element {
         flags={`--fail -o ${EXAMPLE_FILE}`}
         request={MAINTENANCE.snapshot()}
       />
+      <p>{text.archive}</p>
+      <Command text="synod backup --follow s3://backups/prod" />
       <h2>{text.restore}</h2>
+      <p>{text.secured}</p>
+      <Command text={`synod init --restore ${shellWord(file.value)}`} />
       <p>{text.how}</p>
       <Command text={`synod restore --file ${shellWord(file.value)} --config new-1.json`} />
       <p>{text.others}</p>

@@ -29,6 +29,8 @@ const TEXT = texts(
     history: 'History',
     revision: 'Revision',
     changes: 'Changes now',
+    backup: 'Last backup',
+    locale: 'en',
   },
   {
     title: '集群',
@@ -38,6 +40,8 @@ const TEXT = texts(
     history: '历史版本',
     revision: '修订号',
     changes: '当前变更速率',
+    backup: '最近备份',
+    locale: 'zh-CN',
   },
 );
 
@@ -91,6 +95,20 @@ async function readReports(signal: AbortSignal): Promise<Reports> {
   return { ...(await client.cluster.reports({ signal })), readAtMs: Date.now() };
 }
 
+const UNITS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+] as const;
+
+function agoText(ageMs: number): string {
+  const [unit, unitMs] = UNITS.find(([, ms]) => ageMs >= 2 * ms) ?? (['second', 1_000] as const);
+  return new Intl.RelativeTimeFormat(TEXT.value.locale, { style: 'short' }).format(
+    -Math.floor(ageMs / unitMs),
+    unit,
+  );
+}
+
 interface TotalsProps {
   readonly status: ClusterStatus;
   readonly replicas: readonly MemberReport[];
@@ -111,6 +129,7 @@ function Totals({ replicas, status }: TotalsProps): JSX.Element {
     { name: text.history, value: known(furthest?.historyBytes, sizeText) },
     { name: text.revision, value: isStarting ? undefined : countText(status.revision) },
     { name: text.changes, value: known(rate, (value) => valueText(value, '/s')) },
+    ...(status.backup ? [{ name: text.backup, value: agoText(status.backup.ageMs) }] : []),
   ];
   return (
     <div class="cluster-totals">

@@ -29,6 +29,7 @@ const TEXT = texts(
     level:
       'The upgrade is not finished: every replica runs the new version, but the cluster does not use its new features yet.',
     finish: 'Finish the upgrade',
+    backup: 'Backups have stopped. Check that “synod backup” is running, and read its log.',
     notReady: (text: string) => `This replica cannot serve requests: ${text}`,
     warning: (text: string) => text,
   },
@@ -49,6 +50,7 @@ const TEXT = texts(
       `副本 ${id} 的 CPU 资源不足，进程频繁卡顿。请增加 CPU 配额或降低请求量，并检查主机是否在使用 swap。`,
     level: '升级尚未完成：所有副本均已更新到新版本，但集群尚未启用新功能。',
     finish: '完成升级',
+    backup: '备份已中断。请确认“synod backup”仍在运行，并查看其日志。',
     notReady: (text: string) => `当前副本无法处理请求：${text}`,
     warning: (text: string) => text,
   },
@@ -97,6 +99,8 @@ function OneProblem({ problem }: { readonly problem: Problem }): JSX.Element {
     case 'slowDisk':
     case 'slowProcessor':
       return <p>{text[problem.type](problem.replica)}</p>;
+    case 'backup':
+      return <p>{text.backup}</p>;
     case 'level':
       if (!problem.isReady) return <p lang="en">{sentence(problem.text)}</p>;
       return (

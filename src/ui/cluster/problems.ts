@@ -7,6 +7,7 @@ export type Problem =
       readonly type: 'suspect' | 'low' | 'full' | 'slowDisk' | 'slowProcessor';
       readonly replica: number;
     }
+  | { readonly type: 'backup' }
   | { readonly type: 'level'; readonly isReady: boolean; readonly text: string }
   | { readonly type: 'notReady' | 'warning'; readonly text: string };
 
@@ -15,6 +16,7 @@ const TOLD_BY_MEMBERS = /^replicas? [\d, and]+ (does not answer|do not answer|ca
 const DISK = /^the disk is /;
 const SLOW = /^the (disk|processor) of replica (\d+) is too slow/;
 const UNFINISHED = /^the upgrade is unfinished/;
+const BACKUP = /^backups have stopped/;
 const READY = /Every replica supports/;
 
 export function problemsOf(status: ClusterStatus): readonly Problem[] {
@@ -31,6 +33,7 @@ export function problemsOf(status: ClusterStatus): readonly Problem[] {
     ...warnings
       .filter((text) => !TOLD_BY_MEMBERS.test(text) && !DISK.test(text))
       .map((text): Problem => {
+        if (BACKUP.test(text)) return { type: 'backup' };
         const [, slow, id] = SLOW.exec(text) ?? [];
         if (slow !== undefined)
           return { type: slow === 'disk' ? 'slowDisk' : 'slowProcessor', replica: Number(id) };

@@ -24,7 +24,7 @@ const TEXT = texts(
   {
     title: (folder: string) => `Delete the folder ${folder}`,
     effect: (keys: string) =>
-      `This deletes ${keys}: all in this folder and in the folders below it. It cannot be undone. If a key is added meanwhile, nothing is deleted.`,
+      `This deletes ${keys}: all in this folder and in the folders below it. It can be undone only while it is in the history. If a key is added meanwhile, nothing is deleted.`,
     empty: 'This folder has no keys.',
     added: 'Nothing was deleted: keys were added meanwhile. Check the new count.',
     button: (keys: string) => `Delete ${keys}`,
@@ -35,7 +35,7 @@ const TEXT = texts(
   {
     title: (folder: string) => `删除目录 ${folder}`,
     effect: (keys: string) =>
-      `将删除该目录及其子目录下的全部 ${keys}，且无法撤销。若确认前有新键写入，则不会删除任何键。`,
+      `将删除该目录及其子目录下的全部 ${keys}，仅在历史版本保留期内可以撤销。若确认前有新键写入，则不会删除任何键。`,
     empty: '该目录下没有键。',
     added: '未删除：目录中刚刚新增了键，请核对最新的数量。',
     button: (keys: string) => `删除 ${keys}`,

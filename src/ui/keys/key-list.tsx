@@ -22,6 +22,7 @@ import { Folders } from './key-links.tsx';
 import { byteString, keyText } from './key-name.ts';
 import { find, type Found, type Search, searchQuery, searchRequest } from './key-search.ts';
 import { isCutOff, NoQuorum, readOptions } from './quorum.tsx';
+import { UndoDelete } from './undo-delete.tsx';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 
 const TEXT = texts(
@@ -96,6 +97,7 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
       <NoQuorum />
       {now?.type === 'saved' && <WrittenNotice written={now} />}
       {now?.type === 'folderDeleted' && <FolderDeletedNotice {...now} />}
+      {now?.type === 'folderDeleted' && now.keys > 0 && <UndoDelete revision={now.revision} onUndone={page.again} />}
       {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
       <form role="search" class="row toolbar keys-search" onSubmit={submit}>
         <Field

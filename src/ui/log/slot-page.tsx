@@ -30,6 +30,7 @@ const TEXT = texts(
       ['txn', 'All guards are judged first. Then one branch runs, in one revision.'],
       ['compact', 'Discards the history before this revision. It changes no key.'],
       ['firstRevision', 'Takes an empty store to revision 1, as clients of etcd expect.'],
+      ['recordBackup', 'Records the time of the last good backup.'],
     ]),
   },
   {
@@ -46,6 +47,7 @@ const TEXT = texts(
       ['txn', '先判断所有条件，再执行其中一个分支，所有修改共用一个修订号。'],
       ['compact', '清理该修订号之前的历史版本，不影响键的当前值。'],
       ['firstRevision', '将空存储的修订号设为 1，以兼容 etcd 客户端。'],
+      ['recordBackup', '记录最近一次成功备份的时间。'],
     ]),
   },
 );

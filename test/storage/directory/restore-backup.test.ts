@@ -4,7 +4,8 @@ import { describe, expect, test } from 'vitest';
 import { systemItem, systemKey } from '../../../src/kv/system-records.ts';
 import type { Entry } from '../../../src/storage/database/database.ts';
 import { inputStream } from '../../../src/storage/directory/input-stream.ts';
-import { checkBackup, restoreBackup } from '../../../src/storage/directory/restore-backup.ts';
+import { checkBackup } from '../../../src/storage/state/backup-streams.ts';
+import { restoreBackup } from '../../../src/storage/directory/restore-backup.ts';
 import { BackupWriter } from '../../../src/storage/state/backup-file.ts';
 import { ContentSum } from '../../../src/storage/state/content-sum.ts';
 import { EMPTY_META, writeMeta } from '../../../src/storage/state/state-meta.ts';
@@ -53,7 +54,13 @@ function restore(entries: readonly Entry[], dataDir: string) {
   const head = writer.head({ ...HEAD, slot: 1, revision: 5 }, 4);
   writeFileSync(file, Buffer.concat([head, writer.lastFrame(entries)]));
   const address = { peerUrl: 'http://127.0.0.1:7601', clientUrl: 'http://127.0.0.1:7600' };
-  return restoreBackup({ file, dataDir, replicaId: 7, address, clusterId: 'e'.repeat(32) });
+  return restoreBackup({
+    open: () => inputStream(file),
+    dataDir,
+    replicaId: 7,
+    address,
+    clusterId: 'e'.repeat(32),
+  });
 }
 
 describe.each(KINDS)('a backup of %s', (kind) => {

@@ -168,6 +168,10 @@ export class MigratingState implements State {
     return this.#current.reclaimer;
   }
 
+  get timeline(): State['timeline'] {
+    return this.#current.timeline;
+  }
+
   hasKeyInIndex(key: Key): boolean {
     return this.#current.hasKeyInIndex(key);
   }

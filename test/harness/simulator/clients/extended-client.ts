@@ -108,7 +108,9 @@ export class ExtendedClient {
         return { type: 'compact', revision: Math.max(0, upTo) };
       }
       case 'firstRevision':
-        return { type: kind };
+        return revision % 2 === 0
+          ? { type: kind }
+          : { type: 'recordBackup', wallMs: number, everyMs: 0 };
       default: {
         const seen = (): number => Math.max(0, revision - random.between(0, MAX_BEHIND));
         return drawExtendedTransaction(random, { number, keys, seen, revision, leases });

@@ -122,6 +122,7 @@ export class Histories {
     }
     if (isLeaseOperation(operation) || isAccessOperation(operation)) return [];
     if (operation.type === 'compact' || operation.type === 'firstRevision') return [];
+    if (operation.type === 'recordBackup') return [];
     if (operation.type === 'deleteRange') {
       const isEmpty = isKnown && answer.type === 'deleted' && answer.deleted === 0;
       return this.#keys

@@ -160,7 +160,7 @@ export class Writes {
 function isAlike(operation: Operation): boolean {
   const { type } = operation;
   if (type === 'expire' || type === 'accessBegin') return false;
-  if (type === 'compact' || type === 'firstRevision') return true;
+  if (type === 'compact' || type === 'firstRevision' || type === 'recordBackup') return true;
   return type === 'deleteRange' || isLeaseOperation(operation) || isAccessOperation(operation);
 }
 

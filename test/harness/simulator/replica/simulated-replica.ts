@@ -387,7 +387,7 @@ export class SimulatedReplica {
     const longBytes = (): number => {
       return this.directory.level >= LONG_ITEMS ? plan.longItemBytes : Number.POSITIVE_INFINITY;
     };
-    const engine = plan.keepsOldState ? {} : plan.engine;
+    const engine = plan.keepsOldState ? {} : { ...plan.engine, recentSpans: 1 };
     const kept = {
       ...plan.history,
       ...engine,

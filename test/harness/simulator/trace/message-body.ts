@@ -130,6 +130,7 @@ export function operationText(operation: Operation): string {
     case 'compact':
       return `compact to ${operation.revision}`;
     case 'firstRevision':
+    case 'recordBackup':
       return 'first revision';
     default:
       return isAccessOperation(operation) ? accessText(operation) : leaseText(operation);

@@ -165,6 +165,7 @@ function needsOf(operation: Operation): readonly Need[] {
     case 'transaction':
       return needsOfTransaction(operation);
     case 'compact':
+    case 'recordBackup':
       return [writes('cluster')];
     case 'firstRevision':
       return [];

@@ -97,6 +97,8 @@ export class StoreModel {
       case 'firstRevision':
         if (this.#revision > 0) return this.#unchanged({ type: 'hasRevision', revision: 0 });
         return this.#changed({ type: 'hasRevision', revision: 1 }, []);
+      case 'recordBackup':
+        return this.#unchanged({ type: 'hasRevision', revision: 0 });
       case 'accessBegin':
       case 'accessSwitch':
       case 'tokenCreate':

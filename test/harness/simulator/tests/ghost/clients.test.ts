@@ -1,4 +1,5 @@
 /** The clients' answers are compared with the log, the model and each other (I14, I15, I16). */
+import { NO_DEFERRED_WRITES } from '../../../../../src/kv/deferred-writes.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../../../../src/kv/leases/lease-operations.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../../../src/kv/idempotency.ts';
 import { describe, expect, test } from 'vitest';
@@ -133,6 +134,9 @@ const storeAt = (revision: number, number?: number): StoreReader => ({
   revision,
   oldestRevision: 0,
   compactedRevision: 0,
+  appliedUpTo: 0,
+  hash: '',
+  waiting: NO_DEFERRED_WRITES,
   flushedRevision: 0,
   agingRevision: () => 0,
   itemToReplace: () => undefined,

@@ -1,9 +1,8 @@
 /**
  * Writes a backup to its destination. A file is written under a temporary name, read back and
- * verified, and only then renamed, so the final name always holds a good backup. A pipe or device
- * cannot be read back, so its data is verified while streaming.
+ * verified, and only then renamed, so the final name always holds a good backup. A pipe, an upload
+ * or an encrypted file is verified while streaming instead.
  */
-import { once } from 'node:events';
 import {
   createWriteStream,
   fstatSync,
@@ -18,27 +17,32 @@ import {
 } from 'node:fs';
 import { constants } from 'node:os';
 import path from 'node:path';
-import { PassThrough, type Writable } from 'node:stream';
+import { pipeline as chain, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { isatty } from 'node:tty';
 import { createGzip } from 'node:zlib';
+import type { Encryption } from '../../backup/encryption.ts';
+import { isInS3, openObject } from '../../backup/stores/locations.ts';
 import { needWholeOutput, writeProblem } from '../../process/lost-output.ts';
-import { StorageError } from '../../storage/database/storage-error.ts';
+import { NewerFormatError, StorageError } from '../../storage/database/storage-error.ts';
 import { syncDirectory } from '../../storage/directory/durable-file.ts';
 import { inputStream } from '../../storage/directory/input-stream.ts';
-import { checkBackup, type CheckedBackup } from '../../storage/directory/restore-backup.ts';
+import {
+  type ByteStream,
+  checkBackup,
+  type CheckedBackup,
+  checkWhileStoring,
+} from '../../storage/state/backup-streams.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
 export interface Target {
-  readonly type: 'output' | 'stream' | 'file';
+  readonly type: 'output' | 'stream' | 'file' | 'object';
   /** The destination as the user typed it. */
   readonly name: string;
 }
 
-/** A download that starts on its first read. Throws only `CommandError` or `SynodError`. */
-type Download = AsyncGenerator<Buffer, void, undefined>;
-
 export const PARTIAL = '.partial';
+const GZIPPED = /\.gz(\.age)?$/;
 const STDOUT = 1;
 /** Matches file descriptor paths such as `/dev/fd/3`, which are always written as streams. */
 const DESCRIPTOR = /^\/(dev\/stderr|(dev|proc\/self)\/fd\/\d+)$/;
@@ -47,15 +51,18 @@ const SIGNALLED = 128;
 const CUT = 'the backup is incomplete: delete what was written, and take another';
 
 /** Classifies a backup destination, and throws if it cannot be used. */
-export function targetOf(name: string, mayReplace: boolean): Target {
+export async function targetOf(name: string, mayReplace: boolean): Promise<Target> {
+  if (isInS3(name)) {
+    const [store, key] = await openObject(name);
+    if (mayReplace || !(await store.has(key))) return { type: 'object', name };
+    throw new UsageError(
+      `${name} exists: replace it with --force, or end the path with / for a new name each time`,
+    );
+  }
   const found = name === '-' ? undefined : statSync(name, { throwIfNoEntry: false });
   if (name === '-' || (found !== undefined && isSameFile(found, fstatSync(STDOUT)))) {
     refuseTerminal(STDOUT);
     return { type: 'output', name };
-  }
-  if (found?.isDirectory() === true || name.endsWith(path.sep)) {
-    const example = `synod backup ${path.join(name, 'today.backup')}`;
-    throw new UsageError(`${name} is a folder: name a file in it, as in "${example}"`);
   }
   if (found === undefined) return { type: 'file', name };
   if (found.isFIFO() || found.isCharacterDevice() || DESCRIPTOR.test(name)) {
@@ -66,14 +73,37 @@ export function targetOf(name: string, mayReplace: boolean): Target {
   throw new UsageError(`${name} exists: choose another name, or replace it with --force`);
 }
 
-/** Writes and verifies a backup, gzipping it if the destination's name ends in `.gz`. */
-export async function writeBackup(target: Target, download: Download): Promise<CheckedBackup> {
-  const { name, type } = target;
+/** Writes and verifies a backup, gzipping it if its name ends in `.gz` or `.gz.age`. */
+export async function writeBackup(
+  { name, type }: Target,
+  download: ByteStream,
+  encryption: Encryption,
+): Promise<CheckedBackup> {
+  // The callback can ignore errors, because iterating over the gzip stream throws them too.
+  const packed = (bytes: ByteStream) =>
+    GZIPPED.test(name) ? chain(bytes, createGzip(), () => undefined) : bytes;
+  const storeBy = (write: (bytes: ByteStream) => Promise<void>) =>
+    checkWhileStoring(download, (bytes) => write(encryption.encrypt(packed(bytes))));
+  // Leave standard output open; it closes when the process exits.
+  const storeIn = (sink: Writable) =>
+    storeBy((bytes) => pipeline(bytes, sink, { end: sink !== process.stdout }));
   try {
-    if (type === 'file') return await writeFile(name, download);
+    if (type === 'object') {
+      const [store, key] = await openObject(name);
+      return await storeBy((bytes) => store.write(key, bytes));
+    }
     if (type === 'output') needWholeOutput(CUT);
-    return await writeStream(name, download, type === 'output' ? process.stdout : openStream(name));
+    if (type !== 'file')
+      return await storeIn(type === 'output' ? process.stdout : openStream(name));
+    return await writeFile(name, async (sink, partial) => {
+      if (encryption.recipients.length > 0) return storeIn(sink);
+      await pipeline(packed(download), sink);
+      return checkBackup(inputStream(partial));
+    });
   } catch (error) {
+    if (error instanceof StorageError && !(error instanceof NewerFormatError)) {
+      throw new CommandError(EXIT.notDone, `the downloaded backup is corrupt: ${error.message}`);
+    }
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     const hint = type === 'file' ? 'no backup was taken, and no file was changed' : CUT;
     const message = `cannot write ${name}: ${writeProblem(error)}`;
@@ -102,7 +132,10 @@ function removeOnSignal(partial: string): void {
   }
 }
 
-async function writeFile(name: string, download: Download): Promise<CheckedBackup> {
+async function writeFile(
+  name: string,
+  fill: (sink: Writable, partial: string) => Promise<CheckedBackup>,
+): Promise<CheckedBackup> {
   const file = behindLinks(name);
   const partial = file + PARTIAL;
   const remove = (): void => rmSync(partial, { force: true });
@@ -111,8 +144,7 @@ async function writeFile(name: string, download: Download): Promise<CheckedBacku
     // A partial file left by SIGKILL may have the wrong permissions, or be a link.
     remove();
     const sink = createWriteStream('', { fd: openSync(partial, 'wx', 0o600), flush: true });
-    await pipeline(download, packerFor(name), sink);
-    const checked = await verified(inputStream(partial));
+    const checked = await fill(sink, partial).finally(() => sink.destroy());
     renameSync(partial, file);
     syncDirectory(path.dirname(file));
     return checked;
@@ -122,38 +154,11 @@ async function writeFile(name: string, download: Download): Promise<CheckedBacku
   }
 }
 
-async function writeStream(name: string, from: Download, sink: Writable): Promise<CheckedBackup> {
-  const packer = packerFor(name);
-  // Leave standard output open; it closes when the process exits.
-  const written = pipeline(packer, sink, { end: sink !== process.stdout });
-  async function* forwarded(): Download {
-    for await (const chunk of from) {
-      yield chunk;
-      if (!packer.write(chunk)) await Promise.race([once(packer, 'drain'), written]);
-    }
-  }
-  const checked = verified(forwarded()).finally(() => packer.end());
-  return (await Promise.all([checked, written]))[0];
-}
-
 /** Opens a pipe or device. A named pipe blocks until it has a reader. */
 function openStream(name: string): Writable {
   const fd = openSync(name, 'a');
   refuseTerminal(fd);
   return createWriteStream('', { fd });
-}
-
-function packerFor(name: string): PassThrough {
-  return name.endsWith('.gz') ? createGzip() : new PassThrough();
-}
-
-async function verified(stream: Download): Promise<CheckedBackup> {
-  try {
-    return await checkBackup(stream);
-  } catch (error) {
-    if (!(error instanceof StorageError)) throw error;
-    throw new CommandError(EXIT.notDone, `the downloaded backup is corrupt: ${error.message}`);
-  }
 }
 
 /** Follows symlinks, even dangling ones, so the backup replaces the target and not the link. */

@@ -1,0 +1,75 @@
+/** Reports the age of the cluster's last good backup, as a status, as metrics and as a warning. */
+import type { ReplicaApi } from '../../host/api.ts';
+import { LAST_BACKUP_KEY, type LastBackup, lastBackupIn } from '../../kv/last-backup.ts';
+import { gauge, type MetricTable, MS_PER_S } from '../metrics/metrics.ts';
+
+export interface BackupStatus {
+  readonly time: string;
+  readonly ageMs: number;
+  readonly everyMs: number;
+  readonly overdue: boolean;
+}
+
+/** A scheduled backup is overdue after two intervals and this much more. */
+const GRACE_MS = 120_000;
+
+export class BackupAge {
+  readonly #replica: Pick<ReplicaApi, 'store'>;
+  #last: LastBackup | undefined;
+  #isLoading = false;
+
+  constructor(replica: Pick<ReplicaApi, 'store'>) {
+    this.#replica = replica;
+  }
+
+  /** `undefined` until a backup has been taken. */
+  get status(): BackupStatus | undefined {
+    this.#refresh();
+    if (this.#last === undefined) return undefined;
+    const { everyMs, wallMs } = this.#last;
+    const ageMs = Math.max(0, Date.now() - wallMs);
+    const overdue = everyMs > 0 && ageMs > 2 * everyMs + GRACE_MS;
+    return { time: new Date(wallMs).toISOString(), ageMs, everyMs, overdue };
+  }
+
+  get warnings(): readonly string[] {
+    const { status } = this;
+    if (status?.overdue !== true) return [];
+    return [
+      `backups have stopped: the last good one is from ${status.time}. Check that "synod backup" is running, and read its log`,
+    ];
+  }
+
+  get metrics(): MetricTable {
+    const read = (value: (status: BackupStatus) => number) => () => {
+      const { status } = this;
+      return status && value(status);
+    };
+    return {
+      synod_backup_age_seconds: gauge(
+        'Age of the last good backup. Absent until one has been taken.',
+        read(({ ageMs }) => ageMs / MS_PER_S),
+      ),
+      synod_backup_overdue: gauge(
+        '1 if scheduled or continuous backups have stopped, else 0.',
+        read(({ overdue }) => Number(overdue)),
+      ),
+    };
+  }
+
+  /** Never waits for the disk: if the record is not cached, a later call will have it. */
+  #refresh(): void {
+    const { store } = this.#replica;
+    const deferred = store.waiting.writes.get(LAST_BACKUP_KEY);
+    if (deferred !== undefined || store.isInMemory(LAST_BACKUP_KEY)) {
+      const item = deferred ?? store.item(LAST_BACKUP_KEY);
+      if (item !== undefined) this.#last = lastBackupIn(item);
+    } else if (!this.#isLoading) {
+      this.#isLoading = true;
+      store.load([LAST_BACKUP_KEY], () => {
+        this.#refresh();
+        this.#isLoading = false;
+      });
+    }
+  }
+}

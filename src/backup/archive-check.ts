@@ -1,0 +1,106 @@
+/** Finds the periods that an archive can restore, and what is missing or damaged. */
+import { type Archive, momentText, type Piece, type Position } from './archive.ts';
+import { readAhead } from './read-ahead.ts';
+import { metered, type Reporter } from './reporter.ts';
+
+/** Every revision from `from` to `to` can be restored. */
+export interface Period {
+  readonly from: Position;
+  to: Position;
+}
+
+export interface ArchiveCheck {
+  readonly periods: readonly Period[];
+  readonly problems: readonly string[];
+}
+
+/** Consecutive slots that intact log files have. */
+interface Run {
+  readonly first: number;
+  readonly end: Position;
+}
+
+/** Reads every file, unless `namesOnly` is set. */
+export async function checkArchive(
+  archive: Archive,
+  reporter: Reporter,
+  namesOnly: boolean,
+): Promise<ArchiveCheck> {
+  const problems: string[] = [];
+  const isIntact = (piece: Piece, read: Promise<unknown>): Promise<boolean> =>
+    read.then(
+      () => true,
+      (error: unknown) => {
+        problems.push(archive.damageOf(piece, error));
+        return false;
+      },
+    );
+  // Read this first: a running writer stores it after the files that it covers.
+  const latest = await archive.latest();
+  const bases: Piece[] = [];
+  for (const base of await archive.bases()) {
+    if (namesOnly || (await isIntact(base, readBase(archive, base, reporter)))) bases.push(base);
+  }
+  const runs: Run[] = [];
+  const pieces = metered(
+    archive.logAfter(bases[0]?.slot ?? 0),
+    reporter.meter('log files'),
+    () => 1,
+  );
+  for await (const [piece, read] of readAhead(
+    pieces,
+    async (one) => namesOnly || void (await archive.readLog(one)),
+  )) {
+    if (!(await isIntact(piece, read))) continue;
+    let { first } = piece;
+    while (first <= (runs.at(-1)?.end.slot ?? -Infinity) + 1)
+      first = Math.min(first, runs.pop()?.first ?? first);
+    runs.push({ first, end: piece });
+  }
+  const periods = periodsOf(bases, runs, latest);
+  const lastSlot = Math.max(latest?.slot ?? 0, runs.at(-1)?.end.slot ?? 0);
+  for (const [at, { to }] of periods.entries()) {
+    const upTo = periods[at + 1]?.from.slot ?? lastSlot;
+    const resumes = runs.find(({ first }) => first > to.slot)?.first ?? Infinity;
+    if (to.slot < upTo)
+      problems.push(
+        `${missingText(to.slot + 1, Math.min(upTo, resumes - 1))}, after ${momentText(to)}`,
+      );
+  }
+  if (bases.length === 0) problems.push('there is no intact base, so nothing can be restored');
+  if (latest === undefined) problems.push(unknownEndText(archive));
+  return { periods, problems };
+}
+
+export function missingText(first: number, last: number): string {
+  return `no intact log file has ${first === last ? `slot ${first}` : `slots ${first} to ${last}`}`;
+}
+
+export function unknownEndText({ latestName, store }: Archive): string {
+  return `${store.locate(latestName)} is missing or damaged, so later log files may be missing too`;
+}
+
+function readBase(archive: Archive, base: Piece, reporter: Reporter): Promise<void> {
+  return archive.withBase(base, async ({ content }) => {
+    const items = metered(content.items, reporter.meter('keys'), ({ length }) => length);
+    while ((await items.next()).done !== true);
+  });
+}
+
+function periodsOf(
+  bases: readonly Piece[],
+  runs: readonly Run[],
+  latest: Position | undefined,
+): readonly Period[] {
+  const periods: Period[] = [];
+  for (const base of bases) {
+    const run = runs.find(({ end, first }) => first <= base.slot + 1 && end.slot > base.slot);
+    const end = run?.end ?? base;
+    // An idle cluster adds no log file, but the writer keeps confirming its last slot.
+    const to = latest?.slot === end.slot && latest.wallMs > end.wallMs ? latest : end;
+    const last = periods.at(-1);
+    if (last !== undefined && base.slot <= last.to.slot) last.to = to;
+    else periods.push({ from: base, to });
+  }
+  return periods;
+}

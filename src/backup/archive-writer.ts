@@ -1,0 +1,230 @@
+/**
+ * Keeps an archive up to date. Each round stores the slots that were chosen since the last one.
+ * Bases are taken in the background, so that a large one does not delay the log.
+ *
+ * All of its state can be read back from the archive, so it may be killed at any moment.
+ */
+import { pipeline } from 'node:stream';
+import { createGzip } from 'node:zlib';
+import { messageOf } from '../config/unknown-values.ts';
+import type { Slot } from '../paxos/command.ts';
+import { UsageError } from '../process/exit-status.ts';
+import { type ByteStream, checkWhileStoring } from '../storage/state/backup-streams.ts';
+import { type Archive, claimArchive, momentText, type Piece, type Position } from './archive.ts';
+import type { ClusterFeed } from './cluster-feed.ts';
+import type { Encryption } from './encryption.ts';
+import { readAhead } from './read-ahead.ts';
+import { metered, type Reporter } from './reporter.ts';
+import type { ObjectStore } from './stores/object-store.ts';
+
+export interface WriterOptions {
+  readonly feed: ClusterFeed;
+  readonly store: ObjectStore;
+  readonly encryption: Encryption;
+  readonly baseEveryMs: number;
+  readonly retainMs: number;
+  readonly reporter: Reporter;
+}
+
+/** How often the writer checks that the archive is still there, and tells the cluster. */
+const REPORT_MS = 30_000;
+/** A base is also due after this much log, or twice its own size, to bound the time of a restore. */
+const LOG_BYTES_PER_BASE = 1024 ** 3;
+/** A failed base is retried with exponential backoff, since each attempt reads the whole state. */
+const MIN_BACKOFF_MS = 1_000;
+const MAX_BACKOFF_MS = 300_000;
+
+/** Opens or creates the archive, and finds where its log continues. */
+export async function openWriter(options: WriterOptions): Promise<ArchiveWriter> {
+  const { encryption, feed, reporter, store } = options;
+  const { clusterId } = await feed.position();
+  const archive = await claimArchive(store, { clusterId, recipients: encryption.recipients });
+  const base = (await archive.bases()).at(-1);
+  if (base === undefined) return new ArchiveWriter(options, archive, undefined, undefined);
+  // A base may have overtaken the log. Continue from the log, so that no gap remains.
+  const latest = await archive.latest();
+  let end: Position = latest !== undefined && latest.slot < base.slot ? latest : base;
+  for await (const piece of archive.chainAfter(end.slot)) end = piece;
+  reporter.note(`continuing the archive after ${momentText(end)}`);
+  return new ArchiveWriter(options, archive, base, end);
+}
+
+export class ArchiveWriter {
+  readonly #options: WriterOptions;
+  readonly #archive: Archive;
+  readonly #closing = new AbortController();
+  /** The newest base, unless a gap follows it. */
+  #base: Piece | undefined;
+  /** The end of the archived log; `undefined` until a new base says where the log begins. */
+  #end: Position | undefined;
+  #taking: Promise<void> | undefined;
+  #backoffMs = 0;
+  #retryAtMs = 0;
+  #logBytesLeft = LOG_BYTES_PER_BASE;
+  #reportAtMs = 0;
+
+  constructor(
+    options: WriterOptions,
+    archive: Archive,
+    base: Piece | undefined,
+    end: Position | undefined,
+  ) {
+    this.#options = options;
+    this.#archive = archive;
+    this.#base = base;
+    this.#end = end;
+  }
+
+  /** Stores one log file, or starts a base. Resolves with whether more slots are waiting. */
+  async round(): Promise<boolean> {
+    const { feed } = this.#options;
+    const startMs = performance.now();
+    const isBehind = await this.#copyLog();
+    if (this.#isBaseDue) this.#taking = this.#takeBase().finally(() => (this.#taking = undefined));
+    if (isBehind) return true;
+    await feed.learnMembers();
+    if (startMs >= this.#reportAtMs && this.#base !== undefined && this.#end !== undefined)
+      await this.#report(this.#base, startMs);
+    return false;
+  }
+
+  /** Resolves when no base is being taken. */
+  async idle(): Promise<void> {
+    await this.#taking;
+  }
+
+  /** Abandons a base that is being taken. */
+  close(): Promise<void> {
+    this.#closing.abort();
+    return this.idle();
+  }
+
+  async #copyLog(): Promise<boolean> {
+    const { encryption, feed, store } = this.#options;
+    const before = this.#end;
+    if (before === undefined) {
+      this.#archive.refuseOtherCluster((await feed.position()).clusterId);
+      return false;
+    }
+    const log = await feed.log(before.slot + 1);
+    if (log === undefined) return this.#skipGap(before);
+    const { clusterId, first, last, state, wallMs } = log.head;
+    this.#archive.refuseOtherCluster(clusterId);
+    if (last < before.slot) {
+      throw new UsageError(
+        `the archive has slot ${before.slot}, but the cluster only ${last}: were its disks rolled back?`,
+        'keep this archive, which has the lost writes, and begin a new one at another path',
+      );
+    }
+    const end = { slot: last, revision: state?.revision ?? before.revision, wallMs };
+    if (last >= first) {
+      await store.write(this.#archive.logName(first, end), encryption.encrypt([log.bytes]));
+      this.#logBytesLeft -= log.bytes.length;
+    }
+    this.#end = end;
+    await this.#archive.writeLatest(end);
+    return state === undefined;
+  }
+
+  async #skipGap(end: Position): Promise<boolean> {
+    this.#archive.refuseOtherCluster((await this.#options.feed.position()).clusterId);
+    await this.idle();
+    this.#options.reporter.note(
+      `Warning: the archive has a gap: the cluster no longer has the log after ${momentText(end)}. It continues from a new base`,
+    );
+    if (this.#base !== undefined && this.#base.slot <= end.slot) this.#base = undefined;
+    this.#end = this.#base;
+    return this.#end !== undefined;
+  }
+
+  get #isBaseDue(): boolean {
+    if (this.#taking !== undefined || performance.now() < this.#retryAtMs) return false;
+    if (this.#base === undefined || this.#end === undefined || this.#logBytesLeft < 0) return true;
+    return Math.abs(this.#end.wallMs - this.#base.wallMs) >= this.#options.baseEveryMs;
+  }
+
+  async #takeBase(): Promise<void> {
+    const { feed, reporter } = this.#options;
+    const { signal } = this.#closing;
+    let step = 'no base was taken';
+    try {
+      let bytes = 0;
+      const snapshot = metered(feed.snapshot(signal), reporter.meter('bytes'), ({ length }) => {
+        bytes += length;
+        return length;
+      });
+      const { head, keys } = await checkWhileStoring(
+        snapshot,
+        async (checked, { clusterId, revision, slot }) => {
+          this.#archive.refuseOtherCluster(clusterId);
+          // This time is after every write in the base, so a restore to an earlier one avoids it.
+          await this.#storeBase(
+            { slot, revision, wallMs: (await feed.position()).wallMs },
+            checked,
+          );
+        },
+      );
+      this.#logBytesLeft = Math.max(LOG_BYTES_PER_BASE, 2 * bytes);
+      this.#backoffMs = 0;
+      reporter.note(
+        `new base: ${keys.toLocaleString('en')} keys, revision ${head.revision}, verified`,
+      );
+      step = 'old files were not deleted';
+      await this.#prune();
+    } catch (error) {
+      this.#backoffMs = Math.min(MAX_BACKOFF_MS, Math.max(MIN_BACKOFF_MS, 2 * this.#backoffMs));
+      this.#retryAtMs = performance.now() + this.#backoffMs;
+      if (!signal.aborted) reporter.note(`Warning: ${step}: ${messageOf(error)}`);
+    }
+  }
+
+  async #storeBase(position: Position, bytes: ByteStream): Promise<void> {
+    const { encryption, store } = this.#options;
+    if (this.#end === undefined) {
+      await this.#archive.writeLatest(position);
+      this.#end = position;
+    }
+    const name = this.#archive.baseName(position);
+    // The callback can ignore errors, because iterating over the gzip stream throws them too.
+    await store.write(
+      name,
+      encryption.encrypt(pipeline(bytes, createGzip({ level: 1 }), () => undefined)),
+    );
+    this.#base = { name, ...position };
+  }
+
+  /** Keeps the last base from before the retention period, and everything after it. */
+  async #prune(): Promise<void> {
+    const { retainMs, store } = this.#options;
+    const bases = await this.#archive.bases();
+    // One clock that is far ahead must not delete the archive.
+    const sinceMs = Math.min(Date.now(), this.#base?.wallMs ?? 0) - retainMs;
+    const kept = Math.max(0, bases.findIndex(({ wallMs }) => wallMs > sinceMs) - 1);
+    for (const { name } of bases.slice(0, kept)) await store.remove(name);
+    for await (const [, removed] of readAhead(this.#logUpTo(bases[kept]?.slot ?? 0), (name) =>
+      store.remove(name),
+    ))
+      await removed;
+  }
+
+  async *#logUpTo(last: Slot): AsyncIterable<string> {
+    for await (const { name, slot } of this.#archive.logAfter(0)) {
+      if (slot > last || this.#closing.signal.aborted) return;
+      yield name;
+    }
+  }
+
+  /** The archive counts as a good backup only while its manifest and a base are there. */
+  async #report(base: Piece, startMs: number): Promise<void> {
+    const { feed, reporter, store } = this.#options;
+    const { clusterId, recipients } = this.#archive;
+    await claimArchive(store, { clusterId, recipients });
+    if ((await this.#archive.bases()).some(({ slot }) => slot >= base.slot)) {
+      await feed.record(performance.now() - startMs, REPORT_MS);
+      this.#reportAtMs = startMs + REPORT_MS;
+    } else {
+      reporter.note(`Warning: ${store.locate(base.name)} has disappeared; taking a new base`);
+      this.#base = undefined;
+    }
+  }
+}

@@ -1,0 +1,109 @@
+/** What a backup process asks of its cluster. It follows the members as they change. */
+import { type Client, SynodError } from '../client/client.ts';
+import type { StreamedResponse } from '../client/responses.ts';
+import { messageOf } from '../config/unknown-values.ts';
+import { BACKUP_RECORD } from '../paxos/cluster-level.ts';
+import type { Slot } from '../paxos/command.ts';
+import { CommandError, EXIT } from '../process/exit-status.ts';
+import { asBuffer } from '../storage/database/bytes.ts';
+import { decodeLogFile, type LogHead } from '../storage/log/log-file.ts';
+import type { ByteStream } from '../storage/state/backup-streams.ts';
+import { collect } from './stores/object-store.ts';
+
+export interface FetchedLog {
+  readonly head: LogHead;
+  readonly bytes: Buffer;
+}
+
+/** A download is given up if the replica sends nothing for this long. */
+const SILENCE_MS = 60_000;
+const LOG_SILENCE_MS = 5_000;
+
+export class ClusterFeed {
+  readonly #given: readonly string[];
+  readonly #connect: (endpoints: readonly string[]) => Client;
+  #endpoints: readonly string[];
+  #client: Client;
+
+  constructor(endpoints: readonly string[], connect: (endpoints: readonly string[]) => Client) {
+    this.#given = endpoints;
+    this.#connect = connect;
+    this.#endpoints = endpoints;
+    this.#client = connect(endpoints);
+  }
+
+  /** The cluster's newest slot. */
+  async position(): Promise<LogHead> {
+    return (await fetchLog(this.#client, undefined)).head;
+  }
+
+  /** The slots from `from` on; `undefined` if no replica that responds still has them. */
+  async log(from: Slot): Promise<FetchedLog | undefined> {
+    try {
+      return await fetchLog(this.#client, from);
+    } catch (error) {
+      if (!(error instanceof SynodError && error.code === 'compacted')) throw error;
+    }
+    // A replica that has just joined has a shorter log than the others.
+    const asked = this.#endpoints.map(async (endpoint) => ({
+      endpoint,
+      log: await fetchLog(this.#connect([endpoint]), from),
+    }));
+    const found = await Promise.any(asked).catch(() => undefined);
+    if (found !== undefined) this.#use([found.endpoint, ...this.#endpoints]);
+    return found?.log;
+  }
+
+  async *snapshot(signal: AbortSignal): ByteStream {
+    yield* download(await this.#client.maintenance.snapshot({ signal }));
+  }
+
+  /** Adds the present members to the endpoints. Never moves from TLS to plain HTTP. */
+  async learnMembers(): Promise<void> {
+    const { members } = await this.#client.cluster.status();
+    const needsTls = this.#given.some((url) => url.startsWith('https:'));
+    const urls = members
+      .map(({ clientUrl }) => clientUrl)
+      .filter((url) => !needsTls || url.startsWith('https:'));
+    if (urls.some((url) => !this.#endpoints.includes(url))) this.#use([...this.#given, ...urls]);
+  }
+
+  record(ageMs: number, everyMs: number): Promise<void> {
+    return recordBackup(this.#client, ageMs, everyMs);
+  }
+
+  #use(endpoints: readonly string[]): void {
+    this.#endpoints = [...new Set(endpoints)];
+    this.#client = this.#connect(this.#endpoints);
+  }
+}
+
+/** Does nothing in a cluster whose version or level has no such record. */
+export async function recordBackup(client: Client, ageMs: number, everyMs: number): Promise<void> {
+  const { level } = await client.cluster.status();
+  if (level >= BACKUP_RECORD)
+    await client.maintenance.recordBackup({ ageMs: Math.ceil(ageMs), everyMs });
+}
+
+export async function* download(response: StreamedResponse, silenceMs = SILENCE_MS): ByteStream {
+  try {
+    for await (const piece of response.pieces(silenceMs)) yield asBuffer(piece);
+  } catch (error) {
+    throw new CommandError(
+      EXIT.notDone,
+      `the backup from ${response.endpoint} failed: ${messageOf(error)}`,
+      ['take another; if that fails too, see the log of the replica'],
+    );
+  }
+}
+
+async function fetchLog(client: Client, from: Slot | undefined): Promise<FetchedLog> {
+  const response = await client.maintenance.backupLog({ from }).catch((error: unknown) => {
+    if (!(error instanceof SynodError && error.code === 'route_not_found')) throw error;
+    throw new CommandError(EXIT.failed, '--follow needs version 0.5.0 on every replica', [
+      'until they are upgraded, use --every',
+    ]);
+  });
+  const bytes = Buffer.concat(await collect(download(response, LOG_SILENCE_MS)));
+  return { head: decodeLogFile(bytes).head, bytes };
+}

@@ -1,0 +1,30 @@
+/** How long-running work on backups talks to the operator. */
+
+export interface Meter {
+  at(done: number): void;
+  end(): void;
+}
+
+export interface Reporter {
+  note(text: string): void;
+  /** Starts a progress display. */
+  meter(unit: string, total?: number): Meter;
+}
+
+/** Passes a stream on, and shows the sum of `sizeOf` as progress. */
+export async function* metered<Item>(
+  items: AsyncIterable<Item>,
+  meter: Meter,
+  sizeOf: (item: Item) => number,
+): AsyncGenerator<Item, void, undefined> {
+  let done = 0;
+  try {
+    for await (const item of items) {
+      done += sizeOf(item);
+      meter.at(done);
+      yield item;
+    }
+  } finally {
+    meter.end();
+  }
+}

@@ -1,0 +1,125 @@
+/** Objects as files. Each is written in `.partial/`, fsynced, and then moved into place. */
+import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { link, mkdir, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { makeDurableDirectory, syncDirectory } from '../../storage/directory/durable-file.ts';
+import type { ByteStream } from '../../storage/state/backup-streams.ts';
+import { type Content, type ObjectStore, StoreError } from './object-store.ts';
+
+const PARTIAL = '.partial';
+/** A partial file that has not grown for this long was left by a crash. */
+const ABANDONED_MS = 600_000;
+const REFUSALS = new Set(['EACCES', 'EEXIST', 'EISDIR', 'ENOTDIR', 'EPERM', 'EROFS']);
+
+export class FolderStore implements ObjectStore {
+  readonly #root: string;
+
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  locate(name: string): string {
+    return path.join(this.#root, name);
+  }
+
+  async has(name: string): Promise<boolean> {
+    return (await this.#ifPresent(name, stat(this.locate(name)))) !== undefined;
+  }
+
+  async *read(name: string): ByteStream {
+    try {
+      yield* createReadStream(this.locate(name));
+    } catch (error) {
+      throw this.#failure('read', name, error);
+    }
+  }
+
+  write(name: string, content: Content): Promise<void> {
+    return this.#write(name, content, rename);
+  }
+
+  create(name: string, content: Buffer): Promise<void> {
+    return this.#write(name, content, (partial, file) =>
+      link(partial, file).catch(async () => {
+        // Some network file systems have no hard links.
+        if (!(await this.has(name))) await rename(partial, file);
+      }),
+    );
+  }
+
+  async *list(prefix: string, after = ''): AsyncIterable<string> {
+    const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
+    const entries = await this.#ifPresent(
+      folder,
+      readdir(this.locate(folder), { withFileTypes: true }),
+    );
+    const names = (entries ?? []).map(
+      (entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`,
+    );
+    for (const name of names.filter((one) => one.startsWith(prefix)).toSorted()) {
+      if (!name.endsWith('/')) {
+        if (name > after) yield name;
+      } else if (name > after || after.startsWith(name)) yield* this.list(name, after);
+    }
+  }
+
+  async remove(name: string): Promise<void> {
+    const file = this.locate(name);
+    await rm(file, { force: true }).catch((error: unknown) => {
+      throw this.#failure('delete', name, error);
+    });
+    // This fails unless the folder has become empty.
+    if (name.includes('/')) await rmdir(path.dirname(file)).catch(() => undefined);
+  }
+
+  async #write(
+    name: string,
+    content: Content,
+    move: (from: string, to: string) => Promise<void>,
+  ): Promise<void> {
+    const [file, partial] = [this.locate(name), this.locate(`${PARTIAL}/${randomUUID()}`)];
+    try {
+      await mkdir(path.dirname(partial), { recursive: true, mode: 0o700 });
+      await this.#removeAbandoned();
+      await writeFile(partial, content, { mode: 0o600, flush: true });
+      makeDurableDirectory(path.dirname(file));
+      await move(partial, file);
+      syncDirectory(path.dirname(file));
+    } catch (error) {
+      throw this.#failure('write', name, error);
+    } finally {
+      // If this fails too, the file is removed later as abandoned.
+      await rm(partial, { force: true }).catch(() => undefined);
+    }
+  }
+
+  async #removeAbandoned(): Promise<void> {
+    for await (const name of this.list(`${PARTIAL}/`)) {
+      const found = await this.#ifPresent(name, stat(this.locate(name)));
+      if (found && Date.now() - found.mtimeMs > ABANDONED_MS)
+        await rm(this.locate(name), { force: true });
+    }
+  }
+
+  #ifPresent<Result>(name: string, read: Promise<Result>): Promise<Result | undefined> {
+    return read.catch((error: unknown) => {
+      if (codeOf(error) === 'ENOENT') return undefined;
+      throw this.#failure('read', name, error);
+    });
+  }
+
+  #failure(verb: string, name: string, error: unknown): unknown {
+    if (!(error instanceof Error && 'syscall' in error)) return error;
+    const code = codeOf(error);
+    const kind = code === 'ENOENT' ? 'missing' : REFUSALS.has(code) ? 'refused' : 'unavailable';
+    return new StoreError(
+      kind,
+      `cannot ${verb} ${this.locate(name)}: ${error.message.split(',')[0]}`,
+    );
+  }
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : '';
+}

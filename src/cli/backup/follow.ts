@@ -1,0 +1,89 @@
+/** `synod backup --follow`: runs an archive's writer until a signal arrives. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type ArchiveWriter, openWriter, type WriterOptions } from '../../backup/archive-writer.ts';
+import { ClusterFeed } from '../../backup/cluster-feed.ts';
+import type { Encryption } from '../../backup/encryption.ts';
+import { openStore } from '../../backup/stores/locations.ts';
+import { SynodError } from '../../client/client.ts';
+import { messageOf } from '../../config/unknown-values.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { NewerFormatError } from '../../storage/database/storage-error.ts';
+import type { Call } from '../command-tree.ts';
+import { parseDuration } from '../durations.ts';
+import { reporterOf } from '../progress.ts';
+
+interface FollowOptions {
+  readonly every?: string;
+  readonly retain?: string;
+}
+
+/** Leaves time for a failover or a slow upload within the five seconds that the archive may lag. */
+const ROUND_MS = 2_000;
+/** An outage is reported again at this interval. */
+const REMINDER_MS = 60_000;
+/** After a signal, the last round gets this long. */
+const STOP_MS = 5_000;
+
+export async function follow(
+  { args, options, session }: Call<FollowOptions>,
+  encryption: Encryption,
+): Promise<void> {
+  const [place = ''] = args;
+  if (place === '' || place === '-')
+    throw new UsageError('name a folder or s3://BUCKET/PATH: synod backup --follow DEST');
+  const baseEveryMs = parseDuration('--every', options.every ?? '1d');
+  const retainMs = parseDuration('--retain', options.retain ?? '7d');
+  const store = await openStore(place);
+  const feed = new ClusterFeed(session.endpoints, (endpoints) => session.connectTo(endpoints));
+  const reporter = reporterOf(session.out);
+  const stopping = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.once(signal, () => {
+      stopping.abort();
+      setTimeout(() => {
+        reporter.note('synod: stopped before the last writes were archived');
+        process.exit(EXIT.notDone);
+      }, STOP_MS).unref();
+    });
+  }
+  await keepWriting({ feed, store, encryption, baseEveryMs, retainMs, reporter }, stopping.signal);
+}
+
+/** After `signal`, it archives what has been written so far, and returns. */
+async function keepWriting(options: WriterOptions, signal: AbortSignal): Promise<void> {
+  const { reporter } = options;
+  let writer: ArchiveWriter | undefined;
+  let hasWorked = false;
+  let warnedAtMs: number | undefined;
+  try {
+    for (let isLast = false; !isLast;) {
+      const startMs = performance.now();
+      isLast = signal.aborted;
+      try {
+        writer ??= await openWriter(options);
+        while (await writer.round());
+        if (warnedAtMs !== undefined) reporter.note('the archive is being written again');
+        [hasWorked, warnedAtMs] = [true, undefined];
+      } catch (error) {
+        const isFinal = error instanceof NewerFormatError || error instanceof UsageError;
+        if (isLast || isFinal || (!hasWorked && isLasting(error))) throw error;
+        if (startMs - (warnedAtMs ?? -Infinity) >= REMINDER_MS) {
+          reporter.note(
+            `Warning: the archive is falling behind: ${messageOf(error)}; trying again`,
+          );
+          warnedAtMs = startMs;
+        }
+      }
+      const restMs = Math.max(0, startMs + ROUND_MS - performance.now());
+      await sleep(restMs, undefined, { signal }).catch(() => undefined);
+    }
+  } finally {
+    await writer?.close();
+  }
+}
+
+/** Whether a failure needs an operator, as wrong credentials do. */
+export function isLasting(error: unknown): boolean {
+  if (error instanceof SynodError) return !error.retryable && error.outcome !== 'unknown';
+  return !(error instanceof CommandError && error.status === EXIT.notDone);
+}

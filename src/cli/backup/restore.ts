@@ -1,0 +1,75 @@
+/**
+ * `synod restore`: restores a backup or an archive into the data directory named by the
+ * configuration. A replica started on it is a new cluster of its own.
+ */
+import { randomBytes } from 'node:crypto';
+import { withSource } from '../../backup/backup-source.ts';
+import type { ConfigSources } from '../../config/setting-sources.ts';
+import { messageOf } from '../../config/unknown-values.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { loadNewMember, NEXT_STEP, warningsOn } from '../../recovery/new-member.ts';
+import {
+  type NewCluster,
+  type NewReplica,
+  refuseNonEmpty,
+} from '../../storage/directory/new-cluster.ts';
+import { NEEDS_EMPTY, restoreBackup } from '../../storage/directory/restore-backup.ts';
+import { checkBackup, type CheckedBackup } from '../../storage/state/backup-streams.ts';
+import { Output } from '../output.ts';
+import { revisionText, type SourceFlags, sourceOptions, withProgress } from './source-options.ts';
+
+export interface RestoreOptions extends SourceFlags {
+  readonly file?: string | undefined;
+  readonly config?: string | undefined;
+}
+
+interface Restored extends NewCluster, CheckedBackup {
+  /** The restored revision and, if it is known, its time. */
+  readonly moment: string;
+}
+
+const CLUSTER_ID_BYTES = 16;
+
+export async function restore(options: RestoreOptions, settings: ConfigSources): Promise<void> {
+  const { config, file } = options;
+  const own = loadNewMember(config, settings);
+  if (file === undefined || file === '')
+    throw new UsageError('--file: name the backup (--help explains)');
+  const made = await restoreReplicas(file, options, own);
+  const { head, keys, membership, moment, revision } = made;
+  process.stdout.write(
+    `restored ${keys.toLocaleString('en')} keys as of slot ${head.slot} of cluster ${head.clusterId}, epoch ${head.epoch}, ` +
+      `into ${own.dataDir}\nnew cluster ${membership.clusterId}, epoch ${membership.epoch}: only replica ${own.replicaId}; ` +
+      `its revisions start above ${revision}\nits data is that of ${moment}\n${NEXT_STEP}\n`,
+  );
+  process.stderr.write(warningsOn(own, made));
+}
+
+/** Makes a new cluster of these replicas. A local file is verified before anything is written. */
+export async function restoreReplicas(
+  location: string,
+  flags: SourceFlags,
+  first: NewReplica,
+  ...others: readonly NewReplica[]
+): Promise<Restored> {
+  const out = new Output(process.stdout, process.stderr, process.env);
+  const options = { ...(await sourceOptions(location, flags, out)), rereads: others.length > 0 };
+  const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
+  try {
+    refuseNonEmpty(first.dataDir, NEEDS_EMPTY);
+    return await withSource(options, async (source) => {
+      const open = () => withProgress(source.open(), out);
+      if (source.isFile === true) await checkBackup(open());
+      const made = await restoreBackup({ ...first, others, clusterId, open });
+      return { ...made, moment: revisionText(made.head.revision, source) };
+    });
+  } catch (error) {
+    const status = error instanceof UsageError ? EXIT.usage : EXIT.failed;
+    throw new CommandError(
+      status,
+      `not restored: ${messageOf(error)}`,
+      error instanceof CommandError ? error.hints : [],
+      error,
+    );
+  }
+}

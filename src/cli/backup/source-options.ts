@@ -1,0 +1,40 @@
+/** The options that select and unlock a backup: `--from`, `--to` and `--identity`. */
+import type { Source, SourceOptions } from '../../backup/backup-source.ts';
+import { identityIn } from '../../backup/encryption.ts';
+import { metered } from '../../backup/reporter.ts';
+import { UsageError } from '../../process/exit-status.ts';
+import type { ByteStream } from '../../storage/state/backup-streams.ts';
+import { readNamed } from '../input.ts';
+import { parseMoment } from '../moment-argument.ts';
+import type { Output } from '../output.ts';
+import { Progress, reporterOf } from '../progress.ts';
+
+export interface SourceFlags {
+  readonly to?: string | undefined;
+  readonly identity?: string | undefined;
+}
+
+export async function sourceOptions(
+  location: string,
+  { identity, to }: SourceFlags,
+  out: Output,
+): Promise<SourceOptions> {
+  const { agoMs, ...target } = to === undefined ? {} : parseMoment(to);
+  if (identity?.startsWith('AGE-SECRET-KEY-') === true)
+    throw new UsageError('--identity needs the name of a file, not the key itself');
+  return {
+    location,
+    target: agoMs === undefined ? target : { timeMs: Date.now() - agoMs },
+    identity:
+      identity === undefined ? undefined : await identityIn(readNamed('--identity', identity)),
+    reporter: reporterOf(out),
+  };
+}
+
+export function withProgress(bytes: ByteStream, out: Output): ByteStream {
+  return metered(bytes, new Progress(out, { unit: 'bytes' }), ({ length }) => length);
+}
+
+export function revisionText(revision: number, { wallMs }: Source): string {
+  return `revision ${revision}${wallMs === undefined ? '' : ` (${new Date(wallMs).toISOString()})`}`;
+}

@@ -1,0 +1,213 @@
+/**
+ * `synod init --restore`: gives every machine's folder a data directory of one new cluster, which
+ * `install.sh --restore` puts in place. The CA, the secret, the admin token and the settings stay.
+ */
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { connect } from '../../client/client.ts';
+import { type JsonObject, objectOf } from '../../client/json.ts';
+import { shellCommand } from '../../client/shell-words.ts';
+import { readJson } from '../../config/handwritten-json.ts';
+import { isLoopback } from '../../config/loopback.ts';
+import type { Config } from '../../config/settings-schema.ts';
+import { SYNOD } from '../../dev/called-as.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { CLOCK_WARNING } from '../../recovery/new-member.ts';
+import { openScratch } from '../../recovery/scratch-directory.ts';
+import { restoreReplicas } from '../backup/restore.ts';
+import type { SourceFlags } from '../backup/source-options.ts';
+import { LOCAL, readContexts, withContext, writeContexts } from '../contexts.ts';
+import { readNamed } from '../input.ts';
+import type { Output } from '../output.ts';
+import { keyCount } from '../progress.ts';
+import type { ClusterFolder } from './cluster-folder.ts';
+import {
+  configOf,
+  folderOf,
+  type Machine,
+  machineOf,
+  memberOf,
+  parseMachines,
+} from './machines.ts';
+import { showStart } from './start-commands.ts';
+
+interface OldMachine extends Machine {
+  readonly place: string;
+  readonly config: Config;
+  /** The configuration as the operator has edited it. */
+  readonly settings: JsonObject;
+}
+
+const ASK_MS = 2_000;
+/** install.sh looks for this file, which names the cluster, and for the folder `restored-ID`. */
+const RESTORED = 'restored';
+
+export async function restoreCluster(
+  folder: ClusterFolder,
+  hosts: readonly string[],
+  flags: SourceFlags & { readonly restore: string },
+  out: Output,
+): Promise<void> {
+  const old = oldMachines(folder);
+  const machines = hosts.length > 0 ? parseMachines(hosts) : sameMachines(old);
+  const retired = old.filter((one) => !machines.some((machine) => isSame(machine, one)));
+  await refuseRunning(
+    folder,
+    old.filter((one) => retired.includes(one) || isLoopback(one.host)),
+  );
+  const scratch = openScratch(folder.path, []);
+  try {
+    const dataOf = ({ id }: Machine): string => path.join(scratch.path, `${id}`);
+    const [first, ...others] = machines.map((machine) => {
+      const { id, ...address } = memberOf(machine);
+      return { replicaId: id, address, dataDir: dataOf(machine) };
+    });
+    if (first === undefined) throw new UsageError('name the hosts of the restored cluster');
+    const made = await restoreReplicas(flags.restore, flags, first, ...others);
+    const { clusterId } = made.membership;
+    for (const machine of machines) {
+      await folder.addMachine(machine, settingsOf(machine, machines, old));
+      placeData(folder.pathOf(machine), dataOf(machine), clusterId, isLoopback(machine.host));
+    }
+    for (const { place } of retired)
+      move(place, path.join(folder.path, 'retired', clusterId, path.basename(place)));
+    out.line(
+      `Restored ${keyCount(made.keys)} as of ${made.moment}, as the new cluster ${clusterId}.`,
+    );
+    if (made.isClockBehind) out.note(`Warning: ${CLOCK_WARNING}`);
+  } finally {
+    scratch.remove();
+  }
+  updateContexts(folder, machines, out);
+  showNextSteps(folder, machines, retired, out);
+}
+
+function oldMachines(folder: ClusterFolder): readonly OldMachine[] {
+  const machines = [...folder.read()].flatMap(([place, config]) => {
+    const json = readJson(readNamed('--dir', path.join(place, 'config.json')));
+    const settings = json.type === 'json' ? objectOf(json.value) : {};
+    const own = config.members.find(({ id }) => id === config.replicaId);
+    return own === undefined ? [] : { ...machineOf(own), place, config, settings };
+  });
+  return machines.toSorted((a, b) => a.id - b.id);
+}
+
+/** After a change of members, the folder does not say which of its machines are still in use. */
+function sameMachines(old: readonly OldMachine[]): readonly Machine[] {
+  const ids = old.map(({ id }) => id).join();
+  if (old.every(({ config }) => config.members.map(({ id }) => id).join() === ids)) return old;
+  throw new UsageError(
+    'the members of this cluster have changed: name the hosts to restore it on',
+    `its folder has ${old.map(({ host, port }) => `${host}:${port}`).join(', ')}`,
+  );
+}
+
+function isSame(one: Machine, other: Machine): boolean {
+  return folderOf(one) === folderOf(other);
+}
+
+/** install.sh stops the old replica on its own machine. Any other would keep serving old data. */
+async function refuseRunning(folder: ClusterFolder, machines: readonly Machine[]): Promise<void> {
+  const answers = await Promise.allSettled(
+    machines.map((machine) =>
+      connect(memberOf(machine).clientUrl, {
+        timeoutMs: ASK_MS,
+        ...folder.credentials(),
+      }).maintenance.live(),
+    ),
+  );
+  const running = machines.filter((_, at) => answers[at]?.status === 'fulfilled');
+  if (running.length === 0) return;
+  throw new CommandError(
+    EXIT.failed,
+    'nothing was changed: old replicas are still running. Stop them first:',
+    running.map(stopCommand),
+  );
+}
+
+function stopCommand({ host, port }: Machine): string {
+  return isLoopback(host)
+    ? `the one at ${host}:${port}`
+    : shellCommand(['ssh', host, 'sudo', 'systemctl', 'disable', '--now', 'synod']);
+}
+
+/** A machine keeps its own settings. A new one gets those of the first old machine. */
+function settingsOf(
+  machine: Machine,
+  machines: readonly Machine[],
+  old: readonly OldMachine[],
+): object {
+  const own = old.find((one) => isSame(one, machine));
+  const hasEtcd = old.some(({ config }) => config.listen.etcd.port !== undefined);
+  const fresh = configOf(machine, machines.map(memberOf), hasEtcd);
+  const { dataDir, listen, members, replicaId } = fresh;
+  // A restored cluster uses majorities, and the old sizes may not fit the new number of machines.
+  return {
+    ...fresh,
+    ...(own ?? old[0])?.settings,
+    replicaId,
+    dataDir,
+    members,
+    quorums: undefined,
+    ...(own === undefined && { listen }),
+  };
+}
+
+/** A replica on this machine runs in its folder, so its data goes straight into place. */
+function placeData(place: string, data: string, clusterId: string, isHere: boolean): void {
+  if (isHere) {
+    const replica = path.join(place, 'data', 'replica');
+    if (existsSync(replica)) move(replica, `${replica}-before-${clusterId}`);
+    return move(data, replica);
+  }
+  for (const name of readdirSync(place).filter((one) => one.startsWith(`${RESTORED}-`))) {
+    rmSync(path.join(place, name), { recursive: true });
+  }
+  // The id in the name keeps scp from merging it with an earlier restore on the machine.
+  move(data, path.join(place, `${RESTORED}-${clusterId}`));
+  writeFileSync(path.join(place, RESTORED), `${clusterId}\n`);
+}
+
+function move(from: string, to: string): void {
+  mkdirSync(path.dirname(to), { recursive: true, mode: 0o700 });
+  renameSync(from, to);
+}
+
+/** Points this cluster's contexts at the new machines. On a new workstation, adds one. */
+function updateContexts(folder: ClusterFolder, machines: readonly Machine[], out: Output): void {
+  const endpoints = machines.map((machine) => memberOf(machine).clientUrl);
+  const [tokenFile, cacert] = [folder.operatorFile('admin-token'), folder.operatorFile('ca.crt')];
+  let saved = readContexts(process.env);
+  const own = saved.contexts.filter((context) => context.cacert === cacert);
+  let name = path.basename(path.resolve(folder.path)).replaceAll(/[^\w.-]/g, '-');
+  const taken = new Set([LOCAL, ...saved.contexts.map((context) => context.name)]);
+  while (taken.has(name)) name += '-restored';
+  const current = (own.find((context) => context.name === saved.current) ?? own[0])?.name ?? name;
+  for (const context of own.length > 0 ? own : [{ name, tokenFile, cacert }]) {
+    saved = { current, contexts: withContext(saved, { ...context, endpoints }) };
+  }
+  writeContexts(process.env, saved);
+  out.line(`Commands now go to the context "${current}".\n`);
+}
+
+function showNextSteps(
+  folder: ClusterFolder,
+  machines: readonly Machine[],
+  retired: readonly Machine[],
+  out: Output,
+): void {
+  const isHere = machines.every(({ host }) => isLoopback(host));
+  if (retired.length > 0)
+    out.line(`The old replicas on ${retired.map(folderOf).join(', ')} must never start again.`);
+  if (!isHere)
+    out.line(
+      "Stop your clients. install.sh stops each machine's old replica, and moves its data aside.",
+    );
+  showStart(folder, machines, out, '--restore');
+  out.line(`\nThen:  ${SYNOD} health`);
+  if (!isHere)
+    out.line(
+      `Once it is healthy, delete the copies of the data:  rm -r ${shellCommand([folder.path])}/*/${RESTORED}*`,
+    );
+  out.line('A restored cluster needs a new archive: give "backup --follow" another path.');
+}

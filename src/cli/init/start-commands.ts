@@ -1,0 +1,42 @@
+/** The commands that install or start the machines of a cluster folder. */
+import path from 'node:path';
+import { shellCommand } from '../../client/shell-words.ts';
+import { isLoopback } from '../../config/loopback.ts';
+import { SYNOD } from '../../dev/called-as.ts';
+import type { Output } from '../output.ts';
+import type { ClusterFolder } from './cluster-folder.ts';
+import type { Machine } from './machines.ts';
+
+export function showStart(
+  folder: ClusterFolder,
+  machines: readonly Machine[],
+  out: Output,
+  ...flags: readonly string[]
+): void {
+  const isHere = machines.every(({ host }) => isLoopback(host));
+  out.line(
+    isHere
+      ? 'Start each replica in a terminal of its own:'
+      : 'Start each replica. If Synod is not installed there, give install.sh the packed file:',
+  );
+  for (const machine of machines) {
+    const place = folder.pathOf(machine);
+    const serve = shellCommand([
+      ...SYNOD.split(' '),
+      'serve',
+      '--config',
+      path.join(place, 'config.json'),
+    ]);
+    out.line(`  ${isHere ? serve : installCommand(place, machine, ...flags)}`);
+  }
+}
+
+export function installCommand(
+  place: string,
+  { host }: Machine,
+  ...flags: readonly string[]
+): string {
+  const target = host.includes(':') ? `[${host}]:` : `${host}:`;
+  const install = ['ssh', host, 'sudo', 'sh', `${path.basename(place)}/install.sh`, ...flags];
+  return `${shellCommand(['scp', '-rp', place, target])} && ${shellCommand(install)}`;
+}

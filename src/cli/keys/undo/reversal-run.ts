@@ -1,0 +1,187 @@
+/** What `synod undo` and `synod rollback` share: show the plan, ask, write, and report. */
+import { SynodError } from '../../../client/client.ts';
+import {
+  batchesOf,
+  isWrite,
+  type Result,
+  type Send,
+  type Step,
+  writeBatch,
+} from '../../../client/reversal.ts';
+import type { Moment } from '../../../client/routes/kv.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
+import { amount, keyCount, Progress } from '../../progress.ts';
+import { failureOf, type Session } from '../../session.ts';
+import { shownKey } from '../key-argument.ts';
+import { SavedPlan } from './saved-plan.ts';
+
+export interface ReversalOptions {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+
+type Counts = Record<Result, number>;
+
+/** Without `--dry-run`, only this many writes are listed. Keys that are left alone all are. */
+const SHOWN_WRITES = 20;
+const LINES = {
+  restored: ['restore'],
+  deleted: ['delete'],
+  conflict: ['skip', 'it has changed again'],
+  ended: ['skip', 'its lease or TTL has ended'],
+} as const;
+
+/** Sends the reads of a plan, and says what to do if the history is too short. */
+export function readerOf(session: Session): Send {
+  return (call) =>
+    session
+      .read((client, { signal }) => client.send({ ...call, signal }))
+      .catch((error: unknown) => {
+        if (!(error instanceof SynodError)) throw error;
+        if (error.code === 'route_not_found')
+          throw new CommandError(EXIT.failed, 'this needs replicas of version 0.5.0 or later');
+        if (error.code !== 'compacted') throw error;
+        throw new CommandError(EXIT.failed, `nothing was changed: ${error.detail}`, [
+          'a backup or an archive may go further back:  synod rollback PREFIX --from SOURCE',
+        ]);
+      });
+}
+
+export function momentText({ revision, time }: Moment): string {
+  return `revision ${revision}${time === undefined ? '' : ` (${time})`}`;
+}
+
+export async function runReversal(
+  session: Session,
+  options: ReversalOptions,
+  title: string,
+  steps: AsyncIterable<Step>,
+): Promise<number> {
+  const { out } = session;
+  const { dryRun = false } = options;
+  const plan = new SavedPlan();
+  try {
+    out.note(`${title}${session.context ? `, in the context "${session.context.name}"` : ''}.`);
+    const counts = await preview(session, steps, plan, dryRun ? Infinity : SHOWN_WRITES);
+    const { batchCount } = plan;
+    if (batchCount > 1) {
+      out.note(
+        `This is too large to be atomic: it takes ${amount(batchCount, 'transactions')}, and clients see each of them.`,
+      );
+    }
+    const question = `Restore ${keyCount(counts.restored)} and delete ${keyCount(counts.deleted)}?`;
+    if (!dryRun && batchCount > 0) await session.confirm(question, options);
+    const revisions = dryRun ? [] : await write(session, plan, counts);
+    if (batchCount === 1 && revisions.length > 1)
+      out.note(`This was too large to be atomic: it took ${revisions.length} transactions.`);
+    const atomic = Math.max(batchCount, revisions.length) <= 1;
+    if (session.isJson)
+      out.json({
+        dryRun,
+        ...counts,
+        atomic,
+        firstRevision: revisions[0],
+        revision: revisions.at(-1),
+      });
+    else out.fields(...summaryOf(counts, revisions, dryRun));
+    return counts.conflict > 0 && !dryRun ? EXIT.conditionFailed : EXIT.done;
+  } finally {
+    plan.close();
+  }
+}
+
+async function preview(
+  session: Session,
+  steps: AsyncIterable<Step>,
+  plan: SavedPlan,
+  maxShown: number,
+): Promise<Counts> {
+  const counts = { restored: 0, deleted: 0, same: 0, conflict: 0, ended: 0 };
+  const progress = new Progress(session.out, { unit: 'keys compared' });
+  let seen = 0;
+  const count = (step: Step, result: Result): void => {
+    counts[result] += 1;
+    seen += 1;
+    progress.at(seen);
+    if (!isWrite(result) || counts.restored + counts.deleted <= maxShown)
+      show(session, progress, step, result);
+  };
+  for await (const batch of batchesOf(steps, count)) {
+    for (const step of batch) count(step, step.before === undefined ? 'deleted' : 'restored');
+    plan.add(batch);
+  }
+  progress.end();
+  const hidden = counts.restored + counts.deleted - maxShown;
+  if (hidden > 0) session.out.note(`... and ${amount(hidden, 'more')}; --dry-run lists them all`);
+  if (seen === 0) session.out.note('No key is affected, as far as you may read them.');
+  return counts;
+}
+
+/** Carries out the plan, and replaces its counts by what was done. Returns the new revisions. */
+async function write(
+  session: Session,
+  plan: SavedPlan,
+  counts: Counts,
+): Promise<readonly number[]> {
+  const progress = new Progress(session.out, {
+    unit: 'keys',
+    total: counts.restored + counts.deleted,
+  });
+  const revisions: number[] = [];
+  const send: Send = (call) => session.client.send(call);
+  [counts.restored, counts.deleted] = [0, 0];
+  const report = (step: Step, result: Result): void => {
+    counts[result] += 1;
+    if (!isWrite(result)) show(session, progress, step, result);
+  };
+  try {
+    for (const batch of plan.batches()) {
+      revisions.push(...(await writeBatch(send, batch, report)));
+      progress.at(counts.restored + counts.deleted);
+    }
+    return revisions;
+  } catch (error) {
+    if (!(error instanceof SynodError)) throw error;
+    const { message, status } = failureOf(error, 'not written');
+    const hint =
+      'to continue, run it again with the revision shown above; finished keys are skipped';
+    throw new CommandError(
+      status,
+      `stopped after ${keyCount(counts.restored + counts.deleted)}: ${message}`,
+      [hint],
+    );
+  } finally {
+    progress.end();
+  }
+}
+
+function show({ isJson, out }: Session, progress: Progress, step: Step, result: Result): void {
+  if (result === 'same') return;
+  const [action, ...why] = LINES[result];
+  progress.end();
+  if (isJson)
+    out.json({
+      action,
+      key: step.key,
+      key64: step.key64,
+      ...(why.length > 0 && { reason: result }),
+    });
+  else out.fields(action, shownKey(step), ...why);
+}
+
+function summaryOf(
+  counts: Counts,
+  revisions: readonly number[],
+  isDryRun: boolean,
+): readonly string[] {
+  const { conflict, deleted, ended, restored, same } = counts;
+  const range = [...new Set([revisions[0], revisions.at(-1)])].join('..');
+  return [
+    isDryRun ? 'dry run' : conflict > 0 ? 'incomplete' : 'ok',
+    amount(restored, isDryRun ? 'to restore' : 'restored'),
+    amount(deleted, isDryRun ? 'to delete' : 'deleted'),
+    ...(conflict + ended > 0 ? [amount(conflict + ended, 'skipped')] : []),
+    ...(same > 0 ? [amount(same, 'already as before')] : []),
+    ...(revisions.length > 0 ? [`revision ${range}`] : []),
+  ];
+}

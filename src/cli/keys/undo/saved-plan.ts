@@ -1,0 +1,61 @@
+/**
+ * Keeps the writes of an undo in a temporary file. So what is confirmed is what is written, even if
+ * the history expires meanwhile, and its size is not limited by memory.
+ */
+import { randomUUID } from 'node:crypto';
+import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import type { Step } from '../../../client/reversal.ts';
+import { messageOf } from '../../../config/unknown-values.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
+
+export class SavedPlan {
+  /** The first batch stays in memory, so a small undo needs no disk. */
+  #first: readonly Step[] | undefined;
+  readonly #lengths: number[] = [];
+  #file: number | undefined;
+
+  get batchCount(): number {
+    return this.#first === undefined ? 0 : 1 + this.#lengths.length;
+  }
+
+  add(batch: readonly Step[]): void {
+    if (this.#first === undefined) return void (this.#first = batch);
+    const bytes = Buffer.from(JSON.stringify(batch));
+    try {
+      this.#file ??= openUnlinked();
+      writeFileSync(this.#file, bytes);
+    } catch (error) {
+      throw new CommandError(
+        EXIT.failed,
+        `nothing was changed: the plan cannot be saved in ${tmpdir()}: ${messageOf(error)}`,
+        ['name another folder in TMPDIR'],
+      );
+    }
+    this.#lengths.push(bytes.length);
+  }
+
+  *batches(): Iterable<readonly Step[]> {
+    if (this.#first !== undefined) yield this.#first;
+    if (this.#file === undefined) return;
+    let offset = 0;
+    for (const length of this.#lengths) {
+      const bytes = Buffer.alloc(length);
+      offset += readSync(this.#file, bytes, 0, length, offset);
+      yield JSON.parse(bytes.toString());
+    }
+  }
+
+  close(): void {
+    if (this.#file !== undefined) closeSync(this.#file);
+  }
+}
+
+/** The file has no name, so the values in it disappear with the process. */
+function openUnlinked(): number {
+  const name = path.join(tmpdir(), `synod-undo-${randomUUID()}`);
+  const file = openSync(name, 'wx+', 0o600);
+  unlinkSync(name);
+  return file;
+}

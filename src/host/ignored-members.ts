@@ -1,0 +1,24 @@
+/** Tells an operator who has edited `members` why that had no effect. */
+import { leaderOf } from '../paxos/core-state.ts';
+import type { Replica } from '../replica/replica.ts';
+import type { InitialMember } from './bootstrap.ts';
+
+/** Warns only while there is no leader, because the lists differ after any change of members. */
+export function ignoredMembersWarning(
+  configured: readonly InitialMember[],
+  replica: Replica | undefined,
+): string | undefined {
+  if (replica?.isLongLeaderless !== true || leaderOf(replica.core) !== undefined) return undefined;
+  const stored = addressesOf(replica.core.membership.members);
+  if (stored === addressesOf(configured)) return undefined;
+  return (
+    '`members` in the configuration is ignored: it only founds a cluster, and differs from the ' +
+    `stored members (${stored}). If their addresses have changed, see "All addresses have ` +
+    'changed" in docs/guide/backup.md'
+  );
+}
+
+function addressesOf(members: readonly InitialMember[]): string {
+  const sorted = members.toSorted((a, b) => a.id - b.id);
+  return sorted.map(({ id, peerUrl }) => `${id} at ${peerUrl}`).join(', ');
+}

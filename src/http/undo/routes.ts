@@ -1,0 +1,94 @@
+/** The reads behind `synod undo` and `synod rollback`. Their writes are ordinary transactions. */
+import type { FastifyInstance } from 'fastify';
+import { WALL_CLOCK } from '../../paxos/cluster-level.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { expectNoBody } from '../request/body.ts';
+import { readLatest } from '../request/consistency.ts';
+import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
+import { compacted, futureRevision, needsLevel } from '../response/outcome.ts';
+import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
+import { route } from '../router.ts';
+import { serveUndoPlan, UNDO_PLAN } from './plan-route.ts';
+import { momentSchema } from './schemas.ts';
+
+export async function undoRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/moment', route(MOMENT, serveMoment));
+  app.get('/v1/undo', { ...route(UNDO_PLAN, serveUndoPlan), exposeHeadRoute: false });
+}
+
+const WHOLE = { type: 'whole', min: 0, max: MAX_WHOLE } as const;
+
+const MOMENT = {
+  id: 'moment',
+  tag: 'Keys',
+  summary: 'Convert between revisions and times',
+  description:
+    'The time of a revision, or the last revision at or before a time; by default, the newest ' +
+    "revision. Times come from the leader's wall clock.",
+  access: 'readKeys',
+  query: {
+    revision: { ...WHOLE, description: 'The revision.' },
+    timeMs: { ...WHOLE, description: 'Or a time, in milliseconds since 1970.' },
+    agoMs: { ...WHOLE, description: 'Or how many milliseconds ago.' },
+  },
+  headers: [],
+  responses: {
+    200: {
+      description: 'The moment.',
+      content: { 'application/json': { type: 'json', schema: momentSchema } },
+    },
+  },
+  problems: [
+    ...COMMON_PROBLEMS,
+    ...NO_BODY_PROBLEMS,
+    ...NOT_DONE,
+    'compacted',
+    'future_revision',
+    'level_too_low',
+  ],
+  example: {},
+} as const satisfies RouteSpec;
+
+function serveMoment(exchange: HttpExchange): void {
+  const { replica } = exchange.context;
+  const query = parseQuery(exchange, MOMENT.query);
+  const names = ['revision', 'timeMs', 'agoMs'] as const;
+  const [given, timeMs, agoMs] = names.map((name) => query.whole(name));
+  const [one, other] = names.filter((name) => query.has(name));
+  if (other !== undefined) throw invalid(other, `cannot be combined with \`${one}\``);
+  expectNoBody(exchange);
+  const wallMs = agoMs === undefined ? timeMs : Date.now() - agoMs;
+  readLatest(exchange, () => {
+    const { oldestRevision, revision: newest, timeline } = replica.store;
+    const found = wallMs === undefined ? undefined : revisionAt(exchange, wallMs);
+    const revision = given ?? Math.min(found?.revision ?? newest, newest);
+    if (revision > newest) throw futureRevision(newest);
+    if (revision < oldestRevision) throw compacted(oldestRevision);
+    const time = isoTime(found?.wallMs ?? timeline?.wallMsOf(revision));
+    const { clusterId = '' } = replica.status();
+    const clusterTimeMs = Math.floor(replica.clusterTimeMs());
+    exchange.respondJson(200, newest, JSON.stringify({ revision, time, clusterId, clusterTimeMs }));
+  });
+}
+
+function revisionAt({ context: { replica } }: HttpExchange, wallMs: number) {
+  const { oldestRevision, timeline } = replica.store;
+  if (replica.status().level < WALL_CLOCK)
+    throw new Problem('level_too_low', needsLevel(WALL_CLOCK));
+  if (wallMs > Date.now()) {
+    throw new Problem(
+      'future_revision',
+      `that time is in the future: it is ${isoTime(Date.now())}`,
+    );
+  }
+  const found = timeline?.revisionAt(wallMs);
+  if (found !== undefined) return found;
+  const until = isoTime(timeline?.wallMsOf(oldestRevision + 1));
+  const detail = `the history has no write from before that time: its oldest revision is ${oldestRevision}${until === undefined ? '' : `, which was current until ${until}`}`;
+  throw new Problem('compacted', detail, { extra: { oldestRevision } });
+}
+
+function isoTime(wallMs: number | undefined): string | undefined {
+  return wallMs === undefined ? undefined : new Date(wallMs).toISOString();
+}

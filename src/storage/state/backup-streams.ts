@@ -1,0 +1,95 @@
+/** Backups as streams of bytes: reads one, verifies one, or makes one from a local state. */
+import { assert } from '../../paxos/assert.ts';
+import { type Level, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
+import { type BackupHead, BackupWriter, readBackup } from './backup-file.ts';
+import { ItemStream } from './item-stream.ts';
+import type { StatePart } from './state-view.ts';
+import type { State } from './state.ts';
+
+export type ByteStream = AsyncGenerator<Buffer, void, undefined>;
+
+export interface OpenedBackup {
+  readonly head: BackupHead;
+  readonly level: Level;
+  readonly content: ItemStream;
+}
+
+export interface CheckedBackup {
+  readonly head: BackupHead;
+  /** Number of client keys in the backup. */
+  readonly keys: number;
+}
+
+const FRAME_BYTES = 256 * 1024;
+
+/** Opens a backup for `use`, and then closes its stream. */
+export async function withBackup<Result>(
+  stream: ByteStream,
+  use: (backup: OpenedBackup) => Promise<Result>,
+): Promise<Result> {
+  try {
+    const { frames, head, level } = await readBackup(stream);
+    return await use({ head, level, content: new ItemStream('backup', head.slot, frames) });
+  } finally {
+    await stream.return();
+  }
+}
+
+/** Verifies a whole backup. Rejects with a `StorageError` if it is damaged or incomplete. */
+export function checkBackup(stream: ByteStream): Promise<CheckedBackup> {
+  return withBackup(stream, async ({ content, head }) => {
+    while ((await content.items.next()).done !== true);
+    return { head, keys: content.keys };
+  });
+}
+
+/**
+ * Verifies a backup while `store` consumes its bytes. If it is damaged, those throw a `StorageError`
+ * instead of ending.
+ */
+export function checkWhileStoring(
+  stream: ByteStream,
+  store: (bytes: ByteStream, head: BackupHead) => Promise<void>,
+): Promise<CheckedBackup> {
+  const read: Buffer[] = [];
+  async function* tapped(): ByteStream {
+    for await (const chunk of stream) {
+      read.push(chunk);
+      yield chunk;
+    }
+  }
+  async function* checked({ items }: ItemStream): ByteStream {
+    while ((await items.next()).done !== true) yield* read.splice(0);
+    yield* read.splice(0);
+  }
+  return withBackup(tapped(), async ({ content, head }) => {
+    await store(checked(content), head);
+    return { head, keys: content.keys };
+  });
+}
+
+/** Makes a backup of an engine, as of its last flush. */
+export async function* backupOf(
+  engine: State,
+  { clusterId, epoch }: Pick<BackupHead, 'clusterId' | 'epoch'>,
+): ByteStream {
+  const view = engine.openView(undefined, 'items');
+  assert(view !== undefined, 'the state has been flushed');
+  const writer = new BackupWriter();
+  const read = (after: Uint8Array | undefined) =>
+    new Promise<StatePart>((resolve, reject) => {
+      view.read(after, FRAME_BYTES, (error, part) => (error ? reject(error) : resolve(part)));
+    });
+  try {
+    const { revision, slot } = view;
+    yield writer.head(
+      { clusterId, epoch: Math.max(epoch, view.epoch), slot, revision },
+      NEWEST_LEVEL,
+    );
+    let part = await read(undefined);
+    for (; part.more; part = await read(part.entries.at(-1)?.[0])) yield writer.frame(part.entries);
+    yield writer.lastFrame(part.entries);
+  } finally {
+    view.close();
+  }
+}
