@@ -20,6 +20,7 @@ import { type BenchOptions, type Measure, parseOptions } from './bench/options.t
 import { measurePaging } from './bench/paging.ts';
 import { environmentText, type Report, reportText } from './bench/report.ts';
 import { timeClusterRestarts, timeFollowerRestarts } from './bench/restart.ts';
+import { measureArchive } from './bench/archive.ts';
 import { measureResumed } from './bench/resumed-watches.ts';
 import { type Contestant, fillStore, runRounds } from './bench/rounds.ts';
 import { type Line, linesNamed, type Store, storeOf } from './bench/rows.ts';
@@ -76,6 +77,7 @@ class Bench {
     if (this.#wants('snapshot')) await this.#snapshot();
     if (this.#wants('catch-up')) await this.#catchUps();
     if (this.#wants('resumed')) await this.#resumed();
+    if (this.#wants('archive')) await this.#archive();
     if (this.#wants('watchers', 'stream')) await this.#watchers();
     if (this.#wants('turns')) await this.#turns();
     if (this.#wants('cli')) await this.#cli();
@@ -235,6 +237,13 @@ class Bench {
       await system.stop();
     }
     this.#report.resumed = results;
+  }
+
+  async #archive(): Promise<void> {
+    const directory = join(this.#directory, 'archive');
+    const synod = await startSynod({ replicas: REPLICAS, directory });
+    this.#report.archive = await measureArchive(synod, directory, this.#options);
+    await synod.stop();
   }
 
   async #watchers(): Promise<void> {

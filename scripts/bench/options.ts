@@ -25,6 +25,7 @@ const MEASURES = [
   'snapshot',
   'catch-up',
   'resumed',
+  'archive',
   'watchers',
   'stream',
   'turns',
@@ -128,6 +129,7 @@ const EPILOGUE = `Measures:
   snapshot      puts while a replica receives a snapshot
   catch-up      a follower that has missed writes, to its first linearizable read
   resumed       CPU time for watches that resume far back in the history
+  archive       the cost of backup --follow, and the speed of a restore
   watchers      many watchers at one replica
   stream        reading all keys as lines
   turns         the longest turn of the event loop, for every kind of request

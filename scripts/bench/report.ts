@@ -16,6 +16,7 @@ import { table } from './markdown.ts';
 import type { BenchOptions } from './options.ts';
 import { type Paging, pagingText } from './paging.ts';
 import type { RestartTimes } from './restart.ts';
+import { type ArchiveCost, archiveText } from './archive.ts';
 import { resumedText } from './resumed-watches.ts';
 import { judge, type Measured, type Memory } from './targets.ts';
 import { type Delivery, type Streamed, watchersText } from './watchers.ts';
@@ -32,6 +33,7 @@ export interface Report extends Measured {
   streamed?: Streamed;
   turns?: readonly LongTurn[];
   paging?: readonly Paging[];
+  archive?: ArchiveCost;
   cli?: CliTimes;
 }
 
@@ -70,6 +72,7 @@ export function reportParts(report: Report): Readonly<Record<string, string>> {
     compaction: compactionText(report.rewrites, report.snapshot),
     'catch-up': ifMeasured(report.catchUps, catchUpText),
     resumed: ifMeasured(report.resumed, (resumed) => resumedText(resumed, report.options)),
+    archive: ifMeasured(report.archive, archiveText),
     watchers: watchersText(report.deliveries, report.streamed),
     turns: report.turns === undefined ? '' : turnsText(report.turns),
     paging: ifMeasured(report.paging, pagingText),

@@ -60,7 +60,8 @@ export async function checkArchive(
   const periods = periodsOf(bases, runs, latest);
   const lastSlot = Math.max(latest?.slot ?? 0, runs.at(-1)?.end.slot ?? 0);
   for (const [at, { to }] of periods.entries()) {
-    const upTo = periods[at + 1]?.from.slot ?? lastSlot;
+    // A new base can be ahead of the log for a moment, which is no gap.
+    const upTo = Math.min(periods[at + 1]?.from.slot ?? Infinity, lastSlot);
     const resumes = runs.find(({ first }) => first > to.slot)?.first ?? Infinity;
     if (to.slot < upTo)
       problems.push(

@@ -40,13 +40,10 @@ export async function openWriter(options: WriterOptions): Promise<ArchiveWriter>
   const { clusterId } = await feed.position();
   const archive = await claimArchive(store, { clusterId, recipients: encryption.recipients });
   const base = (await archive.bases()).at(-1);
-  if (base === undefined) return new ArchiveWriter(options, archive, undefined, undefined);
-  // A base may have overtaken the log. Continue from the log, so that no gap remains.
-  const latest = await archive.latest();
-  let end: Position = latest !== undefined && latest.slot < base.slot ? latest : base;
-  for await (const piece of archive.chainAfter(end.slot)) end = piece;
-  reporter.note(`continuing the archive after ${momentText(end)}`);
-  return new ArchiveWriter(options, archive, base, end);
+  // Continue from the log even if a base has overtaken it, so that no gap remains.
+  const resumed = base && { base, end: (await archive.latest()) ?? base };
+  if (resumed) reporter.note(`continuing the archive after ${momentText(resumed.end)}`);
+  return new ArchiveWriter(options, archive, resumed);
 }
 
 export class ArchiveWriter {
@@ -57,7 +54,7 @@ export class ArchiveWriter {
   #base: Piece | undefined;
   /** The end of the archived log; `undefined` until a new base says where the log begins. */
   #end: Position | undefined;
-  #taking: Promise<void> | undefined;
+  #background: Promise<void> | undefined;
   #backoffMs = 0;
   #retryAtMs = 0;
   #logBytesLeft = LOG_BYTES_PER_BASE;
@@ -66,13 +63,12 @@ export class ArchiveWriter {
   constructor(
     options: WriterOptions,
     archive: Archive,
-    base: Piece | undefined,
-    end: Position | undefined,
+    resumed: { base: Piece; end: Position } | undefined,
   ) {
     this.#options = options;
     this.#archive = archive;
-    this.#base = base;
-    this.#end = end;
+    this.#end = resumed?.end;
+    if (resumed) this.#inBackground(this.#adopt(resumed.base, resumed.end));
   }
 
   /** Stores one log file, or starts a base. Resolves with whether more slots are waiting. */
@@ -80,7 +76,7 @@ export class ArchiveWriter {
     const { feed } = this.#options;
     const startMs = performance.now();
     const isBehind = await this.#copyLog();
-    if (this.#isBaseDue) this.#taking = this.#takeBase().finally(() => (this.#taking = undefined));
+    if (this.#isBaseDue) this.#inBackground(this.#takeBase());
     if (isBehind) return true;
     await feed.learnMembers();
     if (startMs >= this.#reportAtMs && this.#base !== undefined && this.#end !== undefined)
@@ -88,15 +84,32 @@ export class ArchiveWriter {
     return false;
   }
 
-  /** Resolves when no base is being taken. */
+  /** Resolves when no base is being taken or checked. */
   async idle(): Promise<void> {
-    await this.#taking;
+    await this.#background;
   }
 
   /** Abandons a base that is being taken. */
   close(): Promise<void> {
     this.#closing.abort();
     return this.idle();
+  }
+
+  #inBackground(work: Promise<void>): void {
+    this.#background = work.finally(() => (this.#background = undefined));
+  }
+
+  /** Relies on an existing base only if the log leads from it to `end`. */
+  async #adopt(base: Piece, end: Position): Promise<void> {
+    let reached: Position = base;
+    try {
+      for await (reached of this.#archive.chainAfter(base.slot));
+      if (reached.slot < end.slot)
+        throw new Error(`the archive has a gap after ${momentText(reached)}`);
+      this.#base = base;
+    } catch (error) {
+      this.#options.reporter.note(`Warning: ${messageOf(error)}; taking a new base`);
+    }
   }
 
   async #copyLog(): Promise<boolean> {
@@ -138,7 +151,7 @@ export class ArchiveWriter {
   }
 
   get #isBaseDue(): boolean {
-    if (this.#taking !== undefined || performance.now() < this.#retryAtMs) return false;
+    if (this.#background !== undefined || performance.now() < this.#retryAtMs) return false;
     if (this.#base === undefined || this.#end === undefined || this.#logBytesLeft < 0) return true;
     return Math.abs(this.#end.wallMs - this.#base.wallMs) >= this.#options.baseEveryMs;
   }

@@ -77,9 +77,9 @@ export async function identityIn(text: string): Promise<Identity> {
 export async function* decrypted(source: ByteStream, identity: Identity | undefined): ByteStream {
   try {
     const { all, start } = await peek(source, MAGIC.length);
-    if (!start.toString('latin1', 0, MAGIC.length).startsWith(MAGIC)) return yield* all;
-    if (identity === undefined) throw new UsageError('the backup is encrypted', NAME_IDENTITY);
-    yield* through(all, (input) => identity.decrypter.decrypt(input));
+    if (!start.toString('latin1', 0, MAGIC.length).startsWith(MAGIC)) yield* all;
+    else if (identity === undefined) throw new UsageError('the backup is encrypted', NAME_IDENTITY);
+    else yield* through(all, (input) => identity.decrypter.decrypt(input));
   } finally {
     await source.return();
   }

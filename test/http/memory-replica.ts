@@ -81,8 +81,8 @@ interface Past {
 class MemoryStore implements StoreReader {
   readonly waiting = NO_DEFERRED_WRITES;
   readonly hash = '';
-  readonly appliedUpTo = 0;
-  readonly index = {
+  appliedUpTo = 0;
+  index: StoreReader['index'] = {
     count: () => 0,
     bytesIn: () => 0,
     tombstoneBytesIn: () => 0,

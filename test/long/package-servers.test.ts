@@ -1,112 +1,12 @@
 /**
  * Follows docs/guide/deployment.md from bare machines to a secured cluster, and then
- * docs/guide/operations.md, with the installed package. Each machine is a
- * namespace of Linux with an address and a `/etc`, `/usr` and `/var` of its own, so the commands
- * run as they are written, and nothing of them stays. `sudo`, `ssh`, `scp` and `systemctl` are replaced by
- * small scripts, because there is no systemd in a namespace.
+ * docs/guide/operations.md, with the installed package.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { blocksOf, runOnMachines, whyNoMachines } from '../support/machines.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const NAMESPACES = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
-const TRIAL = `
-  set -e
-  ip link add bridge type bridge
-  mount -t tmpfs none /mnt
-  mkdir /mnt/new /mnt/work
-  mount -t overlay overlay /srv -o lowerdir=/srv,upperdir=/mnt/new,workdir=/mnt/work`;
 const LIMIT_MS = 300_000;
-
-const REPLACED = {
-  // As on a hardened machine.
-  sudo: 'umask 027; PATH="$FOLDER/bin:/usr/sbin:/usr/bin:/sbin:/bin" exec "$@"',
-  ssh: `
-    machine=$1; shift
-    pid=$(cat "$FOLDER/$machine.pid")
-    exec nsenter --net="/proc/$pid/ns/net" --mount="/proc/$pid/ns/mnt" \\
-      env HOME="$FOLDER/home/$machine" PATH="$FOLDER/bin:$MACHINE_PATH" npm_config_prefix=/usr/local \\
-      sh -euc "cd; $*"`,
-  scp: `
-    [ "$1" != -rp ] || shift
-    for target; do :; done
-    while [ $# -gt 1 ]; do cp -r "$1" "$FOLDER/home/\${target%:}"; shift; done`,
-  // Starts a service as its unit says.
-  systemctl: `
-    case "$1" in
-      daemon-reload) exit ;;
-      is-active) exec test -e "$HOME/$3.pid" ;;
-      reload) exec kill -HUP "$(cat "$HOME/$2.pid")" ;;
-      restart)
-        kill "$(cat "$HOME/$2.pid")"
-        while grep -qs '^State:.[^Z]' "/proc/$(cat "$HOME/$2.pid")/status"; do sleep 0.1; done
-        set -- enable --now "$2" ;;
-    esac
-    [ "$1 $2" = 'enable --now' ]
-    unit="/etc/systemd/system/$3.service"
-    of() { sed -n "s/^$1=-\\{0,1\\}//p" "$unit"; }
-    set -a
-    PATH=/usr/local/bin:$PATH
-    for file in $(of EnvironmentFile); do [ ! -e "$file" ] || . "$file"; done
-    install -d -m 700 -o synod "/var/lib/$(of StateDirectory)"
-    setpriv --reuid="$(of User)" --regid="$(of Group)" --clear-groups $(of ExecStart) \\
-      >> "$HOME/$3.log" 2>&1 &
-    echo $! > "$HOME/$3.pid"`,
-};
-
-/** The machines are connected by a bridge, where this one is too. */
-const MACHINES = `
-  eventually() {
-    for _ in $(seq 100); do
-      if "$@"; then return; fi
-      sleep 0.2
-    done
-    return 1
-  }
-  ip link set lo up
-  ip link add bridge type bridge
-  ip link set bridge up
-  ip address add 10.0.0.254/24 dev bridge
-  for machine in $(seq -f 10.0.0.%g 5); do
-    mkdir -p "$FOLDER/home/$machine" "$FOLDER/disk/$machine"
-    unshare --net --mount --propagation private sh -euc '
-      disk="$FOLDER/disk/$1"
-      mount -t tmpfs none "$disk"
-      for place in etc usr var; do
-        mkdir -p "$disk/$place/new" "$disk/$place/work"
-        mount -t overlay overlay "/$place" \\
-          -o "lowerdir=/$place,upperdir=$disk/$place/new,workdir=$disk/$place/work"
-      done
-      touch "$FOLDER/home/$1/is-up"
-      exec sleep infinity' - "$machine" &
-    pid=$!
-    echo "$pid" > "$FOLDER/$machine.pid"
-    eventually [ -e "$FOLDER/home/$machine/is-up" ]
-    ip link add "to-\${machine##*.}" type veth peer name eth0 netns "$pid"
-    ip link set "to-\${machine##*.}" master bridge up
-    nsenter --net="/proc/$pid/ns/net" sh -euc "
-      ip link set lo up
-      ip address add $machine/24 dev eth0
-      ip link set eth0 up"
-  done`;
-
-function obstacle(): string | undefined {
-  const tried = spawnSync('unshare', [...NAMESPACES, 'sh', '-c', TRIAL]);
-  if (tried.status !== 0) return 'this user cannot make namespaces with a network and mounts';
-  // The user of the service must be able to run it.
-  return process.execPath.startsWith('/usr/') ? undefined : 'Node is not installed in /usr';
-}
-
-/** The blocks with one of these labels, as they stand on the page. */
-function blocksOf(page: string, ...labels: readonly string[]): readonly string[] {
-  const text = readFileSync(`docs/guide/${page}.md`, 'utf8');
-  const blocks = [...text.matchAll(/^( *)```sh ?(.*)\n([^]*?)^ *```$/gm)];
-  return blocks.flatMap(([, indent = '', label = '', lines = '']) =>
-    labels.includes(label) ? lines.replaceAll(new RegExp(`^${indent}`, 'gm'), '') : [],
-  );
-}
 
 test('docs/guide/deployment.md has at most eight commands', () => {
   const lines = blocksOf('deployment', '').flatMap((block) => block.trim().split('\n'));
@@ -116,18 +16,10 @@ test('docs/guide/deployment.md has at most eight commands', () => {
 test('the guides lead from bare machines to a secured cluster, and through its routine', ({
   skip,
 }) => {
-  const why = obstacle();
+  const why = whyNoMachines();
   if (why !== undefined)
     console.error(`SKIPPED: docs/guide/deployment.md was not followed: ${why}`);
   skip(why !== undefined, why);
-  const folder = mkdtempSync(path.join(tmpdir(), 'synod-machines-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
-  chmodSync(folder, 0o755);
-  execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]);
-  mkdirSync(path.join(folder, 'bin'));
-  for (const [name, text] of Object.entries(REPLACED)) {
-    writeFileSync(path.join(folder, 'bin', name), `#!/bin/sh\nset -eu\n${text}\n`, { mode: 0o755 });
-  }
   // The rule of the runbook: one change at a time. No machine is 10.0.0.9, so that move is a dry run.
   const settle = `eventually sh -c 'synod context sync && synod health && ! synod members | grep joining'`;
   const routine = blocksOf('operations', '', 'move').map((block) =>
@@ -136,15 +28,16 @@ test('the guides lead from bare machines to a secured cluster, and through its r
       : block,
   );
   const member = '{"id":1,"peerUrl":"http://127.0.0.1:7601","clientUrl":"http://127.0.0.1:7600"}';
-  const [restore = ''] = blocksOf('operations', 'restore')[0]?.split('\n') ?? [];
+  const [restore = ''] = blocksOf('backup', 'alone')[0]?.split('\n') ?? [];
   const script = [
-    MACHINES,
-    'set -x',
     ...blocksOf('deployment', ''),
     // The token of an application may only do what its rules say.
     'status=0; synod put other hello --token-file web.token || status=$?; [ $status = 7 ]',
+    // Without an archive, the service takes hourly backups.
+    ...blocksOf('backup', 'archive').map((block) => block.replaceAll(/^.*age-keygen.*\n/gm, '')),
     ...routine.flatMap((block) => [settle, block]),
-    `echo '{"replicaId":1,"dataDir":"restored","members":[${member}]}' > new-1.json`,
+    `echo '{"replicaId":1,"dataDir":"restored","members":[${member}]}' > replica.json`,
+    'synod backup today.backup',
     restore,
     'eventually grep verified home/10.0.0.1/synod-backup.log',
     'ssh 10.0.0.5 cmp 10.0.0.5/secret /etc/synod/secret',
@@ -164,23 +57,8 @@ test('the guides lead from bare machines to a secured cluster, and through its r
     'grep -h election: home/*/synod.log',
     'synod members',
     'synod get web/greeting',
-  ].join('\n');
-  const env = {
-    PATH: `${folder}/bin:${folder}/global/bin:${process.env['PATH']}`,
-    MACHINE_PATH: process.env['PATH'],
-    HOME: folder,
-    FOLDER: folder,
-    npm_config_prefix: `${folder}/global`,
-    npm_config_offline: 'true',
-  };
-  const ran = spawnSync('unshare', [...NAMESPACES, 'sh', '-euc', script], {
-    cwd: folder,
-    env,
-    encoding: 'utf8',
-    timeout: LIMIT_MS,
-  });
-  const output = ran.stdout + ran.stderr;
-  if (ran.status !== 0) throw new Error(`status ${ran.status}: ${output}`);
+  ];
+  const { output, stdout } = runOnMachines(temporaryFolder(), script, LIMIT_MS);
   for (const text of [
     '3 of 3 voters answer',
     'verified',
@@ -189,5 +67,5 @@ test('the guides lead from bare machines to a secured cluster, and through its r
   ]) {
     expect(output).toContain(text);
   }
-  expect(ran.stdout).toMatch(/\n1\t\w+\t.*\n2\tleader\t.*\n5\tfollower\t.*\nhello$/);
+  expect(stdout).toMatch(/\n1\t\w+\t.*\n2\tleader\t.*\n5\tfollower\t.*\nhello$/);
 });

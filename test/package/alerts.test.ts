@@ -138,6 +138,22 @@ const STORIES: readonly Story[] = [
     firing: { '19h': [], '20h': ['SynodCertificateExpires'] },
   },
   {
+    name: 'an archive stops',
+    series: {
+      [`synod_backup_age_seconds{${A}}`]: '10x9 200+60x10',
+      [`synod_backup_overdue{${A}}`]: '0x9 1x10',
+    },
+    firing: { '9m': [], '19m': ['SynodBackupIsOld'] },
+  },
+  {
+    name: 'a daily backup is missed',
+    series: {
+      [`synod_backup_age_seconds{${A}}`]: '93000+60x20',
+      [`synod_backup_overdue{${A}}`]: '0x20',
+    },
+    firing: { '9m': [], '19m': ['SynodBackupIsOld'] },
+  },
+  {
     name: 'peers are refused, and log lines lost',
     series: {
       [`synod_peer_refusals_total{${A},reason="badMac"}`]: '7x9 7+1x10',

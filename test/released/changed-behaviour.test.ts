@@ -23,6 +23,8 @@
  * - gRPC-Web was applied (test/etcd/listener/metadata.test.ts).
  * - `synod health` passed over two clusters (test/processes/embed.test.ts) and over a replica that was
  *   not ready, and `init --renew` served removed machines (test/processes/command-init.test.ts).
+ * - `synod backup` refused a folder, and `--every` kept running when it was too old for its cluster
+ *   (test/processes/archive.test.ts). `synod history` had no time (test/processes/undo.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

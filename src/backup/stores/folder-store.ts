@@ -5,7 +5,7 @@ import { link, mkdir, readdir, rename, rm, rmdir, stat, writeFile } from 'node:f
 import path from 'node:path';
 import { makeDurableDirectory, syncDirectory } from '../../storage/directory/durable-file.ts';
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
-import { type Content, type ObjectStore, StoreError } from './object-store.ts';
+import { type Content, listInOrder, type ObjectStore, StoreError } from './object-store.ts';
 
 const PARTIAL = '.partial';
 /** A partial file that has not grown for this long was left by a crash. */
@@ -48,20 +48,19 @@ export class FolderStore implements ObjectStore {
     );
   }
 
-  async *list(prefix: string, after = ''): AsyncIterable<string> {
+  list(prefix: string, after?: string): AsyncIterable<string> {
+    return listInOrder((start) => this.#namesIn(start), prefix, after);
+  }
+
+  async #namesIn(prefix: string): Promise<readonly string[]> {
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     const entries = await this.#ifPresent(
       folder,
       readdir(this.locate(folder), { withFileTypes: true }),
     );
-    const names = (entries ?? []).map(
+    return (entries ?? []).map(
       (entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`,
     );
-    for (const name of names.filter((one) => one.startsWith(prefix)).toSorted()) {
-      if (!name.endsWith('/')) {
-        if (name > after) yield name;
-      } else if (name > after || after.startsWith(name)) yield* this.list(name, after);
-    }
   }
 
   async remove(name: string): Promise<void> {

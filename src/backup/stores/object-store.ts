@@ -33,6 +33,23 @@ export function isMissing(error: unknown): boolean {
   return error instanceof StoreError && error.kind === 'missing';
 }
 
+/**
+ * Implements `list` folder by folder, because neither a file system nor every S3 server lists in
+ * order. `namesIn` gives the whole names in one folder; those of subfolders end with a slash.
+ */
+export async function* listInOrder(
+  namesIn: (prefix: string) => Promise<readonly string[]>,
+  prefix: string,
+  after = '',
+): AsyncIterable<string> {
+  const names = (await namesIn(prefix)).filter((name) => name > prefix && name.startsWith(prefix));
+  for (const name of [...new Set(names)].toSorted()) {
+    if (name.endsWith('/')) {
+      if (name > after || after.startsWith(name)) yield* listInOrder(namesIn, name, after);
+    } else if (name > after) yield name;
+  }
+}
+
 export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   const all: Item[] = [];
   for await (const item of items) all.push(item);

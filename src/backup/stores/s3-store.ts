@@ -1,12 +1,17 @@
 /** Objects under a path of an S3 bucket. Large ones are streamed as multipart uploads. */
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
-import { type Content, isMissing, type ObjectStore, StoreError } from './object-store.ts';
+import {
+  type Content,
+  isMissing,
+  listInOrder,
+  type ObjectStore,
+  StoreError,
+} from './object-store.ts';
 import { ATTEMPTS, childrenOf, S3Client, textOf } from './s3-client.ts';
 
 /** S3 allows 10,000 parts, so their size doubles every `PARTS_OF_A_SIZE`. */
 const PART_BYTES = 8 * 1024 * 1024;
 const PARTS_OF_A_SIZE = 2_000;
-const PARTIAL_CONTENT = 206;
 const PRECONDITION_FAILED = 412;
 const RANGE_NOT_SATISFIABLE = 416;
 const NOT_IMPLEMENTED = 501;
@@ -49,13 +54,13 @@ export class S3Store implements ObjectStore {
     let offset = 0;
     for (let failures = 1; ; failures += 1) {
       const headers = offset === 0 ? {} : { range: `bytes=${offset}-` };
-      const { body, statusCode } = await this.#client.open({
+      const response = await this.#client.open({
         method: 'GET',
         key: this.#prefix + name,
         headers,
       });
-      const isRepeated = offset > 0 && statusCode !== PARTIAL_CONTENT;
-      const chunks: AsyncIterable<Buffer> = body;
+      const isRepeated = offset > 0 && response.headers['content-range'] === undefined;
+      const chunks: AsyncIterable<Buffer> = response.body;
       try {
         for await (const chunk of chunks) {
           if (isRepeated) throw new Error('it cannot resume a download');
@@ -130,11 +135,19 @@ export class S3Store implements ObjectStore {
     if (statusCode === NOT_IMPLEMENTED && !(await this.has(name))) await this.write(name, body);
   }
 
-  async *list(prefix: string, after = ''): AsyncIterable<string> {
-    let position: Record<string, string> =
-      after === '' ? {} : { 'start-after': this.#prefix + after };
-    for (;;) {
-      const query = { 'list-type': '2', prefix: this.#prefix + prefix, ...position };
+  list(prefix: string, after?: string): AsyncIterable<string> {
+    return listInOrder((start) => this.#namesIn(start), prefix, after);
+  }
+
+  async #namesIn(prefix: string): Promise<readonly string[]> {
+    const keys: string[] = [];
+    for (let position = {}; ;) {
+      const query = {
+        'list-type': '2',
+        delimiter: '/',
+        prefix: this.#prefix + prefix,
+        ...position,
+      };
       const { xml } = await this.#client.send({ method: 'GET', key: '', query });
       if (xml?.name !== 'ListBucketResult')
         throw new StoreError(
@@ -142,9 +155,12 @@ export class S3Store implements ObjectStore {
           `the list of ${this.locate(prefix)} did not come from an S3 server`,
           'check AWS_ENDPOINT_URL',
         );
-      for (const object of childrenOf(xml, 'Contents'))
-        yield textOf(object, 'Key').slice(this.#prefix.length);
-      if (textOf(xml, 'IsTruncated') !== 'true') return;
+      for (const object of childrenOf(xml, 'Contents')) keys.push(textOf(object, 'Key'));
+      // Some servers omit the slash at the end of a folder.
+      for (const folder of childrenOf(xml, 'CommonPrefixes'))
+        keys.push(textOf(folder, 'Prefix').replace(/\/?$/, '/'));
+      if (textOf(xml, 'IsTruncated') !== 'true')
+        return keys.map((key) => key.slice(this.#prefix.length));
       position = { 'continuation-token': textOf(xml, 'NextContinuationToken') };
     }
   }

@@ -56,7 +56,7 @@ export const UNDO_PLAN = {
     'future_revision',
     'level_too_low',
   ],
-  example: { query: '?from=1' },
+  example: { query: '?from=2' },
 } as const satisfies RouteSpec;
 
 interface Undo {

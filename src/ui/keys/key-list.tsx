@@ -97,7 +97,9 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
       <NoQuorum />
       {now?.type === 'saved' && <WrittenNotice written={now} />}
       {now?.type === 'folderDeleted' && <FolderDeletedNotice {...now} />}
-      {now?.type === 'folderDeleted' && now.keys > 0 && <UndoDelete revision={now.revision} onUndone={page.again} />}
+      {now?.type === 'folderDeleted' && now.keys > 0 && (
+        <UndoDelete revision={now.revision} onUndone={page.again} />
+      )}
       {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
       <form role="search" class="row toolbar keys-search" onSubmit={submit}>
         <Field

@@ -81,6 +81,12 @@ describe('a list', () => {
     expect(pages).toEqual([['b/1', 'b/2'], ['d/1']]);
   });
 
+  test('as the plan of an undo has only these keys too', async () => {
+    const target = `${http.url}/v1/undo?from=1&to=${http.replica.store.revision}`;
+    const plan = await (await fetch(target, { headers: bearer('some') })).text();
+    expect(plan.match(/(?<="key":")[^"]+/g)).toEqual(['b/1', 'b/2', 'd/1']);
+  });
+
   test('as a stream has only these keys too', async () => {
     const headers = { ...bearer('some'), Accept: 'application/x-ndjson' };
     const whole = await fetch(`${http.url}/v1/kv`, { headers: headers });

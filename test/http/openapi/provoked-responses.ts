@@ -309,6 +309,32 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   backup: {
     200: { prepare: backedUp },
   },
+  backupLog: {
+    500: {
+      prepare: (replica) => {
+        replica.logEntries = (_, done) => done({ type: 'failed', error: new Error('damaged') });
+        replica.store.appliedUpTo = 2;
+      },
+    },
+    200: {},
+    410: {
+      prepare: (replica) => {
+        compacted(replica);
+        replica.store.appliedUpTo = 2;
+      },
+    },
+  },
+  recordBackup: { 200: {}, 409: TOO_LOW },
+  moment: {
+    200: {},
+    409: { prepare: (replica) => void (replica.level = 4), query: '?agoMs=1' },
+    410: { prepare: compacted, query: '?revision=1' },
+  },
+  undoPlan: {
+    200: { prepare: twice },
+    409: { prepare: (replica) => void (replica.store.index = undefined) },
+    410: { prepare: compacted },
+  },
   readLog: { 200: { prepare: twice }, 410: { prepare: compacted } },
   readSlot: { 200: { prepare: greeting }, 404: { rest: '999' }, 410: { prepare: compacted } },
   limits: { 200: {} },

@@ -66,7 +66,7 @@ export async function runReversal(
     const { batchCount } = plan;
     if (batchCount > 1) {
       out.note(
-        `This is too large to be atomic: it takes ${amount(batchCount, 'transactions')}, and clients see each of them.`,
+        `This is too large to be atomic: it takes ${amount(batchCount, 'transactions')}, and clients see each of them. If it is interrupted, run it again with the revision shown above.`,
       );
     }
     const question = `Restore ${keyCount(counts.restored)} and delete ${keyCount(counts.deleted)}?`;

@@ -1,0 +1,49 @@
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { generateIdentity } from 'age-encryption';
+import { expect, test } from 'vitest';
+import { decrypted, encryptionTo, type Identity, identityIn } from '../../src/backup/encryption.ts';
+import { collect } from '../../src/backup/stores/object-store.ts';
+import { WITHOUT_AGE } from '../support/s3-server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+
+const PLAIN = randomBytes(200_000);
+const key = await generateIdentity();
+const identity = await identityIn(`# created: today\r\n${key}\r\n`);
+const sealed = Buffer.concat(
+  await collect((await encryptionTo(identity.recipients)).encrypt([PLAIN])),
+);
+
+async function open(bytes: Buffer, by: Identity | undefined): Promise<Buffer> {
+  const stream = (await encryptionTo()).encrypt([bytes]);
+  return Buffer.concat(await collect(decrypted(stream, by)));
+}
+
+test('the age program reads what we write, and we read what it writes', async ({ skip }) => {
+  skip(...WITHOUT_AGE);
+  const file = path.join(temporaryFolder(), 'key');
+  writeFileSync(file, key);
+  expect(execFileSync('age', ['-d', '-i', file], { input: sealed }).equals(PLAIN)).toBe(true);
+  const theirs = execFileSync('age', ['-r', ...identity.recipients], { input: PLAIN });
+  expect((await open(theirs, identity)).equals(PLAIN)).toBe(true);
+});
+
+test('a missing key, a wrong key and a truncated file are refused', async () => {
+  await expect(open(sealed, undefined)).rejects.toThrow('is encrypted');
+  await expect(open(sealed, await identityIn(await generateIdentity()))).rejects.toThrow(
+    'another key',
+  );
+  for (const length of [30, 65_736, sealed.length - 1])
+    await expect(open(sealed.subarray(0, length), identity)).rejects.toThrow('damaged');
+});
+
+test('no error repeats a private key', async () => {
+  for (const refused of [() => encryptionTo([key]), () => identityIn(key.slice(0, -1))]) {
+    await expect(refused()).rejects.toMatchObject({
+      status: 2,
+      message: expect.not.stringContaining(key.slice(20, 40)),
+    });
+  }
+});
