@@ -65,7 +65,6 @@ x-from-shell: &from-shell
   SYNOD_LIMITS_PENDING_BYTES:
   SYNOD_LIMITS_PEER_QUEUE_BYTES:
   SYNOD_LIMITS_STATE_CACHE_BYTES:
-  SYNOD_LIMITS_HISTORY_REVISIONS:
   SYNOD_LIMITS_HISTORY_BYTES:
   SYNOD_LIMITS_LOG_SLOTS:
   SYNOD_LIMITS_LOG_BYTES:
@@ -87,6 +86,7 @@ x-environment: &environment
   SYNOD_SECRET_FILE: /secret/secret
   # A day of history, for "synod undo".
   SYNOD_TIMING_HISTORY_MS: ${SYNOD_TIMING_HISTORY_MS:-86400000}
+  SYNOD_LIMITS_HISTORY_REVISIONS: ${SYNOD_LIMITS_HISTORY_REVISIONS:-1000000000}
   # For the command: docker compose exec replica-1 synod status
   SYNOD_ENDPOINTS: http://replica-1:7600,http://replica-2:7600,http://replica-3:7600
   # The client URLs must work on this machine, because clients may be redirected to them.

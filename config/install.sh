@@ -52,6 +52,8 @@ elif grep -qs "$cluster" /etc/synod/restored $data/genesis.json; then
   restore=no
 elif [ $restore = no ]; then
   fail "this folder has restored data: add --restore to install it or, if that cluster has run before, delete $here/restored*"
+elif [ -L $data ] || mountpoint -q $data 2> /dev/null || grep -qs '^SYNOD_DATA_DIR=' /etc/synod/replica.env; then
+  fail "--restore needs the data in a plain folder $data: mount its disk at /var/lib/synod, and do not set SYNOD_DATA_DIR"
 fi
 if [ -e /etc/synod/config.json ]; then
   own=$(grep '"replicaId"' /etc/synod/config.json || true)

@@ -125,7 +125,9 @@ groups:
 
       # Backups from cron have no schedule that the cluster knows, so they are expected daily.
       - alert: SynodBackupIsOld
-        expr: min by (job) (synod_backup_overdue) == 1 or min by (job) (synod_backup_age_seconds) > 26 * 3600
+        expr: >-
+          min by (job) (synod_backup_overdue) == 1
+          or min by (job) (synod_backup_age_seconds unless synod_backup_overdue) > 26 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:

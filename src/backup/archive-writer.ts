@@ -4,11 +4,13 @@
  *
  * All of its state can be read back from the archive, so it may be killed at any moment.
  */
+import { hash } from 'node:crypto';
 import { pipeline } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import { messageOf } from '../config/unknown-values.ts';
-import type { Slot } from '../paxos/command.ts';
+import type { Command, Slot } from '../paxos/command.ts';
 import { UsageError } from '../process/exit-status.ts';
+import { contentOf } from '../storage/log/log-records.ts';
 import { type ByteStream, checkWhileStoring } from '../storage/state/backup-streams.ts';
 import { type Archive, claimArchive, momentText, type Piece, type Position } from './archive.ts';
 import type { ClusterFeed } from './cluster-feed.ts';
@@ -28,6 +30,8 @@ export interface WriterOptions {
 
 /** How often the writer checks that the archive is still there, and tells the cluster. */
 const REPORT_MS = 30_000;
+/** How often the writer checks that no log file since the last base has disappeared. */
+const CHECK_MS = 3_600_000;
 /** A base is also due after this much log, or twice its own size, to bound the time of a restore. */
 const LOG_BYTES_PER_BASE = 1024 ** 3;
 /** A failed base is retried with exponential backoff, since each attempt reads the whole state. */
@@ -59,6 +63,9 @@ export class ArchiveWriter {
   #retryAtMs = 0;
   #logBytesLeft = LOG_BYTES_PER_BASE;
   #reportAtMs = 0;
+  #checkAtMs = performance.now() + CHECK_MS;
+  /** False at the start and after a failed request, when the cluster may have been rolled back. */
+  #isInTouch = false;
 
   constructor(
     options: WriterOptions,
@@ -78,10 +85,19 @@ export class ArchiveWriter {
     const isBehind = await this.#copyLog();
     if (this.#isBaseDue) this.#inBackground(this.#takeBase());
     if (isBehind) return true;
+    if (startMs >= this.#checkAtMs && !this.#background && this.#base && this.#end) {
+      this.#checkAtMs = startMs + CHECK_MS;
+      this.#inBackground(this.#adopt(this.#base, this.#end));
+    }
     await feed.learnMembers();
     if (startMs >= this.#reportAtMs && this.#base !== undefined && this.#end !== undefined)
       await this.#report(this.#base, startMs);
     return false;
+  }
+
+  /** Whether a base leads to the end of the archived log. */
+  get isRestorable(): boolean {
+    return this.#base !== undefined;
   }
 
   /** Resolves when no base is being taken or checked. */
@@ -108,6 +124,7 @@ export class ArchiveWriter {
         throw new Error(`the archive has a gap after ${momentText(reached)}`);
       this.#base = base;
     } catch (error) {
+      this.#base = undefined;
       this.#options.reporter.note(`Warning: ${messageOf(error)}; taking a new base`);
     }
   }
@@ -119,17 +136,20 @@ export class ArchiveWriter {
       this.#archive.refuseOtherCluster((await feed.position()).clusterId);
       return false;
     }
+    if (!this.#isInTouch) await this.#refuseOtherHistory(before);
+    this.#isInTouch = false;
     const log = await feed.log(before.slot + 1);
+    this.#isInTouch = true;
     if (log === undefined) return this.#skipGap(before);
     const { clusterId, first, last, state, wallMs } = log.head;
     this.#archive.refuseOtherCluster(clusterId);
-    if (last < before.slot) {
-      throw new UsageError(
-        `the archive has slot ${before.slot}, but the cluster only ${last}: were its disks rolled back?`,
-        'keep this archive, which has the lost writes, and begin a new one at another path',
-      );
-    }
-    const end = { slot: last, revision: state?.revision ?? before.revision, wallMs };
+    if (last < before.slot) throw rolledBack(before.slot);
+    const end = {
+      slot: last,
+      revision: state?.revision ?? before.revision,
+      wallMs,
+      digest: digestOf(log.commands.at(-1)) ?? before.digest,
+    };
     if (last >= first) {
       await store.write(this.#archive.logName(first, end), encryption.encrypt([log.bytes]));
       this.#logBytesLeft -= log.bytes.length;
@@ -137,6 +157,14 @@ export class ArchiveWriter {
     this.#end = end;
     await this.#archive.writeLatest(end);
     return state === undefined;
+  }
+
+  /** A cluster whose disks were all rolled back keeps its id, but fills the same slots anew. */
+  async #refuseOtherHistory({ digest, slot }: Position): Promise<void> {
+    const log = digest === undefined ? undefined : await this.#options.feed.log(slot);
+    if (log === undefined) return;
+    this.#archive.refuseOtherCluster(log.head.clusterId);
+    if (digestOf(log.commands[0]) !== digest) throw rolledBack(slot);
   }
 
   async #skipGap(end: Position): Promise<boolean> {
@@ -240,4 +268,15 @@ export class ArchiveWriter {
       this.#base = undefined;
     }
   }
+}
+
+function digestOf(command: Command | undefined): string | undefined {
+  return command && hash('sha256', contentOf(command).bytes);
+}
+
+function rolledBack(slot: Slot): UsageError {
+  return new UsageError(
+    `the cluster no longer has what the archive has in slot ${slot}: were its disks rolled back?`,
+    'keep this archive, which has the lost writes, and begin a new one at another path',
+  );
 }

@@ -13,7 +13,7 @@ import { decodeLogFile, type LogFile } from '../storage/log/log-file.ts';
 import { parseJson } from '../storage/state/backup-file.ts';
 import { type ByteStream, type OpenedBackup, withBackup } from '../storage/state/backup-streams.ts';
 import { decrypted, type Identity, NAME_IDENTITY } from './encryption.ts';
-import { collect, isMissing, type ObjectStore } from './stores/object-store.ts';
+import { collect, isMissing, type ObjectStore, StoreError } from './stores/object-store.ts';
 
 /** A moment that an archive has recorded. */
 export interface Position {
@@ -21,6 +21,8 @@ export interface Position {
   /** The revision after the slot. A log file that was written while behind may name a lower one. */
   readonly revision: number;
   readonly wallMs: number;
+  /** The SHA-256 of the slot's command, if it is known. */
+  readonly digest?: string | undefined;
 }
 
 /** A base, which is a backup at `slot`, or a log file that ends with `slot`. */
@@ -47,7 +49,12 @@ const manifestSchema = z.object({
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   recipients: z.array(z.string()).readonly(),
 });
-const positionSchema = z.object({ slot: count, revision: count, wallMs: count });
+const positionSchema = z.object({
+  slot: count,
+  revision: count,
+  wallMs: count,
+  digest: z.string().optional(),
+});
 
 type Manifest = z.infer<typeof manifestSchema>;
 
@@ -62,10 +69,9 @@ export async function openArchive(
   if (format !== undefined && format.version > VERSION) throw new NewerFormatError('the archive');
   const { data: manifest } = manifestSchema.safeParse(json);
   if (format !== undefined && manifest !== undefined) return new Archive(store, manifest, identity);
-  throw new UsageError(
-    `${store.locate(MANIFEST)} is damaged, or not from Synod`,
+  throw new CommandError(EXIT.failed, `${store.locate(MANIFEST)} is damaged, or not from Synod`, [
     'docs/internals/archive-format.md says how to write it again',
-  );
+  ]);
 }
 
 /** Opens or creates an archive for writing. Refuses one of another cluster, or with other keys. */
@@ -166,8 +172,8 @@ export class Archive {
     return positionSchema.safeParse(await readJson(this.store, this.latestName)).data;
   }
 
-  writeLatest({ revision, slot, wallMs }: Position): Promise<void> {
-    return this.store.write(this.latestName, jsonOf({ slot, revision, wallMs }));
+  writeLatest({ digest, revision, slot, wallMs }: Position): Promise<void> {
+    return this.store.write(this.latestName, jsonOf({ slot, revision, wallMs, digest }));
   }
 
   withBase<Result>(piece: Piece, use: (base: OpenedBackup) => Promise<Result>): Promise<Result> {
@@ -189,6 +195,7 @@ export class Archive {
   /** Describes a piece that is damaged or gone. Rethrows any other error, such as an outage. */
   damageOf({ name }: Piece, error: unknown): string {
     if (isMissing(error)) return `${this.store.locate(name)} is missing`;
+    if (error instanceof StoreError && error.kind === 'unreadable') return error.message;
     if (!(error instanceof StorageError) || error instanceof NewerFormatError) throw error;
     return `${this.store.locate(name)} cannot be used: ${error.message}`;
   }

@@ -6,12 +6,11 @@ import { BACKUP_RECORD } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { CommandError, EXIT } from '../process/exit-status.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
-import { decodeLogFile, type LogHead } from '../storage/log/log-file.ts';
+import { decodeLogFile, type LogFile, type LogHead } from '../storage/log/log-file.ts';
 import type { ByteStream } from '../storage/state/backup-streams.ts';
 import { collect } from './stores/object-store.ts';
 
-export interface FetchedLog {
-  readonly head: LogHead;
+export interface FetchedLog extends LogFile {
   readonly bytes: Buffer;
 }
 
@@ -105,5 +104,5 @@ async function fetchLog(client: Client, from: Slot | undefined): Promise<Fetched
     ]);
   });
   const bytes = Buffer.concat(await collect(download(response, LOG_SILENCE_MS)));
-  return { head: decodeLogFile(bytes).head, bytes };
+  return { ...decodeLogFile(bytes), bytes };
 }

@@ -176,6 +176,15 @@ describe.skipIf(!hasBrowser)('the history', () => {
     });
   });
 
+  test('undoes a delete', async () => {
+    const store = storeOf(page());
+    await store.put('mistake', 'a,b', { contentType: 'text/csv' });
+    const view = await page().open('keys?key=mistake');
+    for (const button of ['Delete', 'Delete the key', 'Undo']) await view.press(button);
+    await view.sees('Restored 1 key.');
+    expect(await store.get('mistake')).toMatchObject({ text: 'a,b', contentType: 'text/csv' });
+  });
+
   test('restores a key that was deleted', async () => {
     const store = storeOf(page());
     await store.put('gone', 'missed');

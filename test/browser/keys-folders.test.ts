@@ -97,6 +97,13 @@ describe.skipIf(!hasBrowser)('a folder', () => {
     await view.sees('Deleted 3 keys');
     await view.sees('There are no such keys.');
     expect((await store.kv.count({ prefix: neighbour })).count).toBe(1);
+    await store.put(below('late'), 'newer');
+    await view.press('Undo');
+    await view.sees('Restored 2 keys.');
+    await view.sees('has changed again');
+    await view.shoot('folder-undone');
+    expect((await store.kv.count({ prefix })).count).toBe(3);
+    expect((await store.get(below('late')))?.text).toBe('newer');
   });
 
   test.each(LOOKS)('can be used in $language, $theme, $width px', async (look) => {

@@ -33,6 +33,18 @@ describe.skipIf(!hasBrowser)('the overview', () => {
     }
   });
 
+  test('shows the age of the last backup, and warns when backups stop', async () => {
+    const { maintenance } = storeOf(page());
+    await maintenance.recordBackup({ ageMs: 600_000, everyMs: 30_000 });
+    const view = await page().open();
+    await view.sees('Backups have stopped.');
+    expect(await view.tab.locator('.cluster-totals').textContent()).toContain(
+      'Last backup10 min. ago',
+    );
+    await view.shoot('overview-backup');
+    await maintenance.recordBackup();
+  });
+
   test('shows the events from before it was opened, and no figures of a replica that is down', async () => {
     const { cluster } = page();
     await done(() => order(cluster, 1, 'POST', 'leader', { to: 2 }));

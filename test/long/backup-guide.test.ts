@@ -51,7 +51,7 @@ const SCRIPT = `
   NODE_PATH=global/lib/node_modules node writer.cjs > acknowledged.ndjson & writer=$!
   synod import many.ndjson
   (while [ ! -e stop ]; do synod leader transfer || true; sleep 1; done) > transfers.log 2>&1 & transfers=$!
-  deleted=$(synod del --prefix many/ --yes 2>&1 | sed -n 's/^To undo this:  synod undo //p')
+  deleted=$(synod del --prefix many/ --yes 2>&1 | sed -n 's/^To undo this:  synod undo //p' | cut -d' ' -f1)
   echo "$deleted" > deleted
   [ "$(synod ls many/ --count)" = 0 ]
   leader=10.0.0.$(synod members | awk '$2 == "leader" { id = $1 } END { print id ? id : 1 }')

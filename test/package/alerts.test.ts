@@ -146,12 +146,17 @@ const STORIES: readonly Story[] = [
     firing: { '9m': [], '19m': ['SynodBackupIsOld'] },
   },
   {
-    name: 'a daily backup is missed',
+    name: 'a daily backup from cron is missed',
+    series: { [`synod_backup_age_seconds{${A}}`]: '93000+60x20' },
+    firing: { '9m': [], '19m': ['SynodBackupIsOld'] },
+  },
+  {
+    name: 'a weekly backup is not due yet',
     series: {
       [`synod_backup_age_seconds{${A}}`]: '93000+60x20',
       [`synod_backup_overdue{${A}}`]: '0x20',
     },
-    firing: { '9m': [], '19m': ['SynodBackupIsOld'] },
+    firing: { '19m': [] },
   },
   {
     name: 'peers are refused, and log lines lost',

@@ -1,6 +1,6 @@
 /** Archives of a real replica, written round by round, then damaged and replayed. */
 import { fail } from 'node:assert';
-import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
 import { checkArchive } from '../../src/backup/archive-check.ts';
 import type { Target } from '../../src/backup/archive-replay.ts';
@@ -221,6 +221,24 @@ test('another cluster, or other keys, cannot write to an archive', async () => {
   await expect(claimArchive(store, { clusterId, recipients: ['age1other'] })).rejects.toThrow(
     'is not encrypted',
   );
+});
+
+test('a cluster whose disks were rolled back cannot add its new history', async () => {
+  const cluster = await startCluster({ replicas: 1 });
+  const [replica, image] = [cluster.replica(1), temporaryFolder()];
+  [url, client] = [replica.clientUrl, connect(replica.clientUrl)];
+  const copy = async (from: string, to: string): Promise<void> => {
+    await replica.stop();
+    rmSync(to, { recursive: true });
+    cpSync(from, to, { recursive: true });
+    await cluster.start();
+  };
+  await copy(replica.plan.directory, image);
+  await put('lost', await newWriter());
+  await copy(image, replica.plan.directory);
+  for (const value of 'abc') await put(value);
+  await expect(newWriter()).rejects.toThrow('rolled back');
+  expect(await valueAt()).toBe('lost');
 });
 
 test('a writer that is far behind catches up in several files', async () => {

@@ -41,7 +41,8 @@ test('the command that a delete prints brings back all but changed and ended key
   await put('ended', 'old', { lease: ended });
   for (const key of ['rewritten', 'deleted twice']) await put(key);
   const { stderr } = await synod.run(['del', '--prefix', '', '--yes']);
-  const undo = /^To undo this: {2}synod (undo \d+)\n$/.exec(stderr)?.[1]?.split(' ') ?? [];
+  const undo =
+    /^To undo this: {2}synod (undo \d+ --endpoints=\S+)\n$/.exec(stderr)?.[1]?.split(' ') ?? [];
   await store.leases.revoke(ended);
   for (const key of ['rewritten', 'deleted twice']) await put(key, 'new');
   const { revision: since } = await store.kv.delete('deleted twice');
@@ -74,14 +75,14 @@ test('the command that a delete prints brings back all but changed and ended key
   );
 });
 
-test('a range goes back to before its first change, and --deletes to before the delete', async () => {
+test('a range goes back to before its first change, and --deletes to before the first delete', async () => {
   for (const key of ['a', 'b', 'other']) await put(key);
   const first = await put('a', 'second');
   await store.kv.delete('b');
   for (const key of ['b', 'created', 'other']) await put(key, 'second');
   for (const key of ['a', 'b']) await store.kv.delete(key);
   await synod.output('undo', `${first}..now`, '--deletes', '--yes');
-  expect(await values()).toEqual({ a: 'second', b: 'second', created: 'second', other: 'second' });
+  expect(await values()).toEqual({ a: 'second', b: 'old', created: 'second', other: 'second' });
   await synod.output('undo', `${first}..now`, '--end', 'o', '--yes');
   expect(await values()).toEqual({ a: 'old', b: 'old', other: 'second' });
 });

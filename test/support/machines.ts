@@ -33,6 +33,7 @@ const REPLACED = {
   systemctl: `
     case "$1" in
       daemon-reload) exit ;;
+      enable) [ "$2" = --now ] || exit 0 ;;
       is-active) exec test -e "$HOME/$3.pid" ;;
       reload) exec kill -HUP "$(cat "$HOME/$2.pid")" ;;
       is-enabled) exec test -e "/etc/systemd/system/$3.service" ;;

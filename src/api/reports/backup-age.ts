@@ -41,7 +41,7 @@ export class BackupAge {
   }
 
   get metrics(): MetricTable {
-    const read = (value: (status: BackupStatus) => number) => () => {
+    const read = (value: (status: BackupStatus) => number | undefined) => () => {
       const { status } = this;
       return status && value(status);
     };
@@ -51,8 +51,8 @@ export class BackupAge {
         read(({ ageMs }) => ageMs / MS_PER_S),
       ),
       synod_backup_overdue: gauge(
-        '1 if scheduled or continuous backups have stopped, else 0.',
-        read(({ overdue }) => Number(overdue)),
+        '1 if scheduled or continuous backups have stopped, else 0. Absent without a schedule.',
+        read(({ everyMs, overdue }) => (everyMs > 0 ? Number(overdue) : undefined)),
       ),
     };
   }

@@ -111,11 +111,12 @@ export class FolderStore implements ObjectStore {
   #failure(verb: string, name: string, error: unknown): unknown {
     if (!(error instanceof Error && 'syscall' in error)) return error;
     const code = codeOf(error);
-    const kind = code === 'ENOENT' ? 'missing' : REFUSALS.has(code) ? 'refused' : 'unavailable';
-    return new StoreError(
-      kind,
-      `cannot ${verb} ${this.locate(name)}: ${error.message.split(',')[0]}`,
-    );
+    const message = `cannot ${verb} ${this.locate(name)}: ${error.message.split(',')[0]}`;
+    if (code === 'ENOENT') return new StoreError('missing', message);
+    if (code === 'EIO' && verb === 'read') return new StoreError('unreadable', message);
+    const hints =
+      code === 'EROFS' ? ["under systemd, add the folder to the unit's ReadWritePaths="] : [];
+    return new StoreError(REFUSALS.has(code) ? 'refused' : 'unavailable', message, ...hints);
   }
 }
 

@@ -20,8 +20,11 @@ export interface ObjectStore {
 }
 
 export class StoreError extends CommandError {
-  /** `refused` needs an operator, as wrong credentials do. `unavailable` may pass by itself. */
-  readonly kind: 'missing' | 'refused' | 'unavailable';
+  /**
+   * `missing` and `unreadable` concern one object. `refused` needs an operator, as wrong credentials
+   * do. `unavailable` may pass by itself.
+   */
+  readonly kind: 'missing' | 'unreadable' | 'refused' | 'unavailable';
 
   constructor(kind: StoreError['kind'], message: string, ...hints: readonly string[]) {
     super(kind === 'unavailable' ? EXIT.notDone : EXIT.failed, message, hints);

@@ -27,6 +27,10 @@ export const ATTEMPTS = 7;
 const BACKOFF_MS = 100;
 const SILENCE_MS = 30_000;
 const TRANSIENT = /^(RequestTimeout|SlowDown|InternalError|ConditionalRequestConflict|BadDigest)$/;
+const OF_ONE_OBJECT = new Map<string, StoreError['kind']>([
+  ['NoSuchKey', 'missing'],
+  ['InvalidObjectState', 'unreadable'],
+]);
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [
     /AccessKey|Signature|Token/,
@@ -51,7 +55,7 @@ export class S3Client {
     if (accessKeyId === '' || secretAccessKey === '') {
       throw new UsageError(
         'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment',
-        'for a profile or a role:  eval "$(aws configure export-credentials --format env)"',
+        'for one command with a profile or a role:  eval "$(aws configure export-credentials --format env)"',
       );
     }
     const region = read('REGION') || read('DEFAULT_REGION') || 'us-east-1';
@@ -138,7 +142,7 @@ export class S3Client {
   #refusal({ key, method }: S3Request, status: number, xml: XmlElement | undefined): StoreError {
     const code = textOf(xml, 'Code');
     const isTransient = status >= 500 || status === 429 || TRANSIENT.test(code);
-    const kind = code === 'NoSuchKey' ? 'missing' : isTransient ? 'unavailable' : 'refused';
+    const kind = OF_ONE_OBJECT.get(code) ?? (isTransient ? 'unavailable' : 'refused');
     const why = code === '' ? `from ${this.#url}` : `${code}: ${textOf(xml, 'Message')}`;
     const advice = code === '' && !isTransient ? ['check AWS_ENDPOINT_URL'] : adviceFor(code);
     return new StoreError(

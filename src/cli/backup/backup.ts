@@ -38,6 +38,11 @@ export async function backup(call: Call<BackupOptions>): Promise<void> {
     throw new UsageError('--retain requires --follow');
   const run =
     options.follow === true ? follow : options.every === undefined ? backupOnce : backupBySchedule;
+  if (run !== backupOnce && process.env['AWS_SESSION_TOKEN'] && isInS3(call.args[0] ?? '')) {
+    call.session.out.note(
+      'Warning: AWS_SESSION_TOKEN is not renewed, so backups stop when it expires.',
+    );
+  }
   try {
     await run(call, await encryptionTo(options.encryptTo));
   } catch (error) {

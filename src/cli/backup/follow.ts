@@ -23,6 +23,7 @@ const ROUND_MS = 2_000;
 const REMINDER_MS = 60_000;
 /** After a signal, the last round gets this long. */
 const STOP_MS = 5_000;
+const UNFINISHED = 'stopped before the last writes, or a new base, were stored';
 
 export async function follow(
   { args, options, session }: Call<FollowOptions>,
@@ -41,7 +42,7 @@ export async function follow(
     process.once(signal, () => {
       stopping.abort();
       setTimeout(() => {
-        reporter.note('synod: stopped before the last writes were archived');
+        reporter.note(`synod: ${UNFINISHED}`);
         process.exit(EXIT.notDone);
       }, STOP_MS).unref();
     });
@@ -77,6 +78,8 @@ async function keepWriting(options: WriterOptions, signal: AbortSignal): Promise
       const restMs = Math.max(0, startMs + ROUND_MS - performance.now());
       await sleep(restMs, undefined, { signal }).catch(() => undefined);
     }
+    await writer?.idle();
+    if (writer?.isRestorable !== true) throw new CommandError(EXIT.notDone, UNFINISHED);
   } finally {
     await writer?.close();
   }

@@ -51,6 +51,10 @@ async function verifyArchive(
         namesOnly ? 'not read' : 'verified',
       );
     for (const problem of problems) out.note(`synod: ${problem}`);
+    if (problems.length > 0)
+      out.note(
+        '  if the last period does not reach the present, move damaged files away and restart "backup --follow"',
+      );
   }
   archive.requireIdentity();
   return verified ? EXIT.done : EXIT.failed;

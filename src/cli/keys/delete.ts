@@ -88,9 +88,17 @@ function isDeletion(result: unknown): boolean {
 }
 
 /** The command names the same cluster as this one, since a revision means nothing elsewhere. */
-function noteUndo({ options, out }: Session, words: readonly string[]): void {
-  const { cacert, cert, context, endpoints, key, tokenFile } = options;
-  const cluster = flagsOf({ context, endpoints, tokenFile, cacert, cert, key });
+function noteUndo({ context, endpoints, options, out }: Session, words: readonly string[]): void {
+  const { cacert, cert, key, tokenFile } = options;
+  const isNamed = options.endpoints !== undefined || (!context && process.env['SYNOD_ENDPOINTS']);
+  const cluster = flagsOf({
+    context: context?.name ?? options.context,
+    endpoints: isNamed ? endpoints : undefined,
+    tokenFile,
+    cacert,
+    cert,
+    key,
+  });
   out.note(`To undo this:  ${shellCommand(['synod', 'undo', ...words, ...cluster])}`);
 }
 

@@ -114,7 +114,7 @@ async function sendPlan(exchange: HttpExchange, store: StoreReader, undo: Undo):
     const query = { after, cursor, range: undo.range, ...PAGE };
     const page = await settled<Changes>((done) => store.changes(query, done));
     if (page.type === 'compacted' || isOver()) return;
-    const changes = page.changes.filter((change) => isToUndo(change, undo, store));
+    const changes = page.changes.filter((change) => isToUndo(change, undo));
     const compared = changes.filter((change) => mayBeSame(change, store)).map(({ key }) => key);
     const earlier = changes.map(({ before }) => ({ item: before }));
     await settled<void>((done) => store.load(compared, done));
@@ -129,19 +129,10 @@ async function sendPlan(exchange: HttpExchange, store: StoreReader, undo: Undo):
   response.end();
 }
 
-/** Selects a key's first change in the revisions or, with `onlyDeletes`, its last delete. */
-function isToUndo(
-  change: ChangedItem,
-  { from, onlyDeletes, to }: Undo,
-  store: StoreReader,
-): boolean {
-  const { before, isExpired, item, key, revision } = change;
-  if (revision > to) return false;
-  if (!onlyDeletes) return (before?.revision ?? 0) < from;
-  const latest = store.index?.get(key);
-  const isDeletedAgain =
-    latest?.isDeleted === true && latest.revision > revision && latest.revision <= to;
-  return item === undefined && !isExpired && !isDeletedAgain;
+/** Leaves out changes that are known not to be the first of their key in these revisions. */
+function isToUndo({ before, isExpired, item, revision }: ChangedItem, undo: Undo): boolean {
+  if (revision > undo.to) return false;
+  return undo.onlyDeletes ? item === undefined && !isExpired : (before?.revision ?? 0) < undo.from;
 }
 
 function mayBeSame({ before, key }: ChangedItem, store: StoreReader): boolean {
@@ -150,11 +141,11 @@ function mayBeSame({ before, key }: ChangedItem, store: StoreReader): boolean {
 }
 
 function eventOf({ context }: HttpExchange, change: ChangedItem, undo: Undo): string {
-  const { before, key, revision } = change;
+  const { before, key } = change;
   const { store } = context.replica;
   const now = store.itemToReplace(key);
   const latest = store.index?.get(key)?.revision ?? 0;
-  const hasChanged = latest > (undo.onlyDeletes ? revision : undo.to);
+  const hasChanged = latest > undo.to || (undo.onlyDeletes && now !== undefined);
   const event = isSame(before, now) ? 'same' : hasChanged ? 'conflict' : 'revert';
   const earlier =
     event === 'revert' && before ? `,"before":${jsonItem(key, before, context.ttlOf)}` : '';

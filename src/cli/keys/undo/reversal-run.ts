@@ -42,6 +42,7 @@ export function readerOf(session: Session): Send {
           throw new CommandError(EXIT.failed, 'this needs replicas of version 0.5.0 or later');
         if (error.code !== 'compacted') throw error;
         throw new CommandError(EXIT.failed, `nothing was changed: ${error.detail}`, [
+          `rollback can go as far as:  --to ${Number(error.problem['oldestRevision'])}`,
           'a backup or an archive may go further back:  synod rollback PREFIX --from SOURCE',
         ]);
       });
