@@ -242,7 +242,10 @@ class Bench {
   async #archive(): Promise<void> {
     const directory = join(this.#directory, 'archive');
     const synod = await startSynod({ replicas: REPLICAS, directory });
-    this.#report.archive = await measureArchive(synod, directory, this.#options);
+    this.#report.archive = await measureArchive(synod, directory, {
+      ...this.#options,
+      ...storeOf('usual', this.#options),
+    });
     await synod.stop();
   }
 

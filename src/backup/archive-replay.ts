@@ -256,7 +256,7 @@ class LogReplay {
     const { appliedUpTo } = this.#engine;
     if (appliedUpTo >= end.slot)
       return isEndKnown
-        ? `the archive ends earlier, at ${momentText(end)}`
+        ? `the archive ends earlier, at ${new Date(end.wallMs).toISOString()}`
         : unknownEndText(archive);
     let last = end.slot;
     for await (const { first, name } of archive.logAfter(appliedUpTo)) {

@@ -208,7 +208,7 @@ export class ArchiveWriter {
       this.#logBytesLeft = Math.max(LOG_BYTES_PER_BASE, 2 * bytes);
       this.#backoffMs = 0;
       reporter.note(
-        `new base: ${keys.toLocaleString('en')} keys, revision ${head.revision}, verified`,
+        `new base: ${keys.toLocaleString('en')} ${keys === 1 ? 'key' : 'keys'}, revision ${head.revision}, verified`,
       );
       step = 'old files were not deleted';
       await this.#prune();

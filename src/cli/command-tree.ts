@@ -100,7 +100,7 @@ export function withSourceOptions(
   command: StrictCommand,
   to = 'the moment in an archive',
 ): StrictCommand {
-  return withIdentity(command.option('--to <moment>', `${to}: a revision, 10m (ago), or ISO 8601`));
+  return withIdentity(command.option('--to <when>', `${to}: a revision, 10m (ago), or ISO 8601`));
 }
 
 /** Environment variables that `synod` sets for the programs it runs, but never reads itself. */

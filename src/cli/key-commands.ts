@@ -248,7 +248,7 @@ function addUndoCommands(program: StrictCommand): void {
   const rollback = declare(
     program,
     {
-      usage: 'rollback PREFIX --to MOMENT',
+      usage: 'rollback PREFIX --to WHEN',
       summary: 'set a prefix back to a revision or time',
       description:
         'It restores changed and deleted keys, and deletes newer ones. It shows the moment and the keys, and asks.',

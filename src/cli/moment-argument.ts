@@ -15,6 +15,8 @@ export function parseMoment(text: string): MomentArgument {
   if (/^\d+$/.test(text)) return { revision: parseWhole('--to', text) };
   const agoMs = msIn(text);
   if (agoMs <= Date.now()) return { agoMs };
+  if (/^\d{4}-\d\d-\d\d$/.test(text))
+    throw new UsageError(`--to: add the time of day, as in ${text}T00:00`);
   const [, day = '', time = '', zone = ''] = ISO.exec(text.toUpperCase()) ?? [];
   const offset = zone.replace(/^([+-]\d\d)$/, '$1:00');
   // Without a zone it is local time, as in ISO 8601.

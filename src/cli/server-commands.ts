@@ -130,11 +130,11 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
   const restore = declare(
     program,
     {
-      usage: 'restore SOURCE --config FILE',
+      usage: 'restore FROM --config FILE',
       summary: 'make a new cluster from a backup or archive',
       description:
         'It fills the data directory of a new replica. Started on it, the replica is a cluster of ' +
-        'its own, to which others can be added. SOURCE is a file, a folder, s3://BUCKET/PATH, or - ' +
+        'its own, to which others can be added. FROM is a file, a folder, s3://BUCKET/PATH, or - ' +
         'for standard input. For a cluster from "synod init", use "synod init --restore".',
       examples: [
         ['restore today.backup --config replica-1.json', ''],

@@ -9,7 +9,10 @@ import type { Key } from './key.ts';
 import { systemItem, systemKey } from './system-records.ts';
 
 export interface LastBackup {
-  /** The backup has every write that was acknowledged before this time, in ms since 1970. */
+  /**
+   * The backup has every write that was acknowledged before this time, in ms since 1970. It is 0
+   * from a restore until the next backup.
+   */
   readonly wallMs: number;
   /** How soon the next backup is expected; 0 if it has no schedule. */
   readonly everyMs: number;

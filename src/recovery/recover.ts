@@ -8,7 +8,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { unknownFlag } from '../config/config.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import type { OwnMember } from '../config/sole-member.ts';
@@ -70,6 +70,8 @@ function checkOptions(options: RecoveryOptions, { argv, otherFlags = [] }: Confi
     throw new UsageError('give --write or --backup, not both');
   if (backup !== undefined && existsSync(backup))
     throw new UsageError(`${backup} exists: choose another name`);
+  if (backup !== undefined && !existsSync(dirname(backup)))
+    throw new UsageError('--backup: name a local file, in a folder that exists');
   if (pastLost === true && backup === undefined) flags.unshift('--past-lost');
   if (write !== true && flags.length > 0) {
     throw new UsageError(`${flags[0]}: can only be used with --write`);

@@ -29,6 +29,7 @@ export function openScratch(base: string | undefined, roots: readonly string[]):
 }
 
 function interrupt(): void {
+  process.stderr.write('synod: interrupted before it was done\n');
   process.exit(EXIT.failed);
 }
 

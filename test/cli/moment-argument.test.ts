@@ -22,5 +22,5 @@ test.each([
   '99999d',
   '1.5h',
 ])('--to %s is refused', (text) => {
-  expect(() => parseMoment(text)).toThrow('neither a revision nor a time');
+  expect(() => parseMoment(text)).toThrow(/neither a revision nor a time|add the time of day/);
 });

@@ -1,6 +1,7 @@
 /** The typed calls against the real HTTP layer, and how each kind of them is retried. */
 /* oxlint-disable no-thenable -- the name is the API's */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { collect } from '../../src/backup/stores/object-store.ts';
 import { type Client, pagesOf, UnknownOutcome } from '../../src/client/client.ts';
 import { API } from '../http/openapi/api-document.ts';
 import { A, answer, B, broken, down, problem, replicas, silent } from './replicas.ts';
@@ -37,6 +38,11 @@ async function useKeys({ store: { kv }, store }: StoreFixture): Promise<void> {
   expect(await kv.txn({ then: [{ op: 'delete', key: 'app/a' }] })).toMatchObject({ revision: 4 });
   expect(await kv.txn('{"then":[{"op":"get","key":"app/a"}]}')).toMatchObject({ results: [null] });
   expect((await kv.history('app/a', { limit: 1 })).items).toEqual([{ revision: 4, deleted: true }]);
+  expect(await kv.moment()).toMatchObject({ revision: 4 });
+  expect(await collect(await kv.undoPlan(4))).toMatchObject([
+    { event: 'revert', key: 'app/a', current: 0 },
+    { event: 'bookmark', revision: 4 },
+  ]);
   await expect(kv.delete('app/a')).rejects.toMatchObject({ code: 'key_not_found' });
   expect(await kv.deleteRange({ prefix: 'app/' })).toMatchObject({ deleted: 1 });
   const changes = store.watch({ key: 'app/a', since: 3 })[Symbol.asyncIterator]();
@@ -122,6 +128,10 @@ async function useMaintenance({ replica, store: { maintenance } }: StoreFixture)
   const received: Uint8Array[] = [];
   for await (const piece of await maintenance.snapshot()) received.push(piece);
   expect(Buffer.concat(received).toString()).toBe('backup');
+  expect(Buffer.concat(await collect(await maintenance.backupLog())).toString()).toContain(
+    'synod-log',
+  );
+  expect(await maintenance.recordBackup()).toHaveProperty('revision');
 }
 
 test('every route of the OpenAPI document has a call that works', async () => {

@@ -1,7 +1,9 @@
 /** `GET /v1/snapshot`: a stream that ends normally only if it is complete. */
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { connect } from 'node:net';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Backup } from '../../src/host/api.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
 import { until } from '../support/until.ts';
@@ -35,9 +37,9 @@ class Pieces implements Backup {
   }
 }
 
-function open(): Promise<IncomingMessage> {
+function open(port = http.port): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    get({ port: http.port, path: '/v1/snapshot' }, resolve).on('error', reject);
+    get({ port, path: '/v1/snapshot' }, resolve).on('error', reject);
   });
 }
 
@@ -65,6 +67,18 @@ test('streams all pieces in order, followed by their digest', async () => {
   });
   expect(response.trailers).toEqual({ 'repr-digest': `sha-256=:${digest}:` });
   expect(backup.closed).toBe(1);
+});
+
+test('waits for a client that pauses for longer than an idle connection may', async () => {
+  const own = await startHttp({ idleSocketMs: 1_000, requestMs: 1 });
+  onTestFinished(() => own.server.close());
+  const backup = new Pieces(...Array.from({ length: 40 }, () => Buffer.alloc(1_000_000)));
+  own.replica.backupOutcome = { type: 'backup', backup };
+  const response = await open(own.port);
+  // Node lets a socket with unsent data time out twice before it reports that.
+  for (let turn = 0; turn < 3; turn += 1)
+    await once(connect(own.port, '127.0.0.1').resume(), 'close');
+  expect((await bytesOf(response)).length).toBe(40_000_000);
 });
 
 test('cuts off a backup that cannot be read to its end', async () => {

@@ -39,8 +39,9 @@ describe('an operation is extended', () => {
     fc.assert(
       fc.property(anyCommand, ({ operation }) => {
         const isUnknown = unknownIn('operation', operation, '0.2.0') !== undefined;
-        // Users and lock tickets need an even higher level.
-        const isLater = operation.type === 'usersChange' || 'ticket' in operation;
+        // Users, backup records and lock tickets need an even higher level.
+        const isLater =
+          ['usersChange', 'recordBackup'].includes(operation.type) || 'ticket' in operation;
         expect(isEtcdOperation(operation) || isLater).toBe(isUnknown);
         if (operation.type === 'transaction') seen.add(isUnknown);
       }),

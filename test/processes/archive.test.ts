@@ -151,6 +151,7 @@ test('an archive of format 1 restores its keys, lease, lock and token', async ()
   await eventually(async () => (await synod.run(['ls'])).status === 0);
   expect(await synod.output('get', '--prefix', '')).toBe('base\tchanged\nleased\t1\n键\t值\n');
   expect(await synod.output('get', 'leased', '--meta')).toMatch(/^lease\t1$/m);
+  await eventually(() => cluster.replica(1).wholeLog().includes('no backup since it was restored'));
   expect(await synod.output('locks')).toContain('job');
   expect((await synod.run(['put', 'a', '1'])).status).toBe(7);
   expect(await synod.output('get', 'deleted', '--from', ...source, '--to', '3')).toBe('1');

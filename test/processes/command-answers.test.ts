@@ -44,7 +44,7 @@ test('more keys than the server deletes at once are deleted in steps', async () 
   expect(await synod.run(['del', '--prefix', '', '--yes'])).toEqual({
     status: 0,
     stdout: expect.stringMatching(/^ok\t5 deleted\trevision 8\t/),
-    stderr: '5 keys are too many to delete at once: deleting in steps\n',
+    stderr: `5 keys are too many to delete at once: deleting in steps\nTo undo this:  synod undo 8..8 --deletes --prefix= --endpoints=${synod.endpoints}\n`,
   });
   expect(keys.size).toBe(0);
 });

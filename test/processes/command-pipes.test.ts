@@ -100,7 +100,7 @@ describe('backup', () => {
     ['synod backup - | head -c 1 > /dev/null', 1, /closed the pipe.*\n.*backup is incomplete/],
     ['synod backup >(head -c 1 > /dev/null)', 1, /closed the pipe.*\n.*backup is incomplete/],
     ['ulimit -f 100; synod backup copy', 1, /^synod: cannot write copy: EFBIG/],
-    ['synod backup . --force', 2, /is a folder/],
+    ['synod backup a.age', 2, /would not be encrypted/],
   ])('%s fails, and leaves nothing', async (script, status, message) => {
     expect(await shell(script)).toMatchObject(failure(status, message));
     expect(newFiles()).toEqual([]);

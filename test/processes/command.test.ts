@@ -118,7 +118,9 @@ describe('keys', () => {
       stdout: expect.stringMatching(/^KEY\tREVISION\tBYTES\tENDS IN\nlist\/n\t\d+\t2\t\n/),
     });
     expect(await synod('history', 'list/n')).toMatchObject({
-      stdout: expect.stringMatching(/^REVISION\tVERSION\tVALUE\n\d+\t2\t-2\n\d+\t1\t5\n$/),
+      stdout: expect.stringMatching(
+        /^REVISION\tVERSION\tVALUE\tTIME\n\d+\t2\t-2\t\S+Z\n\d+\t1\t5\t\S+Z\n$/,
+      ),
     });
     const guarded = '{"if":[{"key":"list/n","value":"3"}],"then":[{"op":"delete","key":"list/n"}]}';
     expect(await withInput(guarded, 'txn')).toEqual({

@@ -135,12 +135,12 @@ describe('docs/guide/operations.md', () => {
         listen: { client: { port: clientPort }, peer: { port: peerPort } },
         members: [{ id: 1, ...own }],
       };
-      writeFileSync(path.join(folder, 'new-1.json'), JSON.stringify(config));
+      writeFileSync(path.join(folder, 'replica.json'), JSON.stringify(config));
       return text
         .replace('today.backup', path.join(folder, 'today.backup'))
-        .replace('new-1.json', path.join(folder, 'new-1.json'));
+        .replace('replica.json', path.join(folder, 'replica.json'));
     };
-    const [restore = ''] = blocksOf(PAGE, 'restore')[0]?.split('\n') ?? [];
+    const [restore = ''] = blocksOf('docs/guide/backup.md', 'alone')[0]?.split('\n') ?? [];
     expect(await run(inFolder(restore, 'restored'))).toContain('restored 1 keys');
 
     await cluster.kill();
@@ -149,7 +149,7 @@ describe('docs/guide/operations.md', () => {
         recursive: true,
       });
     }
-    const [look = '', write = ''] = blocksOf(PAGE, 'recover').map((block) =>
+    const [look = '', write = ''] = blocksOf('docs/guide/backup.md', 'recover').map((block) =>
       inFolder(block, 'recovered')
         .replace('/var/lib/synod/replica-1', path.join(folder, 'left-1'))
         .replace('/mnt/replica-2', path.join(folder, 'left-2')),

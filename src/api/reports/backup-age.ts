@@ -25,7 +25,7 @@ export class BackupAge {
   /** `undefined` until a backup has been taken. */
   get status(): BackupStatus | undefined {
     this.#refresh();
-    if (this.#last === undefined) return undefined;
+    if (this.#last === undefined || this.#last.wallMs === 0) return undefined;
     const { everyMs, wallMs } = this.#last;
     const ageMs = Math.max(0, Date.now() - wallMs);
     const overdue = everyMs > 0 && ageMs > 2 * everyMs + GRACE_MS;
@@ -34,6 +34,8 @@ export class BackupAge {
 
   get warnings(): readonly string[] {
     const { status } = this;
+    if (this.#last?.wallMs === 0)
+      return ['this cluster has had no backup since it was restored: run "synod backup"'];
     if (status?.overdue !== true) return [];
     return [
       `backups have stopped: the last good one is from ${status.time}. Check that "synod backup" is running, and read its log`,

@@ -1,6 +1,7 @@
 /** Signed requests to one S3 bucket, with retries. Configured by AWS's usual variables. */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseXml, XmlElement } from '@rgrove/parse-xml';
 import { AwsV4Signer } from 'aws4fetch';
@@ -26,6 +27,7 @@ export type S3Response = Dispatcher.ResponseData;
 export const ATTEMPTS = 7;
 const BACKOFF_MS = 100;
 const SILENCE_MS = 30_000;
+const SLICE_BYTES = 64 * 1024;
 const TRANSIENT = /^(RequestTimeout|SlowDown|InternalError|ConditionalRequestConflict|BadDigest)$/;
 const OF_ONE_OBJECT = new Map<string, StoreError['kind']>([
   ['NoSuchKey', 'missing'],
@@ -128,8 +130,11 @@ export class S3Client {
     const signed = await new AwsV4Signer({ method, url, headers, ...this.#signing }).sign();
     const response = await request(url, {
       method,
-      headers: Object.fromEntries(signed.headers),
-      body,
+      headers: {
+        ...Object.fromEntries(signed.headers),
+        ...(body && { 'content-length': `${body.length}` }),
+      },
+      body: body && Readable.from(slicesOf(body)),
       dispatcher: this.#dispatcher,
       headersTimeout: SILENCE_MS,
       bodyTimeout: SILENCE_MS,
@@ -164,6 +169,11 @@ export function bucketUrl(bucket: string, region: string, endpoint: string): str
   const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
   // Amazon's wildcard certificate does not cover a bucket name with dots.
   return /^[a-z\d-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;
+}
+
+/** Each slice that is sent restarts the timeout, so a slow link does not count as a silent one. */
+function* slicesOf(body: Buffer): Iterable<Buffer> {
+  for (let at = 0; at < body.length; at += SLICE_BYTES) yield body.subarray(at, at + SLICE_BYTES);
 }
 
 function escaped(text: string): string {

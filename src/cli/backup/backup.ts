@@ -33,7 +33,9 @@ const LONGEST_SLEEP_MS = 86_400_000;
 
 export async function backup(call: Call<BackupOptions>): Promise<void> {
   const { options } = call;
-  for (const name of ['keep', 'force'] as const) refuseBeside(options, name, ['follow']);
+  refuseBeside(options, 'force', ['follow']);
+  if (options.keep !== undefined && options.follow === true)
+    throw new UsageError('an archive is kept for a time: use --retain instead of --keep');
   if (options.retain !== undefined && options.follow !== true)
     throw new UsageError('--retain requires --follow');
   const run =

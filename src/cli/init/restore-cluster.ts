@@ -199,15 +199,12 @@ function showNextSteps(
   const isHere = machines.every(({ host }) => isLoopback(host));
   if (retired.length > 0)
     out.line(`The old replicas on ${retired.map(folderOf).join(', ')} must never start again.`);
-  if (!isHere)
-    out.line(
-      "Stop your clients. install.sh stops each machine's old replica, and moves its data aside.",
-    );
-  showStart(folder, machines, out, '--restore');
+  out.line(
+    isHere
+      ? 'Any old data is now in data/replica-before-*, in the folder of each replica.'
+      : "Stop your clients. install.sh stops each machine's old replica, and moves its data aside.",
+  );
+  showStart(folder, machines, out, true);
   out.line(`\nThen:  ${SYNOD} health`);
-  if (!isHere)
-    out.line(
-      `Once it is healthy, delete the copies of the data:  rm -r ${shellCommand([folder.path])}/*/${RESTORED}*`,
-    );
   out.line('A restored cluster needs a new archive: give "backup --follow" another path.');
 }

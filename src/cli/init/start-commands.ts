@@ -11,7 +11,7 @@ export function showStart(
   folder: ClusterFolder,
   machines: readonly Machine[],
   out: Output,
-  ...flags: readonly string[]
+  isRestore = false,
 ): void {
   const isHere = machines.every(({ host }) => isLoopback(host));
   out.line(
@@ -27,16 +27,14 @@ export function showStart(
       '--config',
       path.join(place, 'config.json'),
     ]);
-    out.line(`  ${isHere ? serve : installCommand(place, machine, ...flags)}`);
+    out.line(`  ${isHere ? serve : installCommand(place, machine, isRestore)}`);
   }
 }
 
-export function installCommand(
-  place: string,
-  { host }: Machine,
-  ...flags: readonly string[]
-): string {
+export function installCommand(place: string, { host }: Machine, isRestore = false): string {
   const target = host.includes(':') ? `[${host}]:` : `${host}:`;
-  const install = ['ssh', host, 'sudo', 'sh', `${path.basename(place)}/install.sh`, ...flags];
-  return `${shellCommand(['scp', '-rp', place, target])} && ${shellCommand(install)}`;
+  const install = ['ssh', host, 'sudo', 'sh', `${path.basename(place)}/install.sh`];
+  const command = `${shellCommand(['scp', '-rp', place, target])} && ${shellCommand(install)}`;
+  // Installed a second time, restored data would make the replica forget its votes.
+  return isRestore ? `${command} --restore && rm -r ${shellCommand([place])}/restored*` : command;
 }

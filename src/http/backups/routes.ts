@@ -48,7 +48,7 @@ function serveRecord(exchange: HttpExchange): void {
   const options = parseWriteOptions(parseQuery(exchange, RECORD.query));
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, RECORD.body.schema, ({ ageMs = 0, everyMs = 0 }, body) => {
-    const wallMs = Math.max(0, Date.now() - ageMs);
+    const wallMs = Math.max(1, Date.now() - ageMs);
     write(
       exchange,
       { type: 'recordBackup', wallMs, everyMs },

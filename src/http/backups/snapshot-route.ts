@@ -39,6 +39,8 @@ export const BACKUP = {
 } as const satisfies RouteSpec;
 
 const TYPE = 'application/vnd.synod.backup';
+/** A client that uploads to S3 reads nothing while it sends 8 MiB, which can take minutes. */
+const PAUSE_FACTOR = 20;
 
 export function serveBackup(exchange: HttpExchange): void {
   const { context } = exchange;
@@ -62,6 +64,7 @@ function sinkOf(exchange: HttpExchange): BackupSink {
     },
     refuse: (reason) => exchange.refuse(notDone(reason)),
     begin({ clusterId, slot }, stop) {
+      response.setTimeout(PAUSE_FACTOR * context.limits.idleSocketMs);
       response.once('close', () => {
         stop();
         exchange.endStream();

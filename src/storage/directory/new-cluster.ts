@@ -6,7 +6,7 @@
  */
 import { existsSync, lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { encodeLastBackup, LAST_BACKUP_KEY, lastBackupIn } from '../../kv/last-backup.ts';
+import { encodeLastBackup, LAST_BACKUP_KEY } from '../../kv/last-backup.ts';
 import { assert } from '../../paxos/assert.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -118,7 +118,7 @@ async function fillDirectory(
   const { isClockBehind, revision } = firstRevision(engine.revision, nowMs);
   skipNumbers(engine, revision);
   compactAll(engine);
-  forgetBackupSchedule(engine);
+  forgetLastBackup(engine);
   const epochStart = { membership, ballot: ZERO_BALLOT, epochFrom: appliedUpTo + 1 };
   continueWith(engine, { ...engine.meta, ...epochStart, base: appliedUpTo });
   await flushState(engine);
@@ -127,12 +127,12 @@ async function fillDirectory(
   return { membership, appliedUpTo, revision, isClockBehind };
 }
 
-/** The new cluster keeps reporting the age of the last backup, but does not start out overdue. */
-function forgetBackupSchedule(engine: Engine): void {
-  const item = engine.waiting.writes.get(LAST_BACKUP_KEY) ?? engine.item(LAST_BACKUP_KEY);
-  if (item === undefined) return;
-  const value = encodeLastBackup({ ...lastBackupIn(item), everyMs: 0 });
-  replaceItem(engine, engine.meta, LAST_BACKUP_KEY, () => value);
+/** The old cluster's backups do not protect the new one, which should say that it lacks its own. */
+function forgetLastBackup(engine: Engine): void {
+  if (!engine.waiting.writes.has(LAST_BACKUP_KEY) && !engine.hasKeyInIndex(LAST_BACKUP_KEY)) return;
+  replaceItem(engine, engine.meta, LAST_BACKUP_KEY, () =>
+    encodeLastBackup({ wallMs: 0, everyMs: 0 }),
+  );
 }
 
 /**

@@ -49,6 +49,7 @@ const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^(28b52ffd|fd377a58|425a68|504b0304|1f8b|.{514}7573746172)/, 'it is packed: unpack it first'],
   [/^(fffe|feff|efbbbf)/, 'it was saved as text. In PowerShell, name the file instead of using >'],
   [/^7b22666f726d6174223a2273796e6f642d/, 'it is one file of an archive: name the whole archive'],
+  [/^2d2d2d2d2d424547494e/, 'it is encrypted as text (armor): decrypt it first, as with "age -d"'],
   [/^7b226b6579/, 'it looks like an export, which "synod import" reads'],
 ];
 
