@@ -47,10 +47,8 @@ export async function checkArchive(
     reporter.meter('log files'),
     () => 1,
   );
-  for await (const [piece, read] of readAhead(
-    pieces,
-    async (one) => namesOnly || void (await archive.readLog(one)),
-  )) {
+  const files = namesOnly ? readAhead(pieces, async () => undefined) : archive.readLogs(pieces);
+  for await (const [piece, read] of files) {
     if (!(await isIntact(piece, read))) continue;
     let { first } = piece;
     while (first <= (runs.at(-1)?.end.slot ?? -Infinity) + 1)

@@ -16,7 +16,6 @@ import { backupOf, type ByteStream } from '../storage/state/backup-streams.ts';
 import type { Database } from '../storage/database/database.ts';
 import { missingText, unknownEndText } from './archive-check.ts';
 import { type Archive, momentText, type Piece, type Position } from './archive.ts';
-import { readAhead } from './read-ahead.ts';
 import { metered, type Reporter } from './reporter.ts';
 
 /** The moment to restore. With neither field, the latest. */
@@ -207,7 +206,7 @@ class LogReplay {
   async #followChain(onProgress: (slot: Slot) => void): Promise<boolean> {
     const { archive } = this.#job;
     const chain = archive.chainAfter(this.#engine.appliedUpTo, new Set(this.#damaged.keys()));
-    for await (const [piece, read] of readAhead(chain, (one) => archive.readLog(one))) {
+    for await (const [piece, read] of archive.readLogs(chain)) {
       if (this.#hasArrived) break;
       const file = await read.catch((error: unknown) => archive.damageOf(piece, error));
       if (typeof file === 'string') {

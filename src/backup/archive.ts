@@ -13,6 +13,7 @@ import { decodeLogFile, type LogFile } from '../storage/log/log-file.ts';
 import { parseJson } from '../storage/state/backup-file.ts';
 import { type ByteStream, type OpenedBackup, withBackup } from '../storage/state/backup-streams.ts';
 import { decrypted, type Identity, NAME_IDENTITY } from './encryption.ts';
+import { readAhead } from './read-ahead.ts';
 import { collect, isMissing, type ObjectStore, StoreError } from './stores/object-store.ts';
 
 /** A moment that an archive has recorded. */
@@ -37,6 +38,7 @@ export interface LogPiece extends Piece {
 export const MANIFEST = 'archive.json';
 const FORMAT = 'synod-archive';
 const VERSION = 1;
+const LARGE_LOG_BYTES = 512 * 1024;
 const SLOT_DIGITS = 16;
 /** Log files whose last slots share this many leading digits share a folder: 10,000 slots. */
 const FOLDER_DIGITS = 12;
@@ -184,8 +186,18 @@ export class Archive {
     });
   }
 
-  async readLog(piece: LogPiece): Promise<LogFile> {
-    const file = decodeLogFile(Buffer.concat(await collect(this.#read(piece))));
+  /** Yields each log file with the promise of its content. */
+  readLogs(pieces: AsyncIterable<LogPiece>): AsyncIterable<readonly [LogPiece, Promise<LogFile>]> {
+    return readAhead(
+      pieces,
+      (piece) => this.#readLog(piece),
+      ({ bytes }) => bytes > LARGE_LOG_BYTES,
+    );
+  }
+
+  async #readLog(piece: LogPiece): Promise<LogFile & { readonly bytes: number }> {
+    const content = Buffer.concat(await collect(this.#read(piece)));
+    const file = { bytes: content.length, ...decodeLogFile(content) };
     const { clusterId, first, last } = file.head;
     if (clusterId !== this.clusterId || first !== piece.first || last !== piece.slot)
       throw misnamed();

@@ -38,7 +38,7 @@ async function useKeys({ store: { kv }, store }: StoreFixture): Promise<void> {
   expect(await kv.txn({ then: [{ op: 'delete', key: 'app/a' }] })).toMatchObject({ revision: 4 });
   expect(await kv.txn('{"then":[{"op":"get","key":"app/a"}]}')).toMatchObject({ results: [null] });
   expect((await kv.history('app/a', { limit: 1 })).items).toEqual([{ revision: 4, deleted: true }]);
-  expect(await kv.moment()).toMatchObject({ revision: 4 });
+  expect(await kv.moment({ revision: 4 })).toMatchObject({ revision: 4 });
   expect(await collect(await kv.undoPlan(4))).toMatchObject([
     { event: 'revert', key: 'app/a', current: 0 },
     { event: 'bookmark', revision: 4 },

@@ -17,6 +17,7 @@ import {
 } from '../released/contents.ts';
 import { clientOf, clientsOf, layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
+import { SynodCommand } from './synod-command.ts';
 
 /** `becomeReady` would need a token, because it asks for the reasons. */
 async function start(replica: ReplicaProcess): Promise<void> {
@@ -80,6 +81,23 @@ describe('release 1af4307', () => {
       expect(put.status).toBe(201);
     },
   );
+
+  it('an archive that begins at level 1 continues through the upgrade', async () => {
+    const [folder, archive] = [makeFolder(), makeFolder()];
+    unpack(`test/released/${RELEASE}/closed.tar.br`, folder);
+    await new LauncherProcess(folder).ready();
+    const synod = new SynodCommand(URLS);
+    const follower = synod.start(['backup', '--follow', archive]);
+    await follower.printed('new base');
+    await synod.output('put', 'before', '1');
+    await raiseLevel(`${URLS[0]}`);
+    await synod.output('put', 'after', '1');
+    follower.signal('SIGTERM');
+    expect(await follower.ended).toMatchObject({ status: 0 });
+    const exported = async (...flags: string[]) =>
+      (await synod.output('export', ...flags)).replaceAll(/,"ttl":"\w+"/g, '');
+    expect(await exported('--from', archive)).toBe(await exported());
+  });
 
   it('a backup can be restored', async () => {
     const { cluster, replica } = await restored(RELEASE);
