@@ -8,9 +8,9 @@ export interface BackupSink {
   /** Whether to send the backup to this client. Checked once the backup is ready. */
   accepts(): boolean;
   refuse(reason: NotDoneReason): void;
-  /** Called before the first piece. The sink must call `stop` when its client is done or gone. */
+  /** Called before the first chunk. The sink must call `stop` when its client is done or gone. */
   begin(backup: Pick<Backup, 'clusterId' | 'slot'>, stop: () => void): void;
-  /** Sends a piece of the backup. For backpressure, calls `next` only when it can take another. */
+  /** Sends a chunk of the backup. For backpressure, calls `next` only when it can take another. */
   write(piece: Uint8Array, next: () => void): void;
   /** Ends the stream. After an error, the client must not mistake its data for a whole backup. */
   end(error?: Error): void;

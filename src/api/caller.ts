@@ -59,7 +59,7 @@ type Api = Pick<ApiContext, 'access' | 'audit' | 'catchUp' | 'onLimit'>;
 export class Caller {
   readonly #api: Api;
   readonly #origin: Origin;
-  /** Whether access control was on when the request arrived, or when it last caught up. */
+  /** Whether access control was on when the caller was identified: on arrival or in `catchUp`. */
   #wasOn = false;
   #token: KnownToken | undefined;
   #requestId: string | undefined;
@@ -232,7 +232,7 @@ export class Caller {
     return this.#needs !== undefined && ![...this.#needs].every((right) => right(rules));
   }
 
-  /** Writes the audit entry for a change, whether it was made or not. */
+  /** Writes the audit entry for an attempted change, whether or not it succeeded. */
   recordChange(subject: Subject, result: AuditedResult): void {
     const names = 'type' in subject ? namesIn(subject) : subject;
     this.#api.audit.record(this.#audited(names, result));

@@ -3,10 +3,11 @@
  * ports share one limit, `unsentBytes`.
  *
  * - A large response waits until there is room. A small one never waits.
- * - A connection whose large responses hold a quarter of the budget gets no further one until it reads.
- * - One response at a time may overdraw the budget. Otherwise responses that are half collected could wait
- *   for each other, and one that is larger than the budget would wait for ever.
- * - While others wait for room, a connection that reads nothing for a second loses its responses.
+ * - If large responses on one connection hold a quarter of the budget, its next large response
+ *   waits until the client has read some.
+ * - One response at a time may exceed the budget. Otherwise partly built responses could deadlock,
+ *   and one that is larger than the budget would wait forever.
+ * - While others wait for room, a client that reads nothing for a second has its responses dropped.
  * - A response that cannot wait, such as that of a write, evicts the oldest unread responses if it
  *   would exceed the budget by a quarter.
  */
@@ -51,7 +52,7 @@ export class MemoryBudget {
   readonly #turns: Turns;
   readonly #readers = new WeakMap<object, Reader>();
   readonly #waiting = new Set<Reader>();
-  /** Budget shares whose responses have unsent bytes, oldest first. */
+  /** The requests and streams that have unsent response bytes, oldest first. */
   readonly #sending = new ChurnSet<Share>();
   #bytes = 0;
   #overdrawn: Share | undefined;
@@ -73,7 +74,7 @@ export class MemoryBudget {
     return this.#withinBytes + bytes <= this.#limitBytes;
   }
 
-  /** Opens a budget share for a request or stream. Close it after use. `cut` drops the client. */
+  /** Starts tracking a request's or stream's memory until `close`. `cut` drops the client. */
   open(connection: object, cut: () => void): Share {
     let reader = this.#readers.get(connection);
     if (reader === undefined) this.#readers.set(connection, (reader = new Reader()));
@@ -102,7 +103,7 @@ export class MemoryBudget {
       if (waiter.share === share) this.#endWait(waiter, false);
   }
 
-  /** Updates the budget's totals by the change in a share's reserved and unsent bytes. */
+  /** Updates the budget's totals by the change in one request's reserved and unsent bytes. */
   count(share: Share, keptBytes: number, unsentBytes: number): void {
     const bytes = keptBytes + unsentBytes;
     const { reader } = share;

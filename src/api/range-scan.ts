@@ -30,7 +30,7 @@ export interface ScanOptions {
 
 export interface Walk extends KeyRange {
   readonly revision: number;
-  /** The memory share that retained pages are charged to. The scan may have to wait for it. */
+  /** Charges retained pages to the request's memory budget. The scan may wait for room. */
   readonly keptIn?: Share | undefined;
   /** The caller retains only keys, so values are not charged to the memory budget. */
   readonly keysOnly?: boolean;

@@ -44,7 +44,7 @@ export class Turns {
     this.#schedule();
   }
 
-  /** Like `later`, but in a separate queue, so finished responses do not wait behind new ones. */
+  /** Queues sending a finished response. A separate queue keeps it from waiting behind new work. */
   sendLater(step: () => void): void {
     this.#sending.add(() => step());
     this.#schedule();

@@ -14,13 +14,13 @@ export interface ArchiveCheck {
   readonly problems: readonly string[];
 }
 
-/** Consecutive slots that intact log files have. */
+/** A range of consecutive slots covered by intact log files. */
 interface Run {
   readonly first: number;
   readonly end: Position;
 }
 
-/** Reads every file, unless `namesOnly` is set. */
+/** Checks an archive by reading every file or, with `namesOnly`, from the file names alone. */
 export async function checkArchive(
   archive: Archive,
   reporter: Reporter,
@@ -35,7 +35,7 @@ export async function checkArchive(
         return false;
       },
     );
-  // Read this first: a running writer stores it after the files that it covers.
+  // Read latest.json before listing files: a running writer updates it after the files it covers.
   const latest = await archive.latest();
   const bases: Piece[] = [];
   for (const base of await archive.bases()) {
@@ -58,7 +58,7 @@ export async function checkArchive(
   const periods = periodsOf(bases, runs, latest);
   const lastSlot = Math.max(latest?.slot ?? 0, runs.at(-1)?.end.slot ?? 0);
   for (const [at, { to }] of periods.entries()) {
-    // A new base can be ahead of the log for a moment, which is no gap.
+    // A new base backup can briefly be ahead of the archived log. Do not report that as a gap.
     const upTo = Math.min(periods[at + 1]?.from.slot ?? Infinity, lastSlot);
     const resumes = runs.find(({ first }) => first > to.slot)?.first ?? Infinity;
     if (to.slot < upTo)
@@ -95,7 +95,7 @@ function periodsOf(
   for (const base of bases) {
     const run = runs.find(({ end, first }) => first <= base.slot + 1 && end.slot > base.slot);
     const end = run?.end ?? base;
-    // An idle cluster adds no log file, but the writer keeps confirming its last slot.
+    // An idle cluster adds no log files, but the time in latest.json keeps advancing.
     const to = latest?.slot === end.slot && latest.wallMs > end.wallMs ? latest : end;
     const last = periods.at(-1);
     if (last !== undefined && base.slot <= last.to.slot) last.to = to;

@@ -18,14 +18,14 @@ import { missingText, unknownEndText } from './archive-check.ts';
 import { type Archive, momentText, type Piece, type Position } from './archive.ts';
 import { metered, type Reporter } from './reporter.ts';
 
-/** The moment to restore. With neither field, the latest. */
+/** The revision or time to restore. If neither is set, the latest state is restored. */
 export interface Target {
   readonly revision?: number | undefined;
   readonly timeMs?: number | undefined;
 }
 
 export interface Replayed {
-  /** When the restored revision was written or, if it is that of a base, when that was taken. */
+  /** When the restored revision was written, or the base backup's time if it had that revision. */
   readonly wallMs: number;
   /** Streams the state as a backup. */
   readonly open: () => ByteStream;
@@ -37,10 +37,10 @@ interface Job {
   readonly reporter: Reporter;
 }
 
-/** Without history, memory and disk space do not grow with the length of the log. */
+/** Replay keeps no key history, so that memory and disk use do not grow with the log's length. */
 const REPLAY_STATE = { historyRevisions: 1, cacheBytes: 16 * 1024 * 1024 };
 
-/** Builds the state in `directory`, and lends it to `use`. Skips a base that is damaged. */
+/** Rebuilds the target state in `directory` and passes it to `use`. Skips damaged base backups. */
 export async function withReplay<Result>(
   job: Job,
   directory: string,
@@ -86,9 +86,9 @@ function isAtOrBefore(
   return position.revision <= revision && position.wallMs <= timeMs;
 }
 
-/** Returns a description instead if the base is damaged. */
+/** Loads a base backup into `database`. Returns an error message if the backup is damaged. */
 async function loadBase({ archive, reporter }: Job, base: Piece, database: Database) {
-  // An error of the temporary engine, such as a full disk, is not the fault of the base.
+  // Only read errors mean a damaged backup. Engine errors, such as a full disk, are rethrown.
   let isReading = true;
   try {
     return await archive.withBase(base, async ({ content, head, level }) => {
@@ -120,11 +120,11 @@ async function loadBase({ archive, reporter }: Job, base: Piece, database: Datab
   }
 }
 
-/** What the names of the files say about the way to the target. */
+/** How far to replay the log, as determined from the archive's file names and latest.json. */
 interface Goal {
-  /** The end of the last file that is not past the target. */
+  /** The last slot of the newest archive file that is not past the restore target. */
   readonly slot: Slot;
-  /** The latest moment that the archive has ever had. */
+  /** The latest position that the archive has recorded, even if its log file is now missing. */
   readonly end: Position;
   readonly isEndKnown: boolean;
 }
@@ -148,9 +148,9 @@ class LogReplay {
   /** What is wrong with each log file that could not be used, by its name. */
   readonly #damaged = new Map<string, string>();
   #wallMs: number;
-  /** The state is known to have been current until this time. */
+  /** The replayed state is known to reflect all of the cluster's writes up to this time. */
   #currentUntilMs: number;
-  /** The last moment at which the state was equal to a replica's, and whether it differs now. */
+  /** The last point at which the replayed state matched the state that a replica reported. */
   #confirmed: Omit<Position, 'slot'>;
   #differs = false;
 
@@ -168,7 +168,7 @@ class LogReplay {
     this.#confirmed = base;
   }
 
-  /** Resolves with the time of the restored revision. */
+  /** Replays the log up to the target, and resolves with the time of the restored revision. */
   async run(): Promise<number> {
     const from = this.#engine.appliedUpTo;
     const meter = this.#job.reporter.meter('slots', this.#goal.slot - from);
@@ -202,7 +202,7 @@ class LogReplay {
     return appliedUpTo >= slot && untilMs >= timeMs;
   }
 
-  /** Returns true if it has stopped at a damaged file. */
+  /** Applies consecutive log files up to the target. Returns true if it hit a damaged file. */
   async #followChain(onProgress: (slot: Slot) => void): Promise<boolean> {
     const { archive } = this.#job;
     const chain = archive.chainAfter(this.#engine.appliedUpTo, new Set(this.#damaged.keys()));
@@ -223,9 +223,10 @@ class LogReplay {
     const engine = this.#engine;
     const { revision, timeMs = Infinity } = this.#job.target;
     for (const command of commands.slice(engine.appliedUpTo + 1 - head.first)) {
-      // Below cluster level 5 a batch has no time of its own.
+      // Below cluster level 5, batches have no timestamp, so use the log file's.
       const wallMs = command.type === 'batch' ? wallMsOf(command) || head.wallMs : 0;
-      // Before the goal, a later time can only come from a leader whose clock was wrong.
+      // Stop at the first batch after the target time. Before `goal.slot`, such a timestamp can
+      // only come from a leader whose clock was wrong, so keep going.
       if (wallMs > timeMs && engine.appliedUpTo >= this.#goal.slot) {
         this.#currentUntilMs = wallMs;
         return;
@@ -239,11 +240,14 @@ class LogReplay {
     this.#compare(head);
   }
 
-  /** Only the last comparison counts, because an earlier hash may be from a diverged replica. */
+  /**
+   * Compares the replayed state with the revision and hash in a log file's header. Only the last
+   * comparison counts, because an earlier hash may come from a diverged replica.
+   */
   #compare({ state }: LogHead): void {
     if (state === undefined) return;
     const { hash, revision } = this.#engine;
-    // The hash of a legacy store is longer, and cannot be compared with an engine's.
+    // Skip hashes from the legacy storage format, which are longer and not comparable.
     this.#differs =
       state.revision !== revision || (state.hash.length === hash.length && state.hash !== hash);
     if (!this.#differs) this.#confirmed = this.#moment;

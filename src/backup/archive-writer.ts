@@ -1,8 +1,8 @@
 /**
- * Keeps an archive up to date. Each round stores the slots that were chosen since the last one.
- * Bases are taken in the background, so that a large one does not delay the log.
+ * Keeps an archive up to date. Each round stores the log slots chosen since the previous round.
+ * Base backups are taken in the background, so that a large one does not delay log archiving.
  *
- * All of its state can be read back from the archive, so it may be killed at any moment.
+ * The writer can recover all its state from the archive, so it may be killed at any moment.
  */
 import { hash } from 'node:crypto';
 import { pipeline } from 'node:stream';
@@ -28,13 +28,16 @@ export interface WriterOptions {
   readonly reporter: Reporter;
 }
 
-/** How often the writer checks that the archive is still there, and tells the cluster. */
+/** How often the writer checks that the archive exists and reports a good backup to the cluster. */
 const REPORT_MS = 30_000;
-/** How often the writer checks that no log file since the last base has disappeared. */
+/** How often the writer checks that no log file since the last base backup has disappeared. */
 const CHECK_MS = 3_600_000;
-/** A base is also due after this much log, or twice its own size, to bound the time of a restore. */
+/**
+ * To bound restore time, a new base backup is taken after this many bytes of log, or after twice
+ * the last base backup's size if that is larger.
+ */
 const LOG_BYTES_PER_BASE = 1024 ** 3;
-/** A failed base is retried with exponential backoff, since each attempt reads the whole state. */
+/** Failed base backups are retried with exponential backoff, since each reads the whole state. */
 const MIN_BACKOFF_MS = 1_000;
 const MAX_BACKOFF_MS = 300_000;
 
@@ -44,7 +47,7 @@ export async function openWriter(options: WriterOptions): Promise<ArchiveWriter>
   const { clusterId } = await feed.position();
   const archive = await claimArchive(store, { clusterId, recipients: encryption.recipients });
   const base = (await archive.bases()).at(-1);
-  // Continue from the log even if a base has overtaken it, so that no gap remains.
+  // Resume at the end of the archived log even if a base backup is newer, to leave no gap.
   const resumed = base && { base, end: (await archive.latest()) ?? base };
   if (resumed) reporter.note(`continuing the archive after ${momentText(resumed.end)}`);
   return new ArchiveWriter(options, archive, resumed);
@@ -54,9 +57,9 @@ export class ArchiveWriter {
   readonly #options: WriterOptions;
   readonly #archive: Archive;
   readonly #closing = new AbortController();
-  /** The newest base, unless a gap follows it. */
+  /** The newest base backup; `undefined` if there is none, or the log after it has a gap. */
   #base: Piece | undefined;
-  /** The end of the archived log; `undefined` until a new base says where the log begins. */
+  /** The end of the archived log; `undefined` until a new base backup sets its starting slot. */
   #end: Position | undefined;
   #background: Promise<void> | undefined;
   #backoffMs = 0;
@@ -64,7 +67,7 @@ export class ArchiveWriter {
   #logBytesLeft = LOG_BYTES_PER_BASE;
   #reportAtMs = 0;
   #checkAtMs = performance.now() + CHECK_MS;
-  /** False at the start and after a failed request, when the cluster may have been rolled back. */
+  /** Whether the last log fetch succeeded. If not, check that the cluster was not rolled back. */
   #isInTouch = false;
 
   constructor(
@@ -78,7 +81,7 @@ export class ArchiveWriter {
     if (resumed) this.#inBackground(this.#adopt(resumed.base, resumed.end));
   }
 
-  /** Stores one log file, or starts a base. Resolves with whether more slots are waiting. */
+  /** Archives new slots, and starts a base backup if due. Resolves to true if more slots remain. */
   async round(): Promise<boolean> {
     const { feed } = this.#options;
     const startMs = performance.now();
@@ -95,17 +98,17 @@ export class ArchiveWriter {
     return false;
   }
 
-  /** Whether a base leads to the end of the archived log. */
+  /** Whether the archive has a base backup with no gap in the log after it. */
   get isRestorable(): boolean {
     return this.#base !== undefined;
   }
 
-  /** Resolves when no base is being taken or checked. */
+  /** Resolves when no base backup is being taken or checked. */
   async idle(): Promise<void> {
     await this.#background;
   }
 
-  /** Abandons a base that is being taken. */
+  /** Aborts any base backup in progress. */
   close(): Promise<void> {
     this.#closing.abort();
     return this.idle();
@@ -115,7 +118,7 @@ export class ArchiveWriter {
     this.#background = work.finally(() => (this.#background = undefined));
   }
 
-  /** Relies on an existing base only if the log leads from it to `end`. */
+  /** Reuses an existing base backup, provided that the log from it to `end` has no gap. */
   async #adopt(base: Piece, end: Position): Promise<void> {
     let reached: Position = base;
     try {
@@ -159,7 +162,7 @@ export class ArchiveWriter {
     return state === undefined;
   }
 
-  /** A cluster whose disks were all rolled back keeps its id, but fills the same slots anew. */
+  /** Detects a cluster whose disks were rolled back: same id, but another command in `slot`. */
   async #refuseOtherHistory({ digest, slot }: Position): Promise<void> {
     const log = digest === undefined ? undefined : await this.#options.feed.log(slot);
     if (log === undefined) return;
@@ -198,7 +201,7 @@ export class ArchiveWriter {
         snapshot,
         async (checked, { clusterId, revision, slot }) => {
           this.#archive.refuseOtherCluster(clusterId);
-          // This time is after every write in the base, so a restore to an earlier one avoids it.
+          // Timestamp the base backup after its last write, so restores to earlier times skip it.
           await this.#storeBase(
             { slot, revision, wallMs: (await feed.position()).wallMs },
             checked,
@@ -234,11 +237,11 @@ export class ArchiveWriter {
     this.#base = { name, ...position };
   }
 
-  /** Keeps the last base from before the retention period, and everything after it. */
+  /** Deletes all files older than the last base backup taken before the retention period. */
   async #prune(): Promise<void> {
     const { retainMs, store } = this.#options;
     const bases = await this.#archive.bases();
-    // One clock that is far ahead must not delete the archive.
+    // Use the earlier of our clock and the cluster's, so one fast clock cannot expire everything.
     const sinceMs = Math.min(Date.now(), this.#base?.wallMs ?? 0) - retainMs;
     const kept = Math.max(0, bases.findIndex(({ wallMs }) => wallMs > sinceMs) - 1);
     for (const { name } of bases.slice(0, kept)) await store.remove(name);
@@ -255,7 +258,7 @@ export class ArchiveWriter {
     }
   }
 
-  /** The archive counts as a good backup only while its manifest and a base are there. */
+  /** Reports a good backup to the cluster, if the manifest and a base backup still exist. */
   async #report(base: Piece, startMs: number): Promise<void> {
     const { feed, reporter, store } = this.#options;
     const { clusterId, recipients } = this.#archive;

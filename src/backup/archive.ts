@@ -1,8 +1,8 @@
 /**
  * The files of an archive (docs/internals/archive-format.md).
  *
- * Bases and log files are never changed, and their content follows from the chosen log. So two
- * writers need no lock: their files merely overlap. Each cluster writes only below its own id.
+ * Base backups and log files are immutable, and the Paxos log determines their content. So two
+ * writers need no lock: their files merely overlap. Each cluster has a folder named by its id.
  */
 import { z } from 'zod';
 import type { Slot } from '../paxos/command.ts';
@@ -19,14 +19,14 @@ import { collect, isMissing, type ObjectStore, StoreError } from './stores/objec
 /** A moment that an archive has recorded. */
 export interface Position {
   readonly slot: Slot;
-  /** The revision after the slot. A log file that was written while behind may name a lower one. */
+  /** The store's revision after `slot`. May be too low if the archive writer was catching up. */
   readonly revision: number;
   readonly wallMs: number;
   /** The SHA-256 of the slot's command, if it is known. */
   readonly digest?: string | undefined;
 }
 
-/** A base, which is a backup at `slot`, or a log file that ends with `slot`. */
+/** An archive file: a base backup taken at `slot`, or a log file that ends with `slot`. */
 export interface Piece extends Position {
   readonly name: string;
 }
@@ -40,7 +40,7 @@ const FORMAT = 'synod-archive';
 const VERSION = 1;
 const LARGE_LOG_BYTES = 512 * 1024;
 const SLOT_DIGITS = 16;
-/** Log files whose last slots share this many leading digits share a folder: 10,000 slots. */
+/** Log files are grouped by this many leading digits of their last slot: 10,000 slots a folder. */
 const FOLDER_DIGITS = 12;
 const PIECE =
   /\/(\d{16})(?:-from-(\d+))?-r(\d+)-(\d{8}T\d{6}\.\d{3}Z)\.(?:log|backup\.gz)(?:\.age)?$/;
@@ -76,7 +76,7 @@ export async function openArchive(
   ]);
 }
 
-/** Opens or creates an archive for writing. Refuses one of another cluster, or with other keys. */
+/** Opens or creates an archive for writing. Throws if its cluster or encryption keys differ. */
 export async function claimArchive(store: ObjectStore, wanted: Manifest): Promise<Archive> {
   let archive = await openArchive(store);
   if (archive === undefined) {
@@ -101,7 +101,7 @@ export class Archive {
   readonly store: ObjectStore;
   readonly clusterId: string;
   readonly recipients: readonly string[];
-  /** The file that says how far the log goes, so that a missing end is noticed. */
+  /** The file that records the last archived slot, to detect the loss of the newest log files. */
   readonly latestName: string;
   readonly #identity: Identity | undefined;
 
@@ -144,13 +144,13 @@ export class Archive {
     return `${this.#logPrefix(end.slot)}-from-${first}${this.#ending(end, 'log')}`;
   }
 
-  /** The bases, oldest first. */
+  /** Lists the base backups, oldest first. */
   async bases(): Promise<readonly Piece[]> {
     const names = await collect(this.store.list(`${this.clusterId}/bases/`));
     return names.flatMap((name) => pieceOf(name) ?? []);
   }
 
-  /** The log files that end after a slot, in the order of their ends. */
+  /** Lists the log files that end after `slot`, sorted by their last slot. */
   async *logAfter(slot: Slot): AsyncIterable<LogPiece> {
     for await (const name of this.store.list(`${this.clusterId}/log/`, this.#logPrefix(slot + 1))) {
       const piece = pieceOf(name);
@@ -168,7 +168,7 @@ export class Archive {
     }
   }
 
-  /** `undefined` if the file is missing or damaged. */
+  /** Reads the last archived position; `undefined` if latest.json is missing or damaged. */
   async latest(): Promise<Position | undefined> {
     if (!(await this.store.has(this.latestName))) return undefined;
     return positionSchema.safeParse(await readJson(this.store, this.latestName)).data;
@@ -204,7 +204,7 @@ export class Archive {
     return file;
   }
 
-  /** Describes a piece that is damaged or gone. Rethrows any other error, such as an outage. */
+  /** Describes a damaged or missing archive file. Rethrows any other error, such as an outage. */
   damageOf({ name }: Piece, error: unknown): string {
     if (isMissing(error)) return `${this.store.locate(name)} is missing`;
     if (error instanceof StoreError && error.kind === 'unreadable') return error.message;

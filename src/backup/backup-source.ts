@@ -20,15 +20,15 @@ export interface SourceOptions {
   readonly target: Target;
   readonly identity: Identity | undefined;
   readonly reporter: Reporter;
-  /** Whether `open` is called more than once. A pipe or a download is then saved first. */
+  /** Whether the backup is read more than once. If so, a pipe or download is spooled to disk. */
   readonly rereads?: boolean;
 }
 
 export interface Source {
   readonly open: () => ByteStream;
-  /** The time of the state. Only an archive knows it. */
+  /** The wall-clock time of the backed-up state. Known only if the source is an archive. */
   readonly wallMs?: number;
-  /** Whether it is a local file, which is cheap to read twice. */
+  /** Whether the backup is a local file, which is cheap to read twice. */
   readonly isFile?: boolean;
 }
 
@@ -117,7 +117,7 @@ function onlyOneMoment(problem: string): UsageError {
   );
 }
 
-/** Lends an unused path in a private temporary directory. */
+/** Calls `use` with an unused path in a private temporary directory, and cleans up afterwards. */
 async function inScratch<Result>(use: (unused: string) => Promise<Result>): Promise<Result> {
   const scratch = openScratch(undefined, []);
   try {

@@ -1,4 +1,4 @@
-/** What a backup process asks of its cluster. It follows the members as they change. */
+/** Fetches snapshots and log slots for backups. Updates its endpoints as the membership changes. */
 import { type Client, SynodError } from '../client/client.ts';
 import type { StreamedResponse } from '../client/responses.ts';
 import { messageOf } from '../config/unknown-values.ts';
@@ -36,14 +36,14 @@ export class ClusterFeed {
     return (await fetchLog(this.#client, undefined)).head;
   }
 
-  /** The slots from `from` on; `undefined` if no replica that responds still has them. */
+  /** Fetches the log starting at slot `from`; `undefined` if no reachable replica still has it. */
   async log(from: Slot): Promise<FetchedLog | undefined> {
     try {
       return await fetchLog(this.#client, from);
     } catch (error) {
       if (!(error instanceof SynodError && error.code === 'compacted')) throw error;
     }
-    // A replica that has just joined has a shorter log than the others.
+    // Ask all replicas: the first one may have joined recently, and so lack the older slots.
     const asked = this.#endpoints.map(async (endpoint) => ({
       endpoint,
       log: await fetchLog(this.#connect([endpoint]), from),
@@ -77,7 +77,7 @@ export class ClusterFeed {
   }
 }
 
-/** Does nothing in a cluster whose version or level has no such record. */
+/** Tells the cluster that a backup succeeded, unless its version or cluster level is too old. */
 export async function recordBackup(client: Client, ageMs: number, everyMs: number): Promise<void> {
   const { level } = await client.cluster.status();
   if (level >= BACKUP_RECORD)

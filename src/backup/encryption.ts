@@ -12,7 +12,7 @@ type Bytes = AsyncIterable<Buffer> | Iterable<Buffer>;
 export interface Encryption {
   /** Public keys, sorted. If there are none, `encrypt` changes nothing. */
   readonly recipients: readonly string[];
-  /** What to append to a file name. */
+  /** The file name suffix: `.age`, or empty without encryption. */
   readonly suffix: string;
   encrypt(bytes: Bytes): ByteStream;
 }
@@ -35,7 +35,7 @@ export async function encryptionTo(given: readonly string[] = []): Promise<Encry
     try {
       encrypter.addRecipient(recipient);
     } catch {
-      // The argument is not repeated, because it may be a private key.
+      // Keep the argument out of the error message, because it may be a private key.
       throw new UsageError(
         '--encrypt-to needs a public key of age, which begins with age1',
         'this prints it:  age-keygen -y FILE',
@@ -68,7 +68,7 @@ export async function identityIn(text: string): Promise<Identity> {
       recipients: await Promise.all(keys.map((key) => age.identityToRecipient(key))),
     };
   } catch {
-    // The library's message may quote the key.
+    // Discard the age library's error message, which may quote the private key.
     throw new UsageError('--identity: a key in this file is incomplete or mistyped');
   }
 }
@@ -89,7 +89,7 @@ async function* streamOf(bytes: Bytes): ByteStream {
   yield* bytes;
 }
 
-/** Runs bytes through the library. Errors of the source keep their type, unlike the library's. */
+/** Pipes bytes through age encryption or decryption. Input stream errors are rethrown unchanged. */
 async function* through(
   bytes: Bytes,
   transform: (input: ReadableStream<Uint8Array>) => Promise<ReadableStream<Uint8Array>>,

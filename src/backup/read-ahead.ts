@@ -15,7 +15,7 @@ export async function* readAhead<Item, Result>(
   let atOnce = 2;
   for await (const item of items) {
     const result = work(item);
-    // The caller sees a failure when it reaches the item, which it may never do.
+    // Avoid an unhandled rejection: the caller awaits this promise later, or perhaps never.
     result
       .then((one) => (atOnce = isLarge(one) ? 2 : Math.min(AT_ONCE, atOnce + 1)))
       .catch(() => undefined);

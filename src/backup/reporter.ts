@@ -1,4 +1,4 @@
-/** How long-running work on backups talks to the operator. */
+/** Progress displays and operator messages for long-running backup and restore jobs. */
 
 export interface Meter {
   at(done: number): void;
@@ -11,7 +11,7 @@ export interface Reporter {
   meter(unit: string, total?: number): Meter;
 }
 
-/** Passes a stream on, and shows the sum of `sizeOf` as progress. */
+/** Yields `items` unchanged, and reports their cumulative size to the progress meter. */
 export async function* metered<Item>(
   items: AsyncIterable<Item>,
   meter: Meter,

@@ -19,9 +19,9 @@ export function parseMoment(text: string): MomentArgument {
     throw new UsageError(`--to: add the time of day, as in ${text}T00:00`);
   const [, day = '', time = '', zone = ''] = ISO.exec(text.toUpperCase()) ?? [];
   const offset = zone.replace(/^([+-]\d\d)$/, '$1:00');
-  // Without a zone it is local time, as in ISO 8601.
+  // A timestamp without a time zone is local time, as in ISO 8601.
   const timeMs = Date.parse(`${day}T${time.replace(',', '.')}${offset}`);
-  // `Date` takes 30 February for a day in March.
+  // Reject dates such as 30 February, which `Date` rolls over into March.
   if (timeMs >= 0 && new Date(day).toISOString().startsWith(day)) return { timeMs };
   throw new UsageError(
     `--to: "${text}" is neither a revision nor a time`,

@@ -13,7 +13,10 @@ import type { Clock } from '../deadline.ts';
 import { OwnNames } from './own-names.ts';
 import { RateLimits } from './rate-limits.ts';
 
-/** A token, or a user acting as one. The admin token is not stored, so has no `issuedRevision`. */
+/**
+ * An access token, or a user treated as one. Only stored tokens have an `issuedRevision`; the admin
+ * token comes from the configuration.
+ */
 export type KnownToken = Token & Pick<Partial<IssuedToken>, 'issuedRevision'>;
 
 export interface AccessOptions {

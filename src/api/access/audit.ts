@@ -1,7 +1,7 @@
 /**
  * The audit log: an entry for each change, and for each request denied for lack of permission.
  * Anybody can cause denials, so their entries are rate-limited, and the last one of each second
- * says how many were omitted. Each token has its own limit, so that none can hide another.
+ * says how many were omitted. The limit is per token, so one token's flood cannot hide another's.
  */
 import type { WriteLine } from '../logger.ts';
 

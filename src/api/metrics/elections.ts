@@ -44,7 +44,7 @@ export class Elections {
   observe(event: ReplicaEvent, nowMs: number): Elected | undefined {
     if (event.type === 'epoch') {
       this.#lost ??= { atMs: nowMs, why: `epoch ${event.epoch} began` };
-      // Ballots start again in each epoch.
+      // Forget the last leader's ballot, because ballot numbers restart in each epoch.
       if (this.#last !== undefined) this.#last = { ...this.#last, ballot: '' };
     }
     if (event.type !== 'role') return undefined;

@@ -70,7 +70,7 @@ export class MeasuredScheduler implements Scheduler {
   }
 
   #fired(ownDueAtMs: number, nowMs: number): void {
-    // Overdue timers fire in any order, and a stall began with the first that was due.
+    // Overdue timers fire in any order, so measure the stall from the earliest due time.
     let dueAtMs = ownDueAtMs;
     for (const timer of this.#timers) dueAtMs = Math.min(dueAtMs, timer.dueAtMs);
     this.#noteStall(dueAtMs, nowMs);

@@ -74,7 +74,7 @@ export function certificateMetrics(read: () => Readonly<Record<string, Validity>
   };
 }
 
-/** Metrics of the running replica. They have no value while the host runs none. */
+/** Metrics of the running replica. They have no value while no replica is running. */
 export function runningMetrics(host: { readonly replica: Replica | undefined }): MetricTable {
   const late = 'After a start or a snapshot it is absent until the state has been read once.';
   return {

@@ -7,7 +7,7 @@ import type { Times, TrafficReport } from '../../transport/messages/report-schem
 export type TrafficKind = 'reads' | 'writes';
 
 interface Span {
-  /** The span's sequence number, counted from the start of the process. */
+  /** The sequence number of this ten-second interval, counted from the start of the process. */
   readonly index: number;
   readonly counts: Uint32Array;
 }
@@ -75,7 +75,7 @@ export class RecentTimes {
     return summaryOf(sumOf(this.indexesUpTo(nowMs).map((index) => this.countsOf(index))));
   }
 
-  /** The indexes of the retained spans, oldest first. */
+  /** The indexes of the ten-second intervals in the last 15 minutes, oldest first. */
   indexesUpTo(nowMs: number): readonly number[] {
     const last = this.#indexAt(nowMs);
     const length = Math.min(SPANS, last + 1);

@@ -10,7 +10,7 @@ export interface BackupStatus {
   readonly overdue: boolean;
 }
 
-/** A scheduled backup is overdue after two intervals and this much more. */
+/** Grace period: a scheduled backup is overdue after two backup intervals plus this long. */
 const GRACE_MS = 120_000;
 
 export class BackupAge {
@@ -22,7 +22,7 @@ export class BackupAge {
     this.#replica = replica;
   }
 
-  /** `undefined` until a backup has been taken. */
+  /** The time and age of the last backup; `undefined` until one has been taken. */
   get status(): BackupStatus | undefined {
     this.#refresh();
     if (this.#last === undefined || this.#last.wallMs === 0) return undefined;
@@ -59,7 +59,7 @@ export class BackupAge {
     };
   }
 
-  /** Never waits for the disk: if the record is not cached, a later call will have it. */
+  /** Rereads the last backup's time from the store. A cache miss loads it in the background. */
   #refresh(): void {
     const { store } = this.#replica;
     const deferred = store.waiting.writes.get(LAST_BACKUP_KEY);

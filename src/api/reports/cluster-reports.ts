@@ -29,7 +29,7 @@ interface ClusterReportsOptions {
 
 /** How long peers' reports are cached, so that more clients do not cause more peer requests. */
 export const REUSE_MS = 1_000;
-/** Synod versions without reports. Such a peer would refuse the request and trigger an alert. */
+/** Synod versions that serve no reports. Asking such a peer for one would trigger an alert. */
 const OLD_VERSION = /^0\.[1-3]\./;
 
 export class ClusterReports {

@@ -42,7 +42,7 @@ export class FolderStore implements ObjectStore {
   create(name: string, content: Buffer): Promise<void> {
     return this.#write(name, content, (partial, file) =>
       link(partial, file).catch(async () => {
-        // Some network file systems have no hard links.
+        // Fall back to a rename, because some network file systems have no hard links.
         if (!(await this.has(name))) await rename(partial, file);
       }),
     );
@@ -68,7 +68,7 @@ export class FolderStore implements ObjectStore {
     await rm(file, { force: true }).catch((error: unknown) => {
       throw this.#failure('delete', name, error);
     });
-    // This fails unless the folder has become empty.
+    // Remove the parent folder if it is now empty. Otherwise `rmdir` fails harmlessly.
     if (name.includes('/')) await rmdir(path.dirname(file)).catch(() => undefined);
   }
 
@@ -88,7 +88,7 @@ export class FolderStore implements ObjectStore {
     } catch (error) {
       throw this.#failure('write', name, error);
     } finally {
-      // If this fails too, the file is removed later as abandoned.
+      // If the partial file cannot be deleted now, `#removeAbandoned` cleans it up later.
       await rm(partial, { force: true }).catch(() => undefined);
     }
   }

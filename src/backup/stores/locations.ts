@@ -16,7 +16,7 @@ export function isInS3(location: string): boolean {
   );
 }
 
-/** Whether the location is certainly not a single file. S3 has no folders, so only the name tells. */
+/** Whether the location is known to be a folder. In S3, that means a bucket or a trailing slash. */
 export function isFolder(location: string): boolean {
   if (location.endsWith('/')) return true;
   if (isInS3(location)) return S3.exec(location)?.[2] === undefined;

@@ -21,8 +21,8 @@ export interface ObjectStore {
 
 export class StoreError extends CommandError {
   /**
-   * `missing` and `unreadable` concern one object. `refused` needs an operator, as wrong credentials
-   * do. `unavailable` may pass by itself.
+   * The kind of failure. `missing` and `unreadable` concern one object. `refused` needs an
+   * operator's action, such as fixing credentials. `unavailable` may be transient.
    */
   readonly kind: 'missing' | 'unreadable' | 'refused' | 'unavailable';
 

@@ -23,7 +23,7 @@ export interface S3Request {
 
 export type S3Response = Dispatcher.ResponseData;
 
-/** With the backoff, an outage of about six seconds is ridden out. */
+/** Maximum attempts per request. With backoff, they cover an outage of about six seconds. */
 export const ATTEMPTS = 7;
 const BACKOFF_MS = 100;
 const SILENCE_MS = 30_000;
@@ -171,7 +171,7 @@ export function bucketUrl(bucket: string, region: string, endpoint: string): str
   return /^[a-z\d-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;
 }
 
-/** Each slice that is sent restarts the timeout, so a slow link does not count as a silent one. */
+/** Splits a request body into chunks. Each resets the idle timeout, so slow uploads can finish. */
 function* slicesOf(body: Buffer): Iterable<Buffer> {
   for (let at = 0; at < body.length; at += SLICE_BYTES) yield body.subarray(at, at + SLICE_BYTES);
 }

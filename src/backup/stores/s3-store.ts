@@ -9,7 +9,7 @@ import {
 } from './object-store.ts';
 import { ATTEMPTS, childrenOf, S3Client, textOf } from './s3-client.ts';
 
-/** S3 allows 10,000 parts, so their size doubles every `PARTS_OF_A_SIZE`. */
+/** Initial part size. It doubles every `PARTS_OF_A_SIZE` parts, since S3 allows only 10,000. */
 const PART_BYTES = 8 * 1024 * 1024;
 const PARTS_OF_A_SIZE = 2_000;
 const PRECONDITION_FAILED = 412;
@@ -32,7 +32,7 @@ export class S3Store implements ObjectStore {
     return `s3://${this.#bucket}/${this.#prefix}${name}`;
   }
 
-  /** Uses GET, because the response to HEAD does not say why it failed. An empty object is none. */
+  /** Whether a non-empty object exists. Uses GET, because a failed HEAD has no error details. */
   async has(name: string): Promise<boolean> {
     try {
       const wanted = { headers: { range: 'bytes=0-0' }, expected: [RANGE_NOT_SATISFIABLE] };

@@ -107,7 +107,7 @@ async function backupBySchedule(
   }
 }
 
-/** Fails at once for wrong credentials or a wrong path, but not for an outage. */
+/** Opens the backup folder. Throws on wrong credentials or a wrong path, but not on an outage. */
 async function openFolder(folder: string, user: string): Promise<ObjectStore> {
   const store = await openStore(folder);
   if (isInS3(folder)) {

@@ -17,11 +17,11 @@ interface FollowOptions {
   readonly retain?: string;
 }
 
-/** Leaves time for a failover or a slow upload within the five seconds that the archive may lag. */
+/** Log polling interval. Leaves room for a failover or slow upload within the 5 s lag target. */
 const ROUND_MS = 2_000;
 /** An outage is reported again at this interval. */
 const REMINDER_MS = 60_000;
-/** After a signal, the last round gets this long. */
+/** How long to keep archiving the remaining writes after a termination signal. */
 const STOP_MS = 5_000;
 const UNFINISHED = 'stopped before the last writes, or a new base, were stored';
 
@@ -50,7 +50,7 @@ export async function follow(
   await keepWriting({ feed, store, encryption, baseEveryMs, retainMs, reporter }, stopping.signal);
 }
 
-/** After `signal`, it archives what has been written so far, and returns. */
+/** Archives continuously until `signal` aborts, then stores the remaining writes and returns. */
 async function keepWriting(options: WriterOptions, signal: AbortSignal): Promise<void> {
   const { reporter } = options;
   let writer: ArchiveWriter | undefined;

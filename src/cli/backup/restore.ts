@@ -45,7 +45,7 @@ export async function restore(options: RestoreOptions, settings: ConfigSources):
   process.stderr.write(warningsOn(own, made));
 }
 
-/** Makes a new cluster of these replicas. A local file is verified before anything is written. */
+/** Restores a backup as a new cluster of the given replicas. Verifies a local file beforehand. */
 export async function restoreReplicas(
   location: string,
   flags: SourceFlags,

@@ -17,11 +17,11 @@ import type { PageEntry } from '../../storage/state/state.ts';
 import type { Session } from '../session.ts';
 import { revisionText, type SourceFlags, sourceOptions, withProgress } from './source-options.ts';
 
-/** What a first pass over the backup finds. Leases and the time come after the keys. */
+/** Metadata read in a first pass, because a backup has leases and cluster time after the keys. */
 interface Survey {
   readonly head: BackupHead;
   readonly timeMs: number;
-  /** When each lease that has keys ends, by the key of its record. */
+  /** The expiry time of each lease that has keys, indexed by the lease's internal storage key. */
   readonly leases: ReadonlyMap<Key, number>;
 }
 
@@ -59,7 +59,7 @@ export class SavedKeys {
   readonly head: BackupHead;
   /** The cluster time of the backup, from which the TTLs of its items count. */
   readonly timeMs: number;
-  /** Its revision and, if that is known, its time. */
+  /** The backup's revision and, if known, its time, formatted for messages. */
   readonly moment: string;
   readonly #source: Source;
   readonly #leases: Survey['leases'];

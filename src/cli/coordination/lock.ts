@@ -27,7 +27,7 @@ export async function lock({
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;
   if (program.length === 0) {
-    // Install signal handlers before printing the fence, since a script may signal right away.
+    // Install signal handlers before printing the fencing token: a script may signal right away.
     const ended = untilSignal(held.signal);
     out.line(session.isJson ? JSON.stringify(heldJson(held)) : fenceOf(held));
     out.note('Locked until you press Ctrl-C. Writes can be tied to it with --fence.');

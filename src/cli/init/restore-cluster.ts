@@ -1,6 +1,6 @@
 /**
- * `synod init --restore`: gives every machine's folder a data directory of one new cluster, which
- * `install.sh --restore` puts in place. The CA, the secret, the admin token and the settings stay.
+ * `synod init --restore`: restores a backup as a new cluster. Each machine's folder gets a data
+ * directory for `install.sh --restore`. The CA, cluster secret, admin token and settings are kept.
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -39,7 +39,7 @@ interface OldMachine extends Machine {
 }
 
 const ASK_MS = 2_000;
-/** install.sh looks for this file, which names the cluster, and for the folder `restored-ID`. */
+/** The file with the restored cluster's id. install.sh reads it to find the `restored-ID` data. */
 const RESTORED = 'restored';
 
 export async function restoreCluster(
@@ -92,7 +92,7 @@ function oldMachines(folder: ClusterFolder): readonly OldMachine[] {
   return machines.toSorted((a, b) => a.id - b.id);
 }
 
-/** After a change of members, the folder does not say which of its machines are still in use. */
+/** Reuses the old machines. Throws if membership has changed, since some may be out of use. */
 function sameMachines(old: readonly OldMachine[]): readonly Machine[] {
   const ids = old.map(({ id }) => id).join();
   if (old.every(({ config }) => config.members.map(({ id }) => id).join() === ids)) return old;
@@ -106,7 +106,10 @@ function isSame(one: Machine, other: Machine): boolean {
   return folderOf(one) === folderOf(other);
 }
 
-/** install.sh stops the old replica on its own machine. Any other would keep serving old data. */
+/**
+ * Throws if an old replica is still running on a retired or local machine. install.sh will not run
+ * there to stop it, so it would keep serving old data.
+ */
 async function refuseRunning(folder: ClusterFolder, machines: readonly Machine[]): Promise<void> {
   const answers = await Promise.allSettled(
     machines.map((machine) =>
@@ -141,7 +144,7 @@ function settingsOf(
   const hasEtcd = old.some(({ config }) => config.listen.etcd.port !== undefined);
   const fresh = configOf(machine, machines.map(memberOf), hasEtcd);
   const { dataDir, listen, members, replicaId } = fresh;
-  // A restored cluster uses majorities, and the old sizes may not fit the new number of machines.
+  // Reset quorums to majorities, since the old quorum sizes may not fit the new number of machines.
   return {
     ...fresh,
     ...(own ?? old[0])?.settings,
@@ -153,7 +156,7 @@ function settingsOf(
   };
 }
 
-/** A replica on this machine runs in its folder, so its data goes straight into place. */
+/** Stages restored data for install.sh, or installs it directly if the replica runs locally. */
 function placeData(place: string, data: string, clusterId: string, isHere: boolean): void {
   if (isHere) {
     const replica = path.join(place, 'data', 'replica');
@@ -163,7 +166,7 @@ function placeData(place: string, data: string, clusterId: string, isHere: boole
   for (const name of readdirSync(place).filter((one) => one.startsWith(`${RESTORED}-`))) {
     rmSync(path.join(place, name), { recursive: true });
   }
-  // The id in the name keeps scp from merging it with an earlier restore on the machine.
+  // Name the folder by cluster id, so that scp cannot merge it with one from an earlier restore.
   move(data, path.join(place, `${RESTORED}-${clusterId}`));
   writeFileSync(path.join(place, RESTORED), `${clusterId}\n`);
 }
@@ -173,7 +176,7 @@ function move(from: string, to: string): void {
   renameSync(from, to);
 }
 
-/** Points this cluster's contexts at the new machines. On a new workstation, adds one. */
+/** Points this cluster's CLI contexts at the new machines, or creates a context if it has none. */
 function updateContexts(folder: ClusterFolder, machines: readonly Machine[], out: Output): void {
   const endpoints = machines.map((machine) => memberOf(machine).clientUrl);
   const [tokenFile, cacert] = [folder.operatorFile('admin-token'), folder.operatorFile('ca.crt')];

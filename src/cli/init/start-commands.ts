@@ -35,6 +35,6 @@ export function installCommand(place: string, { host }: Machine, isRestore = fal
   const target = host.includes(':') ? `[${host}]:` : `${host}:`;
   const install = ['ssh', host, 'sudo', 'sh', `${path.basename(place)}/install.sh`];
   const command = `${shellCommand(['scp', '-rp', place, target])} && ${shellCommand(install)}`;
-  // Installed a second time, restored data would make the replica forget its votes.
+  // Delete the restored data after use: installing it again would erase the replica's Paxos votes.
   return isRestore ? `${command} --restore && rm -r ${shellCommand([place])}/restored*` : command;
 }

@@ -87,7 +87,7 @@ function isDeletion(result: unknown): boolean {
   return isObject(result) && result['deleted'] === 1;
 }
 
-/** The command names the same cluster as this one, since a revision means nothing elsewhere. */
+/** Suggests a `synod undo` command, with connection options since revisions are per cluster. */
 function noteUndo({ context, endpoints, options, out }: Session, words: readonly string[]): void {
   const { cacert, cert, key, tokenFile } = options;
   const isNamed = options.endpoints !== undefined || (!context && process.env['SYNOD_ENDPOINTS']);
@@ -146,7 +146,7 @@ function rangeText({ end, prefix = '', start }: Range): string {
   return `everything ${parts.length === 0 ? 'in the cluster' : parts.join(', ')}`;
 }
 
-/** Calls `report` if the process ends, also by Ctrl-C, before the returned function is called. */
+/** Calls `report` on process exit, SIGINT or SIGTERM. Returns a function that removes the hook. */
 function onInterruption(report: () => void): () => void {
   const stop = (signal: NodeJS.Signals): void => {
     report();
@@ -162,7 +162,7 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
   const { out } = session;
   const { count, revision: before } = await session.read(({ kv }, given) => kv.count(range, given));
   out.note(`${count.toLocaleString('en')} keys are too many to delete at once: deleting in steps`);
-  // Other clients write between the steps, so the undo is limited to the deletes in this range.
+  // Other clients may write between batches, so suggest undoing only the deletes in this range.
   const undoUpTo = (last: number | 'now'): void =>
     noteUndo(session, [`${before + 1}..${last}`, '--deletes', ...flagsOf(range)]);
   const ended = onInterruption(() => undoUpTo('now'));

@@ -1,4 +1,4 @@
-/** Gives a command that reads keys the option `--from`. The backup code is loaded only for that. */
+/** Implements `--from`, which reads keys from a backup. The backup code is loaded lazily. */
 import { UsageError } from '../../process/exit-status.ts';
 import type { SavedKeys } from '../backup/saved-keys.ts';
 import type { SourceFlags } from '../backup/source-options.ts';
@@ -12,7 +12,7 @@ export interface FromOptions extends SourceFlags {
   readonly consistency?: string | undefined;
 }
 
-/** Runs the command with the keys of the backup or, without `--from`, with none. */
+/** Wraps a command so that it receives the backup's keys as `saved` when `--from` is given. */
 export function orFromBackup<Options extends FromOptions>(
   run: (call: Call<Options>, saved?: SavedKeys) => Promise<void>,
 ): (call: Call<Options>) => Promise<void> {

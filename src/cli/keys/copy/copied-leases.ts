@@ -57,7 +57,7 @@ export class CopiedLeases {
     return this.#living.size;
   }
 
-  /** Maps a source lease id, after `learn`, to its Synod id; `undefined` if the lease is gone. */
+  /** The Synod id of a source lease, or `undefined` if the lease is gone. Call `learn` first. */
   idOf(original: string): string | undefined {
     return this.#known.get(original)?.id;
   }

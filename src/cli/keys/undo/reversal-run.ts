@@ -22,7 +22,7 @@ export interface ReversalOptions {
 
 type Counts = Record<Result, number>;
 
-/** Without `--dry-run`, only this many writes are listed. Keys that are left alone all are. */
+/** Maximum writes listed in the preview, except with `--dry-run`. Skipped keys are all listed. */
 const SHOWN_WRITES = 20;
 const LINES = {
   restored: ['restore'],
@@ -31,7 +31,7 @@ const LINES = {
   ended: ['skip', 'its lease or TTL has ended'],
 } as const;
 
-/** Sends the reads of a plan, and says what to do if the history is too short. */
+/** Returns a request function for planning an undo. It adds advice to compacted-history errors. */
 export function readerOf(session: Session): Send {
   return (call) =>
     session
@@ -118,7 +118,7 @@ async function preview(
   return counts;
 }
 
-/** Carries out the plan, and replaces its counts by what was done. Returns the new revisions. */
+/** Applies the undo plan, updates `counts` to the actual results, and returns the new revisions. */
 async function write(
   session: Session,
   plan: SavedPlan,

@@ -1,4 +1,4 @@
-/** `synod rollback`: sets a prefix back, by comparing its keys with those of an earlier moment. */
+/** `synod rollback`: reverts the keys under a prefix, by comparing them with an earlier state. */
 import { pagesOf, SynodError } from '../../../client/client.ts';
 import { apiDuration, durationMs } from '../../../client/item.ts';
 import type { Key } from '../../../client/names.ts';
@@ -38,7 +38,7 @@ export async function rollback({
     const moment = await read(KV.moment(parseMoment(to)));
     return run(momentText(moment), itemsAt(session, prefix, moment.revision));
   }
-  // Ask the cluster first: a wrong endpoint should not cost the replay of an archive.
+  // Contact the cluster first, so that a wrong endpoint fails before a slow archive replay.
   const now = await read(KV.moment());
   const askedMs = Date.now();
   const { withSavedKeys } = await import('../../backup/saved-keys.ts');
@@ -70,7 +70,7 @@ async function* savedItems(
     for (const item of items) {
       const { lease, ttl } = item;
       if (lease !== undefined) {
-        // In another cluster, the same id may belong to an unrelated lease.
+        // Treat leases from another cluster's backup as expired: their ids may be reused here.
         if (!leases.has(lease)) leases.set(lease, isOwn && (await mayBeAlive(session, lease)));
         yield { ...item, ttl: leases.get(lease) === true ? '1s' : '0s' };
       } else if (ttl !== undefined && isOwn) {
@@ -81,7 +81,7 @@ async function* savedItems(
   }
 }
 
-/** This only informs the preview. The write checks the lease again, with no right to read it. */
+/** Best-effort lease check for the preview. The write rechecks, and needs no read permission. */
 function mayBeAlive(session: Session, lease: string): Promise<boolean> {
   return session
     .read(({ leases }, call) => leases.get(lease, call))

@@ -1,6 +1,6 @@
 /**
- * Keeps the writes of an undo in a temporary file. So what is confirmed is what is written, even if
- * the history expires meanwhile, and its size is not limited by memory.
+ * Keeps an undo's planned writes in a temporary file, so that memory does not limit their size.
+ * Exactly the plan that the user confirmed is applied, even if the history expires meanwhile.
  */
 import { randomUUID } from 'node:crypto';
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs';
@@ -52,7 +52,7 @@ export class SavedPlan {
   }
 }
 
-/** The file has no name, so the values in it disappear with the process. */
+/** Opens an unlinked temporary file, so that its contents disappear when the process exits. */
 function openUnlinked(): number {
   const name = path.join(tmpdir(), `synod-undo-${randomUUID()}`);
   const file = openSync(name, 'wx+', 0o600);
