@@ -84,7 +84,7 @@ export function inputCheckOf(members: readonly ReplicaId[]): (input: unknown) =>
     transfer: { to: from },
     linkClosed: { peer: from },
   };
-  // The fields of `fetched` are optional, so a misspelt one would look like a failed fetch.
+  // Reject unknown fields in a `fetched` input: a misspelt one would look like a failed fetch.
   const fetched = { type: oneOf('fetched'), from, proposals: FETCHED, floor: COUNT };
   return (input) => {
     const type = checkUnion('step: input', input, inputs);

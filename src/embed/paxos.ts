@@ -65,7 +65,7 @@ export class Paxos {
       );
     }
     this.#checkInput = inputCheckOf(members);
-    // Startup has nothing to apply, since no slot above `appliedUpTo` is known to be chosen.
+    // Ignore the startup effects: no slot above `appliedUpTo` is known to be chosen yet.
     this.#core = startCore({
       self,
       membership: membershipOf(members),

@@ -64,7 +64,7 @@ export interface Replica extends AsyncDisposable {
   readonly client: Client;
   /** The replica's process id; `undefined` while it is not running. */
   readonly pid: number | undefined;
-  /** Releases the client's locks, hands leadership over, and stops. The data stays. */
+  /** Releases the client's locks, hands over leadership and stops the replica. Keeps its data. */
   close(): Promise<void>;
 }
 

@@ -91,7 +91,7 @@ export class Call<Response = never> {
     return this.#untilMs - this.port.clock.nowMs();
   }
 
-  /** This call's share of the memory budget for responses. */
+  /** Tracks this call's usage of the shared memory budget for responses. */
   get share(): Share {
     return this.#wire.share;
   }
@@ -145,7 +145,7 @@ export class Call<Response = never> {
     this.#onDrain = listener;
   }
 
-  /** Holds back the further requests of a stream, and its half-close, until `resume`. */
+  /** Pauses delivery of the client's stream messages, including its half-close, until `resume`. */
   pause(): void {
     if (!this.#isOver) this.#wire.pause();
   }
@@ -173,7 +173,7 @@ export class Call<Response = never> {
   makeLongLived(): boolean {
     const { port } = this;
     if (this.#isOver || this.#isLongLived) return !this.#isOver;
-    // Unauthenticated streams get only half the stream limit, to leave room for the others.
+    // Unauthenticated streams get half the stream limit, to leave room for authenticated ones.
     const streams = port.limits.streams / (this.#isPublicStream ? 2 : 1);
     if (port.isClosing) this.fail(FAILURES.stopped);
     else if (this.hasLostAccess()) this.fail(FAILURES.invalidToken);
@@ -189,7 +189,7 @@ export class Call<Response = never> {
     return this.#isLongLived;
   }
 
-  /** Sets the subject that the audit log records if the call is refused. */
+  /** Sets what the client is trying to access, for the audit log in case access is denied. */
   asksFor(subject: () => Subject): void {
     this.#subject = subject;
   }
@@ -254,7 +254,7 @@ export class Call<Response = never> {
     });
   }
 
-  /** Like `write`, but leaves failures to `done`. It also works after the end of the call. */
+  /** Submits a write, even if the call has ended. Unlike `write`, passes failures to `done`. */
   tryWrite(
     operation: Operation,
     done: (result: CommandAnswer | Failure) => void,

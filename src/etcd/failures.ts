@@ -84,8 +84,8 @@ export const FAILURES = {
   unreadable: ofServer('unavailable', 'this member could not read its state'),
   tooManyRequests: ofServer('resourceExhausted', 'too many requests'),
   /**
-   * A retryable `tooManyRequests` for streams. The message differs from etcd's, which Go clients
-   * would map back to `ResourceExhausted`.
+   * A retryable overload error for streams. It avoids etcd's exact "too many requests" message,
+   * which Go clients would convert to the non-retryable `ResourceExhausted`.
    */
   busy: ofServer('unavailable', 'too many requests for now, try again'),
   noSpace: ofServer('resourceExhausted', 'mvcc: database space exceeded'),

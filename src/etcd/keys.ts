@@ -28,7 +28,7 @@ export function checkedKeyOf(bytes: Uint8Array): Key | Failure {
 }
 
 /**
- * Converts etcd's `key` and `range_end` to a range whose bounds are short enough for a command.
+ * Converts etcd's `key` and `range_end` to a range, shortening overlong bounds to fit a log entry.
  * Returns the `EMPTY_RANGE` constant if no key can match. The caller must handle an empty `key`.
  */
 export function rangeOf(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {

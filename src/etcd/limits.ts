@@ -28,8 +28,8 @@ export const ETCD_LIMITS = {
   progressMs: 5000,
 } as const satisfies Partial<EtcdLimits>;
 
-/** After this many leader timeouts without a leader, etcd clients are sent to another member. */
+/** Election timeouts to wait without a leader before etcd clients are told to fail over. */
 export const LEADERLESS_TIMEOUTS = 3;
 
-/** Transactions with more guards and actions than this yield during validation and submission. */
+/** Transactions with more conditions and operations than this are processed in time slices. */
 export const PARTS_AT_ONCE = 1_000;

@@ -65,7 +65,7 @@ export class PortContext {
     return this.clock.nowMs() - this.leaderSeenAtMs >= this.limits.leaderlessMs + extraMs;
   }
 
-  /** Reported as the Raft term: the highest leader round followed so far. It never decreases. */
+  /** The highest leader ballot round seen so far, reported to clients as the Raft term. */
   get term(): number {
     this.#follow();
     return this.#term;

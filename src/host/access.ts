@@ -23,8 +23,8 @@ export interface Access extends Users {
   /** Issued tokens, keyed by their SHA-256 in lower-case hex. Excludes the admin token. */
   readonly tokens: ReadonlyMap<string, IssuedToken>;
   /**
-   * Calls `listener` when this replica applies an access change. Between changes, `isOn` and
-   * `tokens` keep their identity. Returns a function that unsubscribes.
+   * Calls `listener` when this replica applies an access control change, and returns an unsubscribe
+   * function. `isOn` and `tokens` can be compared with `===` to detect changes.
    */
   onChange(listener: () => void): () => void;
 }

@@ -37,7 +37,10 @@ export type ItemPage = Extract<Page, { readonly type: 'page' }>;
 /** One version of a key. Without an item, the key was deleted at that revision. */
 export type HistoryEntry = KeyHistoryEntry;
 
-/** Read access to the state. `item` may block: pass the key to `read`, or check `isInMemory`. */
+/**
+ * Read access to the key-value store. `item` may block on disk I/O, unless the key was preloaded by
+ * `read` or `isInMemory` is true for it.
+ */
 export type StoreReader = Pick<
   State,
   | 'revision'
@@ -148,7 +151,7 @@ export interface ReplicaApi {
   leader(): Leader | undefined;
   status(): ReplicaStatus;
   write(operation: Operation, options: WriteOptions, done: WriteDone): void;
-  /** Waits until a read may be served. During `done`, the store is at the granted revision. */
+  /** Waits until a read may be served. While `done` runs, the store is at `grant.revision`. */
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void;
   /** Whether this replica was removed from its cluster. If so, its state no longer changes. */
   isRemoved(): boolean;
@@ -170,8 +173,8 @@ export interface ReplicaApi {
   /** Opens a reader of this replica's events. The caller must close it. */
   events(): EventReader;
   /**
-   * Calls `done` once this replica's state shows that the command `waiter` holds the lock, which
-   * may be immediately or never. Returns a function that cancels the wait.
+   * Calls `done` once this replica sees the lock granted to the acquire command with id `waiter`,
+   * which may be immediately or never. Returns a function that cancels the wait.
    */
   awaitLock(name: Key, waiter: CommandId, done: (held: HeldLock) => void): () => void;
   /** The access control view. Always returns the same object. */

@@ -1,13 +1,14 @@
 /**
- * How a cluster is founded. This happens only once.
+ * Bootstraps a cluster, which happens only once. The genesis record is its initial membership. An
+ * incarnation is the id of a replica's data directory, so it changes if the disk is lost.
  *
  * 1. Every replica without a genesis record introduces itself to all initial members.
  * 2. The founder, which is the member with the lowest id, waits until it knows the incarnations of
  *    all members. It asks each one for its version, so that the cluster starts at the highest level
  *    that all of them support.
- * 3. The founder draws the cluster id, makes the genesis record durable, and sends it to the
+ * 3. The founder generates the cluster id, makes the genesis record durable, and sends it to the
  *    members.
- * 4. A member stores the first genesis that names it in its own incarnation, and refuses any other.
+ * 4. A member stores the first genesis that lists its current incarnation, and refuses any other.
  *    It votes only after that.
  *
  * An introduction counts only if it names the receiver's incarnation. This rules out late messages
@@ -40,7 +41,7 @@ export interface InitialMember {
   readonly clientUrl: string;
 }
 
-/** The part of the data directory that holds the genesis. */
+/** The part of the data directory that holds the genesis record (the initial membership). */
 export interface GenesisStore {
   readonly incarnation: Incarnation;
   readonly genesis: Membership | undefined;
@@ -64,7 +65,7 @@ export interface BootstrapOptions {
   readonly runStep: (step: () => void) => void;
   /** Generates a cluster id: 32 random hexadecimal digits. */
   readonly drawClusterId: () => string;
-  /** Called once, when the genesis is durable. */
+  /** Called once, when the genesis record (the initial membership) is durable. */
   readonly onGenesis: (membership: Membership) => void;
   readonly onRefused: (reason: string) => void;
 }
@@ -77,15 +78,15 @@ const ASK_AGAIN_TICKS = 5;
 
 export class Bootstrap {
   readonly #options: BootstrapOptions;
-  /** The incarnations of members whose introduction was addressed to our current incarnation. */
+  /** Each member's incarnation (data directory id), from introductions known not to be stale. */
   readonly #incarnations = new Map<ReplicaId, Incarnation>();
-  /** The last incarnation seen from each member, possibly stale. Used to address introductions. */
+  /** The last data directory id seen from each member, possibly stale. Echoed in introductions. */
   readonly #heard = new Map<ReplicaId, Incarnation>();
   readonly #versions = new Map<Incarnation, string>();
   /** Members with a pending version request, and the tick at which it was sent. */
   readonly #asked = new Map<ReplicaId, number>();
   #ticks = 0;
-  /** Members that have confirmed that they stored this genesis. */
+  /** Members that have confirmed storing the genesis record (the initial membership). */
   readonly #stored = new Set<ReplicaId>();
   #refusal: string | undefined;
 
@@ -96,7 +97,7 @@ export class Bootstrap {
     this.#versions.set(incarnation, options.version);
   }
 
-  /** Why there is no genesis yet, for an operator; `undefined` if there is one. */
+  /** Tells an operator what bootstrap is waiting for; `undefined` once it has finished. */
   get waitsFor(): string | undefined {
     const { directory, members } = this.#options;
     if (directory.genesis !== undefined) return undefined;
@@ -270,7 +271,7 @@ export class Bootstrap {
     }
   }
 
-  /** Reports that the cluster refused this replica. Ignored if it already has a genesis. */
+  /** Reports that the cluster refused to admit this replica, unless it has already joined. */
   #receiveRefused(from: ReplicaId, clusterId: string, reason: string): void {
     if (this.#options.directory.genesis !== undefined || this.#refusal !== undefined) return;
     this.#refusal =
@@ -279,7 +280,7 @@ export class Bootstrap {
     this.#options.onRefused(this.#refusal);
   }
 
-  /** Advice for a refused replica. Version 0.1.0 does not distinguish removal from disk loss. */
+  /** Advice after a refused join. A 0.1.0 peer gives the same reason for removal and disk loss. */
   #adviceAfter(reason: string, from: ReplicaId): string {
     if (reason === notMemberReason(this.#options.self)) {
       return 'To let it join, add it like a new replica, with "synod members add"';

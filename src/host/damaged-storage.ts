@@ -43,7 +43,7 @@ export class DamagedStorage {
     this.#options = options;
   }
 
-  /** The membership of the state that is offered to peers; `undefined` if none is offered. */
+  /** The membership under which this replica serves snapshots despite a damaged log, if it does. */
   get offeredIn(): Membership | undefined {
     return this.#offered?.membership;
   }
@@ -52,7 +52,7 @@ export class DamagedStorage {
     this.#offered?.close();
   }
 
-  /** Recovers from a damaged log or state; other errors are fatal. `state` is set if it opened. */
+  /** Recovers from log or state damage; other errors are fatal. `state` is the store, if open. */
   repair(error: Error, state: State | undefined): void {
     if (error instanceof DamagedStateError) this.replaceState(error.message);
     else if (isLogDamage(error)) this.abandonLog(error.message, state);
@@ -201,7 +201,7 @@ export interface OfferedStateOptions extends HostOptions {
  */
 export class OfferedState {
   readonly #options: OfferedStateOptions;
-  /** The scrub that verifies the state. Still unset if its very first read finds damage. */
+  /** The integrity scan of the state. Still unset if its very first read finds damage. */
   #scrub: Scrub | undefined;
   #isOffered = false;
 

@@ -1,8 +1,8 @@
 /**
- * Delivers the events of this replica to readers. A reader asks for events, like a watch, and gets
- * them in a later event-loop turn. If too many events wait for a reader, it is told that it has
- * missed some, and gets no more. Without readers there is no overhead: no event is built, and no
- * step of the core is watched.
+ * Delivers this replica's events, such as elections, to readers. A reader pulls events, and gets
+ * them in a later event loop turn. A reader that falls too far behind is told that it has missed
+ * events, and gets no more. Without readers there is no overhead: no event is built, and the Paxos
+ * core is not observed.
  */
 import type { RoleName } from '../paxos/effects.ts';
 import {

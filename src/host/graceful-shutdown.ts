@@ -35,7 +35,7 @@ export function handOver(options: HandOverOptions, done: () => void): () => void
   const isOver = (): boolean => {
     const { core, peers } = replica;
     if (replica.isStopped || clock.nowMs() >= untilMs) return true;
-    // Keep waiting while the successor campaigns: closing would compete with it for CPU and disk.
+    // Wait for the successor's election: shutting down now would compete with it for CPU and disk.
     if (isWaiting) return false;
     if (core.role.name !== 'leader') return true;
     const to = bestSuccessor(core, peers, ({ id }) => !asked.has(id));

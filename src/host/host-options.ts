@@ -34,7 +34,7 @@ export type StorageOpened = (
 export interface DivergenceStore {
   /** The slot at which the replica diverged. While it is set, the state must not be served. */
   readonly slot: Slot | undefined;
-  /** The folder with the data that was set aside, until an operator removes it. */
+  /** The folder in which the diverged data is kept until an operator removes it. */
   readonly keptIn: string | undefined;
   /** Durably records the divergence; `unmark` durably clears it. Both throw if the disk fails. */
   mark(slot: Slot): void;
@@ -57,18 +57,18 @@ export interface HostOptions {
   readonly directory: HostDirectory;
   readonly staging: StagingArea;
   /**
-   * Opens the log and the state of this replica. A damaged state is replaced by a peer's. A damaged
-   * log makes the replica a suspect. Any other error ends the process.
+   * Opens this replica's log and state. A damaged state is replaced by a peer's. With a damaged
+   * log, the replica stops voting until it is readmitted. Any other error ends the process.
    */
   readonly openStorage: (membership: Membership, done: StorageOpened) => void;
   /** Called each time the whole state on the disk has been checked without finding damage. */
   readonly onStateRead?: () => void;
-  /** Tells the network the membership before the replica starts. */
+  /** Passes the membership to the network layer before the replica starts. */
   readonly onMembership: (membership: Membership) => void;
   readonly network: Network;
-  /** Operator warnings, such as about peers that cannot work with this replica, with advice. */
+  /** Returns warnings and advice for the operator, for example about incompatible peers. */
   readonly peerWarnings?: () => readonly string[];
-  /** Asks a member for its migration capacity. If absent, the cluster level is raised unchecked. */
+  /** Asks whether a member has room to migrate its storage. If absent, that check is skipped. */
   readonly askCapacity?: AskCapacity;
   /** Whether this replica has an admin token, which turns on access control for the cluster. */
   readonly hasAdminToken?: boolean;
@@ -84,7 +84,7 @@ export interface HostOptions {
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;
   readonly watcher?: StepWatcher | undefined;
-  /** Called when the replica is readmitted. It must then restart under its new incarnation. */
+  /** Called when the replica is readmitted. It must then restart with its new data directory id. */
   readonly onRejoined: () => void;
   /**
    * Called if this process runs on a copy of a running member's data directory, and must exit. If

@@ -208,12 +208,12 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.#runStep(() => this.#bootstrap.tick());
   }
 
-  /** Runs `step` only between `start` and `close`. Peers resend what arrives at other times. */
+  /** Runs `step` only between `start` and `close`. Peers resend any message that this drops. */
   #runStep(step: () => void): void {
     if (this.#isStarted && !this.#isClosed) runOrFail(this.#options, step);
   }
 
-  /** The running replica, unless clients must not see its state. */
+  /** The running replica; `undefined` if its state may have diverged and must not be served. */
   get #serving(): Replica | undefined {
     const { replica } = this;
     return replica?.divergence.isInDoubt(leaderOf(replica.core)) === true ? undefined : replica;
@@ -352,7 +352,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     return this.replica?.clusterTimeMs() ?? 0;
   }
 
-  /** A closing replica still votes, hands over leadership, and receives answers. */
+  /** Handles a peer's message, even during shutdown, so that voting and the handover continue. */
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void {
     this.#address.isReached = true;
     if (!isBootstrap(message)) this.replica?.onMessage(from, message, knownWrites);
@@ -400,8 +400,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
     done: (answer: SnapshotResponse | undefined) => void,
   ): void {
     const canRead = this.replica?.knowsLevel(from) !== false;
-    // If its state may have diverged, only the leader serves snapshots. When no state has a
-    // majority, copying the leader's creates one.
+    // A replica whose state may have diverged serves no snapshots, unless it is the leader: if no
+    // majority agrees on a state, the others converge by copying the leader's.
     const isWithheld = this.#serving !== this.replica && this.leader()?.id !== this.replicaId;
     if (this.#isClosed || !canRead || isWithheld) done(undefined);
     else this.#lifecycle.snapshots.serve(from, request, done);

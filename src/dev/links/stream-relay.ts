@@ -13,8 +13,8 @@ import { writeSplit } from './split-write.ts';
 import { openUpstream, passHead } from './upstream.ts';
 
 /**
- * How long to wait for the first line before forwarding the request without it. The replica may
- * reject such a slow peer.
+ * How long to wait for a peer stream's first line before opening the request to the replica anyway.
+ * The replica may reject such a slow peer.
  */
 const FIRST_LINE_MS = 1_000;
 /** Interval for empty keep-alive lines while incoming messages are all dropped or delayed. */
@@ -38,7 +38,7 @@ export class StreamRelay implements Relay, Outlet {
   #isPeerGone = false;
   #isUpstreamGone = false;
   #isOver = false;
-  /** Set once a two-way cut drops traffic, so the two ends disagree about the connection. */
+  /** Set once a two-way cut has dropped traffic. The relay then closes when the cut ends. */
   #isSwallowed = false;
   #state: 'new' | 'spoken' | 'helloLost' = 'new';
   #batch: Buffer[] = [];
@@ -169,7 +169,7 @@ export class StreamRelay implements Relay, Outlet {
     if (this.#isOpened && this.#mayPass()) this.#write(EMPTY_LINE, false);
   }
 
-  /** Collects the lines of one chunk, and sends them together. */
+  /** Writes to the replica, batching the lines of one incoming chunk. Returns false on a drop. */
   #write(bytes: Buffer, split: boolean): boolean {
     const upstream = this.#upstream;
     if (upstream === undefined || this.#isUpstreamGone || upstream.destroyed) return false;

@@ -100,7 +100,8 @@ export function composeCluster(calledAs: CalledAs): ComposeCluster {
 }
 
 /**
- * Compose itself does nothing, and reports success, if the container is already in the new state.
+ * Throws if the action does not apply to the container's state. Compose would silently succeed if
+ * the container is already in the target state.
  */
 function checkState(action: ProcessAction, { id, state }: Container): void {
   const isDown = state === 'exited' || state === 'created' || state === 'dead';
@@ -153,7 +154,7 @@ async function undoContainerHarm(id: number): Promise<string | undefined> {
   return `replica ${id} was recreated with the watermarks of docker-compose.yml`;
 }
 
-/** Another container damages the volume while the replica is stopped. */
+/** Stops a replica, corrupts its data volume from a temporary container, and restarts it. */
 async function corrupt(id: number): Promise<string> {
   await checkRunning(id);
   await compose(['stop', `replica-${id}`]);

@@ -185,7 +185,7 @@ export class Launcher {
   }
 }
 
-/** Process fault handlers. Each describes what it did, or throws if the fault does not apply. */
+/** Handlers for process faults. Each returns a summary, or throws if the fault does not apply. */
 const ACTIONS: Readonly<
   Record<ProcessAction, (replica: LocalReplica) => string | Promise<string>>
 > = { kill, restart, pause, resume };

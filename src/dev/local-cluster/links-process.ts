@@ -52,7 +52,7 @@ export class LinksProcess {
     if (taken.length > 0) throw new Error(`in use: port ${taken.join(', port ')}`);
     this.#table = [];
     this.#start();
-    // Also stop waiting if the process exits early. Its last output line then gives the reason.
+    // Wait until the proxy process responds or exits. If it exits, its last output line says why.
     await Promise.race([poll(OPEN_MS, () => this.#ask({ do: 'show' })), this.#ended]);
     this.#isOpen = this.#child !== undefined;
     if ((await this.show()) !== undefined) return;

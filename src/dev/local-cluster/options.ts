@@ -15,7 +15,7 @@ export interface ClusterFlags {
   readonly data?: string;
   readonly fresh?: boolean;
   readonly etcd?: boolean;
-  /** Fills the first replica's directory from a backup, and names the moment that it restored. */
+  /** Restores a backup into the first replica. Resolves to a description of the restore point. */
   readonly restore?: ((replica: NewReplica) => Promise<string>) | undefined;
   readonly replicas?: number;
   readonly port?: number;

@@ -81,8 +81,8 @@ export class ReplicaHarm {
   }
 
   /**
-   * Applies a clock fault and describes it; offset and rate combine. An offset of 0 or a rate of 1
-   * clears both, and returns `undefined`.
+   * Sets the clock offset or rate, keeping the other, and returns a description. An offset of 0 or
+   * a rate of 1 resets both, and returns `undefined`.
    */
   #setClocks(harm: ClockHarm): string | undefined {
     const clocks = this.#shim?.clocks;
@@ -123,7 +123,7 @@ export class ReplicaHarm {
     await this.#replica.stop();
     try {
       const what = flipSomeBits(plan.directory);
-      // The damage makes the shim's record of the files stale.
+      // The files were modified outside the shim, so reset its tracking of unsynced writes.
       this.#shim?.forget();
       return `replica ${id} was stopped, damaged and started: ${what}`;
     } finally {

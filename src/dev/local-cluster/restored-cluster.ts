@@ -35,7 +35,7 @@ export async function joinOthers([first, ...others]: readonly ReplicaAddress[]):
   }
 }
 
-/** Asks to add a member. This fails until both replicas are up, so the caller retries. */
+/** Asks the cluster to add a member. The caller retries, as the replicas may still be starting. */
 async function add(clientUrl: string, member: NewMember): Promise<void> {
   const response = await sendOnce(clientUrl, CLUSTER.memberAdd(member)).catch(() => undefined);
   if (response?.status === UNAUTHORIZED) {

@@ -55,7 +55,7 @@ export class ReplicaProcess {
   #child: Child | undefined;
   #ended: Promise<void> = Promise.resolve();
   #isWanted = false;
-  /** Whether the current process was told to exit, even if `start` has been called since. */
+  /** Whether the child process was told to exit. Stays true while a restart is pending. */
   #isToldToEnd = false;
   #isPaused = false;
   #wasKilled = false;

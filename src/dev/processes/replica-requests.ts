@@ -27,7 +27,7 @@ export function useCredentials({ tls, token }: Credentials, onRefused?: () => vo
   used.send = fetchWith({ ca: cert, cert, key: readFileSync(tls.keyFile, 'utf8') });
 }
 
-/** Sends a route's request exactly once, unlike the client, which retries until its timeout. */
+/** Sends an API request once. The client library would instead retry until its timeout. */
 export function sendOnce(
   clientUrl: string,
   { body, headers = {}, method, path }: Request,

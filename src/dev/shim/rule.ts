@@ -12,7 +12,7 @@ export type DiskAction =
   | { readonly type: 'hang' }
   /** Makes fsync return immediately without syncing anything. */
   | { readonly type: 'lie' }
-  /** Kills the process right before the call, or when the call has returned. */
+  /** Kills the process just before or just after the matching system call. */
   | { readonly type: 'kill'; readonly when: 'before' | 'after' };
 
 export interface DiskRule {
@@ -26,9 +26,9 @@ export interface DiskRule {
    * Defaults to all paths.
    */
   readonly path?: string;
-  /** How many matching calls pass before the rule applies. Default: none. */
+  /** How many matching system calls to let through before injecting the fault. Defaults to 0. */
   readonly skip?: number;
-  /** How many calls the rule applies to. Defaults to all. */
+  /** How many times to inject the fault. Unlimited by default. */
   readonly times?: number;
   readonly action: DiskAction;
 }

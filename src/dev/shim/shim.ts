@@ -31,10 +31,10 @@ import { type DiskRule, encodeRule, SEEN_AT, APPLIED_AT } from './rule.ts';
 
 /** An active rule with its counters. */
 export interface SetRule {
-  /** How many calls matched the rule, including skipped ones. */
+  /** How many system calls matched the fault rule, including those let through by `skip`. */
   seen(): number;
   applied(): number;
-  /** Removes the rule. Blocked calls continue. */
+  /** Removes the fault rule, and releases any system calls that it blocks. */
   remove(): void;
 }
 
@@ -51,7 +51,7 @@ export class Shim {
   readonly #directory: string;
   #control: number | undefined;
 
-  /** `directory` is the data directory. Neither it nor `folder` needs to exist yet. */
+  /** `folder` is for the shim's files, `directory` for the replica's data. Neither need exist. */
   constructor(folder: string, directory: string) {
     this.folder = resolve(folder);
     this.#directory = resolve(directory);
@@ -73,7 +73,7 @@ export class Shim {
     };
   }
 
-  /** Adds a rule, which applies from the next call on. */
+  /** Adds a disk fault rule, which takes effect at the replica's next system call. */
   add(rule: DiskRule): SetRule {
     const at = RULE_PLACES.find((place) => this.#read(FLAG_BYTES, place).readUInt32LE() === 0);
     if (at === undefined) throw new Error(`there are already ${RULES} rules`);
@@ -150,7 +150,7 @@ export class Shim {
     const path = join(this.folder, 'control');
     const isNew = !existsSync(path);
     this.#control = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);
-    // Allocate the whole file, because a mapped page must exist even when the disk is full.
+    // Preallocate the control file, so that writes to its memory map work on a full disk.
     if (isNew) writeSync(this.#control, Buffer.alloc(CONTROL_BYTES));
     return this.#control;
   }

@@ -1,6 +1,6 @@
 /**
- * Authentication in etcd's Auth service. A Synod token can sign in as a user, with its secret as
- * the password. `Authenticate` returns a token that works on every member (passwords.ts).
+ * Authentication in etcd's Auth service. A native Synod token also works as a login, with its
+ * secret as the password. `Authenticate` returns a token valid on every member (passwords.ts).
  */
 import { anyRules } from '../../api/caller.ts';
 import { mayWriteAccess } from '../../kv/access/rules.ts';
@@ -22,7 +22,7 @@ export function authService(): Handlers {
         call.respond({ header: headerFor(call), enabled: access.isOn, authRevision: 1 }),
       );
     },
-    // Catch up first: this replica may not have applied the user's creation yet.
+    // Catch up with the leader first, in case the user was only just created.
     Authenticate: (request, call) =>
       call.read({ consistency: 'linearizable' }, anyRules, () =>
         authenticate(request, call, passwords),

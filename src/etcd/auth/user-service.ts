@@ -145,8 +145,8 @@ function changePassword(
 }
 
 /**
- * Whether access changes need credentials even while access control is off, since they take effect
- * once it is on. If the cluster has no credentials yet, anyone may make them, as in etcd.
+ * Whether managing users and roles needs credentials even while access control is off, since the
+ * changes apply once it is on. As in etcd, none are needed if the cluster has none yet.
  */
 export function needsManager({ port, replica }: Pick<Call, 'port' | 'replica'>): boolean {
   return port.api.access.hasAdmin || replica.access().tokens.size > 0;
@@ -179,7 +179,7 @@ function asManager(call: Changing, serve: (revision: number) => void): void {
       if (mayManage(call)) serve(revision);
     });
   if (mayWriteAccess(call.caller.sentToken?.rules ?? []) || !needsManager(call)) return judge();
-  // Use `catchUp` rather than a read, so a refusal is audited even if the client disconnects.
+  // Unlike a read, `catchUp` calls back even if the client disconnects, so a denial is audited.
   call.caller.catchUp(() => mayManage(call) && judge());
 }
 

@@ -24,7 +24,7 @@ export function snapshot(call: CallOf<'Snapshot'>): void {
       },
       write(piece, next) {
         trailer.add(piece);
-        // The total size is not known in advance, so `remaining_bytes` only signals more to come.
+        // The backup's size is unknown, so `remaining_bytes: 1` just means that more data follows.
         for (let at = 0; at < piece.length; at += BLOB_BYTES) {
           call.send({ remaining_bytes: 1, blob: piece.subarray(at, at + BLOB_BYTES) });
         }

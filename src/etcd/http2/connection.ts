@@ -46,7 +46,7 @@ export interface ConnectionOptions {
   };
   /** Calls `step` at the end of this turn of the event loop. */
   readonly later: (step: () => void) => unknown;
-  /** Calls `step` after a short delay, about the duration of a typical call. */
+  /** Calls `step` after a short delay, about the duration of a typical RPC. */
   readonly soon: (step: () => void) => unknown;
   readonly onStream: (stream: Stream) => void;
   /** Called when a limit ends a stream or the connection. */
@@ -55,7 +55,7 @@ export interface ConnectionOptions {
   readonly explain: (refusal: Refusal, headers: Headers) => Uint8Array;
 }
 
-/** The flood guard's weight for a SETTINGS frame, which may affect every stream. */
+/** A SETTINGS frame counts as this many frames in flood limits: it may affect every stream. */
 const SETTINGS_WEIGHT = 10;
 /**
  * Number of `sweep` calls between ending a socket and destroying it. Destroying it immediately,
@@ -320,7 +320,7 @@ export class Connection {
     else onStream(stream);
   }
 
-  /** DATA is credited to the connection window on arrival, so a paused stream blocks no other. */
+  /** Refills the connection window as DATA arrives, so a paused stream cannot stall the others. */
   #onData(frame: FrameReader): void {
     const stream = this.#streamOf(frame, 'DATA');
     const isLast = frame.has(FLAG.endStream);

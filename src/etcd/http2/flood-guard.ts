@@ -1,9 +1,10 @@
 /**
- * Limits frames that are cheap to send and advance no request (RFC 9113, 10.5). Clients send some
- * with real work, such as a PING and two WINDOW_UPDATEs per DATA frame, so real work raises the
- * allowance.
+ * Rate-limits frames that are cheap to send and advance no request (RFC 9113, 10.5). Normal traffic
+ * includes some, such as a PING and two WINDOW_UPDATEs per DATA frame, so the allowance grows with
+ * requests and responses.
  *
- * A flood of resets looks like a client that cancels many calls, so it is throttled, not ended.
+ * A flood of stream resets may just be a client cancelling many calls, so the connection is
+ * throttled rather than closed.
  */
 import { ConnectionError } from './frames.ts';
 import { HTTP2_LIMITS } from './limits.ts';

@@ -17,7 +17,7 @@ export interface Link {
 export interface WriterOptions {
   /** Calls `step` at the end of this turn of the event loop. */
   readonly later: (step: () => void) => unknown;
-  /** Calls `step` after a short delay, about the duration of a typical call. */
+  /** Calls `step` after a short delay, about the duration of a typical RPC. */
   readonly soon: (step: () => void) => unknown;
   /** Called when a write to the socket has completed. */
   readonly onWritten: () => void;

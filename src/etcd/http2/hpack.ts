@@ -1,6 +1,6 @@
 /**
- * HPACK (RFC 7541). Requests are decoded in full. Responses use no table and no Huffman code, so a
- * block is the same on every connection, and can be made once.
+ * HPACK header compression (RFC 7541). The decoder supports all of it. The encoder uses no tables
+ * or Huffman coding, so an encoded header block can be cached and reused on any connection.
  */
 import { type Field, fieldOf } from './fields.ts';
 import { ConnectionError, NO_BYTES } from './frames.ts';
@@ -28,7 +28,7 @@ const INDEXED = 0x80;
 const ADDED = 0x40;
 const TABLE_SIZE = 0x20;
 const HUFFMAN = 0x80;
-/** An integer may have four continuation bytes of 7 bits each, more than any limit needs. */
+/** HPACK integers are capped at four 7-bit continuation bytes, enough for any size we accept. */
 const INTEGER_BITS = 28;
 
 /** A table size update to 0. It starts a header block to say that we use no dynamic table. */

@@ -78,7 +78,7 @@ export class Stream implements Source {
     this.#promisedBytes = head.contentLength;
   }
 
-  /** Sets the body reader. Call it as soon as the stream is announced, or the body is dropped. */
+  /** Sets the request body's reader. Call it during `onStream`, or body data is dropped. */
   read(reader: BodyReader): void {
     this.#reader = reader;
   }
@@ -162,7 +162,7 @@ export class Stream implements Source {
     return undefined;
   }
 
-  /** Passes a request without a body to `announce`, which may finish the response synchronously. */
+  /** Hands a bodyless request to the `announce` callback, which may respond synchronously. */
   announceWithoutBody(announce: (stream: Stream) => void): Refusal | undefined {
     if ((this.#promisedBytes ?? 0) > 0) return WRONG_LENGTH;
     this.#hasRequestEnded = true;

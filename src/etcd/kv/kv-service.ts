@@ -32,7 +32,7 @@ import { leavesOf, type Plan, planOf, type Step, transactionOf } from './txn-pla
 import { responsesOf } from './txn-responses.ts';
 import { deleteOf, putOf } from './writes.ts';
 
-/** Replicas prune history independently, so a historical read in a command is nondeterministic. */
+/** A write transaction cannot read old revisions, as each replica retains different history. */
 const OLD_RANGE = ofServer(
   'unimplemented',
   'a txn that writes cannot read at a revision: leave the revision out',
@@ -188,7 +188,7 @@ function deadlineMsOf({ deadlineMs, timeLeftMs }: Call<unknown>, operation: Oper
   return Math.max(deadlineMs, Math.min(MAX_DELETE_MS, Math.ceil(timeLeftMs)));
 }
 
-/** Adds a workaround to the error for an oversized range delete, which etcd does not limit. */
+/** Adds advice to the error when a range delete is too large, since etcd has no such limit. */
 function explained(failure: Failure, operation: Operation): Failure {
   if (!deletesRange(operation)) return failure;
   if (failure === FAILURES.noSpace && !grows(operation)) return NO_SPACE_TO_DELETE;

@@ -8,7 +8,7 @@ import { type RangeTools, readRange } from './range.ts';
 import type { Reading, Work } from './reading.ts';
 import type { Plan } from './txn-plan.ts';
 
-/** Runs a read-only transaction. `header` is for its response, `tools.header` for its ranges. */
+/** Runs a read-only transaction. Its response gets `header`; range responses get `tools.header`. */
 export function* readTxn(
   plan: Plan,
   header: Outgoing<'ResponseHeader'>,

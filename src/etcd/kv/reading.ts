@@ -25,7 +25,7 @@ export type Work<Result> = Generator<Wait, Result, void>;
 export interface ReadRequest<Response> {
   readonly consistency: ReadOptions['consistency'];
   readonly right: Right;
-  /** Keys to preload before the work starts. Other keys not in memory are read by a page scan. */
+  /** Keys to load into memory before the read starts. Any other uncached key costs a disk scan. */
   readonly keys?: ReadOptions['keys'];
   readonly work: (reading: Reading) => Work<Response>;
 }
@@ -71,7 +71,7 @@ export function deadlineOf({ port, timeLeftMs }: Pick<Call, 'port' | 'timeLeftMs
 export function scanOf(call: Call<unknown>, deadline: Deadline = deadlineOf(call)): RangeScan {
   const { api, limits, replica } = call.port;
   const maxKeys = KEYS_PER_MS * limits.requestMs;
-  // On a busy machine, a range that fits into a response may well take longer than `requestMs`.
+  // Give scans up to this size more than `requestMs`, which a busy machine may well need.
   const modestBytes = 2 * limits.rangeBytes;
   return new RangeScan({
     capacity: api.capacity,
@@ -210,7 +210,7 @@ export class Reading {
     return count;
   }
 
-  /** Releases the budget of retained entries that will not be in the response after all. */
+  /** Releases the memory reserved for scanned entries that are dropped from the response. */
   drop(entries: readonly PageEntry[], keeps: Keeping): void {
     this.#responseBytes -= responseBytesOf(entries, keeps);
     this.#call.share.keep(-memoryOf(entries, keeps === 'keys'));
@@ -231,8 +231,8 @@ export class Reading {
   }
 
   /**
-   * Fast path for an item that is in memory. It is separate from the `item` generator, which would
-   * keep the value from being garbage collected while it waits for memory.
+   * Fast path for a cached item. Kept out of the `item` generator, whose local variables would pin
+   * the value while the generator waits for room in the memory budget.
    */
   #itemInMemory(key: Key, revision: number, keeps: Keeping): Item | undefined | 'later' {
     const { port, replica, share } = this.#call;

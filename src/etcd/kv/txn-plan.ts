@@ -34,7 +34,7 @@ interface RangeStep {
 type Leaf = RangeStep | PutAction | DeleteAction | DeleteKeys;
 export type Step = Leaf | Plan;
 
-/** Validates and plans a transaction. `room` is the operation limit, less what its parents use. */
+/** Validates and plans a transaction. `room` is how many operations its parents leave for it. */
 export function* planOf(
   request: Incoming<'TxnRequest'>,
   limits: EtcdLimits,
@@ -149,7 +149,7 @@ const TARGETS = [
 const UNKNOWN = ofServer('invalidArgument', 'a comparison has an unknown target or result');
 const NO_BYTES = new Uint8Array();
 
-/** Converts an etcd comparison to guards. It holds if all of the guards do. */
+/** Converts an etcd comparison to guards (Synod's transaction conditions) that must all hold. */
 function guardsOf(compare: Incoming<'Compare'>): readonly Guard[] | Failure {
   const comparison = COMPARISONS[compare.result];
   const target = TARGETS[compare.target];
@@ -167,7 +167,7 @@ function guardsOf(compare: Incoming<'Compare'>): readonly Guard[] | Failure {
   const operand = compare[field] ?? 0;
   if (operand >= 0 && Number.isSafeInteger(operand))
     return [{ type, ...keys, comparison, operand }];
-  // The operand is out of range for every key, so the result is constant.
+  // No key has a negative or unsafe integer in this field, so the comparison's result is constant.
   const never: Guard = { type, ...keys, comparison: '<', operand: 0 };
   return comparison === '!=' || comparison === (operand < 0 ? '>' : '<') ? [] : [never];
 }

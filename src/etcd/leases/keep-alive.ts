@@ -9,7 +9,7 @@ import { writeUntilKnown } from './retried-write.ts';
 
 interface Renewal {
   readonly id: number | WideId;
-  /** The store's revision before the renewal, so a renewed lease was alive at this revision. */
+  /** The store's revision before the renewal. If the renewal succeeds, the lease existed then. */
   readonly revision: number;
   /** The time to live in seconds; 0 if the lease is gone. */
   result: number | Failure | undefined;

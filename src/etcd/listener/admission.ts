@@ -118,7 +118,7 @@ function timeoutOf(text: string | string[] | undefined): number | undefined {
   return Number.parseInt(text, 10) * (UNIT_MS[text.slice(-1)] ?? 1);
 }
 
-/** Whether the call must wait for startup, before which no token or request can be checked. */
+/** Whether a call must wait for the replica to start, as it cannot be authorized before then. */
 export function waitsForStart({ isClosing, replica }: PortContext, method: MethodName): boolean {
   return replica.briefStatus() === undefined && !isClosing && !isHealthCheck(method);
 }
@@ -148,7 +148,7 @@ export function admit(
   return failure;
 }
 
-/** Maximum protobuf request size for this call. Only keys and values need the large limit. */
+/** Maximum protobuf request size for a call. Smaller if the call cannot carry keys or values. */
 export function requestBytesOf({ caller, method, port }: Call<Message>): number {
   const isSmall = PUBLIC.has(method) || !caller.has(hasKeys);
   return isSmall ? port.limits.smallRequestBytes : port.limits.requestBytes;

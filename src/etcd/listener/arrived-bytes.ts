@@ -37,7 +37,7 @@ export class ArrivedBytes {
     return this.#buffer.readUInt32BE(this.#start + at);
   }
 
-  /** Removes `count` bytes and returns all but the first `skipped`. They are never overwritten. */
+  /** Consumes `count` bytes, and returns a stable view of them without the first `skipped`. */
   take(count: number, skipped = 0): Buffer {
     const taken = this.#buffer.subarray(this.#start + skipped, this.#start + count);
     this.#start += count;
@@ -51,9 +51,9 @@ export class ArrivedBytes {
   }
 
   /**
-   * Picks the next buffer size from the bytes received, since a client may declare a longer message
-   * than it sends. Sizes are fractions of the declared length, so growing the buffer copies at most
-   * a quarter of the message.
+   * Picks the next buffer size. It grows with the bytes actually received, since a client may
+   * declare a longer message than it sends. Each size is a fraction of the declared length, chosen
+   * so that a resize copies at most a quarter of the message.
    */
   #roomFor(bytes: number): number {
     if (bytes > this.#expectedBytes) return this.length + bytes;

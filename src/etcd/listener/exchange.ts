@@ -48,7 +48,7 @@ const CUT_OFF = ofServer('invalidArgument', 'the request is incomplete');
 const NOT_ONE = ofServer('invalidArgument', 'this method takes exactly one request');
 const TOO_SLOW = ofServer('unavailable', 'the request took too long to arrive');
 
-/** A partly read request. `finish` does the next step, and may return another `Unfinished`. */
+/** A partly decoded request. `finish` continues decoding, and may return another `Unfinished`. */
 export class Unfinished {
   readonly finish: () => Message | Failure;
 
@@ -115,7 +115,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   protected abstract piecesOf(response: Message, isOnlyResponse: boolean): Pieces;
   protected abstract writePiece(piece: Uint8Array | string, done: () => void): void;
   protected abstract writeEnd(failure: Failure | undefined): void;
-  /** Aborts the exchange immediately, which leads to a call of `closed`. */
+  /** Aborts the underlying stream or connection immediately. `closed` is called as a result. */
   protected abstract cut(): void;
 
   /**

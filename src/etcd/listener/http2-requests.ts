@@ -11,7 +11,7 @@ import { GrpcExchange, grpcRefusal, isGrpc, statusOf } from './grpc-exchange.ts'
 import type { HttpRequest, HttpResponse, ResponseHeaders } from './http-messages.ts';
 import { foreignHostOf, type ListenerContext, serveHttp } from './http-requests.ts';
 
-/** How long a PING reply between calls may be delayed to share a write with a response. */
+/** How long a PING ack may be delayed so that it shares a socket write with the next response. */
 const PONG_MS = 40;
 const UNKNOWN_METHOD = new Failure(CODE.unimplemented, 'unknown service or method');
 
@@ -48,7 +48,7 @@ function serveGrpc(context: ListenerContext, request: HttpRequest, stream: Strea
   else new GrpcExchange(context, route, stream, request.connection).begin(request);
 }
 
-/** Explains a refusal in gRPC status headers, even for JSON: a body would need window space. */
+/** Encodes an error as gRPC status headers, even for JSON, as flow control could block a body. */
 function explain({ error, why }: Refusal, headers: Headers): Uint8Array {
   const isTooLarge = error === 'enhanceYourCalm';
   const failure = new Failure(isTooLarge ? CODE.resourceExhausted : CODE.internal, why);

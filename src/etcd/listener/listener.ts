@@ -151,7 +151,7 @@ export class Listener {
   }
 
   #serveHttp2(socket: Socket): void {
-    // A gRPC client tries another member only if it cannot connect.
+    // Drop connections over the limit: gRPC clients fail over only if they cannot connect.
     if (this.#probes.has(socket)) return void socket.destroy();
     const connection = serveHttp2(this.#context, socket);
     this.#http2.add(connection);
@@ -215,7 +215,7 @@ function requestOf(message: IncomingMessage): HttpRequest {
   return { method, url, headers, socket, connection: socket, body };
 }
 
-/** Node does not tell the response to a pipelined request that its connection has closed. */
+/** Tracks pipelined responses, to emit `close` on them when the socket closes. Node does not. */
 function waitingOn(socket: Socket): Set<ServerResponse> {
   const waiting = new Set<ServerResponse>();
   socket.once('close', () => {

@@ -10,7 +10,7 @@ export interface OutboxOptions {
   readonly share: Share;
   readonly turns: Turns;
   write(piece: Uint8Array | string, done: () => void): void;
-  /** Called when the client has read data, with the number of budget bytes that this frees. */
+  /** Called when the client has read data, with the bytes to release from the memory budget. */
   onSent(bytes: number): void;
 }
 
@@ -23,7 +23,7 @@ interface Letter {
   readonly pieces: Pieces | undefined;
   /** Bytes that the message holds in the memory budget. */
   readonly bytes: number;
-  /** Called when the message's last piece is written. */
+  /** Called when the message's last chunk is written. */
   readonly onWritten: (() => void) | undefined;
 }
 
@@ -44,7 +44,7 @@ export class Outbox {
     return this.#letters.length > 0;
   }
 
-  /** Queues a message. Without `pieces`, it just calls `onWritten` after all earlier messages. */
+  /** Queues a message's chunks. If there are none, calls `onWritten` after all earlier messages. */
   add(bytes: number, pieces: Pieces | undefined, onWritten?: () => void): void {
     this.#letters.push({ pieces, bytes, onWritten });
     this.#schedule();
@@ -89,7 +89,7 @@ export class Outbox {
   }
 }
 
-/** Merges small pieces, and splits large ones so that a slow reader's progress is visible. */
+/** Merges small chunks, and splits large ones so that a slow client does not appear stalled. */
 export function* sliced(pieces: Pieces): Pieces {
   let short = NO_BYTES;
   for (const piece of pieces) {

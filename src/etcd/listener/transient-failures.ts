@@ -26,7 +26,8 @@ export function toldFailure(port: PortContext, head: CallHead, failure: Failure)
   }
   const endsAtNoLeader = head.method === 'Watch' || head.method === 'LeaseKeepAlive';
   if (failure !== FAILURES.noLeader || !endsAtNoLeader) return failure;
-  // Watches must survive a restart, as they do in etcd, which listens only once it has joined.
+  // During startup, "no leader" would make clients abandon their watches, so return a retryable
+  // error. etcd avoids this by listening only once it has joined its cluster.
   if (!port.hasSeenLeader || port.replica.briefStatus() === undefined) return FAILURES.starting;
   return head.needsLeader && port.isLongLeaderless ? failure : FAILURES.timedOut;
 }

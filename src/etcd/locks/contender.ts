@@ -26,7 +26,7 @@ import { awaitChange, type Position, readQueueWhenReady } from './queue-reader.t
 
 interface ContendRequest {
   readonly name: Uint8Array;
-  /** The lease for the contender's key. If 0, the port grants a new one. */
+  /** The lease to attach to the caller's queue key. If 0, the server grants a new lease. */
   readonly lease: LeaseId;
   /** The election value. Absent for a lock, whose key is empty or keeps its current value. */
   readonly value?: Uint8Array;
@@ -44,7 +44,7 @@ interface Joined extends Position {
   readonly written: number;
 }
 
-/** The time to live of a lease that the port grants for a call. As in etcd, nobody renews it. */
+/** TTL of the lease granted when the client supplies none. As in etcd, it is not renewed. */
 const SESSION_MS = 60_000;
 /** How long to retry deleting a contender's key. After that, it stays until its lease ends. */
 const LEAVE_MS = 60_000;
@@ -104,7 +104,7 @@ class Contender {
   join(lease: LeaseId, value: Uint8Array | undefined): void {
     const call = this.#call;
     const key = contenderKey(this.#prefix, lease);
-    // Retry even if the client has left: only the result tells whether there is a key to delete.
+    // Retry even after a client disconnect, to learn whether a queue key must be cleaned up.
     const retries = { forMs: call.port.limits.requestMs, isWanted: () => true };
     writeUntilKnown(call, joining(key, lease, value), retries, (answer) => {
       if (answer instanceof Failure) return call.fail(answer);

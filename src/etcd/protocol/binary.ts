@@ -102,7 +102,7 @@ export function* countBinary(name: MessageName, bytes: Uint8Array, count: PartCo
   }
 }
 
-/** Skips the next field, unless it is a message. */
+/** Counts and skips the next field. For a nested message, returns its type and end offset. */
 function countField(
   reader: protobuf.Reader,
   type: protobuf.Type,

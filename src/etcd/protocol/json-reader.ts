@@ -119,7 +119,7 @@ function* bytesOf(text: unknown): Steps<Uint8Array | undefined> {
   return Buffer.from(text, 'base64');
 }
 
-/** Strips the line breaks that `base64` adds. Invalid input shrinks to one invalid character. */
+/** Strips line breaks from base64 text. Returns '!' for invalid text, so it is rejected later. */
 function base64In(piece: string): string {
   const text = piece.replaceAll(LINE_BREAKS, '');
   return BASE64.test(text) ? text : '!';

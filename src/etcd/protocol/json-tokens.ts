@@ -33,8 +33,8 @@ export class JsonTokens extends JsonTokenizer {
   }
 
   /**
-   * Consumes a JSON value. Objects and arrays are skipped and return `undefined`. For a string that
-   * is not plain ASCII, `clean` is applied to each piece.
+   * Consumes a JSON value. Objects and arrays are skipped and return `undefined`. A string that is
+   * not plain ASCII is decoded in chunks, each of which is passed through `clean`.
    */
   *scalar(depth: number, clean?: Clean): Steps<unknown> {
     if (this.peek() === '"') return this.plainString() ?? (yield* this.#utf8String(clean));
@@ -59,7 +59,7 @@ export class JsonTokens extends JsonTokenizer {
 
   #utf8String(clean: Clean = String): Steps<string> {
     this.count.addFields(FIELDS_OF_ESCAPED);
-    // `StringDecoder` handles a character whose bytes span two pieces.
+    // `StringDecoder` handles a UTF-8 character that is split across two chunks.
     const decoder = (this.#decoder ??= new StringDecoder());
     return this.slicedString((piece, isLast) => {
       const bytes = Buffer.from(piece, 'latin1');

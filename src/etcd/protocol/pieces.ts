@@ -18,10 +18,10 @@ type Part =
   | { readonly type: 'whole'; readonly fields: Fields }
   /** A large `bytes` field, which is not copied. */
   | { readonly type: 'bytes'; readonly bytes: Uint8Array }
-  /** A nested message that is itself too large for one piece. */
+  /** A nested message that is itself too large to encode in one chunk. */
   | { readonly type: 'inner'; readonly name: MessageName; readonly message: Fields };
 
-/** Maximum estimated memory of one piece of a message. In protobuf, a large value may exceed it. */
+/** Maximum estimated memory per encoded chunk. In protobuf, a single large value may exceed it. */
 export const PIECE_BYTES = 128 * 1024;
 /** The size of a long list is estimated from a sample of this many elements. */
 const WEIGHED_ELEMENTS = 4096;
@@ -45,7 +45,7 @@ export function memoryOfMessage(value: unknown, enoughBytes = Infinity): number 
   return bytes;
 }
 
-/** Encodes a gRPC message in pieces. The length comes first, so each piece is encoded twice. */
+/** Encodes a gRPC message in chunks. Takes two passes, the first to compute the length prefix. */
 export function* binaryPieces(name: MessageName, message: object): Pieces {
   const makers: (() => Uint8Array)[] = [];
   const prefix = Buffer.alloc(PREFIX_BYTES);
@@ -59,7 +59,7 @@ export function binaryLength(name: MessageName, message: object): Steps<number> 
   return measure(name, { ...message }, []);
 }
 
-/** Computes a message's encoded length, and appends an encoder for each piece to `makers`. */
+/** Computes a message's encoded length, and appends an encoder for each chunk to `makers`. */
 function* measure(
   name: MessageName,
   message: Fields,

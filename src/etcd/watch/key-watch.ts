@@ -1,7 +1,7 @@
 /**
- * A single-key watch that may start before the oldest retained revision: if the key has not changed
- * since, no event is missing. Its client therefore needs no newer revision to resume from, and gets
- * no unrequested progress notifications.
+ * A single-key watch that may start before the oldest retained revision, provided that the key has
+ * not changed since, so that no event is missed. Its client can thus resume from an old revision,
+ * and needs no unsolicited progress notifications to stay ahead of history pruning.
  */
 import { RangeScan, type Walk } from '../../api/range-scan.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
@@ -57,7 +57,7 @@ export class KeyWatch implements Watch {
     return this.#port.replica.watch({ watched, after, withBefore: this.#withBefore });
   }
 
-  /** Skips to the oldest retained revision. Explicit compaction still fails a watch, as in etcd. */
+  /** Advances the watch past pruned history. An explicit compaction still fails it, as in etcd. */
   #bridge(compacted: WatchResult, done: PullDone): void {
     const { api, replica } = this.#port;
     const { store } = replica;

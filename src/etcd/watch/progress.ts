@@ -1,7 +1,7 @@
 /**
  * Sends progress notifications: watch responses without events. Clients resume from the revision in
- * the header, so every event up to it must have been sent. A notification is delayed until that
- * holds for a revision at least as high as the one in the stream's last header.
+ * the header, so every event up to it must have been sent. Header revisions must not decrease, so a
+ * notification waits until the watch has caught up with the stream's last header.
  */
 import type { StreamWatch } from './stream-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
@@ -10,7 +10,7 @@ import { NO_WATCH_ID } from './watch-request.ts';
 /** Polling backoff. Watches advance silently past changes to other keys, so they are polled. */
 const FIRST_PAUSE_MS = 1;
 const LONGEST_PAUSE_MS = 100;
-/** Maximum pending progress responses. Further concurrent requests share the last one. */
+/** Maximum pending progress responses. Further requests are merged into the last response. */
 const OWED_RESPONSES = 16;
 
 export class WatchProgress {

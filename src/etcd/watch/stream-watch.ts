@@ -20,7 +20,10 @@ interface StreamWatchOptions {
   readonly after: number;
   readonly request: WatchRequest;
   readonly output: WatchOutput;
-  /** Called when a progress notification is due: after `progressMs`, or to renew a resume point. */
+  /**
+   * Called when a progress notification is due: after `progressMs` without events, or to give the
+   * client a newer revision to resume from.
+   */
   readonly onSilent: (watch: StreamWatch) => void;
   /** Called when the watch is cancelled because its history has been compacted. */
   readonly onCompacted: (watch: StreamWatch) => void;
@@ -95,7 +98,10 @@ export class StreamWatch implements Resumable {
     this.#resumesAfter = revision - 1;
   }
 
-  /** Advances the resume point. Notifies only if needed: etcdctl prints unrequested progress. */
+  /**
+   * Advances the revision from which the client can resume. Sends a progress notification only if
+   * necessary, because etcdctl prints unsolicited ones.
+   */
   renewResumePoint(): void {
     const { onSilent, output, request } = this.#options;
     const { store } = output.call.replica;
@@ -218,7 +224,7 @@ export class StreamWatch implements Resumable {
 
   /**
    * Sends an oversized revision as consecutive fragments, even if the client did not ask for
-   * fragments. The `unsent` events were held back from the previous piece, so that the final
+   * fragments. The `unsent` events were held back from the previous batch, so that the final
    * response is not empty even if filters remove all remaining events.
    */
   #sendPieces({ changes, isPartial }: WatchedChanges, unsent: Events, finish: () => void): void {
@@ -269,7 +275,7 @@ export class StreamWatch implements Resumable {
       if (part.length === 0) continue;
       const next = parts[at + 1]?.[0]?.kv?.mod_revision;
       const fragment = request.wantsFragments && next !== undefined;
-      // Some clients resume after the revision of the header.
+      // Some clients resume after the header's revision, so it must not cover unsent events.
       const revision = fragment || next === undefined ? upTo : next - 1;
       output.send(revision, { watch_id: this.id, events: part, fragment });
     }

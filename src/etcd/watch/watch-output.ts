@@ -17,14 +17,14 @@ const STEPS_AT_ONCE = 128;
 export class WatchOutput {
   readonly call: CallOf<'Watch'>;
   readonly queue: SendQueue<Outgoing<'WatchResponse'>>;
-  /** The memory budget share for events that are buffered until the client reads. */
+  /** The memory reservation for events that are buffered until the client reads. */
   readonly #held: Share;
   #revision = 1;
 
   constructor(call: CallOf<'Watch'>) {
     this.call = call;
     this.queue = new SendQueue(call);
-    // No disconnect callback is needed: this share of the memory budget never has unsent bytes.
+    // The callback drops clients with unread output, which this reservation never tracks.
     this.#held = call.port.api.capacity.memory.open(this, () => {});
     call.onEnd(() => this.#held.close());
   }
@@ -99,7 +99,7 @@ class SendQueue<Response> {
     if (!this.#call.send(response)) this.#isFull = true;
   }
 
-  /** Calls `resume` once backpressure clears. Only for the send task that has called `hold`. */
+  /** Calls `resume` once backpressure clears. The caller must have paused the queue with `hold`. */
   whenRoom(resume: () => void): void {
     if (this.#isFull) this.#onRoom = resume;
     else resume();

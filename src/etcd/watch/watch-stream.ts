@@ -97,7 +97,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     replica.read({ consistency: 'linearizable', deadlineMs, requiresLeader: true }, (grant) => {
       if (grant.type === 'granted') return done(grant.revision);
       if (grant.reason === 'noLeader') return done(replica.store.revision);
-      // Go clients abandon their watches on other status codes, and on the message "no leader".
+      // Default to a timeout: "no leader" and most other errors make Go clients abandon watches.
       const isLast = grant.reason === 'closing' || grant.reason === 'removed';
       call.fail(isLast ? notDone(grant.reason) : FAILURES.timedOut);
     });
