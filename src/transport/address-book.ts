@@ -21,7 +21,7 @@ export interface AddressBookOptions {
 export const LOOKUP_WAIT_MS = 200;
 /** How long the result of a lookup is cached. */
 export const FRESH_MS = 3_000;
-/** Maximum cached names, more than a cluster has members. Mistyped names are evicted in time. */
+/** Maximum cached host names. It exceeds any cluster's size, and stops typos from piling up. */
 const MAX_NAMES = 256;
 
 interface Entry {

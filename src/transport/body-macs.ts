@@ -50,7 +50,7 @@ export class BodyMacs {
     return timingSafeEqual(given, this.#tagOf(secret, bodyMac, body));
   }
 
-  /** Computes a GMAC tag (GCM with no plaintext). `start` begins with the salt and the nonce. */
+  /** Computes a body's GMAC tag (GCM with no plaintext), using the salt and nonce in `start`. */
   #tagOf(secret: KeyObject, start: string, body: Buffer): Buffer {
     const key = this.#keyOf(secret, start.slice(0, SALT_CHARS));
     const nonce = Buffer.from(start.slice(SALT_CHARS, TAG_AT), 'hex');

@@ -4,12 +4,12 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** Matches a browser's User-Agent, but not PowerShell or monitors, which say `compatible`. */
+/** Matches a browser's User-Agent. Excludes PowerShell, and monitoring bots (`compatible`). */
 const BROWSER = /^Mozilla\/5\.0 \((?!compatible)(?!.*PowerShell)/;
 
 /**
- * A GET from a plain `http://` page to its own origin has neither `Origin` nor any `Sec-Fetch-*`,
- * and the page may replace `User-Agent`. It may replace `Accept-Language` too, but not remove it.
+ * Detects a browser, falling back on `Accept-Language`, which a page can change but not remove. A
+ * same-origin GET over plain HTTP has no `Origin` or `Sec-Fetch-*`, and may fake `User-Agent`.
  */
 export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
   if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true;

@@ -29,12 +29,12 @@ export class HeartbeatLane {
   #link: PeerLink | undefined;
   #backlogBytes = 0;
 
-  /** `open` is called when the stream is first needed. */
+  /** `open` creates the heartbeat stream, and is called when that stream is first needed. */
   constructor(open: () => PeerLink) {
     this.#open = open;
   }
 
-  /** Call for each line sent on the main stream. Returns whether a copy was sent on this lane. */
+  /** Call for each main-stream message. Returns whether it was copied to the heartbeat stream. */
   accompany(message: { readonly type: string }, line: readonly Buffer[]): boolean {
     if (!isBeat(message)) {
       const bytes = bytesOfLine(line);

@@ -51,7 +51,7 @@ import { HEARTBEATS_PATH } from './routes.ts';
 import { SNAPSHOT } from './messages/snapshot-messages.ts';
 import type { Timers } from './timers.ts';
 
-/** A link change to log. `to` is our stream to the peer, and `from` is its stream to us. */
+/** A peer stream going up or down, for logging. `to` means outgoing, and `from` incoming. */
 export interface LinkChange {
   readonly peer: ReplicaId;
   readonly direction: 'to' | 'from';
@@ -65,7 +65,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly tls?: PortTls | undefined;
   /** Port 0 picks a free port; read it from `port`. */
   readonly listen: { readonly host: string; readonly port: number };
-  /** Initial peers, possibly including this replica. After genesis the membership takes over. */
+  /** The peers to use until the cluster has its first membership. May include this replica. */
   readonly peers: readonly Peer[];
   readonly handlers: NetworkHandlers;
   /** Returns the etcd URL that this replica advertises to peers. Absent without an etcd port. */
@@ -234,7 +234,7 @@ export class HttpNetwork implements Network {
     return this.#otherMembers.every((peer) => this.#keys.isUpToDate(peer));
   }
 
-  /** The other members, excluding just-removed ones, which remain peers but get no new secret. */
+  /** Ids of the other members. Removed replicas are excluded, as they never get a new secret. */
   get #otherMembers(): readonly ReplicaId[] {
     const { membership, peers, self } = this.#directory;
     if (membership === undefined) return [...peers.keys()];
@@ -418,7 +418,7 @@ export class HttpNetwork implements Network {
     });
   }
 
-  /** Opens a heartbeat lane. It reports no errors, because the main stream hits the same ones. */
+  /** Opens a peer's heartbeat stream. Errors are ignored, as the main stream reports them too. */
   #openLane({ id, peerUrl }: Peer): PeerLink {
     const { timers, random, tls } = this.#options;
     return new PeerLink({
@@ -436,7 +436,7 @@ export class HttpNetwork implements Network {
     });
   }
 
-  /** Handles an incoming stream opening or closing, unless it is from the wrong incarnation. */
+  /** Handles a peer's stream opening or closing, unless the peer's data directory id is wrong. */
   #onLinkFrom({ id, incarnation, address }: Sender, linked: boolean): void {
     const isExpected = linked
       ? this.#directory.isExpected(id, incarnation)

@@ -54,7 +54,7 @@ export class IncomingStream {
   readonly #options: IncomingStreamOptions;
   readonly #splitter = new LineSplitter();
   #sender: Sender | undefined;
-  /** Messages that wait for the next turn of the event loop, in their order. */
+  /** Messages deferred to the next turn of the event loop, in arrival order. */
   #held: VerifiedMessage<StreamMessage>[] | undefined;
   #ended = false;
   #silentPeriods = 0;
@@ -134,7 +134,7 @@ export class IncomingStream {
       request.pause();
       timers.after(0, () => {
         this.#release();
-        // Resume only after the replica has handled the message. A timer could fire before that.
+        // Resume reading after the replica handles the message. A timer could fire too early.
         setImmediate(() => request.resume());
       });
     }

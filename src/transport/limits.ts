@@ -23,11 +23,11 @@ export interface TransportLimits {
   /** Idle timeout of a request, at both ends. A catch-up has no limit on its total duration. */
   readonly fetchMs: number;
   /**
-   * Timeout for probing a replica's identity. The replica can respond immediately, and the
-   * membership request that waits for the probe has a longer timeout.
+   * Timeout for probing a replica's identity. It is short because a probe needs no work to answer,
+   * and should fail before the membership change that is waiting for it times out.
    */
   readonly probeMs: number;
-  /** Timeout for fetching a member's report while a client waits for it. */
+  /** Timeout for fetching another member's statistics and events on behalf of a client. */
   readonly reportMs: number;
   /** Maximum concurrent requests of one kind across all peers: outgoing and incoming. */
   readonly fetches: number;
@@ -36,7 +36,7 @@ export interface TransportLimits {
    * Maximum command bytes in a catch-up response, before base64. A larger command is sent alone.
    */
   readonly chosenBytes: number;
-  /** Maximum connections that have not sent a valid frame yet. A new one evicts the oldest. */
+  /** Maximum unauthenticated connections. At the limit, a new connection evicts the oldest. */
   readonly strangers: number;
   readonly connections: number;
   readonly headersMs: number;
@@ -95,7 +95,7 @@ export const MAX_REMAINING_MS = 86_400_000;
 export const MAX_READ_AHEAD_BYTES = 8 * MIB;
 export const MAX_READ_AHEAD_FRAMES = 256;
 
-/** A fetch stream frame's cost in flow-control credit. A minimum cost limits small frames. */
+/** Flow-control credit that a frame consumes. The minimum caps the number of frames read ahead. */
 export function creditFor(lineBytes: number): number {
   return Math.max(lineBytes, MAX_READ_AHEAD_BYTES / MAX_READ_AHEAD_FRAMES);
 }

@@ -15,7 +15,7 @@ export class LineSplitter {
   /** The start of an incomplete line, in a buffer that grows by doubling. */
   #pending = NOTHING;
   #pendingBytes = 0;
-  /** Consecutive lines up to `LONG_LINE_BYTES`, counted to decide when to free a grown buffer. */
+  /** Number of consecutive short lines, used to decide when to free an enlarged buffer. */
   #shortLines = 0;
 
   get isMidLine(): boolean {
@@ -64,7 +64,7 @@ export class LineSplitter {
   }
 }
 
-/** The body without its line break if it is exactly one line; otherwise `undefined`. */
+/** Strips the newline from an HTTP body. Returns `undefined` unless it is exactly one line. */
 export function lineOf(body: Buffer): Buffer | undefined {
   const end = body.indexOf(NEWLINE);
   return end !== -1 && end === body.length - 1 ? body.subarray(0, end) : undefined;

@@ -1,4 +1,4 @@
-/** Types for an operator's membership changes, the probe that precedes them, and outcomes. */
+/** Types for membership change requests, their outcomes, and probes of prospective members. */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Address, Epoch, Incarnation, QuorumSizes } from '../paxos/membership.ts';
@@ -24,9 +24,8 @@ export type RequestedChange =
       readonly address: Address;
     }
   /**
-   * Readmits a replica under the same id with a new incarnation, as if its data directory were
-   * empty. Sent by a replica whose data is suspect, not by an operator, because only the replica
-   * knows the new incarnation.
+   * Readmits a replica with a new incarnation (data directory id), as if its disk were empty. A
+   * replica that may have lost data sends this itself, because only it knows the new incarnation.
    */
   | {
       readonly type: 'readmit';

@@ -63,13 +63,13 @@ export class MessageSigner {
     return signLongFrame(key, header, this.#lastSigned);
   }
 
-  /** Signs a hello with the newest secret to advertise it, whichever secret the peer uses now. */
+  /** Signs a `hello` with our newest secret, to show the peer that it can switch to that secret. */
   signNewestHello(to: ReplicaId): Buffer {
     const header = this.#directory.headerTo(to, 'hello');
     return signFrame(this.#keys.newest, header, encodeBody({ type: 'hello' }));
   }
 
-  /** Signs a message as a line in pieces. Returns `undefined` if it exceeds the line limit. */
+  /** Signs a message. Returns the frame as a list of buffers, or `undefined` if it is too large. */
   signIfFits(to: ReplicaId, message: StreamMessage): readonly Buffer[] | undefined {
     const body = this.#bodyOf(message);
     return this.#fits(body) ? this.#signInPieces(to, message.type, body) : undefined;
@@ -91,7 +91,7 @@ export class MessageSigner {
     return body.length + MAX_FRAMING_BYTES <= this.#maxLineBytes;
   }
 
-  /** Verifies a message of a stream. */
+  /** Verifies and parses one line received on a peer's stream. */
   verify(line: Buffer): VerifiedMessage<StreamMessage> | RefusalReason {
     return this.verifyAs(line, parseMessage);
   }

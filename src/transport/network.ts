@@ -19,7 +19,7 @@ export interface ChosenRequest {
 }
 
 export type ChosenResponse =
-  /** Consecutive slots from the request's `from` on, none above `chosenUpTo`. */
+  /** Consecutive chosen slots, starting at the requested slot and ending by `chosenUpTo`. */
   | {
       readonly type: 'chosenSlots';
       readonly chosenUpTo: Slot;
@@ -31,9 +31,9 @@ export type ChosenResponse =
 /** Asks for the next chunk of a peer's state. */
 export interface SnapshotRequest {
   readonly epoch: Epoch;
-  /** The snapshot must be of a slot higher than this one. */
+  /** The requested snapshot must be newer than this log slot. */
   readonly above: Slot;
-  /** The snapshot that is being fetched. Empty to start a new one. */
+  /** The id of the snapshot being fetched, or empty to request a new snapshot. */
   readonly id: string;
   /** Number of the chunk, from 0, and the last key of the previous chunk (empty for the first). */
   readonly index: number;
@@ -59,7 +59,7 @@ export interface SnapshotPart {
 
 export type SnapshotResponse =
   | SnapshotPart
-  /** The sender no longer has this snapshot or this chunk. Start a new one. */
+  /** The sender no longer has the requested snapshot or chunk, so the transfer must restart. */
   | { readonly type: 'snapshotGone' }
   /** The sender's state is no newer than the requested slot. */
   | { readonly type: 'snapshotBehind'; readonly appliedUpTo: Slot };
@@ -77,7 +77,7 @@ export interface KnownWrites {
 
 export const NO_KNOWN_WRITES: KnownWrites = { sequence: 0, witnessed: 0 };
 
-/** Fetch callback. Gets `undefined` on failure. `hasNext`: the next response has arrived too. */
+/** Receives a response, or `undefined` on failure. `hasNext` is true if another is buffered. */
 export type Fetched<Response> = (response: Response | undefined, hasNext?: boolean) => void;
 
 /** Called as parts of a response arrive. Return false to abort the fetch without calling `done`. */

@@ -27,14 +27,14 @@ export interface OutgoingStreamOptions extends ConnectOptions {
   readonly onLinked: () => void;
   /** Called when the server at the peer's address refuses the stream. */
   readonly onRefused: (reason: RefusalReason) => void;
-  /** Reports a failure that needs an operator. `what` is appended to the peer's name. */
+  /** Reports a connection failure that an operator must fix, as a phrase describing the peer. */
   readonly onTrouble: (what: string) => void;
   /** The stream's final callback. Called once, even after `close`. `why` is a reason to log. */
   readonly onEnd: (why: string) => void;
 }
 
 const EMPTY_LINE = Buffer.from('\n');
-/** How much of a refusal's body is read. */
+/** Maximum characters read from the body of an error response. */
 const MAX_PROBLEM_CHARS = 1_024;
 
 export class OutgoingStream {
@@ -82,12 +82,12 @@ export class OutgoingStream {
     return this.#state === 'linked';
   }
 
-  /** Whether the peer has reported that it is still receiving what was sent. */
+  /** Whether the peer has reported that one of our frames is still arriving. */
   get isBackedUp(): boolean {
     return this.#isBackedUp;
   }
 
-  /** Queues a line, given in pieces. Returns false if it was refused; then none of it is sent. */
+  /** Queues a whole line, or returns false if the stream is down or the queue is full. */
   send(line: readonly Buffer[]): boolean {
     const { limits } = this.#options;
     if (this.#state !== 'linked' || this.#queue.length >= limits.queueMessages) return false;
@@ -175,9 +175,7 @@ export class OutgoingStream {
     if (this.#state === 'closing' && this.#queue.length === 0) this.#body.push(null);
   }
 
-  /**
-   * Dequeues up to `writeBytes` as one buffer. A larger piece is returned alone, without a copy.
-   */
+  /** Dequeues and joins buffers up to `writeBytes`. A larger buffer is returned alone, uncopied. */
   #takeChunk(): Buffer {
     const { writeBytes } = this.#options.limits;
     let bytes = 0;

@@ -1,9 +1,10 @@
 /**
  * Tracks the peers, and decides which messages may be exchanged with them.
  *
- * Before genesis, no incarnations are known and only bootstrap messages are allowed. They remain
- * allowed afterwards, from any cluster, so that a founder that lost its data can be notified. For
- * all other messages, the cluster id and both incarnations must match the membership.
+ * Until the cluster is formed, only bootstrap messages are allowed. They remain allowed afterwards,
+ * from any cluster, so that a founding replica that lost its data can learn that the cluster
+ * exists. For all other messages, the cluster id and the sender's and receiver's incarnations (data
+ * directory ids) must match the membership.
  */
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
@@ -34,9 +35,7 @@ export class PeerDirectory {
   #peers: ReadonlyMap<ReplicaId, Peer> = new Map();
   /** Members removed by the last membership change. They may not know that their epoch ended. */
   #former: readonly Member[] = [];
-  /**
-   * The last incarnation seen for each replica id. Replies to bootstrap messages are sent to it.
-   */
+  /** Each replica's last seen incarnation (data directory id), for addressing bootstrap replies. */
   readonly #heardFrom = new Map<ReplicaId, Incarnation>();
 
   /**
@@ -75,7 +74,7 @@ export class PeerDirectory {
     this.setPeers([...members, ...this.#former]);
   }
 
-  /** The header of a frame with a message of this type. */
+  /** Builds the frame header for a message of the given type to a peer. */
   headerTo(to: ReplicaId, type: string): FrameHeader {
     const cluster = this.#membership?.clusterId ?? '';
     const isEarly = isBootstrapType(type) || type === PROBE_TYPE;
@@ -152,13 +151,13 @@ export class PeerDirectory {
     return cluster === this.#membership.clusterId && this.#isLost();
   }
 
-  /** Accepts a probe from any replica, unless it is addressed to a different incarnation. */
+  /** Accepts a probe from any replica, unless it names a data directory id other than ours. */
   #judgeProbe({ toIncarnation }: Envelope): RefusalReason | undefined {
     const isExpected = toIncarnation === '' || toIncarnation === this.self.incarnation;
     return isExpected ? undefined : 'wrongIncarnation';
   }
 
-  /** Whether the membership lists this incarnation for this id. Always true before genesis. */
+  /** Whether a replica's data directory id matches the membership. Always true before bootstrap. */
   isExpected(id: ReplicaId, incarnation: Incarnation): boolean {
     return this.#membership === undefined || this.#incarnationOf(id) === incarnation;
   }

@@ -35,7 +35,7 @@ export interface AcceptedKeys {
   readonly previous?: KeyObject | undefined;
   /** Keys for the secrets older than the previous one. */
   readonly beforeThat?: readonly KeyObject[];
-  /** Keys for the same secrets, derived the way older versions of Synod derive them. */
+  /** Legacy MAC keys, derived from the cluster secrets as older versions of Synod derive them. */
   readonly older?: readonly KeyObject[];
 }
 
@@ -56,7 +56,7 @@ export class PeerKeys {
   /** The keys of the previous secret and of all older ones. */
   #outdated: readonly KeyObject[] = [];
   readonly #usedBy = new Map<ReplicaId, KeyObject>();
-  /** Peers whose hello with the newest secret we have answered. Prevents an endless exchange. */
+  /** Peers to which we have confirmed the newest secret. Prevents an endless `hello` exchange. */
   readonly #answered = new Set<ReplicaId>();
 
   constructor(keys: AcceptedKeys) {
@@ -90,7 +90,7 @@ export class PeerKeys {
     return this.#usedBy.get(peer) ?? this.#previous ?? this.#newest;
   }
 
-  /** Peers that are known to use another secret than the newest. */
+  /** Peers that are known to still use an older secret. */
   get behind(): readonly ReplicaId[] {
     return [...this.#usedBy].filter(([, key]) => this.#outdated.includes(key)).map(([id]) => id);
   }

@@ -88,7 +88,10 @@ function openSocket(url: URL, { lookup, tls }: ConnectOptions): Socket {
   });
 }
 
-/** Describes an error for the log. undici reports truncation as an HTTP violation with no code. */
+/**
+ * Describes an error for the log. undici's error for a truncated response has no error code, so it
+ * is recognized by its message.
+ */
 export function failureText({ message }: Error): string {
   return message.includes('Invalid EOF state') ? 'connection closed' : message;
 }

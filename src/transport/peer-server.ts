@@ -74,7 +74,7 @@ export interface PeerServerOptions {
   readonly onReceived: (received: VerifiedMessage<StreamMessage>) => void;
   readonly onRefused: (reason: RefusalReason, from: RefusedSender) => void;
   readonly tls: PortTls | undefined;
-  /** Called when TLS keeps a peer from connecting. `why` is appended to the peer's name. */
+  /** Called when a TLS error keeps a peer from connecting. `why` is shown to the operator. */
   readonly onTlsRefused: (why: string, address: string) => void;
   /** Called for TLS failures that `onTlsRefused` does not cover. */
   readonly onTlsFailure?: OnTlsFailure | undefined;
@@ -101,9 +101,9 @@ export class PeerServer {
   readonly #requestServers: ReadonlyMap<string | undefined, { readonly serve: Serve }>;
   readonly #strangers = new Set<Duplex>();
   readonly #streams = new Set<IncomingStream>();
-  /** The newest stream of each sender, keyed by replica id and incarnation. */
+  /** The newest stream of each sender, keyed by replica id and data directory id. */
   readonly #current = new Map<string, IncomingStream>();
-  /** The newest heartbeat lane of each sender (heartbeat-lane.ts). Lanes cause no link events. */
+  /** Each sender's newest heartbeat stream. These trigger no connect or disconnect callbacks. */
   readonly #lanes = new Map<string, IncomingStream>();
   #closeTls = (): void => {};
   #isClosed = false;
@@ -387,7 +387,7 @@ function judgeRequest(request: IncomingMessage): RefusalReason | undefined {
     return 'badRequest';
   }
   const { headers } = request;
-  // Refuse browsers under any host name: without a secret, a web page could pose as a peer.
+  // Refuse all browser requests: if no cluster secret is set, a web page could pose as a peer.
   if (isFromBrowser(headers)) return 'fromBrowser';
   const encoding = headers['transfer-encoding'];
   if (encoding !== undefined && encoding.toLowerCase() !== 'chunked') return 'badRequest';

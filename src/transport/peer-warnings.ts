@@ -34,15 +34,15 @@ export class PeerWarnings {
   }
 
   /**
-   * Warns about a refusal, unless its reason is transient. `who` is `replica 3 at ADDRESS`, or as
-   * much of that as is known.
+   * Warns about a rejected peer connection or message, unless the cause is transient. `who`
+   * identifies the peer as far as it is known, as in `replica 3 at ADDRESS`.
    */
   note(who: string, reason: RefusalReason): void {
     const what = WHAT[reason];
     if (what !== undefined) this.say(who, what);
   }
 
-  /** Raises or refreshes the warning "`who` `what`". `what` should include the remedy. */
+  /** Raises or refreshes a warning about the peer `who`. `what` states the problem and its fix. */
   say(who: string, what: string): void {
     const text = `${who} ${what}`;
     const lasting = this.#lasting.get(text);

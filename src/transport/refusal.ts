@@ -1,7 +1,4 @@
-/**
- * The reasons for refusing something from a peer. Refusals are counted by reason, and the sender
- * gets the status.
- */
+/** Reasons for rejecting a peer's request or message, each with its HTTP status and a counter. */
 import type { ServerResponse } from 'node:http';
 import { PROBLEM_TYPE } from './routes.ts';
 

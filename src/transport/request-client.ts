@@ -82,7 +82,7 @@ export class RequestClient<Request, Response> {
       onStatus: (status) => status === 200 || finish(),
       onData: (piece) => {
         pieces.push(piece);
-        // Only catch-ups extend the timeout. Other responses are short and have a client waiting.
+        // Only catch-up data resets the timeout. Other responses are short, and a client waits.
         if (stream !== undefined) silence.restart();
         if (lineOf(piece) === undefined && onProgress?.() === false) stop();
       },

@@ -116,7 +116,10 @@ export class RequestServer<Request, Response> {
     request.on('end', () => this.#refuse(response, 'badFrame'));
   }
 
-  /** Returns a callback that grants credit. At most one frame is in memory, whatever the credit. */
+  /**
+   * Streams responses to a peer, holding at most one frame in memory. Returns a callback to call
+   * when the peer grants more flow-control credit.
+   */
   #streamTo(response: ServerResponse, admitted: Admitted<Request>): (credit: number) => void {
     /** The next request to serve. `undefined` while one is in progress, and after the last. */
     let next: Request | undefined = admitted.request;

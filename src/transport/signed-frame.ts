@@ -10,8 +10,8 @@
  *
  *   {"mac":"<64 hex digits>","gmac":"<88 hex digits>","frame":{"version":5,...,"body":{..}}}\n
  *
- * Then `mac` covers what is between the start of these 88 digits and the body. That never begins
- * with a brace, so a MAC of one form makes no valid frame of the other.
+ * Here `mac` covers the `gmac` digits and the frame's header. This signed text starts with a hex
+ * digit, but with a brace in the first format, so a MAC cannot be reused across the two formats.
  */
 import { Buffer } from 'node:buffer';
 import {
@@ -110,7 +110,10 @@ export function signFrame(key: KeyObject, header: FrameHeader, body: Buffer): Bu
   return line;
 }
 
-/** Returns the line in pieces, so all peers share one body. `bodyMac` must use the same key. */
+/**
+ * Signs a large frame. Returns separate buffers, so that the body is not copied for each peer.
+ * `bodyMac` must have been computed with `key`.
+ */
 export function signLongFrame(
   key: KeyObject,
   header: FrameHeader,

@@ -15,7 +15,7 @@ export interface WriteTrace {
   /** Number of commands in the slot. They share its synced write and its round trip. */
   readonly commands: number;
   readonly proposedUs: number;
-  /** The leader's own write of the slot. Absent while it is not durable. */
+  /** Timing of the leader's own disk write for the slot. Absent until that write is durable. */
   readonly sync?: { readonly startedUs: number; readonly durableUs: number };
   /** The acceptors' votes, in the order in which the leader received them. */
   readonly accepted: readonly AcceptedTrace[];
@@ -25,7 +25,7 @@ export interface WriteTrace {
    */
   readonly chosenUs?: number;
   readonly appliedUs?: number;
-  /** Added by the replica that forwarded the write, by its own clock. */
+  /** Forwarding times, measured by the follower that forwarded the write to the leader. */
   readonly forwarded?: ForwardedTrace;
 }
 

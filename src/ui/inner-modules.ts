@@ -15,6 +15,6 @@ const map = document.createElement('script');
 map.type = 'importmap';
 map.text = JSON.stringify({ imports });
 document.head.append(map);
-// Remove the element so that saved copies of the page omit its blob URLs, which expire with this
-// tab. The import map itself stays in effect.
+// Remove the import map's script element, so that saved copies of the page omit its blob URLs,
+// which expire with this tab. The import map itself stays in effect.
 map.remove();

@@ -37,7 +37,7 @@ export function parseItem(value: unknown): Item {
   };
 }
 
-/** Parses an item's lifetime, whose JSON has the same shape as the type in kv/lifetime.ts. */
+/** Parses a key's expiry time or lease. The JSON mirrors the type in kv/lifetime.ts. */
 function parseLifetime(value: unknown): { readonly lifetime: Lifetime } {
   const type = typeOf(value);
   if (type === 'lease') {

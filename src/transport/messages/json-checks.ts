@@ -75,9 +75,9 @@ export function hex128OrEmpty(value: unknown): string {
 }
 
 /**
- * Accepts base64 only in its canonical form: standard alphabet, padded, no spare bits. Node's
- * decoder skips unknown characters, so the result is encoded again and compared. That is also ten
- * times as fast as a regular expression. `long-command.ts` has decoded the bytes already.
+ * Decodes canonical base64 only: standard alphabet, padded, no spare bits. Node's decoder skips
+ * unknown characters, so the result is re-encoded and compared, which is ten times as fast as a
+ * regex. A Buffer, already decoded by `long-command.ts`, is only checked for length.
  */
 export function bytes(value: unknown, maxBytes: number): Buffer {
   if (Buffer.isBuffer(value)) return value.length <= maxBytes ? value : refuse('too many bytes');

@@ -18,7 +18,7 @@ const DIGITS = '"([0-9a-f]*)"';
 
 const BALLOT = `"ballot":\\{"round":${NUMBER},"leader":${NUMBER}\\}`;
 
-/** Matches a frame's envelope. Only numbers and hex digits are allowed, so it is unambiguous. */
+/** Matches a frame's header. Its values are only numbers and hex, so a regex parses it safely. */
 const ENVELOPE = new RegExp(
   `^\\{"version":${NUMBER},"cluster":${DIGITS},"from":${NUMBER},"fromIncarnation":${DIGITS},` +
     `"to":${NUMBER},"toIncarnation":${DIGITS},"sequence":${NUMBER},"witnessed":${NUMBER},"body":`,
@@ -78,7 +78,7 @@ function parseBody(text: Buffer, shape: Shape): object | undefined {
 /** Replaces each long base64 string by a placeholder, which `JSON.parse` turns into its bytes. */
 function parseCatchUp(text: Buffer): unknown {
   const type = CATCH_UP.exec(text.toString('latin1', 0, MAX_END_BYTES))?.[1];
-  // Without escapes, each quote begins or ends a string, and no string looks like a placeholder.
+  // Give up on JSON with backslashes: an escape could hide a quote or imitate our placeholders.
   if (type === undefined || text.includes('\\') || text.at(-1) !== CLOSING_BRACE) return undefined;
   const start = type === 'chosenSlots' ? ',"bytes":"' : ',"records":"';
   const decoded = new Map<unknown, Buffer>();

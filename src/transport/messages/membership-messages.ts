@@ -1,7 +1,6 @@
 /**
- * A request to change the membership, which the replica that received it sends to the leader, and
- * its outcome. The outcome's strings are only shown to the operator, so their length is limited but
- * their content is not checked.
+ * Wire format of a membership change forwarded to the leader, and of the leader's response. Strings
+ * in the response are only shown to the operator, so only their length is checked.
  */
 import { z } from 'zod';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';

@@ -56,7 +56,7 @@ export function encodeBody(message: StreamMessage): Buffer {
   return isBatch ? asciiOf(acceptPieces(message)) : Buffer.from(encodeMessage(message));
 }
 
-/** Writes the pieces straight into one buffer. Joining them first would cost two more copies. */
+/** Writes JSON fragments straight into one buffer. Joining them first would add two copies. */
 export function asciiOf(pieces: readonly Piece[]): Buffer {
   const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + lengthOf(piece), 0));
   let at = 0;

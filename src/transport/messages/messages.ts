@@ -49,7 +49,10 @@ export interface Forwarded {
   readonly type: 'forwarded';
   readonly id: CommandId;
   readonly outcome: ForwardedOutcome;
-  /** Identifies the refused attempt, as all attempts share one id. Sent from cluster level 4 on. */
+  /**
+   * Identifies which attempt to forward the command was refused, because retries reuse the command
+   * id. Sent from cluster level 4 on.
+   */
   readonly stamp?: { readonly epoch: Epoch; readonly ballot: Ballot };
   readonly trace?: WriteTrace;
 }
@@ -68,7 +71,7 @@ export interface Traced {
   readonly type: 'traced';
   readonly ballot: Ballot;
   readonly slot: Slot;
-  /** Time from receiving the `accept` until the write that `accepted` depends on was durable. */
+  /** Time from when the acceptor received the `accept` until its vote was durable on disk. */
   readonly heldUs: number;
 }
 
@@ -76,8 +79,8 @@ export interface Introduce {
   readonly type: 'introduce';
   readonly incarnation: Incarnation;
   /**
-   * The receiver's incarnation, if it has introduced itself to the sender. Proves that this message
-   * is not a late copy.
+   * Echoes the receiver's incarnation (data directory id), if the receiver has announced it. Proves
+   * that this message is not a delayed one from before that directory existed.
    */
   readonly to?: Incarnation;
 }
@@ -92,7 +95,7 @@ export interface GenesisStored {
   readonly clusterId: string;
 }
 
-/** Refuses a genesis or an introduction. `clusterId` is from the sender's genesis, if any. */
+/** Rejects a `genesis` or `introduce` message. `clusterId` is the sender's, if it has one. */
 export interface GenesisRefused {
   readonly type: 'genesisRefused';
   readonly clusterId: string;
@@ -119,7 +122,7 @@ const BOOTSTRAP_TYPES: ReadonlySet<string> = new Set<StreamMessage['type']>([
   'genesisRefused',
 ]);
 
-/** Whether a message of this type is allowed without a common genesis. */
+/** Whether this message type is allowed between replicas that do not yet share a cluster id. */
 export function isBootstrapType(type: string): boolean {
   return BOOTSTRAP_TYPES.has(type);
 }
@@ -129,12 +132,12 @@ export function isBootstrap(message: PeerMessage): message is BootstrapMessage {
 }
 
 /**
- * Message types that may omit the receiver's incarnation. Membership requests are included, because
- * a replica whose data is suspect may know only outdated incarnations of the members.
+ * Message types that may omit the receiver's incarnation (data directory id). Membership requests
+ * are included, because a replica that has lost data may know only outdated incarnations.
  */
 const FOR_ANY_INCARNATION: ReadonlySet<string> = new Set(['hello', 'introduce', 'probe', 'order']);
 
-/** Whether a message of this type may be sent without knowing the receiver's incarnation. */
+/** Whether this message type may be sent without knowing the receiver's data directory id. */
 export function isForAnyIncarnation(type: string): boolean {
   return FOR_ANY_INCARNATION.has(type);
 }

@@ -24,7 +24,10 @@ const CAPACITY = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
 
 export interface MigrationCapacity {
   readonly room: z.infer<typeof CAPACITY>;
-  /** Disk and memory needed to migrate. `null` until the keys are counted, and once migrated. */
+  /**
+   * Disk and memory needed for the storage migration. `null` until the member has counted its keys,
+   * and again after it has migrated.
+   */
   readonly needs: z.infer<typeof CAPACITY> | null;
   /** Size of the member's state on disk when it started. */
   readonly stateBytes: number;
@@ -53,8 +56,8 @@ export const ETCD_URL = question<EtcdUrl>(
 );
 
 /**
- * Asks if a member has the capacity to migrate to the state engine. Versions before cluster level 4
- * lack this route.
+ * Asks whether a member has enough disk and memory to migrate to the on-disk storage engine.
+ * Versions before cluster level 4 lack this route.
  */
 export const MIGRATION_CAPACITY = question<MigrationCapacity>(
   MIGRATION_CAPACITY_PATH,

@@ -49,7 +49,7 @@ export function proposalText(proposal: Proposal): string {
   return `{"slot":${slot},"ballot":${ballotText(ballot)},"command":${commandText(command)}}`;
 }
 
-/** Encodes a proposal as ASCII JSON, escaping any other characters in a stop command's URLs. */
+/** Encodes a proposal as ASCII JSON. Only the URLs in a reconfiguration command need escaping. */
 export function epochProposalPieces({ ballot, command, epoch, slot }: EpochProposal): Piece[] {
   const head = `{"epoch":${epoch},"slot":${slot},"ballot":${ballotText(ballot)},"command":`;
   if (command.type !== 'stop') return [head, ...commandPieces(command), '}'];
@@ -95,7 +95,7 @@ export function parseCommand(value: unknown): Command {
   return { type, timeMs: integer(fields.timeMs, 0), ballot: parseUsedBallot(fields.ballot) };
 }
 
-/** Whether a command is valid in this epoch: a `stop` must carry the next epoch's membership. */
+/** Checks that a `stop` (reconfiguration) command is for the next epoch. Other commands pass. */
 export function belongsTo(epoch: Epoch, command: Command): boolean {
   return command.type !== 'stop' || command.membership.epoch === epoch + 1;
 }

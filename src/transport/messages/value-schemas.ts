@@ -17,7 +17,7 @@ export function parseWith<T>(schema: z.ZodType<T>, value: unknown): T {
 
 /** Wraps a hand-written check from the write path as a zod schema, so it is defined only once. */
 export function checkedBy<T>(check: (value: unknown) => T): z.ZodType<T> {
-  // `exactOptional` runs its schema for an absent field too, and `check` would throw.
+  // Keep `undefined` from `check`, which would throw: zod validates absent optional fields too.
   return z.custom<unknown>((value) => value !== undefined).transform(check);
 }
 
@@ -27,7 +27,7 @@ export function integerIn(min: number, max = Number.MAX_SAFE_INTEGER) {
   return min > 0 ? schema : schema.refine((value) => !Object.is(value, -0));
 }
 
-/** Limits a string's `length`, by which senders truncate. zod's `max` counts code points. */
+/** Limits a string in UTF-16 units, as senders do when truncating. zod would count code points. */
 function stringUpTo(maxChars: number) {
   return z.string().refine((value) => value.length <= maxChars, { abort: true });
 }

@@ -1,4 +1,4 @@
-/** A message in a coloured box. Screen readers announce it, and interrupt for an error. */
+/** A message in a coloured box. Screen readers announce it, immediately if it is an error. */
 import type { ComponentChildren, JSX } from 'preact';
 
 interface NoticeProps {

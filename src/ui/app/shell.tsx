@@ -30,7 +30,7 @@ export function Shell({ footer, views }: ShellProps): JSX.Element {
   });
   const main = useRef<HTMLElement>(null);
   const skip = (event: Event): void => {
-    // Following `#main` would change the route, which lives in the URL fragment.
+    // Handle the skip link by hand, because navigating to `#main` would change the hash route.
     event.preventDefault();
     main.current?.focus();
   };

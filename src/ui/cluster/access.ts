@@ -115,7 +115,7 @@ export async function loadRights(): Promise<void> {
 
 /** Fetches a token's permissions. Returns `undefined` if the replica rejects the token. */
 async function askForRights(text: string): Promise<Rights | undefined> {
-  // Use a separate client: requests on the one in `connection.ts` would wait for this token.
+  // Use a separate API client, because the shared client blocks while the token prompt is open.
   const own = connect(REPLICA_URL, { token: text || undefined, timeoutMs: ASK_MS });
   try {
     const { enabled, name, rules } = await own.auth.self();

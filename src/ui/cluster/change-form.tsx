@@ -50,7 +50,7 @@ export function ChangeForm<Change extends ShownCall>(props: ChangeFormProps<Chan
   );
 }
 
-/** Ignores a double click's second click, which could confirm an unread dry run or conflict. */
+/** Keeps a double click from confirming a dry run or conflict that its first click brought up. */
 function ignoreSecondClick(event: MouseEvent): void {
   if (event.detail > 1) event.preventDefault();
 }

@@ -11,7 +11,7 @@ export interface Moment {
 }
 
 const MS_PER_S = 1_000;
-/** Minimum length of a time bucket. In one that has just begun, one request looks like a spike. */
+/** Time buckets shorter than this are ignored, because a single request would look like a spike. */
 const SHORTEST_MS = 1_000;
 
 /** Aligns all replicas' time buckets to those of the longest-running replica, oldest first. */

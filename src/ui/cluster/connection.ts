@@ -55,8 +55,8 @@ async function fetchWithToken(url: string, { headers, ...init }: RequestInit): P
   // Reload the permissions after a 403, because the token's rules may have changed.
   if (response.status === 403) void loadRights();
   if (response.status !== 401 || !askForToken(token)) return response;
-  // The request had no effect. Report a retryable error, so that the client waits for the new token
-  // and resends. That wait does not count against the client's limits.
+  // A request rejected with 401 had no effect. Report a retryable error, so that the client resends
+  // it with the new token. Waiting for that token does not count against the client's retry limits.
   const problem = { code: 'unauthorized', outcome: 'not_applied', retryable: true };
   return Response.json(problem, { status: 503 });
 }

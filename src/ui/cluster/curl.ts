@@ -5,7 +5,7 @@ import { queryText, type Request } from '../../client/requests.ts';
 import { KEYS } from '../../client/routes/kv.ts';
 import { plainTextOf } from './plain-text.ts';
 
-/** A request to show as a curl command. The same object is sent, so the two always match. */
+/** An API request that the UI both sends and shows as a curl command, so the two always match. */
 export interface ShownCall extends Request {
   /** The name of the file that the body comes from. */
   readonly file?: string | undefined;

@@ -6,12 +6,12 @@ export interface Health {
   readonly answering: number;
   /** Ids of the members that are unreachable. */
   readonly silent: readonly number[];
-  /** Ids of the members that are reachable but do not vote, since they may have lost votes. */
+  /** Ids of the members that are reachable but do not vote, because they may have lost data. */
   readonly mute: readonly number[];
   readonly leader: number | null;
   /** How many more voters may fail before writes or elections stop. Negative for a shortfall. */
   readonly spare: number;
-  /** `worse` means degraded: a member is down or may have lost votes. `bad` means writes fail. */
+  /** `worse` means degraded: a member is down or may have lost data. `bad` means writes fail. */
   readonly state: 'good' | 'worse' | 'bad';
 }
 

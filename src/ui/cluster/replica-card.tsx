@@ -78,7 +78,7 @@ const MINUTE_MS = 60_000;
 
 interface CardProps {
   readonly member: Member;
-  /** The replica's report, or `undefined` until the reports have loaded. */
+  /** The statistics that the replica reported, or `undefined` until they have loaded. */
   readonly told: MemberReport | undefined;
   readonly catchUp: CatchUp | undefined;
   readonly isLeader: boolean;

@@ -11,7 +11,7 @@ export interface Rule {
   /** The key or lock name prefix; empty matches everything. Base64url-encoded if `isBinary`. */
   readonly prefix: string;
   readonly isBinary: boolean;
-  /** A key range used instead of a prefix. For display: only the replica checks keys against it. */
+  /** The rule's key range, if it has one instead of a prefix. The UI only displays it. */
   readonly range?: string;
 }
 

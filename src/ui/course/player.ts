@@ -41,7 +41,7 @@ export class Player {
   readonly ending = computed(() =>
     sceneAfter(this.scenario.setting, this.actions.value, language.value),
   );
-  /** Index of the event being explained. A step that advances time can have several, or none. */
+  /** Index of the event being explained. A clock step can produce several events, or none. */
   readonly row = computed(
     () => this.#selectedRow.value ?? mainRow(this.scene.value.moments, this.step.value - 1),
   );
@@ -142,13 +142,13 @@ function mainRow(moments: readonly Moment[], action: number): number | undefined
   return main === undefined ? undefined : moments.indexOf(main);
 }
 
-/** Creates one player for the component's lifetime. Change the `key` to switch scenario. */
+/** Creates one player for the component's lifetime. Remount the component to switch scenarios. */
 export function usePlayer(scenario: Scenario, start: Timeline): Player {
   const player = useMemo(() => new Player(scenario, start), []);
   useSignalEffect(() => {
     if (!player.isPlaying.value) return undefined;
     const timer = setInterval(() => {
-      // Recheck that playback is on: this effect is only cleaned up one frame after it stops.
+      // Recheck that playback is on, because effect cleanup runs one frame after a pause.
       if (player.isPlaying.value) player.playNext();
     }, STEP_MS / player.speed.value);
     return () => clearInterval(timer);

@@ -26,7 +26,7 @@ const TEXT = texts(
   },
 );
 
-/** Chinese action labels. The engine always labels an action with its English script verb. */
+/** Chinese translations of action names, which the simulation engine emits only in English. */
 const CHINESE_VERBS: Readonly<Record<string, string>> = {
   propose: '提议',
   campaign: '发起新一轮',

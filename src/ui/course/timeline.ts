@@ -12,7 +12,7 @@ export interface Timeline {
   readonly before?: Timeline;
 }
 
-/** Limits on a branch's length. Every step replays it from the start, which must stay fast. */
+/** Limits on a timeline branch's length, because every step replays the branch from the start. */
 export const MAX_STEPS = 1000;
 export const MAX_TICKS = 1000;
 

@@ -149,7 +149,7 @@ export class CodeView {
   }
 }
 
-/** Handles typing over a selection, where Chromium adds an inline style that the CSP forbids. */
+/** Replaces a selection with typed text. Chromium would add an inline style, violating the CSP. */
 function typeOverSelection({ data, inputType }: InputEvent, view: EditorView): boolean {
   const { state } = view;
   if (inputType !== 'insertText' || data === null) return false;

@@ -82,5 +82,8 @@ export function Editor({ handle, isFirst, language, ...content }: EditorProps): 
   );
 }
 
-/** Ignores a failed load. Plain editing still works, and the page reports the outage elsewhere. */
+/**
+ * Ignores a failure to load CodeMirror or its syntax highlighting. Plain editing still works, and
+ * the page reports connection problems elsewhere.
+ */
 function stayPlain(): void {}

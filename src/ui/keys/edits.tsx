@@ -80,7 +80,7 @@ function draftOr(fresh: Edit): Edit {
   return unsaved.peek().find(({ id }) => id === fresh.id) ?? fresh;
 }
 
-/** Prefills the key's own TTL, because a put without one would make the key permanent. */
+/** The key's remaining TTL, to prefill the form: saving without a TTL makes the key permanent. */
 function ownTtlOf(item: Item | undefined): string {
   if (item?.ttlMs === undefined || item.lease !== undefined) return '';
   return `${Math.max(1, Math.ceil(item.ttlMs / MS_PER_S))}s`;

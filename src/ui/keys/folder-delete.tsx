@@ -69,7 +69,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   const counted = useReading(`${isCutOff.value}`, (signal) =>
     client.kv.count({ prefix }, readOptions(signal)),
   );
-  /** The revision at which the keys were counted, set if newer keys then made the delete fail. */
+  /** Revision of a stale key count. Set when the delete fails because keys were added since. */
   const outdated = useSignal<number | undefined>(undefined);
   const { count, revision = 0 } = counted.value ?? {};
 

@@ -188,7 +188,7 @@ function isWholeFolder({ part, prefix }: Search): boolean {
   return part === '' && (prefix.length === 0 || byteString(prefix).endsWith('/'));
 }
 
-/** Lists the folders to count. The open folder comes last, because it takes longest. */
+/** Lists the folders whose keys are counted. The open folder is slowest, so it comes last. */
 function foldersIn({
   found,
   search,

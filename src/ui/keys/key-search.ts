@@ -29,7 +29,7 @@ export interface Found {
 type ReadPage = (cursor: string | undefined) => Promise<RangePage<KeyJson>>;
 
 const PAGE_KEYS = 50;
-/** Maximum names that the browser scans per page. The store has no substring index. */
+/** Maximum key names that a substring search scans per page. The store has no substring index. */
 const SEARCHED_KEYS = 20_000;
 
 export function searchIn(query: URLSearchParams): Search {

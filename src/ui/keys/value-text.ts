@@ -23,7 +23,7 @@ type Entered =
   /** An uploaded value. Until a file is chosen, `name` is unset and `bytes` is the old value. */
   | { readonly type: 'file'; readonly bytes: Uint8Array; readonly name: string | undefined };
 
-/** Maximum sizes for editing as text and as hex. Typing lags in larger values. */
+/** Maximum value sizes for editing as text and as hex. Larger values would make typing lag. */
 const TEXT_BYTES = 262_144;
 const HEX_BYTES = 65_536;
 const LINE_BYTES = 16;

@@ -138,7 +138,7 @@ export function LabPage({ lab }: { readonly lab: Lab }): JSX.Element {
   );
 }
 
-/** Returns a line's offset, clamped because a missing bracket is reported past the last line. */
+/** Returns a line's offset. It is clamped, as a syntax error may point past the last line. */
 function startOfLine(source: string, line: number): number {
   const offset = source.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
   return Math.min(offset, source.length);

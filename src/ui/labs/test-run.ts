@@ -37,7 +37,7 @@ export function startTest(job: Job, onState: (state: TestState) => void): () => 
   reports.start();
   frame.setAttribute('sandbox', 'allow-scripts');
   frame.hidden = true;
-  // A `srcdoc` frame inherits the page's CSP, which on a replica would block the frame's script.
+  // Use `srcdoc` only in the offline file: it would inherit a replica's CSP, blocking the script.
   const { src, srcdoc } = LAB_SANDBOX;
   const isOneFile = document.querySelector('script[data-file]') !== null;
   Object.assign(frame, isOneFile ? { srcdoc } : { src });

@@ -112,7 +112,7 @@ export function requestOf(change: LeaseChange, ttl: string): Call<ChangeResult> 
     case 'acquire':
       return LOCKS.acquire(change.name, ttl);
     case 'release':
-      // Pass the fencing token that the user saw, so that a later holder keeps the lock.
+      // Pass the fencing token that the user saw, so we never release a newer holder's lock.
       return LOCKS.release({ name: change.lock.name, number: change.lock.fence });
     default:
       return unreachable(change);

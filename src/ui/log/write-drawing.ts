@@ -60,7 +60,7 @@ export function tracedDrawing(
     { atMs: trace.chosenAtMs, event: chosenEvent(leader, text) },
     { atMs: trace.appliedAtMs, event: { on: leader, text: text.applied } },
   ].filter((step) => step.atMs !== undefined);
-  // The sort is stable, so at equal times the deciding vote stays ahead of "chosen" and "applied".
+  // On equal timestamps, the stable sort keeps votes before the "chosen" and "applied" events.
   for (const { atMs = 0, event } of steps.toSorted((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0))) {
     add({ ...event, time: timeText(atMs) });
   }

@@ -23,7 +23,7 @@ export const attempt = signal<Attempt>();
 
 let reading = new AbortController();
 
-/** Opens `trace.jsonl` if it is among the files, as in a torture run, or else the first file. */
+/** Opens `trace.jsonl` (a torture test's trace) if it was selected, or else the first file. */
 export async function openFiles(files: readonly File[]): Promise<void> {
   const file = files.find(({ name }) => name === 'trace.jsonl') ?? files[0];
   if (file === undefined) return;

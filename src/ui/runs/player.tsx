@@ -11,7 +11,7 @@ const TEXT = texts(
   { play: '播放', pause: '暂停', speed: '速度' },
 );
 
-/** Duration of one step at normal speed: long enough to read its sentence. */
+/** Duration of one playback step at normal speed: long enough to read the step's description. */
 const STEP_MS = 1_600;
 const SPEEDS = [0.5, 1, 2, 4, 16];
 

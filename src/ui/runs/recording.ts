@@ -14,7 +14,7 @@ export const KINDS = [
 ] as const;
 export type Kind = (typeof KINDS)[number] | 'violation';
 
-/** All clients share one lane. */
+/** The sequence diagram lane that all clients share. */
 export const CLIENTS = 'C';
 /** Placeholder lane for events that affect the whole cluster. */
 export const EVERYONE = '';
@@ -40,7 +40,7 @@ export interface ClusterState {
 
 export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 'phase'> {
   readonly kind: Kind;
-  /** The key of the template in `sentences.ts` that describes this step using the fields below. */
+  /** Selects the template in `sentences.ts` that describes this step. */
   readonly topic: string;
   readonly ballot?: string | undefined;
   readonly slot?: number | undefined;

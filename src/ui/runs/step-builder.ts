@@ -294,8 +294,8 @@ export class StepBuilder {
 }
 
 /**
- * Picks the description template for a follower's role event, which is recorded when a replica
- * finds a leader, loses its leader or steps down.
+ * Picks the description template for a trace event in which a replica finds a leader, loses its
+ * leader or steps down.
  */
 function followerTopic(why: string): string {
   if (why.startsWith('epoch')) return 'follower';

@@ -100,7 +100,7 @@ function TokenList(): JSX.Element {
   const mayChange = enabled === true && may(WRITE_TOKENS);
   const ask = (change?: TokenChange): void => {
     open.value = change;
-    // Refetch on close, even after a failure: a change with a lost response may have been applied.
+    // Refetch tokens whenever the dialog closes: even a failed request may have taken effect.
     if (change === undefined) page.again();
   };
   const finish = (done: Done): void => {

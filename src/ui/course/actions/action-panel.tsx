@@ -93,7 +93,7 @@ export function ActionPanel({ player }: { readonly player: Player }): JSX.Elemen
   );
 }
 
-/** Picks the initial action panel. An empty scenario opens on the controls that start a run. */
+/** Picks the action panel to show first. If nothing has happened yet, it is one to start a run. */
 function firstPanel({ actions, scene }: Player): (typeof NAMES)[number] {
   if (actions.value.length > 0) return 'messages';
   return isLog(scene.value) ? 'processes' : 'propose';

@@ -81,7 +81,7 @@ export function Dilemma(): JSX.Element {
   );
 }
 
-/** Shows one of the figure's two histories. They have the same length, so they share a player. */
+/** Shows one of the two runs that the figure compares. Being equally long, they share a player. */
 function Case(props: {
   readonly past: Past;
   readonly decision: Decision;

@@ -40,7 +40,7 @@ const TEXT = texts(
   },
 );
 
-/** Plays a scenario, with `children` below it. Change the `key` when the scenario changes. */
+/** Plays a scenario, with `children` below it. Remount the component to switch scenarios. */
 export function PlainRun(props: {
   readonly scenario: Scenario;
   readonly label: string;

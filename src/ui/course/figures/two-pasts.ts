@@ -11,8 +11,8 @@ export type Past = (typeof PASTS)[number];
 export type Decision = 'open' | 'keep' | 'giveUp';
 
 /**
- * Builds the scenario for one of the two histories. It has the same configuration as the manual
- * sandbox, so that the user can continue the run there.
+ * Builds one of the two runs that proposer P2 cannot tell apart. It is configured like the manual
+ * sandbox scenario, so that the user can continue the run there.
  */
 export function storyIn(past: Past, decision: Decision): Scenario {
   const phase2 = `

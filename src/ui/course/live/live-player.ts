@@ -77,7 +77,7 @@ export function useLivePlayer(): LivePlayer {
   useSignalEffect(() => {
     if (!player.isRunning.value || !player.isInView.value) return undefined;
     return eachFrame((elapsedMs) => {
-      // Recheck that playback is on: this effect is only cleaned up one frame after it stops.
+      // Recheck that playback is on, because effect cleanup runs one frame after a pause.
       if (player.isRunning.peek()) player.advance(elapsedMs);
     });
   });

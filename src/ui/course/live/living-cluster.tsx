@@ -83,7 +83,7 @@ function leadersIn({ tables }: Frame): readonly string[] {
     .map(({ who }) => who);
 }
 
-/** The actions that each button would perform now. A button with none is disabled. */
+/** Computes each button's simulation actions. A button is disabled if its list is empty. */
 const DEEDS = {
   crashLeader: (frame) => leadersIn(frame).map((who) => ({ type: 'crash', who })),
   write: (frame) => (leadersIn(frame).length > 0 ? [{ type: 'write' }] : []),
