@@ -79,7 +79,10 @@ function refuse(problems: readonly string[]): void {
   process.exitCode = 2;
 }
 
-/** Validates the configuration. Unlike startup, it fails on a certificate others would reject. */
+/**
+ * Validates the configuration. Unlike startup, fails if peers or clients would reject this
+ * replica's TLS certificate.
+ */
 async function check(config: Config): Promise<void> {
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
@@ -101,11 +104,11 @@ async function run(
 ): Promise<void> {
   const { adminToken, secrets } = loaded;
   try {
-    // Fail now if XXH64 cannot load. Once the cluster level is raised, a downgrade is impossible.
+    // Load the WebAssembly checksum code now, to fail while a version rollback is still possible.
     loadXxh64();
   } catch (error) {
     refuse([toError(error).message]);
-    // Exit now, or Node 20's `fetch` (loaded by undici) fails like XXH64, but with a stack trace.
+    // Exit now: Node 20's `fetch` also needs WebAssembly, and would crash with a stack trace.
     process.exit();
   }
   const config = await withUsableHosts(loaded.config);

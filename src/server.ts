@@ -100,7 +100,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     if (await releaseReservesForStart(dataDir)) {
       logger.warn('the disk is full; deleted the reserve files to make space for the start');
     }
-    // Subtract the file that reserves emergency disk space: it may not have been deleted yet.
+    // Lower the free-space threshold by the size of the ballast file, which may still be on disk.
     const minFreeBytes = limits.diskHardBytes - limits.diskReserveBytes;
     const batchThread = new URL('storage/database/batch-thread.js', import.meta.url);
     const { writeBufferBytes } = bufferSizesOf(limits);
@@ -202,7 +202,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
   }
 }
 
-/** The network and the replica need each other, so the replica is added once it exists. */
+/** The server's components. The replica is set later, as it and the network need each other. */
 interface Parts {
   readonly options: ServerOptions;
   readonly directory: DataDirectory;

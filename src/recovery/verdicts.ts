@@ -123,8 +123,8 @@ interface SlotContext {
 }
 
 /**
- * Judges a run of slots without votes, up to the next slot that has one. Slots known to be chosen
- * get a separate verdict.
+ * Gives a verdict on consecutive slots for which no surviving replica has a vote. The range ends
+ * early at the last slot known to be chosen, since later slots get a different verdict.
  */
 function judgeEmpty(context: SlotContext, from: Slot, next: Slot): SlotVerdict {
   const { epoch, knownUpTo } = context;
@@ -206,7 +206,7 @@ function canChoose(
   return isPhase2Quorum(membership, couldVote);
 }
 
-/** The ids of the surviving replicas in this membership. Both id and incarnation must match. */
+/** The ids of the surviving replicas that are members, matched by replica and data directory id. */
 function idsOf(membership: Membership, survivors: readonly Survivor[]): ReadonlySet<ReplicaId> {
   const ids = new Set<ReplicaId>();
   for (const { id, incarnation } of membership.members) {

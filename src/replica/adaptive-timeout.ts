@@ -1,7 +1,7 @@
 /**
  * The adaptive election timeout: how long a replica waits for a leader, or a leader for its quorum.
- * Each observed delay calls for a timeout several times its length. The longest one applies,
- * between `leaderTimeoutTicks` and the maximum. Each tick passes it to the core
+ * The timeout is a multiple of the worst recently observed delay, clamped between
+ * `leaderTimeoutTicks` and a maximum. It is passed to the Paxos core on each tick
  * (paxos/timeouts.ts).
  *
  * - Silence alone is not a delay, as the peer may be dead. A message that arrives late is.
@@ -40,8 +40,8 @@ const RECENT_TIMEOUTS = 7;
 const KEPT_TIMEOUTS = 100;
 const OLDER_FACTOR = 4;
 /**
- * Caps the timeout increase after a live leader is deposed: this fraction of the minimum timeout,
- * or twice the increase from other delays if that is more.
+ * If an election deposes a leader that was still alive, the election timeout grows by at most this
+ * fraction of its minimum, or by twice the growth due to other delays if that is more.
  */
 const DEPOSED_SHARE = 0.2;
 
@@ -113,7 +113,7 @@ export class AdaptiveTimeout {
       const asked = this.#asked.get(message.type === 'promise' ? 'candidate' : 'checking');
       if (asked === undefined || !isSame(asked.role.ballot, message.ballot)) return;
       if (core.role.name === 'leader' || core.election.leader !== undefined) return;
-      // Pre-votes are resent, so a response proves a delay only if the pre-vote is already over.
+      // Pre-vote requests are resent, so a response is late only if the pre-vote has ended.
       if (message.type === 'campaignChecked' && core.role.name !== 'follower') return;
       this.#note('round trips were long', nowMs - asked.atMs, nowMs);
     }

@@ -1,8 +1,8 @@
 /**
- * Decides which followers hear of chosen slots at once. An announcement costs a message, so it goes
- * only to subscribers: followers where a request, a watch or a lock waits. The others learn from the
- * next `accept` or heartbeat. A subscription is part of the status that all peers get, so it
- * survives a change of leader. Losing one delays clients, but cannot affect safety.
+ * Decides which followers get immediate commit notifications. Each costs a message, so they go only
+ * to subscribers: followers with a waiting request, watch or lock. The others learn of commits from
+ * the next `accept` or heartbeat. Subscriptions are broadcast in status messages, so they survive a
+ * leader change. A lost subscription delays clients, but cannot affect safety.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { ANNOUNCEMENTS, levelOf } from '../paxos/cluster-level.ts';
@@ -10,7 +10,7 @@ import { hasUnannounced } from '../paxos/heartbeats.ts';
 import type { Status } from '../paxos/messages.ts';
 import type { Loop } from './loop.ts';
 
-/** A subscription outlasts its last waiter by this long, so that the next one finds it in place. */
+/** How long an idle follower stays subscribed to commit notifications, to avoid resubscribing. */
 const LINGER_MS = 2_000;
 
 export interface AnnouncementsOptions {
@@ -34,7 +34,7 @@ export class Announcements {
     return this.#subscribedUntilMs !== undefined;
   }
 
-  /** Subscribes for a waiter that arrives outside a turn of the replica loop. */
+  /** Subscribes to commit notifications. Can be called from outside the replica loop. */
   subscribe(): void {
     this.#isRequested = true;
     if (!this.isSubscribed) this.#options.loop.wake();
@@ -46,7 +46,7 @@ export class Announcements {
     this.#subscribers.add(from);
   }
 
-  /** Call it at the end of each turn, after proposing: an `accept` saves the announcement. */
+  /** Sends commit notifications. Call it after proposing, as an `accept` makes them redundant. */
   run(nowMs: number): void {
     const { loop } = this.#options;
     if (levelOf(loop.core.membership) < ANNOUNCEMENTS) return;

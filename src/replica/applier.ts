@@ -107,9 +107,9 @@ interface Reading extends RangeRead {
  */
 type Pause = 'command' | number | Reading | ValueRead;
 
-/** Decoding or authorizing a transaction or role above this size may take an event-loop turn. */
+/** Size above which a transaction or role is slow to decode or authorize, so the applier yields. */
 const LONG_BYTES = 64 * 1024;
-/** Above this many tokens, users and roles, yield at each access change, as it scans them all. */
+/** Access control changes scan all tokens, users and roles, so yield above this many. */
 const MANY_TOKENS = 256;
 /** Fixed cost of each incrementally applied command, charged to the event-loop turn's budget. */
 const COMMAND_BYTES = 4 * KEY_BYTES;
@@ -207,7 +207,7 @@ export class Applier {
     const { limits, store, watchDisk } = this.#options;
     const { pendingBytes } = store;
     const isFull = this.#isHeld || pendingBytes >= limits.unflushedBytes;
-    // During a migration, pending bytes drain gradually, which shows that the disk is not hung.
+    // Reset the hung-disk timer on any progress: a storage migration flushes only gradually.
     if (!isFull || pendingBytes < this.#pendingBytes) {
       this.#unwatch?.();
       this.#unwatch = undefined;

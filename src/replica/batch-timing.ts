@@ -22,7 +22,7 @@ export const READ_BATCHING: Gathering = { enough: 32, gatherMs: 2 };
 
 /** With fewer concurrent requests than this, batches are sent without delay. */
 const MIN_OPEN = 16;
-/** A batch is sent at this fraction of the usual request count, as some clients pause or leave. */
+/** Fraction of the usual concurrency that fills a batch. Below 1, as clients may pause or leave. */
 const SHARE = 0.9;
 /** Above this mean command size, batches are not delayed: the per-slot overhead hardly matters. */
 const MAX_MEAN_BYTES = 4_096;

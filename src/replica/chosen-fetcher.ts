@@ -28,7 +28,7 @@ export class ChosenFetcher {
   /** Open fetches that are still wanted. The first to receive bytes cancels the others. */
   #wanted: readonly ChosenRequest[] = [];
   /**
-   * Divides the requested response size after a truncated response, until the replica catches up.
+   * Divisor of the fetch size. It grows after a truncated response and resets once caught up.
    * Versions up to 0.4.0 abort a response after 10 s, and some links drop long-lived connections.
    */
   #divisor = 1;

@@ -10,7 +10,7 @@ import type { State } from '../storage/state/state.ts';
 import type { DiskSpace } from './ports.ts';
 
 const ALWAYS_ACCEPTED_BYTES = 2 * 1024 * 1024;
-/** Share of free space that tombstones may take. The rest covers cleaning and estimation error. */
+/** Fraction of free space that tombstones may use. The rest covers GC and estimation error. */
 const USABLE_SHARE = 2 / 3;
 
 export function outgrowsDisk(

@@ -22,7 +22,7 @@ import { bestSuccessor, hasVoted, needsSnapshot } from './membership/leadership-
 import type { MemberStatus, Peers } from './peers.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
 
-/** If no candidate takes over, the leader waits this many status intervals before retrying. */
+/** Status intervals that a leader with a full disk waits to retry after all handovers failed. */
 const LEADS_ON_STATUSES = 50;
 
 export interface DiskPressureOptions {
@@ -77,7 +77,7 @@ export class DiskPressure {
     this.#report();
     const { core } = loop;
     this.#isGrowthRefused = false;
-    // Remember failed successors across the re-election that a failed handover can cause.
+    // A failed handover may re-elect this replica, so remember whom it asked until another leads.
     const hasSuccessor = (leaderOf(core) ?? core.self) !== core.self;
     if (hasSuccessor || diskSpace.level !== 'full') this.#asked.clear();
     if (core.role.name !== 'leader') return;

@@ -65,9 +65,9 @@ export class Divergence {
   }
 
   /**
-   * The hash for the next status message. A majority must report the same slot, which under load
-   * rarely happens by chance. So while a peer differs, each replica picks the slot since its last
-   * report that is divisible by the highest power of two.
+   * Picks the state hash to report. Hashes are compared per slot, and busy replicas are rarely at
+   * the same slot. So after a mismatch they align their reports: of the slots applied since its
+   * last report, each replica picks the one divisible by the highest power of two.
    */
   nextReport(): HashedSlot {
     const since = this.#reportedUpTo;
@@ -144,7 +144,7 @@ export class Divergence {
   #compare(from: ReplicaId, { slot, hash }: HashedSlot): void {
     const own = this.#kept[slot % KEPT_SLOTS];
     if (own?.slot !== slot) return;
-    // Only one of the two replicas uses the state engine, so their hashes are not comparable.
+    // State hashes from different storage formats cannot be compared.
     if (isOfEngine(own.hash) !== isOfEngine(hash)) return;
     if (own.hash === hash) {
       this.#differing.delete(from);

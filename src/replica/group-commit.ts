@@ -17,7 +17,7 @@ export interface LogAppender {
   ): void;
 }
 
-/** An action that waits for write number `after`. */
+/** A callback that is deferred until log record number `after` is durable. */
 interface Held {
   readonly after: number;
   release: () => void;
@@ -28,7 +28,7 @@ export class GroupCommit {
   readonly #meter: Meter | undefined;
   #records: LogRecord[] = [];
   #held: Held[] = [];
-  /** For each topic, the latest action that was queued to wait for a log write. */
+  /** The latest callback waiting for a log write, by deduplication key (`topic`). */
   readonly #latest = new Map<string, Held>();
   /** The number of the latest log record. It matches the core's numbering of writes. */
   #emitted = 0;
@@ -54,8 +54,8 @@ export class GroupCommit {
   }
 
   /**
-   * The highest slot, at most `upTo`, up to which the latest record of every slot is durable. Slots
-   * below `from` do not count.
+   * The slot just before the first one in [`from`, `upTo`] whose latest log record is not durable
+   * yet, or `upTo` if there is no such slot.
    */
   settledUpTo(upTo: Slot, from: Slot = 1): Slot {
     let settled = upTo;

@@ -98,7 +98,7 @@ export class Housekeeping {
   beforeMessage(): void {
     if (this.#pace === BUSY || this.#options.loop.core.role.name !== 'follower') return;
     const ticks = this.#ticksSince();
-    // Deliver elapsed ticks now, or they would later count as silence after this message.
+    // Deliver elapsed ticks before the incoming message resets the election timer, not after.
     if (ticks < 1) return;
     this.#catchUp(ticks);
     if (this.#pace !== BUSY) this.#setPace(this.#idlePace());
@@ -153,9 +153,9 @@ export class Housekeeping {
   /**
    * An idle leader ticks once per heartbeat, so it sends as many heartbeats as a busy one.
    *
-   * An idle follower that hears no heartbeat becomes busy after half of the leader timeout, so it
-   * still notices a lost leader in time. And if all processes were paused, the leader has the other
-   * half of the timeout to make itself heard.
+   * An idle follower returns to the fast tick rate after half a leader timeout without a heartbeat,
+   * so it still detects a failed leader in time. If all processes were paused, the leader has the
+   * other half of the timeout to send a heartbeat.
    */
   #idlePace(): Pace {
     const { heartbeatTicks, leaderTimeoutTicks } = this.#options.limits.core;
@@ -212,10 +212,11 @@ export class Housekeeping {
   }
 
   /**
-   * Ticks the core. Ticks missed during a process stall are not replayed, since no peer was at
-   * fault. But if every tick is late, that would stretch an adaptive timeout that is already n
-   * times the minimum. So a late tick counts as up to n ticks. A timeout then still takes at least
-   * its full duration, and at least as many real ticks as the minimum timeout has.
+   * Advances the Paxos core's logical clock. Ticks missed in a process stall are dropped, so that
+   * peers are not wrongly timed out. But if every tick is late, that would further stretch an
+   * election timeout that has already adapted to n times its minimum. So a late tick counts as up
+   * to n ticks. A timeout still takes at least its full duration, and at least as many real ticks
+   * as the minimum timeout.
    */
   #tickCore(ticks: number, nowMs: number): void {
     const { diskSpeed, diskWaits, limits, loop, adaptiveTimeout, peers } = this.#options;

@@ -15,7 +15,7 @@ export interface SnapshotLimits {
   readonly sent: number;
   /** A snapshot is closed when its receiver has not asked for a chunk for this long. */
   readonly idleMs: number;
-  /** A receiver that gets no answer asks again after `retryMs`, at most `tries` times in a row. */
+  /** An unanswered snapshot request is retried after `retryMs`, at most `tries` times in a row. */
   readonly retryMs: number;
   readonly tries: number;
 }
@@ -65,7 +65,7 @@ export interface ReplicaLimits {
   /** Limits on the responses that are stored in case a client retries its request. */
   readonly idempotency: IdempotencyLimits;
   readonly leases: LeaseLimits;
-  /** Maximum writes, and slots of other leaders, traced at once. The rest get no trace. */
+  /** Maximum concurrent traces of writes (or of slots, on a follower). The rest are not traced. */
   readonly tracedWrites: number;
   /** Maximum rate at which peer messages are sampled into the event stream. */
   readonly sampledMessagesPerSecond: number;

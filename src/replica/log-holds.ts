@@ -5,9 +5,9 @@
  * catches up from there. The log may grow to `logMargins.heldBytes` for this, and only while the
  * disk has space.
  *
- * A hold ends when the peer has caught up, or when it has shown no progress for `idleMs`. A peer
- * that has not started on the fetched state yet gets at least as long as the transfer took, since
- * it reads everything once more before it starts.
+ * Retention ends when the peer has caught up, or has shown no progress for `idleMs`. Until the peer
+ * has installed the snapshot, this timeout is at least as long as the transfer took, because the
+ * peer first rereads the whole snapshot.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';

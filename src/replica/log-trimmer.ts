@@ -14,7 +14,7 @@ import { LogHolds } from './log-holds.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
 
 const NO_MARGINS: LogMargins = { slots: 0, bytes: 0, ageMs: 0, chainBytes: 0, heldBytes: 0 };
-/** Share of the usual log size kept when disk space is low. Deletes do not shrink the log. */
+/** Fraction of the usual log size kept when disk space is low. Deleting keys frees no log space. */
 const SHORT_DISK_SHARE = 1 / 4;
 
 export interface LogTrimmerOptions {
@@ -97,13 +97,10 @@ export class LogTrimmer {
     return slot ?? Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * Trims the log to `floor`, unless an old slot was accepted again. The next check then retries.
-   */
+  /** Trims the log up to `floor`, unless one of those slots has a pending write. */
   #trim(floor: TrimFloor): void {
     const { log, loop } = this.#options;
-    // The next search for a trim point may start only now, because it begins at the floor that this
-    // trim sets.
+    // Allow the next search for a trim point only now, since it starts where this trim ends.
     this.#isLooking = false;
     if (loop.commit.settledUpTo(floor.slot) < floor.slot) return;
     log.trim(floor);

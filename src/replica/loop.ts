@@ -37,7 +37,7 @@ export interface LoopHandlers {
   readonly onReadRefused: (nonce: number) => void;
   /** Called after the next epoch's core is created, before its first effects are executed. */
   readonly onEpochEnded: (slot: Slot, membership: Membership) => void;
-  /** Called before a stop command that leads to this membership is written to the log. */
+  /** Called with the new membership before a stop (reconfiguration) command is logged. */
   readonly onStop: (membership: Membership) => void;
   readonly onAlarm: (from: ReplicaId, reason: string) => void;
   /** Called once the loop has handled its queued events, to apply chosen slots. */
@@ -184,7 +184,7 @@ export class Loop {
     else if (stage === 'apply') handlers.onEventsEnd();
     else if (stage === 'turnEnd') handlers.onTurnEnd();
     else if (stage === 'write') this.#startWrite();
-    // Followers write early, as the leader awaits their votes. A leader first adds its proposals.
+    // Followers write their log early, to vote sooner. A leader waits to include new proposals.
     else if (stage === 'vote' && this.core.role.name !== 'leader') this.#startWrite();
   }
 
@@ -276,7 +276,7 @@ export class Loop {
     this.commit.add(record);
   }
 
-  /** `epochEnded` is always the last effect of its step, so the old core has none left. */
+  /** Replaces the Paxos core for a new epoch. All effects of the old core have run by now. */
   #startNextEpoch(slot: Slot, membership: Membership): void {
     const { clock, handlers, stepWatchers } = this.#options;
     const { core, effects } = startNextEpoch(this.#core, clock.nowMs());

@@ -29,7 +29,7 @@ export const SUSPECT_ADVICE =
   'the replica may have forgotten votes, so it no longer votes. It rejoins the cluster by itself ' +
   'once the leader can reach a quorum of the other replicas';
 
-/** Marks the replica as suspect if its log ends before the write recorded in the witness file. */
+/** Marks the replica as suspect if its log is shorter than the separately stored durable length. */
 export function suspectIfLogIsShort(directory: SuspicionStore, recovered: RecoveredLog): void {
   const { sequence, witnessed } = recovered;
   if (sequence >= witnessed) return;
@@ -40,7 +40,7 @@ export function suspectIfLogIsShort(directory: SuspicionStore, recovered: Recove
 
 export interface Sender {
   readonly id: ReplicaId;
-  /** The sender's incarnation; `undefined` if no member has its id. */
+  /** The id of the sender's data directory; `undefined` if the sender is not a member. */
   readonly incarnation: Incarnation | undefined;
 }
 
@@ -81,7 +81,7 @@ export class LostWriteDetector {
     this.#compare(id, knownWrites.witnessed);
     if (message.type !== 'status') return;
     for (const known of message.known) {
-      // Ignore log lengths reported for another incarnation of the replica.
+      // Ignore log lengths that refer to a data directory other than the member's current one.
       if (known.incarnation !== this.#incarnationOf(known.id)) continue;
       if (known.id === self) this.#compare(id, known.sequence);
       else log.noteKnown(known);
@@ -103,7 +103,7 @@ export class LostWriteDetector {
     try {
       this.#options.directory.storeSuspicion(`a write of its log failed: ${error.message}`);
     } catch {
-      // The suspect flag was not stored. The witness file and the peers will still reveal any loss.
+      // Safe to ignore: peers and the `witness` file track the log's length to detect any loss.
     }
   }
 

@@ -30,9 +30,9 @@ import type { NotDoneReason, WriteOptions } from './outcomes.ts';
 import type { MemberStatus } from './peers.ts';
 import type { ReplicaEvent } from './ports.ts';
 
-/** While memory is low, the state's clock lags cluster time by at most this much. */
+/** When memory is low, an idle leader proposes a no-op this often so that old history expires. */
 const AGING_MS = 2_000;
-/** History retention by memory use: keys and tombstones, as a fraction of the memory limit. */
+/** How long history is kept once keys and tombstones exceed each fraction of the memory limit. */
 const HISTORY_LIMITS = [
   { share: 1.25, historyMs: 0 },
   { share: 1, historyMs: 1_000 },
@@ -77,7 +77,7 @@ export class MemoryPressure {
     return this.#level;
   }
 
-  /** Free memory for idempotent responses. At `low`, only writes that add no data may use it. */
+  /** How full the memory for stored responses is. At `low`, writes that add data cannot use it. */
   get responseLevel(): CapacityLevel {
     return this.#responseLevel;
   }
@@ -179,7 +179,7 @@ export class MemoryPressure {
     const minBytes = this.#level === 'full' ? 0 : MIN_TOMBSTONE_SHARE * this.limitBytes;
     if (tombstoneBytes <= minBytes) return undefined;
     const limit = HISTORY_LIMITS.find(({ share }) => keyBytes > share * this.limitBytes);
-    // Hysteresis: reclaim all that an operator has deleted, not just enough to pass the watermark.
+    // Hysteresis: keep dropping history below the watermark, until deleted keys' memory is freed.
     return limit?.historyMs ?? (this.#isCuttingHistory ? COMPACTED_MS : undefined);
   }
 }

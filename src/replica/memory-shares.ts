@@ -8,7 +8,7 @@ import { RESPONSE_RECORDS } from '../kv/idempotency.ts';
 import { GENERATION_RECORDS } from '../kv/responses/generations.ts';
 import type { State } from '../storage/state/state.ts';
 
-/** Watermarks of free key memory. The last tenth is for writes in flight, leases and locks. */
+/** Free-memory watermarks for keys. The hard one reserves 10% for pending writes, leases, locks. */
 export const SOFT_SHARE = 0.25;
 export const HARD_SHARE = 0.1;
 /**
@@ -16,11 +16,14 @@ export const HARD_SHARE = 0.1;
  * open backup pins them.
  */
 const TOMBSTONE_SHARE = 2 / 3;
-/** Memory reserved for stored responses, on top of the key limit: enough for 1,000 writes/s. */
+/** Memory for responses stored for retries, on top of key memory. Enough for 1,000 writes/s. */
 const RESPONSE_RESERVE_BYTES = 32 * 1024 * 1024;
-/** Stored responses may also borrow this share of the unused key memory. */
+/** Fraction of the unused key memory that responses stored for retries may also use. */
 const BORROWED_SHARE = 1 / 4;
-/** Responses to deletes, leases and locks may always borrow this share of the key limit. */
+/**
+ * Extra memory that stored responses to deletes, leases and locks may always use, as a fraction of
+ * the memory limit for keys.
+ */
 const MAX_BORROWED_SHARE = 1 / 3;
 
 export interface MemoryShares {
@@ -60,7 +63,7 @@ export function memorySharesOf(
       : index.bytesIn(start, GENERATION_RECORDS.start) + index.bytesIn(GENERATION_RECORDS.end, end);
   const reserveBytes = Math.min(limitBytes / 2, RESPONSE_RESERVE_BYTES);
   const maxResponseBytes = reserveBytes + MAX_BORROWED_SHARE * limitBytes;
-  // Below cluster level 5, stored responses have no memory limit, so charge their excess as keys.
+  // Responses stored below cluster level 5 can exceed their budget. Count the excess as key memory.
   const keyBytes = Math.ceil(
     memoryBytes - generationBytes - Math.min(queueBytes, maxResponseBytes),
   );

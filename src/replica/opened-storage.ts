@@ -11,7 +11,7 @@ export interface OpenedStorage {
   readonly store: State;
 }
 
-/** The epoch of this replica. The state names one, and the log may hold later stop commands. */
+/** Finds the current epoch from the stored state and any later reconfigurations in the log. */
 export function findEpoch(
   genesis: Membership,
   store: State,

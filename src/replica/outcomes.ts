@@ -21,7 +21,7 @@ export type NotDoneReason =
   | 'diskFull'
   /** Key memory is full. Only writes that could create a key are refused. */
   | 'memoryFull'
-  /** Response memory is full, so new idempotency keys are refused. From cluster level 5 on. */
+  /** No memory is left to store responses for new idempotency keys. From cluster level 5 on. */
   | 'responsesFull'
   /** This replica is no longer a member of its cluster. */
   | 'removed'

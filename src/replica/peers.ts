@@ -56,11 +56,11 @@ export class Peers {
   #leaderSeenAtMs: number;
   /** The status that was last sent, as JSON; empty if the last interval was skipped. */
   #sentStatus = '';
-  /** A leader's announcement of chosen slots that this replica has not finished applying. */
+  /** A commit notification from the leader whose slots are not all applied here yet. */
   #announced: Known | undefined;
   /**
-   * The store includes every write that was acknowledged before this time. Not known until the
-   * first announcement after a start.
+   * The store includes every write that was acknowledged before this time. Unknown after startup
+   * until the leader's first commit notification.
    */
   #freshAtMs = Number.NEGATIVE_INFINITY;
 
@@ -81,8 +81,8 @@ export class Peers {
   }
 
   /**
-   * Updates the staleness bound of local reads. Tracks one of the leader's announcements until it
-   * is applied, because under load there is always a newer one.
+   * Updates the staleness bound of local reads. Tracks one commit notification until its slots are
+   * applied, because under load the replica never catches up with the newest one.
    */
   #refresh({ learner }: CoreState, known: Known | undefined): void {
     const { appliedUpTo } = learner;
@@ -128,7 +128,7 @@ export class Peers {
     return Math.ceil(nowMs - this.#freshAtMs);
   }
 
-  /** Wraps a local read's callback to add the state's staleness at the time of the grant. */
+  /** Wraps a local read's callback to report how stale the state is when the read is served. */
   withStaleness(
     loop: { readonly core: CoreState },
     done: (grant: ReadGrant) => void,

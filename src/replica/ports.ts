@@ -95,7 +95,7 @@ export type ReplicaEvent =
   | { readonly type: 'notLetIn'; readonly reason: string }
   /** The log was trimmed past a damaged record, whose slot is already applied. */
   | { readonly type: 'cutDamaged'; readonly slot: number }
-  /** The log above this slot is kept for a peer that is fetching the state. */
+  /** The log above this slot is retained for a peer that is fetching a snapshot. */
   | { readonly type: 'logHeld'; readonly slot: number }
   | { readonly type: 'logLetGo' }
   /** History was dropped early. Reported at most once a minute for each cause. */

@@ -45,14 +45,14 @@ export interface ReplicaOptions extends OpenedStorage {
   /** Prefix of this replica's command ids: 16 random hex digits, new at every start. */
   readonly bootNonce: string;
   readonly version: string;
-  /** Wall clock in ms since 1970: dates batches, and detects skew and a suspended machine. */
+  /** Unix time in ms. Used to timestamp batches and to detect clock skew and system suspend. */
   readonly wallMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;
   readonly stepWatchers: StepWatchers;
   /** Called after the state changes, with the system keys that were written. */
   readonly onApplied: (system: readonly Key[]) => void;
-  /** Whether a watch or a lock waiter waits for the next change. */
+  /** Whether any watch or lock request is waiting for the state to change. */
   readonly hasWatchers: () => boolean;
   /** Called on a bug or a disk failure. The process must then exit with a non-zero status. */
   readonly onFatal: (error: Error) => void;

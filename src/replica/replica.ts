@@ -257,7 +257,7 @@ export class Replica {
     try {
       this.#grantRead(options, done);
     } catch (error) {
-      // Local and lease reads can run outside the loop, so report corruption to it explicitly.
+      // Local and lease reads can run outside the replica loop, which would not catch this error.
       if (!(error instanceof DamagedStateError)) throw error;
       this.#loop.fail(error);
     }
@@ -350,7 +350,7 @@ export class Replica {
     });
   }
 
-  /** Serves chosen slots, limited to those that replica `by` can decode, if it is given. */
+  /** Serves a catch-up request, with only the slots that the requesting peer (`by`) can decode. */
   serveChosen(
     request: ChosenRequest,
     done: (answer: ChosenResponse | undefined) => void,

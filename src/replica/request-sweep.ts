@@ -15,7 +15,7 @@ export interface Swept {
   readonly limits: { readonly noLeaderMs: number };
 }
 
-/** Whether a request waits for a leader until its deadline, in case a majority comes back. */
+/** Whether a request waits until its deadline for a leader to be elected, or fails early. */
 export function waitsForLeader({ membership }: CoreState, { requiresLeader }: Request): boolean {
   return requiresLeader !== true && levelOf(membership) >= WRITE_RESUBMISSION;
 }

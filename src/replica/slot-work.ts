@@ -32,7 +32,7 @@ export class SlotWork {
   readonly system: Key[] = [];
   /** Writes deferred until the next revision, from this slot and earlier ones. */
   waiting: DeferredWrites;
-  /** The deferred writes that this slot added to `waiting`. */
+  /** The writes that this slot alone has deferred until the next revision. */
   noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
   access: AccessState;
   isCompaction = false;
@@ -114,7 +114,7 @@ export class SlotWork {
     if (item !== undefined && isSystemKey(key)) this.system.push(key);
   }
 
-  /** Keeps writes that need no revision of their own until the next revision. */
+  /** Defers writes to the next revision, instead of creating a revision just for them. */
   note(writes: readonly Write[]): void {
     const all = new Map(this.waiting.writes);
     for (const { item, key } of writes) {

@@ -42,7 +42,7 @@ export class SpaceRecovery {
   tick(nowMs: number): void {
     const { diskSpace, observe, store } = this.#options;
     this.#shortage = this.#measure(nowMs);
-    // Repeat this on every tick, because a migration may have only just created the reclaimer.
+    // Attach the disk monitor on every tick, as a migration may have just switched storage engines.
     store.reclaimer?.watchDisk(diskSpace);
     const cut = store.reclaimer?.tick(nowMs, this.#shortage);
     if (cut === undefined) return;

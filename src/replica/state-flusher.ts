@@ -38,7 +38,7 @@ export class StateFlusher {
   /** The latest applied slot seen by the flusher, and when it was first seen. */
   #seen: Slot = 0;
   #seenAtMs = 0;
-  /** The slot whose flush is awaited. Snapshots for joining replicas need the first flush. */
+  /** Flush promptly until this slot is on disk. Starts at 1, as snapshots need a first flush. */
   #awaitedUpTo: Slot = 1;
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
 

@@ -49,7 +49,7 @@ export function checkChange(change: CheckedChange): ChangeReport | string {
   return { epoch: next.epoch, before, after, warnings };
 }
 
-/** Member statuses, with the moved replica's reachability taken from its new address. */
+/** Member statuses, where replica `id` counts as reachable only if its new address responded. */
 function moved({ members, probed }: CheckedChange, id: ReplicaId): readonly MemberStatus[] {
   return members.map((one) => (one.id === id ? { ...one, reachable: probed !== undefined } : one));
 }
@@ -70,7 +70,7 @@ export function reportOf(membership: Membership, members: readonly MemberStatus[
   };
 }
 
-/** The id of the replica that joins or moves. */
+/** The id of the replica that joins the cluster or changes its address. */
 function probedId(order: RequestedChange): ReplicaId {
   return order.type === 'replace' ? order.by : 'id' in order ? order.id : 0;
 }

@@ -6,12 +6,12 @@ import type { Clock } from '../ports.ts';
 import type { Loop, RoleChange } from '../loop.ts';
 
 export type ChangeOutcome =
-  /** The membership change succeeded: its stop command was chosen. */
+  /** The membership change succeeded: its stop (reconfiguration) command was chosen. */
   | { readonly type: 'changed' }
   /** The membership change was refused. `reason` is a message for the operator. */
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
-  /** The outcome of the change is unknown: its stop command may have been chosen, or may yet be. */
+  /** The outcome is unknown: the membership change may have been chosen, or may yet be. */
   | { readonly type: 'unknown'; readonly reason: 'deadline' | 'steppedDown' };
 
 export interface ChangeRequest {
@@ -32,7 +32,7 @@ export class MembershipChange {
   readonly #loop: Loop;
   readonly #clock: Clock;
   #waiting: PendingChange[] = [];
-  /** The membership change in progress, whose stop command has been proposed. */
+  /** The membership change that has been proposed and awaits its outcome. */
   #current: PendingChange | undefined;
 
   constructor(loop: Loop, clock: Clock) {
@@ -86,7 +86,7 @@ export class MembershipChange {
     else this.#end({ type: 'refused', reason: 'another membership change came first; try again' });
   }
 
-  /** After stepping down, the outcome is unknown: the next leader may inherit the stop command. */
+  /** On stepping down, reports the membership change as `unknown`: a new leader may finish it. */
   onRole({ role }: RoleChange): void {
     if (role !== 'leader') this.#end({ type: 'unknown', reason: 'steppedDown' });
   }

@@ -25,7 +25,7 @@ type Refusal = string;
 const UPGRADE_FIRST =
   'peerUrl can only be https:// once the upgrade of the cluster is finished; see "synod upgrade finish"';
 
-/** Plans the next membership. `incarnation` identifies the replica being added, if there is one. */
+/** Plans the next membership. `incarnation` is the joining replica's data directory id, if any. */
 export function planChange(
   membership: Membership,
   order: RequestedChange,
@@ -44,7 +44,7 @@ export function planChange(
   return ('address' in order ? sharedClientUrl(members, order.address) : undefined) ?? next;
 }
 
-/** Clients that are redirected to one of two replicas with the same URL might reach the other. */
+/** Refuses a duplicate client URL, because a redirect to it could reach the wrong replica. */
 function sharedClientUrl(members: readonly Member[], { clientUrl }: Address): Refusal | undefined {
   const ids = members.filter((one) => one.clientUrl === clientUrl).map(({ id }) => id);
   return ids.length < 2
@@ -109,8 +109,8 @@ function promote(membership: Membership, id: ReplicaId): Changed | Refusal {
 }
 
 /**
- * A replacement with another id joins first. The old replica leaves when the new one becomes a
- * voter. If both have the same id, the old one leaves at once, since a membership cannot name both.
+ * Plans the replacement of a member. The old replica normally stays until the new one becomes a
+ * voter. If both have the same id, the old one is removed at once, since ids must be unique.
  */
 function replace(
   membership: Membership,
@@ -140,7 +140,7 @@ function replace(
   return { members: [...members, { ...joining, replaces: id }], quorums: membership.quorums };
 }
 
-/** Gives a member another incarnation. A voter starts as a joining member again. */
+/** Readmits a member with a new data directory. A voter must catch up before it votes again. */
 function readmit(
   membership: Membership,
   { from, id, to }: Extract<RequestedChange, { type: 'readmit' }>,

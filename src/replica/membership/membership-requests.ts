@@ -31,7 +31,7 @@ type Done = (outcome: MembershipOutcome) => void;
 const CLOSING: MembershipOutcome = { type: 'notApplied', reason: 'closing' };
 const LOST: MembershipOutcome = { type: 'unknown', reason: 'leaderLost' };
 
-/** Placeholder incarnation for a replica that has not responded yet. No real replica has it. */
+/** Placeholder data directory id for a replica that has not responded yet. Never a real id. */
 const UNKNOWN: Incarnation = '0'.repeat(32);
 
 /** The probe response of the joining or moving replica, or the reason that there is none. */
@@ -122,7 +122,7 @@ export class MembershipRequests {
     });
   }
 
-  /** Answers all waiting requests, since a stopped loop drops their events. */
+  /** Answers pending membership requests at shutdown, since they would otherwise never complete. */
   close(): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
@@ -162,7 +162,7 @@ export class MembershipRequests {
     });
   }
 
-  /** The level that a change raises the cluster to; `undefined` if it raises nothing. */
+  /** The requested cluster level if it is above the current one; otherwise `undefined`. */
   #higherLevel(order: RequestedChange): Level | undefined {
     const present = levelOf(this.#options.loop.core.membership);
     return order.type === 'level' && order.level > present ? order.level : undefined;

@@ -9,7 +9,7 @@ import type { BatchTiming } from '../batch-timing.ts';
 import type { Meter } from '../ports.ts';
 import { ColdReads, type Loading } from './cold-reads.ts';
 
-/** The pause before the next round after a refusal, since the leader may not be known yet. */
+/** Delay before retrying a refused read index request, since the leader may not be known yet. */
 const REFUSED_PAUSE_MS = 20;
 /** Maximum backoff factor for the timeout of a read round. */
 const MAX_BACKOFF = 32;
@@ -17,7 +17,7 @@ const MAX_BACKOFF = 32;
 export interface ReadRequest {
   readonly minRevision: number;
   readonly deadlineAtMs: number;
-  /** The consistency level to report in the read's grant. */
+  /** The consistency level to report to the caller when the read is served. */
   readonly consistency: ReadOptions['consistency'];
   readonly keys?: ReadOptions['keys'];
   readonly requiresLeader?: boolean | undefined;

@@ -10,13 +10,13 @@ import type { CoreState } from '../../paxos/core-state.ts';
 const MAX_LAG_MS = 2_000;
 /** How long a follower stays ready without the leader acknowledging a heartbeat response. */
 const MAX_UNHEARD_MS = 5_000;
-/** Heartbeat intervals added to `MAX_UNHEARD_MS`, as acknowledgements lag even on a good link. */
+/** Extra heartbeat intervals to wait for the leader's acknowledgement, which always lags a bit. */
 const CONFIRMATION_HEARTBEATS = 3;
 
 export type ReadObstacle = 'behind' | 'unheard';
 
 export class ReadReadiness {
-  /** The chosen slot used to measure lag. It stays fixed until applied, as new ones keep coming. */
+  /** A sampled chosen slot. The time that it takes to be applied is the follower's lag. */
   #goal: { readonly slot: Slot; readonly sinceMs: number } | undefined;
   /** Whether the follower is lagging. True at startup, and until a slot is applied in time. */
   #isBehind = true;

@@ -22,7 +22,7 @@ export class ExpiryBatches {
   #bytes = 0;
   #leasedKeys = 0;
 
-  /** Whether all batches together have reached one command's size limits. They may share a slot. */
+  /** Whether the expiry batches are full. Limits apply to their total, as they may share a slot. */
   get isFull(): boolean {
     return this.#leasedKeys >= MAX_CHANGED_KEYS || this.#bytes >= MAX_SUPERSEDED_BYTES;
   }

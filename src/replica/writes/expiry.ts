@@ -46,8 +46,8 @@ export class Expiry {
   }
 
   /**
-   * Expires the keys and leases that are due. Waits until the state has applied this leader's
-   * ballot, because until then another replica may be the leader.
+   * Expires the keys and leases that are due. Does nothing until this leader's initial no-op is
+   * applied, because until then another replica may be the leader.
    */
   tick(nowMs: number): void {
     const { loop, store } = this.#options;
@@ -55,8 +55,8 @@ export class Expiry {
     if (this.#isBusy || role.name !== 'leader' || !isSame(store.ballot, role.ballot)) return;
     if (this.#nextMs > peekClusterTimeMs(loop.core, nowMs)) return;
     this.#isBusy = true;
-    // Start the scan at the next expiry time. Earlier entries are already handled, and every
-    // renewal leaves more of them in the history.
+    // Scan the expiry index from the next due time. This skips the entries already handled, and the
+    // tombstones that every lease renewal leaves behind.
     const range = duesFrom(this.#nextMs);
     this.#nextMs = NEVER;
     store.keys({ ...range, limit: MAX_EXPIRED + 1 }, (error, keys) => {

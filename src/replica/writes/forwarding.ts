@@ -97,7 +97,7 @@ export class Forwarding {
   #repeat(stamp: Stamp, nowMs: number): void {
     const { limits, loop, writes } = this.#options;
     const timeoutMs = leaderTimeoutTicksOf(loop.core) * limits.tickMs;
-    /** Bytes sent up to this command. They extend its timeout, since it queues behind them. */
+    /** Bytes forwarded so far. A command queues behind earlier ones, so its timeout is longer. */
     let bytes = 0;
     for (const request of writes.all) {
       const { sent } = request;
@@ -127,9 +127,9 @@ export class Forwarding {
   }
 
   /**
-   * A peer forwards the command of one of its clients. A command that was meant for another ballot
-   * is ignored without an answer: this replica may have taken an earlier copy of it, and the sender
-   * notices the leader change anyway.
+   * Handles a client command forwarded by a peer. One addressed to another ballot is ignored, not
+   * refused, because this replica may already have proposed an earlier copy. The sender notices the
+   * leader change anyway.
    */
   receiveForward(from: ReplicaId, message: Forward, nowMs: number): void {
     const { loop, capacityRefusal, traces, writes } = this.#options;
@@ -167,7 +167,8 @@ export class Forwarding {
     const isRefused = outcome.type === 'notApplied' && stamp !== undefined;
     if (isRefused && FINAL_REFUSALS.includes(outcome.reason))
       this.#filter.refuse(id, outcome.reason);
-    // Drop large untraced responses, and any to a congested peer: it applies the slot anyway.
+    // Large untraced responses are dropped, as are responses to a congested peer. The follower
+    // still gets the result when it applies the slot.
     if (trace === undefined && isLong(outcome)) return;
     network.send(from, {
       type: 'forwarded',
@@ -200,7 +201,7 @@ export class Forwarding {
   }
 }
 
-/** A `forward` that this leader has accepted. */
+/** Identifies a forwarded command that this leader must respond to. */
 interface Asked {
   readonly from: ReplicaId;
   readonly id: CommandId;

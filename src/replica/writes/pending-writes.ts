@@ -91,7 +91,7 @@ export class PendingWrites {
   /** Queues a request, or refuses it at once if too many are pending. */
   add(request: PendingWrite): void {
     const earlier = this.#byId.get(request.id);
-    // Drop the earlier attempt: a peer resubmits only once that one can never be applied.
+    // Drop a pending write with the same id: peers resubmit only if it can no longer be applied.
     if (earlier !== undefined) this.settle(earlier, LEADER_GONE);
     const areTooMany = this.#byId.size >= this.#limits.pendingRequests;
     if (areTooMany || this.#bytes + request.bytes.length > this.#limits.pendingBytes) {
@@ -147,8 +147,8 @@ export class PendingWrites {
   }
 
   /**
-   * Resubmits writes that were sent to a leader older than `mark` (stamp.ts). This is safe because
-   * any of them that was applied has already been answered.
+   * Resubmits writes that were sent to a leader older than the given epoch and ballot (stamp.ts).
+   * None is applied twice: a write that was applied has been answered and is no longer pending.
    */
   passed(mark: Stamp): void {
     for (const request of this.#byId.values()) {
@@ -157,7 +157,7 @@ export class PendingWrites {
     }
   }
 
-  /** Requeues a write whose attempt can never apply. A forwarded one is returned to its sender. */
+  /** Requeues a write that was lost in a leader change. A forwarded write is refused instead. */
   submitAgain(request: PendingWrite): void {
     if (request.origin !== undefined) return this.settle(request, LEADER_GONE);
     request.sent = undefined;

@@ -160,9 +160,9 @@ export class Proposer {
   }
 
   /**
-   * The next command to propose. One that may start a TTL or lease waits until the leader's `NOOP`
-   * is chosen. Otherwise it could be chosen without the `NOOP`, and expire by a clock unknown to
-   * later leaders (paxos/cluster-time.ts). Later commands wait too, to preserve their order.
+   * The next command to propose. One that may start a TTL or lease waits until the leader's initial
+   * no-op is chosen. Otherwise its expiry time could depend on a clock that later leaders do not
+   * know (paxos/cluster-time.ts). Later commands wait too, to preserve their order.
    */
   #next(): PendingWrite | undefined {
     const { loop, writes } = this.#options;

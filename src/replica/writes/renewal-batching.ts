@@ -32,7 +32,7 @@ export class RenewalBatching {
     this.#queued += 1;
   }
 
-  /** Whether to keep delaying queued renewals. Call it on every replica loop turn, even a tick. */
+  /** Whether to keep delaying queued lease renewals. Call it on every turn of the replica loop. */
   holds(unsent: number, nowMs: number): boolean {
     if (this.#queued === 0) return false;
     if (unsent === this.#queued && unsent < ENOUGH_RENEWALS && nowMs < this.#untilMs) return true;

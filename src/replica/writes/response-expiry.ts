@@ -54,7 +54,7 @@ export class ResponseExpiry {
     const { keepMs } = limits.idempotency;
     const { role } = loop.core;
     const view = { item: (key: Key) => this.#item(key) };
-    // Responses stored before cluster level 5 expire a whole generation at a time.
+    // Round up the expiry time of responses stored before cluster level 5, to delete them in bulk.
     const dueMs = Math.min(generationDueMs(view), generationEndMs(queueDueMs(view), keepMs));
     this.#nextMs = Math.min(dueMs, timeMs + keepMs);
     if (role.name !== 'leader' || dueMs > timeMs) {

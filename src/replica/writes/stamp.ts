@@ -55,8 +55,9 @@ export function isSameStamp(a: Stamp | undefined, b: Stamp | undefined): boolean
 }
 
 /**
- * The state's leader ballot after a slot: the highest `NOOP` ballot, or the last one below cluster
- * level 4. They can differ, because an inherited `NOOP` can follow a newer one that fills a gap.
+ * The leader ballot to store after applying a slot: the highest ballot of any applied no-op. Below
+ * cluster level 4 it is the last no-op's ballot. That may be lower, because an old leader's no-op
+ * can be in a later slot than one with which a new leader filled a gap.
  */
 export function ballotAfter(before: Ballot, command: Command, level: Level): Ballot {
   switch (command.type) {
@@ -74,9 +75,9 @@ export function ballotAfter(before: Ballot, command: Command, level: Level): Bal
 }
 
 /**
- * The store's time after a slot. From cluster level 4, a deposed leader's commands do not advance
- * it, as their timestamps run ahead (paxos/cluster-time.ts). Nor does a stop command, which has no
- * ballot.
+ * The store's cluster time after applying a slot. From cluster level 4, a deposed leader's commands
+ * do not advance it, as their timestamps run ahead (paxos/cluster-time.ts). Nor does a stop
+ * (reconfiguration) command, which has no ballot to identify its leader.
  */
 export function timeAfter(
   before: { readonly ballot: Ballot; readonly timeMs: number },

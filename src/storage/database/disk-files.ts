@@ -10,7 +10,7 @@ import { distribute, spansOf } from './read-spans.ts';
 import { ReadThread } from './read-thread.ts';
 import { DamagedStateError, DiskFullError, isMediaError, StorageError } from './storage-error.ts';
 
-/** Maximum span reads in flight per call, so that a large call does not delay a small one. */
+/** Maximum disk reads in flight per `read` call, so that large requests do not delay small ones. */
 const WAITING_SPANS = 64;
 const OWNER_ONLY = 0o700;
 const NO_BYTES = Buffer.alloc(0);
@@ -36,7 +36,7 @@ export class DiskFiles implements Files {
   #isFolderDurable = false;
   #failedSync: { readonly cause: unknown } | undefined;
 
-  /** The `own` callback receives each operation's promise, to be awaited before `close`. */
+  /** `own` receives the promise of each file operation. Await them all before calling `close`. */
   constructor(folder: string, own: (operation: Promise<void>) => void) {
     this.#folder = folder;
     this.#own = own;

@@ -34,7 +34,7 @@ export function spansOf(ranges: readonly FileRange[]): Span[] {
   return spans;
 }
 
-/** Copies each range out of a shared span, so that keeping it does not keep the whole span. */
+/** Splits a coalesced read into the requested ranges, copying so that none pins its buffer. */
 export function distribute(span: Span, bytes: Buffer, parts: Buffer[]): void {
   for (const { range, index } of span.members) {
     const start = range.position - span.position;

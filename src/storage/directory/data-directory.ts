@@ -183,8 +183,8 @@ function sizeOfState(root: string): number {
 }
 
 /**
- * If the replica was readmitted to the cluster, starts its new incarnation with an empty log and
- * state and returns the new log. Otherwise returns `undefined`.
+ * If the replica was readmitted to the cluster, resets its data directory to a new id and an empty
+ * log and state, and returns the new log. Otherwise returns `undefined`.
  */
 async function startNewIncarnation(
   root: string,
@@ -221,8 +221,8 @@ export class DataDirectory {
   #genesis: Membership | undefined;
   #latest: Membership | undefined;
   /**
-   * The highest cluster level recorded so far. `identity.json` may have a higher one, from a stop
-   * command that was not chosen.
+   * The highest cluster level recorded so far. `identity.json` may have a higher one, from an
+   * upgrade that was proposed but not chosen.
    */
   #level: Level;
   #suspicion: string | undefined;
@@ -328,8 +328,8 @@ export class DataDirectory {
   }
 
   /**
-   * Returns the incarnation id under which this replica asks to rejoin, generating and durably
-   * storing it on first use. Throws if the disk fails.
+   * Returns the new data directory id with which this replica asks to rejoin, generating and
+   * durably storing it on first use. Throws if the disk fails.
    */
   nextIncarnation(): Incarnation {
     if (this.#next !== undefined) return this.#next;
@@ -340,8 +340,8 @@ export class DataDirectory {
   }
 
   /**
-   * Stores the membership that readmits this replica. Its next start then begins the new
-   * incarnation. Durable once it returns. Throws if the disk fails.
+   * Durably stores the membership that readmits this replica. The next startup then clears the log
+   * and state, and switches to the new data directory id. Throws if the disk fails.
    */
   storeReadmission(membership: Membership): void {
     this.noteLevel(levelOf(membership));
@@ -349,8 +349,8 @@ export class DataDirectory {
   }
 
   /**
-   * Opens the witness file, or returns the one already open. If a write to it fails, the first
-   * caller's `onFailed` is called.
+   * Opens the witness file, which records the log's durable length, unless it is already open. If a
+   * write to it fails, the first caller's `onFailed` is called.
    */
   openWitness(onFailed: (error: Error) => void): WitnessFile {
     if (this.#witness !== undefined) return this.#witness;

@@ -44,8 +44,8 @@ export interface Fence {
 }
 
 /**
- * The incarnation id under which a suspect replica asks to rejoin, and the membership that readmits
- * it (`null` until there is one).
+ * The new data directory id with which a replica that may have lost votes asks to rejoin, and the
+ * membership that readmits it (`null` until there is one).
  */
 export interface NextIncarnation {
   readonly incarnation: Incarnation;

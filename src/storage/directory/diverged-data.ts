@@ -2,7 +2,7 @@
  * The data of a replica whose history differs from the cluster's. It may hold acknowledged writes
  * that no other replica has, so only an operator deletes it.
  *
- *   diverged.json   present from the discovery until the log demands a peer's state
+ *   diverged.json   marks the divergence until the log records that a peer's snapshot is needed
  *   diverged/       the state, a copy of the log and the identity: a directory for `synod recover`
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
@@ -59,8 +59,8 @@ export class DivergedData {
   }
 
   /**
-   * Saves the data in `diverged/`. The state moves last, so a crash cannot leave a partial copy. To
-   * bound disk use only one history is kept; a second diverged state is treated as damaged.
+   * Saves the log and state in `diverged/`. The state moves last, so its presence means that the
+   * copy is complete. To bound disk use, a second diverged state is treated as damaged instead.
    */
   setAside(done: (error: Error | undefined) => void): void {
     const state = join(this.#folder, 'state');

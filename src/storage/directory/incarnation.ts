@@ -1,6 +1,4 @@
-/**
- * Generates the identity of a new data directory, and starts a suspect replica's next incarnation.
- */
+/** Assigns a data directory its id (incarnation): at creation, and on rejoining after data loss. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { rmSync } from 'node:fs';
@@ -60,7 +58,7 @@ function isEmpty(database: Database): Promise<boolean> {
  * The file through which a suspect replica rejoins the cluster in a new incarnation. The replica
  * first generates the incarnation id and stores it here, so that it requests the same one after a
  * crash. Once it receives a membership that includes that incarnation, it stores the membership
- * (`null` until then) in the same file and exits.
+ * (`null` until then) in the same file and restarts.
  *
  * The next startup finds both and deletes the old log and state. Each step can be repeated after a
  * crash. The file is deleted last, so all steps are complete before the new incarnation promises
@@ -80,7 +78,7 @@ export function writeNextIncarnation(
   );
 }
 
-/** Durably switches the directory to a new incarnation. Both databases must be empty. */
+/** Durably gives the data directory a new identity. The log and the state must be empty. */
 export function beginIncarnation(
   root: string,
   identity: DirectoryIdentity,

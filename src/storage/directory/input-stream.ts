@@ -5,7 +5,7 @@ import { createGunzip } from 'node:zlib';
 import { StorageError } from '../database/storage-error.ts';
 import type { ByteStream } from '../state/backup-streams.ts';
 
-/** Names for stdin. They are never opened: that fails if it is a socket (Node, systemd). */
+/** Paths that mean stdin. Opening them fails if stdin is a socket, as under Node or systemd. */
 const STANDARD_INPUT = new Set(['-', '/dev/stdin', '/dev/fd/0']);
 const GZIP = Buffer.of(0x1f, 0x8b);
 
@@ -13,7 +13,7 @@ export function isStandardInput(path: string): boolean {
   return STANDARD_INPUT.has(path);
 }
 
-/** Streams the input once, as it is. Throws a `StorageError`. */
+/** Streams a file or stdin without decompressing it. Throws a `StorageError` if reading fails. */
 export async function* rawInput(path: string): ByteStream {
   if (isStandardInput(path) && process.stdin.isTTY) {
     throw new StorageError('standard input is a terminal: name a file, or pipe one in');
@@ -41,7 +41,7 @@ export async function* inputStream(path: string, source = rawInput(path)): ByteS
       { cause },
     );
   } finally {
-    // Do not wait for this: zlib reads ahead, and a pipe may never deliver.
+    // Close the input without waiting: zlib's read-ahead may be blocked on a pipe forever.
     source.return().catch(() => undefined);
   }
 }
@@ -57,7 +57,7 @@ export async function* unpacked(source: AsyncIterator<Buffer>): ByteStream {
   yield* start.indexOf(GZIP) === 0 ? pipeline(all, createGunzip(), () => undefined) : all;
 }
 
-/** Reads at least `bytes` bytes, if there are that many, without taking them from `all`. */
+/** Peeks at a stream's first `bytes` bytes or more. The returned stream still includes them. */
 export async function peek(
   source: AsyncIterator<Buffer>,
   bytes: number,

@@ -34,7 +34,7 @@ export interface NewReplica {
 }
 
 export interface NewClusterOptions extends NewReplica {
-  /** More voters, in ascending order of their ids. Each gets the same state. */
+  /** The new cluster's other voters, in ascending id order. All start with the same state. */
   readonly others?: readonly NewReplica[];
   /** The new cluster's id: 32 random hexadecimal digits. */
   readonly clusterId: string;
@@ -127,7 +127,7 @@ async function fillDirectory(
   return { membership, appliedUpTo, revision, isClockBehind };
 }
 
-/** The old cluster's backups do not protect the new one, which should say that it lacks its own. */
+/** Resets the last-backup time, so that the new cluster reports that it has no backup yet. */
 function forgetLastBackup(engine: Engine): void {
   if (!engine.waiting.writes.has(LAST_BACKUP_KEY) && !engine.hasKeyInIndex(LAST_BACKUP_KEY)) return;
   replaceItem(engine, engine.meta, LAST_BACKUP_KEY, () =>
@@ -136,8 +136,8 @@ function forgetLastBackup(engine: Engine): void {
 }
 
 /**
- * If root restores into a folder of another user, such as the service's /var/lib/synod, that user
- * must own the result. Call it before the directory is created, and `takeOver` once it is closed.
+ * When root restores into another user's folder, such as /var/lib/synod, that user must own the
+ * files. Call this before creating the data directory, and `takeOver` (chown) after closing it.
  */
 function serviceOwner(dataDir: string): { takeOver(): void } | undefined {
   if (process.getuid?.() !== 0) return undefined;

@@ -1,4 +1,4 @@
-/** Builds the state of a new cluster. The result is always an engine, whatever the source. */
+/** Builds a new cluster's state in the current storage engine, whatever the source's format. */
 import type { Key } from '../../kv/key.ts';
 import { systemItem } from '../../kv/system-records.ts';
 import type { Database } from '../database/database.ts';

@@ -59,7 +59,7 @@ export function skipNumbers(engine: Engine, revision: number): void {
  */
 export function compactAll(engine: Engine): void {
   const { meta } = engine;
-  // Compact one revision lower: compacting at N keeps the change at N, which a new cluster lacks.
+  // Compacting at revision N implies that N's change is still readable. It is not, so use N - 1.
   const revision = meta.revision - 1;
   const writer = new ByteWriter(countLength(revision));
   writer.writeCount(revision);

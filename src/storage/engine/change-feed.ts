@@ -21,15 +21,15 @@ import { NEXT_TURN, type Task } from './task.ts';
 /** After scanning this many bytes, a read stops at the next revision even if it found nothing. */
 const MAX_SCANNED_BYTES = 8 * 1024 * 1024;
 const TURN_BYTES = BATCH_BYTES / 4;
-/** A scan reads smaller revision spans together, up to about this size. */
+/** Target size of one disk read when a history scan coalesces small adjacent ranges. */
 const GROUPED_BYTES = 32 * 1024;
 
-/** Revision spans that follow each other in one segment. */
+/** Adjacent ranges of change records in one segment file, which are read together. */
 interface SpanRun extends Span {
   readonly spans: readonly [RevisionSpan, ...RevisionSpan[]];
 }
 
-/** Groups adjacent revision spans into one read, since each read waits for the event loop. */
+/** Coalesces adjacent ranges of change records, since each disk read costs an event loop turn. */
 export function adjacentSpans(
   { history, segments }: Contents,
   after: number,
@@ -51,8 +51,8 @@ export function adjacentSpans(
 }
 
 /**
- * Visits the changes of a revision span that are newer than `after`. Stops and returns false if
- * `visit` does. A record's bytes may be overwritten after its visit.
+ * Visits the change records in a byte range that are newer than revision `after`. Stops and returns
+ * false if `visit` does. A record's buffer may be reused once `visit` returns.
  */
 export function* visitChanges(
   { segments }: Contents,
@@ -123,7 +123,7 @@ class ChangePage {
   *scan(): Task<boolean> {
     const contents = this.#contents;
     const { after } = this.#query;
-    // Skip records already seen: the last revision span is visited again if it has grown.
+    // Skip records already seen: the tail of the history is reread if it grew during the scan.
     const visit = (record: StoredRecord): boolean =>
       record.offset < this.#offset || this.#visit(record);
     for (let pauseAt = TURN_BYTES; after >= contents.history.oldestRevision;) {

@@ -127,7 +127,7 @@ class Search {
     return next;
   }
 
-  /** Collects older changes by following record links. Skip links reduce the number of batches. */
+  /** Follows each record's links to its older versions. Skip links save rounds of disk reads. */
   *followLinks(): Task<void> {
     let turnCost = 0;
     for (let at = 0; at < this.#pointers.length && this.#canContinue;) {
@@ -156,8 +156,8 @@ class Search {
     if (this.#budget >= 0) {
       return { after, upTo: revision, pointers: sorted.filter((one) => one.revision <= revision) };
     }
-    // Over budget: have the caller scan up to the median change, then retry the index search, since
-    // the range may have fewer changes after that.
+    // The index search became too costly. Have the caller scan sequentially up to the median
+    // revision found and then search again, since the key range may have fewer changes after that.
     const median = sorted[sorted.length >> 1]?.revision ?? revision;
     return { after, upTo: Math.min(median, revision), pointers: undefined };
   }

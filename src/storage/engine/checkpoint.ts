@@ -65,7 +65,7 @@ export class CheckpointWriter implements Checkpoint {
       yield (done) => this.#files.write(name, this.bytes, parts, done);
       this.bytes += frame.length;
     } while (this.bytes - before < maxBytes);
-    // Fsync each piece, because one large fsync at the end would stall the acceptor's log.
+    // Fsync the checkpoint as it grows: one large fsync at the end would stall Paxos log writes.
     if (this.bytes > before) yield (done) => this.#files.sync(name, done);
     return frame === undefined;
   }

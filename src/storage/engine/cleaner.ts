@@ -5,7 +5,7 @@
  * Invariants:
  *
  * - C1. Only a sealed, durable segment whose changes have all left the history is cleaned.
- * - C2. A moved item is no newer than the oldest revision, so no read needs the links that it loses.
+ * - C2. A moved item loses its links to older versions, but those have already left the history.
  * - C3. A fully cleaned segment has no live items.
  * - C4. Copies fit the disk budget. At most one segment at a time borrows space beyond what is
  *   spare, and only one whose removal needs no checkpoint, which would take yet more space.
@@ -17,7 +17,7 @@ import type { StoredRecord } from './record.ts';
 import type { Segment } from './segments.ts';
 import type { Task } from './task.ts';
 
-/** Clean segments that are less than half live. Bounds space amplification outside history at 2. */
+/** Clean segments with less than 50% live data, so disk use (history aside) at most doubles. */
 const MAX_LIVE_SHARE = 1 / 2;
 /**
  * Under write load, cleaning is delayed until this many full-size segments need it. The delay lets
@@ -41,7 +41,7 @@ export class Cleaner {
   readonly #contents: Contents;
   readonly #budget: DiskBudget;
   readonly #checkpoint: () => CheckpointStatus;
-  /** The last segment whose cleaning exceeded the spare disk space. Deleting it repays that. */
+  /** The last segment whose cleaning overdrew the disk budget. Deleting it frees that space. */
   #borrower: Segment | undefined;
   /** The segment being cleaned, and the offset of its next record. */
   #cleaning: { readonly segment: Segment; offset: number } | undefined;

@@ -77,7 +77,7 @@ export class Contents {
     return hexOf(this.#sum);
   }
 
-  /** Marks a flush boundary: closes the current revision span and returns a copy of the totals. */
+  /** Marks a flush boundary in the history, and returns a summary of the contents at that point. */
   cut(): Totals {
     this.history.closeSpan();
     const segments = this.segments.all.map((segment) => ({ ...segment }));
@@ -137,8 +137,8 @@ export class Contents {
     this.index.set(key, entry);
     this.#count(key, entry, 1);
     if (before !== undefined) this.#count(key, before, -1);
-    // Cache system records, which the state machine cannot always wait for, and clients' new values.
-    // Do not cache stored responses: only retries read them, and they would evict the rest.
+    // Cache clients' new values, and system records, which must sometimes be read synchronously. Do
+    // not cache stored responses: only retries read them, and they would evict the rest.
     const isWanted = isSystemKey(key)
       ? !key.startsWith(GENERATION_RECORDS.start)
       : ((role & CHANGE) !== 0 && this.reader.cachesWrites) ||
