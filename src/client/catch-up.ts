@@ -28,7 +28,7 @@ export function catchUpOf(
   return { type: 'slots', slot: member.appliedUpTo, goal };
 }
 
-/** Reads snapshot progress from the sender, since a replica that lost its state reports none. */
+/** Gets snapshot transfer progress from the sender: a receiver that lost its state reports none. */
 function snapshotSentTo(member: Member, reports: readonly MemberReport[]): CatchUp | undefined {
   for (const { id, report } of reports) {
     for (const { bytes, direction, expectedBytes, peer, slot } of report?.transfers ?? []) {

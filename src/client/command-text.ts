@@ -29,7 +29,7 @@ function bytesText(json: JsonObject, name: string): string | undefined {
   return typeof coded === 'string' ? `base64:${coded}` : undefined;
 }
 
-/** Lists the actions of both branches, because the log does not record which one ran. */
+/** Lists the actions of both transaction branches, since the log does not record which one ran. */
 function actionsText(transaction: JsonObject): string | undefined {
   const actions = actionsIn(transaction);
   if (actions.length === 0) return undefined;

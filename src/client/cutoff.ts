@@ -1,4 +1,4 @@
-/** Aborts an attempt or a stream when it times out, or when any of the given signals aborts. */
+/** Aborts an HTTP request or stream when it times out, or when any of the given signals aborts. */
 export class Cutoff {
   readonly #controller = new AbortController();
   readonly #outer: readonly AbortSignal[];
@@ -28,7 +28,7 @@ export class Cutoff {
     this.#timer = ms === undefined ? undefined : setTimeout(over, ms);
   }
 
-  /** Awaits `work`, but rejects on abort even if the work ignores the signal: see tls.ts. */
+  /** Awaits `work`, but rejects on abort even if it ignores the signal, as `fetch` can (tls.ts). */
   async race<T>(work: Promise<T>): Promise<T> {
     const { signal } = this.#controller;
     let end: (() => void) | undefined;
@@ -75,8 +75,8 @@ export async function pause(
 }
 
 /**
- * Node warns of a leak when a signal has more than ten listeners, but any number of calls may share a
- * signal. So each signal gets one listener, which calls the others.
+ * Abort callbacks by signal. Any number of requests may share a signal, but Node warns of a leak
+ * above ten listeners, so each signal gets a single listener that runs all of its callbacks.
  */
 const listenersOf = new WeakMap<AbortSignal, Set<() => void>>();
 

@@ -1,7 +1,7 @@
 /**
  * Picks the replica for the next request: the leader if known, because the others would only
- * forward to it. Only URLs supplied by the caller are used, so no response can redirect a token
- * elsewhere.
+ * forward to it. Only URLs supplied by the caller are used, so a response cannot trick the client
+ * into sending its access token to another host.
  */
 
 /** How long an unresponsive replica is skipped, unless all the others fail too. */
@@ -23,7 +23,7 @@ export class Endpoints {
     return this.#current;
   }
 
-  /** Fails over to the next endpoint. `isSilent` means this one did not respond at all. */
+  /** Fails over from `endpoint` to the next one. `isSilent` means it sent no response at all. */
   leave(endpoint: string, isSilent: boolean): void {
     if (isSilent) this.#silentSinceMs.set(endpoint, performance.now());
     // A concurrent request may already have switched to another endpoint.

@@ -46,13 +46,13 @@ export class SynodError extends Error {
 export class ConditionFailed extends SynodError {
   override readonly name = 'ConditionFailed';
 
-  /** The present revision of the key; `undefined` if it does not exist, and for a transaction. */
+  /** The key's current revision; `undefined` for a missing key or a failed transaction. */
   get current(): number | undefined {
     const { current } = this.problem;
     return typeof current === 'number' ? current : undefined;
   }
 
-  /** The guards of a transaction that did not hold, as indexes from 0. */
+  /** The zero-based indexes of the transaction guards that failed. */
   get failed(): readonly number[] {
     const { failed } = this.problem;
     return Array.isArray(failed) ? failed.filter((index) => typeof index === 'number') : [];

@@ -1,4 +1,4 @@
-/** The client-side lifecycle of a lease or lock. The holder is notified before the release. */
+/** Manages a held lease or lock: renews it, and aborts the holder's signal before releasing it. */
 import { pause } from './cutoff.ts';
 import { LeaseLost, SynodError } from './errors.ts';
 import { Renewal } from './renewal.ts';
@@ -15,13 +15,13 @@ export interface HoldingOptions {
   readonly sentAtMs: number;
 }
 
-/** How long `close` waits for work under a lock: half of Docker's grace period after SIGTERM. */
+/** How long `close` waits for a `withLock` callback: half of Docker's SIGTERM grace period. */
 const CLOSE_GRACE_MS = 5_000;
 const DETAILS = { released: 'it was released', client_closed: 'the client was closed' };
 
 export class Holding implements Holder {
   readonly lease: string;
-  /** A hook that runs after the holder is notified, but before the lock is released. */
+  /** A hook that runs just before the request to release the lock is sent. */
   beforeRelease: (() => Promise<unknown>) | undefined;
   readonly #ended = new AbortController();
   readonly #renewal: Renewal;
@@ -77,7 +77,7 @@ export class Holding implements Holder {
     }
   }
 
-  /** If the holder's callback does not stop, let the lock expire as if this process had crashed. */
+  /** Releases on client shutdown. If a `withLock` callback hangs, its lock is left to expire. */
   async close(): Promise<void> {
     if (this.#workEnded === undefined) return this.release();
     await pause(CLOSE_GRACE_MS, this.#workEnded);

@@ -95,7 +95,7 @@ export function keyedOf(json: unknown): Keyed {
 const DURATION = /^([0-9]+)(ms|s)$/;
 const MS_PER_S = 1000;
 
-/** Formats a duration in ms, or in seconds (rounded up) if it exceeds the API's nine digits. */
+/** Formats a duration in ms, or in seconds (rounded up) if over the API's nine-digit limit. */
 export function apiDuration(ms: number): string {
   // Convert `ms` before dividing, because an untyped caller may pass a bigint.
   return ms < 1e9 ? `${ms}ms` : `${Math.ceil(Number(`${ms}`) / MS_PER_S)}s`;

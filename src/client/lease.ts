@@ -101,8 +101,9 @@ export async function grantLease(requests: Requests, options: GrantOptions): Pro
 }
 
 /**
- * Waits until the lock is free. Each request presents the previous one's ticket to keep its queue
- * position, and a final non-waiting request leaves the queue. Tickets need cluster level 5.
+ * Acquires a lock by long polling. Each request sends the queue ticket from the previous response
+ * to keep its place among the waiters. When time runs out, a final non-waiting request gives up
+ * that place. Tickets need cluster level 5.
  */
 export async function acquireLock(
   requests: Requests,

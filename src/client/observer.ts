@@ -1,6 +1,7 @@
 /**
- * Follows an election by watching its key. If the key is not attached to the election lock's lease,
- * it can outlive the winner. In that case the lock is polled too, since locks cannot be watched.
+ * Observes a leader election by watching the key that holds the winner's value. If that key is not
+ * attached to the election lock's lease, it can remain after the winner loses the lock. In that
+ * case the lock is polled too, since locks cannot be watched.
  */
 import { pause } from './cutoff.ts';
 import { SynodError } from './errors.ts';
@@ -66,7 +67,7 @@ async function keyStatus(
   call: CallOptions,
 ): Promise<KeyStatus> {
   if (item === undefined) return 'stale';
-  // The key is unchanged since `elect` created it.
+  // Version 1 means the key is unchanged since `elect` created it, so skip the lock lookup.
   if (item.lease !== undefined && item.version === 1) return 'attached';
   try {
     const { fence, lease } = await send(requests, LOCKS.get(lock, call));
@@ -75,7 +76,7 @@ async function keyStatus(
     return fence < item.revision ? 'detached' : 'stale';
   } catch (error) {
     if (error instanceof SynodError && error.code === 'lock_free') return 'stale';
-    // If the token may not read the lock, assume that the election key is current.
+    // Without permission to read the lock, assume that the key belongs to the current winner.
     if (error instanceof SynodError && error.code === 'forbidden') return 'attached';
     throw error;
   }

@@ -110,7 +110,7 @@ export interface RequestOptions extends CallOptions {
   readonly body?: string | Uint8Array | undefined;
   /** The timeout of the first attempt. Defaults to 2 s, and grows with each retry. */
   readonly attemptMs?: number | undefined;
-  /** See `WriteOptions`. Cluster changes have no idempotency key, so fewer failures are retried. */
+  /** Deduplicates retries (see `WriteOptions`). Cluster changes have no key, so they retry less. */
   readonly idempotencyKey?: string | false | undefined;
 }
 

@@ -36,7 +36,7 @@ export interface Request extends CallOptions {
   readonly isContinued?: boolean | undefined;
   /** The timeout of the first attempt. It doubles with each retry. */
   readonly attemptMs?: number | undefined;
-  /** How long a replica may deliberately hold the request. Added to the timeouts. */
+  /** How long the server may block, for example waiting for a lock. Added to the timeouts. */
   readonly waitMs?: number | undefined;
   /** Lets an attempt use the call's whole remaining timeout once it has connected. */
   readonly isPatient?: boolean | undefined;
@@ -74,7 +74,10 @@ const TEMPORARY: ReadonlySet<number | undefined> = new Set([
   503,
   504,
 ]);
-/** HTTP statuses that come from executing a write, and so prove no earlier attempt applied it. */
+/**
+ * Error statuses that only executing a write can produce. Retries are deduplicated, so such a
+ * status also proves that no earlier attempt applied the write.
+ */
 const DECIDED: ReadonlySet<number | undefined> = new Set([404, 409, 410, 412, 413]);
 
 interface Outgoing {
@@ -91,7 +94,7 @@ interface Attempt<T> {
   readonly endpoint: string;
   readonly headers: PlainRequest['headers'];
   readonly limitMs: number;
-  /** Extends the timeout if the attempt has connected by the time it expires. */
+  /** Extra time granted to an attempt that has already connected when its timeout expires. */
   readonly extraMs: number;
   readonly read: Read<T>;
 }
@@ -114,7 +117,7 @@ export class Requests {
   readonly #closed = new AbortController();
   /** End of the grace period for a rejected token. `undefined` while the token is accepted. */
   #graceEndsMs: number | undefined = 0;
-  /** Held leases and locks, keyed by the target (`targetOf`) of each request that releases them. */
+  /** Held leases and locks, indexed so that a release request can be matched to its holder. */
   readonly #holders = new Map<string, Holder>();
 
   constructor(urls: readonly string[], options: RequestsOptions) {
@@ -130,7 +133,7 @@ export class Requests {
     return this.#closing.signal.aborted;
   }
 
-  /** Tracks a held lease or lock, which any of `endings` releases. Returns an untrack function. */
+  /** Registers a lease or lock and the requests that release it. Returns an unregister function. */
   hold(holder: Holder, endings: readonly Request[]): () => void {
     const targets = endings.map(targetOf);
     for (const target of targets) this.#holders.set(target, holder);

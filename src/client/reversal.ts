@@ -1,6 +1,6 @@
 /**
- * Sets keys back with guarded writes, for the undo of the CLI and of the web UI. Each write requires
- * that its key is still as the plan saw it, so a newer value is never overwritten.
+ * Implements undo for the CLI and the web UI by restoring keys to their earlier values. Each write
+ * is conditional on the revision seen when the undo was planned, so no newer value is overwritten.
  */
 import { bytesOf, fromBase64 } from './bytes.ts';
 import { ConditionFailed, SynodError, Unavailable } from './errors.ts';
@@ -11,19 +11,22 @@ import { type ItemJson, KV, type Reversal, type UndoOptions } from './routes/kv.
 export type Send = <Result>(call: Call<Result>) => Promise<Result>;
 
 export interface Step extends Reversal {
-  /** `Date.now()` when the step was planned. The earlier item's TTL counts from then. */
+  /** `Date.now()` when this undo step was planned. The restored item's TTL counts from then. */
   readonly atMs: number;
 }
 
-/** `conflict`: the key has changed again. `ended`: its earlier lease or TTL is over. */
+/**
+ * The outcome of undoing one key. `conflict` means that the key has since been modified, and
+ * `ended` that the old value's lease or TTL has expired.
+ */
 export type Result = 'restored' | 'deleted' | 'same' | 'conflict' | 'ended';
 
-/** A transaction has at most 1,000 parts and 4 MiB, and each key takes a guard and an action. */
+/** Batch limits. A transaction allows 4 MiB and 1,000 guards and actions; each key needs two. */
 const ATOMIC_KEYS = 500;
 const ATOMIC_BYTES = 3 * 1024 * 1024;
 const PLAN_ATTEMPTS = 4;
 
-/** Yields one step for each key that the revisions changed. Starts over if the replica fails. */
+/** Streams the undo plan, one step per changed key. Requests it again if the stream breaks. */
 export async function* undoSteps(
   send: Send,
   from: number,
@@ -51,7 +54,7 @@ export async function* undoSteps(
   throw failure;
 }
 
-/** What the step would do now, unless its key or its lease has changed since it was planned. */
+/** Predicts an undo step's result, assuming its key and lease are unchanged since planning. */
 function expectedOf(step: Step): Result {
   if (step.event !== 'revert') return step.event;
   if (step.before === undefined) return 'deleted';
@@ -64,11 +67,11 @@ export function isWrite(result: Result): boolean {
 
 function remainingMs({ atMs, before }: Step): number {
   if (before?.ttl === undefined) return Infinity;
-  // A lease may have been renewed since the plan. The cluster checks it when the key is written.
+  // Do not count down a lease's TTL, as it may have been renewed. The server checks it on write.
   return durationMs(before.ttl) - (before.lease === undefined ? Date.now() - atMs : 0);
 }
 
-/** Groups steps into batches whose writes fit into one transaction. Reports the others at once. */
+/** Groups undo steps into transaction-sized batches. Steps with no write go to `onSkipped`. */
 export async function* batchesOf(
   steps: AsyncIterable<Step>,
   onSkipped: (step: Step, result: Result) => void,
@@ -92,7 +95,7 @@ export async function* batchesOf(
   if (batch.length > 0) yield batch;
 }
 
-/** Writes a batch, and reports the result of each step. Returns the revisions that it created. */
+/** Applies a batch of undo steps, reporting each result. Returns the revisions that it created. */
 export async function writeBatch(
   send: Send,
   batch: readonly Step[],
@@ -120,7 +123,7 @@ export async function writeBatch(
         if (drop('ended', ({ before }) => before?.lease === lease)) continue;
       } else if (error.status !== 413) throw error;
       if (left.length === 1) throw error;
-      // The values to be overwritten are too large together, or the culprit was not named.
+      // Split the batch: it overwrites too much data, or the error did not say which key failed.
       const half = Math.ceil(left.length / 2);
       const first = await writeBatch(send, left.slice(0, half), report);
       return [...first, ...(await writeBatch(send, left.slice(half), report))];
@@ -131,7 +134,7 @@ export async function writeBatch(
 
 function callOf(batch: readonly Step[]): Call<{ readonly revision: number }> {
   const [step] = batch;
-  // A value may be too large for a transaction, but never for a put.
+  // Restore a single key with a plain put, since its value may be too large for a transaction.
   if (batch.length === 1 && step?.before !== undefined) {
     const { encoding, key, key64 = '', value } = step.before;
     const body = encoding === 'base64' ? fromBase64(value) : value;

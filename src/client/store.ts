@@ -114,7 +114,7 @@ const KEYS = kind(
   'an array of strings or Uint8Arrays',
   (keys) => Array.isArray(keys) && keys.every(KEY.accepts),
 );
-/** Concurrent reads in `getMany`: as many as can share one quorum round trip. */
+/** Maximum concurrent reads in `getMany`. Concurrent reads can share one quorum round trip. */
 const READS_AT_ONCE = 32;
 
 export class Store {
@@ -174,7 +174,7 @@ export class Store {
     );
   }
 
-  /** Like `list`, without the values. */
+  /** Lists the keys in a range or under a prefix, without their values. */
   keys(range: string | LimitedSelection = {}, options: ListOptions = {}): Listing<Keyed> {
     const { limit, selection } = this.#selection('keys', range, options);
     return new Listing(
@@ -184,7 +184,7 @@ export class Store {
     );
   }
 
-  /** `limit` may be given in the range, as in a transaction, or in the options. */
+  /** Validates a listing's arguments. `limit` may be in the range or the options, but not both. */
   #selection(call: string, range: string | LimitedSelection, options: ListOptions) {
     const given: LimitedSelection = checkedRange(call, range, { ...SELECTION, limit: LIMIT });
     checkOptions(call, options, LIST);
@@ -292,7 +292,7 @@ export class Store {
     return this.#send(KV.increment(this.#space.key(key), by, options));
   }
 
-  /** Changes several keys at once, in one revision, or none of them. */
+  /** Runs an atomic transaction: either all of its writes apply, in one revision, or none do. */
   transaction<const Then extends Actions, const Else extends Actions = never>(
     transaction: Transaction<Then, Else>,
     options?: WriteOptions,
@@ -362,7 +362,7 @@ export class Store {
       const lock = new Lock(acquired);
       const { fence, lease } = lock;
       const elected = (prev: Item | undefined): Elected => {
-        // Delete the key explicitly, since it may have been rewritten without the lease.
+        // Delete the election key on release: if overwritten, it may not end with the lease.
         acquired.holding.beforeRelease = () => this.delete(name, { fence });
         return Object.assign(lock, { prev });
       };
@@ -402,7 +402,7 @@ export class Store {
    */
   namespace(prefix: string): Store {
     check('namespace: the prefix', prefix, TEXT);
-    // An empty prefix probably comes from an unset variable.
+    // Reject an empty prefix, which usually means that the caller passed an unset variable.
     if (prefix === '') throw new TypeError('namespace: the prefix must not be empty');
     return new Store(this.#requests, new KeySpace(this.#space.prefix + prefix));
   }
@@ -426,7 +426,10 @@ function deletedOf(json: JsonObject): DeleteDone {
   return { deleted: numberIn(json, 'deleted'), revision: numberIn(json, 'revision'), prev };
 }
 
-/** Parses a write's response. Throws if it is a retry's truncated replay of a large response. */
+/**
+ * Parses a write's response. Throws if the write was retried and the server could not replay the
+ * original response because it was too large to store.
+ */
 function wholeJsonOf(response: BufferedResponse): JsonObject {
   const json = response.json();
   if (!isObject(json) || json['truncated'] !== true) return objectOf(json);

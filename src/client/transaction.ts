@@ -131,7 +131,7 @@ interface Branch<Succeeded, Done extends Actions> {
   readonly results: { readonly [At in keyof Done]: ResultOf<Done[At]> };
 }
 
-/** Maps an action type to its result type. The general `Action` type is the base case. */
+/** Maps an action type to its result type. Recursion stops at the unnarrowed `Action` union. */
 type ResultOf<Done> = Action extends Done
   ? ActionResult
   : Done extends { readonly op: 'txn'; readonly then: infer Then extends Actions }

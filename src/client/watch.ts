@@ -129,7 +129,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#ready;
   }
 
-  /** Pins the start revision, then closes the stream, because the caller may never iterate. */
+  /** Opens a stream just to fix the start revision, and closes it: the caller may never iterate. */
   async #pin(): Promise<number | undefined> {
     for await (const { id } of this.#serverEvents()) {
       const revision = this.#revision ?? (id === undefined ? undefined : Number(id));
@@ -142,7 +142,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return undefined;
   }
 
-  /** Rejects `ready` without an unhandled rejection, since the iterator throws the error too. */
+  /** Rejects `ready`, marking the rejection as handled since the iterator throws the same error. */
   #fail(reason: unknown): void {
     const failed = Promise.reject(reason);
     for (const promise of [failed, this.#ready]) promise.catch(() => undefined);
@@ -186,7 +186,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** Reads the watched keys, yields an event per change from `known`, and returns the revision. */
+  /** Rereads the watched keys and yields how they differ from `known`. Returns the revision. */
   async *#differences(
     known: Map<string, number>,
     at: number | undefined,

@@ -1,6 +1,6 @@
 /**
  * The memory limit that Linux enforces on this process. `process.constrainedMemory` reads only the
- * process's own cgroup, but the limit is often on an ancestor, such as a slice of systemd or a pod.
+ * process's own cgroup, but the limit is often on an ancestor, such as a systemd slice or a pod.
  */
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
@@ -41,7 +41,7 @@ export function memoryCgroup(read: ReadFile = readIfPossible): MemoryCgroup | un
   const fileSystem = version === 1 ? / - cgroup \S+ \S*\bmemory\b/ : / - cgroup2 /;
   for (const mount of read('/proc/self/mountinfo').split('\n')) {
     if (!fileSystem.test(mount)) continue;
-    // A container may have only a subtree mounted, which begins at `root`.
+    // A container may mount only part of the cgroup hierarchy: the subtree at `root`.
     const [root = '', mountPoint = ''] = mount.split(' ').slice(3).map(unescaped);
     const names = posix.relative(root, path).split('/').filter(Boolean);
     if (names[0] === '..') continue;

@@ -41,7 +41,7 @@ export type LoadedConfig =
   | { readonly type: 'help' }
   | { readonly type: 'version' };
 
-/** Each problem names the setting, where it came from, and what is wrong. */
+/** Loads and validates the configuration. Errors name the setting, its source and the problem. */
 export function loadConfig(sources: ConfigSources): LoadedConfig {
   const collected = collectSources(sources, configSchema);
   if (collected.type !== 'settings') return collected;
@@ -142,7 +142,7 @@ function openPeerPort(address: string): string {
   );
 }
 
-/** Describes a flag that neither replicas nor the CLI have; `undefined` if the flag exists. */
+/** Returns an error message for an unknown flag, or `undefined` if the server or CLI accepts it. */
 export function unknownFlag(flag: string, ownFlags: readonly string[]): string | undefined {
   const known = [
     ...settingsOf(configSchema).map((setting) => setting.flag),

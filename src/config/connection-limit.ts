@@ -28,8 +28,8 @@ function connectionsOf(files: number): number {
 }
 
 /**
- * Reads the open-file limit. The portable fallback, Node's diagnostic report, takes several
- * milliseconds, and must run before any connection exists because it resolves their host names.
+ * Reads the open-file limit from /proc, falling back to Node's diagnostic report. The report takes
+ * milliseconds and resolves the host name of every open socket, so call this before opening any.
  */
 function openFilesLimit(): number {
   const [, soft] = /^Max open files +(\d+)/m.exec(limitsOfLinux()) ?? [];

@@ -7,7 +7,7 @@ import type { Config } from './settings-schema.ts';
  */
 const DEFAULTS = { limits: { valueBytes: 1_572_864 }, timing: { historyMs: 900_000 } };
 
-/** Applies the etcd port's defaults to settings that `isGiven` says the operator left unset. */
+/** If the etcd port is enabled, applies its defaults to settings that the operator left unset. */
 export function withEtcdDefaults(
   config: Config,
   isGiven: (path: readonly string[]) => boolean,

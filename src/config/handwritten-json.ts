@@ -23,7 +23,7 @@ export function readJsonValues(text: string, firstLine: number): ReadJson<readon
   return attempt(() => [...new JsonReader(text, { firstLine, isExact: true }).readEach()]);
 }
 
-/** The line number of the element at `path` in the `index`th value from `readJsonValues`. */
+/** Returns the line number of the element at `path` within top-level JSON value number `index`. */
 export function lineOfValue(text: string, index: number, path: readonly string[]): number {
   const places: number[] = [];
   let current = -1;
@@ -199,7 +199,7 @@ class JsonReader {
     return this.#explain(code, at + word.length);
   }
 
-  /** Throws if the error is in the container's own syntax, and not in one of its values. */
+  /** Throws if the syntax error is in an object or array itself, rather than in a value inside. */
   #explainMember({ at: begin, close }: Container, at: number): void {
     const { line, column } = this.#positionOf(begin);
     const found = this.#text[at];
@@ -217,7 +217,7 @@ class JsonReader {
     }
   }
 
-  /** Throws the message of the common mistake found at this offset, or else `fallback`. */
+  /** Throws a parse error with the hint for a known mistake at this offset, or with `fallback`. */
   #hint(mistakes: typeof MISPLACED, fallback: string, at: number): never {
     const mistake = mistakes.find(([pattern]) => matchAt(pattern, this.#text, at) !== undefined);
     return this.#refuse(mistake?.[1] ?? fallback, at);

@@ -1,7 +1,4 @@
-/**
- * Whether only this machine can reach a host. Without a secret, a replica listens only on such
- * hosts.
- */
+/** Detects loopback hosts. Without a cluster secret, a replica may listen only on loopback. */
 import { isIPv4 } from 'node:net';
 
 export function isLoopback(host: string): boolean {

@@ -19,19 +19,19 @@ export function isClientUrl(url: string): boolean {
 /** Whether the URL has only a scheme, a host and an optional port. Paths are not configurable. */
 function isOrigin(url: string): boolean {
   const isShort = url.length <= MAX_URL_CHARS;
-  // On Node 20, `URL.canParse` refuses Latin-1 letters once its caller is optimized.
+  // Avoid `URL.canParse`: on Node 20 it wrongly rejects Latin-1 letters after JIT optimization.
   return isShort && /^https?:\/\/[^/?#@\\\s]+\/?$/.test(url) && URL.parse(url) !== null;
 }
 
 /** The wildcard addresses, as `URL` normalizes them. */
 const UNSPECIFIED = new Set(['0.0.0.0', '[::]', '[::ffff:0:0]']);
 
-/** Why a peer URL is unusable, as a phrase to follow the setting's name; else `undefined`. */
+/** Validates a peer URL. Returns error text to append to the setting's name, or `undefined`. */
 export function peerUrlProblem(text: string): string | undefined {
   return addressProblem(text, 'http://10.0.0.4:7601');
 }
 
-/** Like `peerUrlProblem`, for a client URL. */
+/** Validates a client URL. Returns error text to append to the setting's name, or `undefined`. */
 export function clientUrlProblem(text: string): string | undefined {
   return addressProblem(text, 'http://10.0.0.4:7600');
 }

@@ -12,7 +12,7 @@ const AMPLE_MEMORY_BYTES = 2048 * MIB;
 const OTHER_BYTES = 384 * MIB;
 const MIN_KEY_SHARE = 1 / 8;
 
-/** The system's memory limit. Cached so that all parts use one figure, even after a reload. */
+/** The system's memory limit, cached so that every caller sees one value across config reloads. */
 let systemBytes: number | undefined;
 
 /** The memory limit: the setting if given, else the lower of the cgroup limit and total RAM. */
@@ -37,8 +37,8 @@ export function keyMemoryOf(limitBytes: number): number {
 }
 
 /**
- * Cache and buffer sizes, scaled linearly between the minimum and the ample memory limit. The
- * smallest still fit the largest request. They are local, so members of a cluster may differ.
+ * Computes cache and buffer sizes, which grow linearly with the memory limit up to a cap. Even the
+ * minimum sizes fit the largest request. The sizes need not match across replicas.
  */
 export function bufferSizesOf({ memoryBytes }: Pick<Config['limits'], 'memoryBytes'>) {
   const growth =

@@ -24,7 +24,7 @@ function processMemory(): ProcessMemory {
   };
 }
 
-/** Warnings for the log and `--check`: `memoryWarnings`, plus one if the limit is too low. */
+/** Memory warnings shown at startup and by `--check`, including one if the limit is too low. */
 export function memoryWarningsAtStart(
   limits: Config['limits'],
   memory = processMemory(),

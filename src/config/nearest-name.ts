@@ -3,7 +3,7 @@
 /** Minimum length of a mistyped name to be matched as an abbreviation of a longer one. */
 const MIN_LETTERS = 4;
 
-/** `; did you mean NAME?`, or an empty string if no name is close. */
+/** Returns the error suffix `; did you mean NAME?`, or an empty string if no name is similar. */
 export function nearestOf(name: string, known: readonly string[]): string {
   const nearest = nearestName(name, known);
   return nearest === undefined ? '' : `; did you mean ${nearest}?`;

@@ -39,7 +39,7 @@ function readSecret(
   return readSecretFile(file, names);
 }
 
-/** The cluster's secrets. Both are accepted during a rotation. */
+/** The current and previous cluster secrets. Both are accepted during a rotation. */
 export interface Secrets {
   readonly secret: Uint8Array | undefined;
   readonly previous: Uint8Array | undefined;

@@ -114,7 +114,7 @@ function timingContradictions({ timing }: Config): readonly Contradiction[] {
   return found;
 }
 
-/** The shortest detectable pause, given the wall clock's resolution of one millisecond. */
+/** The shortest process pause that a replica can detect, given the wall clock's 1 ms resolution. */
 const MIN_STANDSTILL_MS = 2;
 
 function leaseContradictions({ leaseReads, timing }: Config): readonly Contradiction[] {

@@ -1,6 +1,6 @@
 /**
- * The pages under `#/learn/NAME`: the scripted scenarios, plus two empty ones for manual play.
- * Without a query such as `?step=0`, the URLs of those two open the live cluster simulation.
+ * The course pages under `#/learn/NAME`: the scripted scenarios, plus two unscripted sandboxes. A
+ * sandbox URL opens the live cluster simulation instead, unless it has a query such as `?step=0`.
  */
 import { assert } from '../paxos/assert.ts';
 import { readStory, type Scenario } from './engine/scenario.ts';
@@ -35,7 +35,7 @@ export const BY_HAND: readonly Scenario[] = [
 
 export const CATALOGUE: readonly Scenario[] = [...SCENARIOS, ...BY_HAND];
 
-/** Looks up a hard-coded scenario name. Names from a URL may be unknown: see `address.ts`. */
+/** Returns a scenario, asserting that it exists. For untrusted names in URLs, see `address.ts`. */
 export function scenarioNamed(wanted: string): Scenario {
   const scenario = CATALOGUE.find(({ name }) => name === wanted);
   assert(scenario !== undefined, `there is a scenario ${wanted}`);

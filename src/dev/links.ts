@@ -99,5 +99,5 @@ await runProgram('links', () => {
   if (link.length === 0) command.error('--link is missing');
   return serve(folder, host, link.map(parseLink));
 });
-// Ports that were opened before a failure would keep the process alive.
+// Exit explicitly after a failure, or ports already listening would keep the process alive.
 if (process.exitCode !== undefined) process.exit();

@@ -39,7 +39,7 @@ export interface AuthStatus {
   readonly next?: string;
 }
 
-/** A rule with the extra fields that only etcd users have. */
+/** An access rule, extended with fields that apply only to users of the etcd-compatible API. */
 export interface OwnRule extends Rule {
   /** The keys from `start` (inclusive) to `end` (exclusive). */
   readonly range?: {

@@ -63,7 +63,7 @@ export interface ClusterStatus {
   readonly replica: number;
   /** The URL of the replica's etcd port, if enabled. */
   readonly etcdUrl?: string;
-  /** The last good backup, if one has been taken. `everyMs` is 0 without a schedule. */
+  /** The last successful backup, if any. `everyMs` is the backup interval, or 0 if unscheduled. */
   readonly backup?: {
     readonly time: string;
     readonly ageMs: number;
@@ -141,7 +141,7 @@ export interface ChangeReport {
   readonly warnings: readonly string[];
 }
 
-/** A leader transfer's result: the new leader or, in a dry run, the current one and a preview. */
+/** The result of a leadership transfer. A dry run returns the current leader and a preview. */
 export type LeaderMoved =
   | { readonly leader: number }
   | (ChangeReport & { readonly leader: number; readonly to: number });

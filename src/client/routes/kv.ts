@@ -72,7 +72,7 @@ export interface HistoryPage extends Page<HistoryJson> {
   readonly times?: readonly (string | null)[];
 }
 
-/** Names a moment in the history by at most one of these. The default is now. */
+/** Selects a point in history by revision, timestamp or age (at most one). Defaults to now. */
 export interface MomentOptions extends CallOptions {
   readonly revision?: number | undefined;
   /** Milliseconds since 1970. */
@@ -85,24 +85,24 @@ export interface Moment {
   /** When the revision was written, in ISO 8601, if that is known. */
   readonly time?: string;
   readonly clusterId: string;
-  /** The present cluster time, by which keys expire. */
+  /** The current cluster time, which is the clock used for key expiry. */
   readonly clusterTimeMs: number;
 }
 
 export interface UndoOptions extends CallOptions, KeyRange {
-  /** The last revision to undo. By default, only the first is undone. */
+  /** The last revision of the range to undo. By default, only the starting revision is undone. */
   readonly to?: number | undefined;
-  /** Undoes only the deletes among the changes. */
+  /** Restores deleted keys only, leaving other changes in place. */
   readonly deletes?: boolean | undefined;
 }
 
-/** What it takes to set one key back. */
+/** An entry in an undo plan: how to restore one key to its earlier state. */
 export interface Reversal extends Pick<ItemJson, 'key' | 'key64'> {
-  /** The key can be set back, has changed again, or already is as it was. */
+  /** Whether the key can be reverted, conflicts with a later write, or is already restored. */
   readonly event: 'revert' | 'conflict' | 'same';
   /** The key's present revision; 0 if it does not exist. */
   readonly current: number;
-  /** With `revert`: the item to write. Without it, the key is to be deleted. */
+  /** The item that a `revert` restores. If absent, reverting deletes the key. */
   readonly before?: ItemJson | undefined;
 }
 
@@ -178,7 +178,7 @@ export const KV = {
   range: route(LISTED, (range?: KeySelection, options?: RangeOptions) =>
     returning<RangePage<ItemJson>>('items', readRange(range, options)),
   ),
-  /** Like `range`, without the values. */
+  /** Reads a page of keys, without their values. */
   keys: route(LISTED, (range?: KeySelection, options?: RangeOptions) =>
     returning<RangePage<KeyJson>>('items', readRange(range, options, { keys: true })),
   ),
@@ -205,7 +205,7 @@ export const KV = {
       );
     },
   ),
-  /** Streams what it takes to undo the revisions from `from` on. Changes nothing. */
+  /** Streams a per-key plan for undoing revisions `from` to `options.to`, without applying it. */
   undoPlan: route(
     [argument('the revision', WHOLE), options({ to: NUMBER, deletes: FLAG, ...RANGE, ...CALL })],
     (from: number, options: UndoOptions = {}) => ({

@@ -53,7 +53,7 @@ export interface LockJson extends LockAcquired {
 }
 
 interface AcquireOptions extends TracedOptions, Pick<Request, 'waitMs'> {
-  /** Keeps the queue position after a timeout. Retry with `problem.ticket` from `LockHeld`. */
+  /** Stays in the lock's wait queue after a timeout. Retry with the `LockHeld` error's ticket. */
   readonly stayQueued?: boolean | undefined;
   readonly ticket?: string | undefined;
 }
@@ -118,7 +118,7 @@ export const LOCKS = {
       return returning<Page<LockJson>>('items', read('/v1/locks', options, query));
     },
   ),
-  /** Reads a lock. Throws the code `lock_free` if nobody holds it. */
+  /** Reads a lock. Fails with the error code `lock_free` if nobody holds it. */
   get: route([LOCK_NAME, options(READ)], (name: string, options?: ReadOptions) =>
     returning<LockJson>('fence', read(lockPath(name), options)),
   ),

@@ -130,7 +130,7 @@ export const MAINTENANCE = {
   openApi: route(PLAIN, (options?: CallOptions) =>
     returning<JsonObject>('openapi', get('/openapi.json', options)),
   ),
-  /** A page of the log. */
+  /** Returns a page of Paxos log entries. */
   log: route([options({ from: NUMBER, to: NUMBER, ...CALL })], (options: LogOptions = {}) =>
     returning<LogPage>('items', get('/v1/log', options, { from: options.from, to: options.to })),
   ),
@@ -151,7 +151,7 @@ export const MAINTENANCE = {
     ...get('/v1/snapshot', options),
     follow: (response: StreamedResponse) => response,
   })),
-  /** Streams the chosen slots from `from` on, as a log file of an archive. */
+  /** Streams committed log entries, starting at slot `from`, in the backup archive's log format. */
   backupLog: route(
     [options({ from: NUMBER, ...CALL })],
     (options: Omit<LogOptions, 'to'> = {}) => ({
@@ -159,7 +159,7 @@ export const MAINTENANCE = {
       follow: (response: StreamedResponse) => response,
     }),
   ),
-  /** Tells the cluster that a backup has been stored, so that it can report its age. */
+  /** Records a successful backup, so that the cluster can report the age of its latest one. */
   recordBackup: route(
     [options({ ageMs: NUMBER, everyMs: NUMBER, ...CALL })],
     (options: GoodBackup = {}) =>
@@ -171,7 +171,7 @@ export const MAINTENANCE = {
   ),
 };
 
-/** Parses `/readyz`. For a 503 with another cause, such as overload, `detail` is the reason. */
+/** Parses a `/readyz` response. For a generic 503, such as overload, uses the error's `detail`. */
 function healthOf(response: BufferedResponse): Health {
   const json = response.json();
   const { detail, ready, reasons = [detail], warnings = [] } = isObject(json) ? json : {};

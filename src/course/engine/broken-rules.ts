@@ -21,8 +21,8 @@ import type { Reason } from './why.ts';
 type Broken = ReadonlySet<Rule>;
 
 /**
- * Steps an acceptor. With the `promise` rule broken, it accepts despite a higher promise. With
- * `bind` broken, accepting does not raise its promise.
+ * Delivers a message to an acceptor. If the user broke the `promise` rule, it accepts ballots below
+ * the one it promised. If they broke `bind`, accepting a ballot does not raise its promised ballot.
  */
 export function tellAcceptor(
   broken: Broken,
@@ -40,8 +40,8 @@ export function tellAcceptor(
 }
 
 /**
- * Steps a proposer. With the `inherit` rule broken, it ignores the votes that promises report. With
- * `majority` broken, it treats the sender as the only acceptor.
+ * Delivers a message to a proposer. If the user broke the `inherit` rule, it ignores earlier votes
+ * reported in promises. If they broke `majority`, a single acceptor counts as a quorum.
  */
 export function tellProposer(
   broken: Broken,
@@ -57,7 +57,7 @@ export function tellProposer(
   return { proposer: { ...told, acceptors }, effects };
 }
 
-/** Steps a learner. With the `majority` rule broken, it treats the sender as the only acceptor. */
+/** Delivers a message to a learner. If the user broke the `majority` rule, one vote is a quorum. */
 export function tellLearner(
   broken: Broken,
   learner: Learner,

@@ -1,4 +1,4 @@
-/** Records the events of a run, each as a `Moment`. */
+/** Records the events of a simulated Paxos run, for the course's sequence diagram. */
 import type { Moment } from './run.ts';
 import type { Reaction, Typed } from './processes.ts';
 import { explain, type Reason } from './why.ts';

@@ -4,8 +4,8 @@ import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Message } from '../../paxos/messages.ts';
 
 /**
- * A replica that is behind fetches chosen slots from a peer. The server does that over HTTP, outside
- * the protocol.
+ * Simulated catch-up messages, with which a lagging replica fetches chosen slots from a peer. The
+ * real server uses HTTP requests for this, rather than Paxos messages.
  */
 export type Fetching =
   | { readonly type: 'fetch'; readonly from: Slot }

@@ -87,7 +87,7 @@ export class Network<Message extends Typed> {
     })?.id;
   }
 
-  /** Applies the run's action number `index`. If it is impossible, returns false with no effect. */
+  /** Applies an action to the simulation. Returns false, with no effect, if it is not possible. */
   apply(action: Action, index: number): boolean {
     this.#journal.action = index;
     switch (action.type) {

@@ -30,7 +30,7 @@ export interface Setting {
   readonly backOff?: BackOff;
   /** Shows ballots as `round.proposer`, even if no two proposers use the same round. */
   readonly hasFullBallots?: boolean;
-  /** Overrides the server's timeouts. This and the next two fields are not encoded in links. */
+  /** Overrides the server's timeouts. Not saved in URLs, nor are `seed` and `areCrashesSilent`. */
   readonly limits?: Partial<CoreLimits>;
   /** Seeds the jitter of each replica's election timeout. */
   readonly seed?: number;
@@ -116,7 +116,7 @@ export interface Moment {
   readonly slot?: number;
   /** True if a different value was already chosen, which violates safety. */
   readonly isSecondValue?: boolean;
-  /** The value just learned by the receiver `to`, or by `from` if the event is an action. */
+  /** The value learned in this event, by the message's receiver or by the process that acted. */
   readonly learned?: string;
   /** Index of the action that caused this event. */
   readonly action: number;
@@ -147,9 +147,9 @@ export interface MessageInFlight {
 export interface Row {
   readonly name: string;
   readonly value: string;
-  /** Whether the value survives a crash. */
+  /** Whether this part of the process's state is on disk, and so survives a crash. */
   readonly isDurable: boolean;
-  /** Whether the last action changed the value. */
+  /** Whether the last action changed this row of the state table. */
   readonly isNew: boolean;
 }
 

@@ -28,7 +28,7 @@ export class CheckedLearner implements Learner {
         'zh-CN': `${name} 还没有收到多数派在同一个编号下的票，就宣布了 '${value}'。不同编号的票不能相加，每个接受者也只算一票。就 ${name} 掌握的信息而言，别的值仍有可能被选定。`,
       });
     }
-    // Require a result only for the highest ballot: a correct learner may discard older votes.
+    // A learner may discard older votes, so it must announce a value only for the highest ballot.
     if (isChosen && !this.#hasLearned && vote.ballot === this.#highestBallot) {
       report({
         en: `${name} announced nothing, although it knows that a majority accepted ${voteText(vote)}. The value is chosen, and there may be no further message.`,

@@ -10,7 +10,7 @@ const MAX_PRINTED_CHARS = 1_000;
 
 /** A mistake found in the user's lab code. */
 export interface Mistake {
-  /** A description of the mistake. Any lines after the first quote an error. */
+  /** A one-line description of the mistake, optionally followed by the underlying error message. */
   readonly text: Bilingual;
   readonly place?: Place | undefined;
 }

@@ -25,7 +25,7 @@ export interface FailedRun {
   readonly failedAt: number;
 }
 
-/** Executes one run, and may time it out by throwing `CodeError(ENDLESS)`. */
+/** Wraps one run of the user's code. May throw `CodeError(ENDLESS)` to stop an infinite loop. */
 export type Supervisor = (run: () => void) => void;
 
 /** Tests lab code with fixed seeds. Returns a failure, or `undefined` if the code passes. */

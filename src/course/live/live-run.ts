@@ -12,7 +12,7 @@ import { type News, newsOf } from './news.ts';
 export const TICK_MS = 50;
 /** Length of the rewind history: one minute. */
 export const KEPT_TICKS = 1200;
-/** Maximum run length in ticks. An action after a rewind replays the run, which must stay fast. */
+/** Maximum run length in ticks. Capped because acting after a rewind replays the whole run. */
 export const LAST_TICK = 15 * KEPT_TICKS;
 export const SHOWN_SLOTS = 6;
 
@@ -75,7 +75,7 @@ export class LiveRun {
     return this.#network.moments;
   }
 
-  /** Returns the frame of a tick at or after `firstTick`, advancing the run if necessary. */
+  /** Returns the display state at `tick` (at least `firstTick`), simulating up to it if needed. */
   frameAt(tick: number): Frame {
     while (this.#tick < tick) {
       this.#advance();

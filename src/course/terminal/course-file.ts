@@ -24,7 +24,7 @@ export function courseUrl(fragment = ''): URL {
 
 export function saveCourse({ file, fragment, replaces }: SaveOptions): void {
   const course = readFileSync(courseUrl(), 'utf8');
-  // Keep the id `story`: the saved page uses it to replace this script when it exports another run.
+  // The saved page finds this script by its id, `story`, to replace it when exporting another run.
   const start = `<script id="story">if (location.hash === '') history.replaceState(null, '', '${fragment}');</script>`;
   const html = fragment === '' ? course : course.replace('<title>', `${start}<title>`);
   if (file === '-') return void process.stdout.write(html);

@@ -19,7 +19,7 @@ export class LaneRows {
     return this.#names.map((name) => name.padEnd(LANE)).join('');
   }
 
-  /** Hides or shows a lane from now on: blank while the replica is down. */
+  /** Hides or shows a replica's lane in subsequent rows. It is hidden while the replica is down. */
   setBlank(name: string, isBlank: boolean): void {
     if (isBlank) this.#blank.add(name);
     else this.#blank.delete(name);

@@ -1,7 +1,7 @@
 /**
- * Damages one file in the data directory of a replica, as a bad disk would. Damage that keeps the
- * length of the file is possible while the replica runs. Any other damage is only allowed while it
- * is stopped, because a file that is mapped into memory must not become shorter.
+ * Corrupts one file in a replica's data directory, as a bad disk would. Corruption that preserves
+ * the file size may be applied to a running replica. For any other kind, stop the replica first,
+ * because a memory-mapped file must not shrink.
  */
 import {
   closeSync,
@@ -41,7 +41,7 @@ export interface DamageOptions {
   readonly database?: DatabaseName;
   /** The fraction of bits to flip (at least one bit). By default, random between 1e-5 and 1e-3. */
   readonly flips?: number;
-  /** An older copy of the data directory, from which `old` damage takes its stale data. */
+  /** An older copy of the data directory, used to overwrite part of a file with stale data. */
   readonly olderCopy?: string;
 }
 

@@ -18,7 +18,7 @@ const FILE_KINDS = [
  */
 export type FileKind = (typeof FILE_KINDS)[number];
 
-/** A replica's databases: the acceptor log, and the key-value state (even while downloading). */
+/** A replica's databases: the acceptor log, and the key-value state (complete or downloading). */
 export type DatabaseName = 'log' | 'state';
 
 export interface VictimFile {
@@ -48,7 +48,7 @@ export function victimFiles(dataDir: string): readonly VictimFile[] {
   });
 }
 
-/** Returns the database that a file belongs to. The witness file counts as part of the log. */
+/** Returns a file's database. The witness file (last durable log batch) counts as the log's. */
 export function databaseOf({ path }: VictimFile): DatabaseName {
   return path.startsWith('state') ? 'state' : 'log';
 }

@@ -5,7 +5,7 @@ import { harmSchema, type Harm } from '../local-cluster/control.ts';
 /** A replica id, or `leader` for whichever replica is the leader when the fault is injected. */
 export type ReplicaChoice = number | 'leader';
 
-/** A selection of links. It always covers both directions. */
+/** The links between replicas that a fault applies to, always in both directions. */
 export type LinkChoice =
   | { readonly type: 'all' }
   | { readonly type: 'of'; readonly who: ReplicaChoice }

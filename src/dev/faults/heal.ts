@@ -4,7 +4,7 @@ import { removeLinks, usesLinks } from './link-insertion.ts';
 import { findMembers, namesOf } from './members.ts';
 import { reportWhenReady, untilReady } from './readiness.ts';
 
-/** Undoes every fault of `scripts/fault`. Throws if a replica does not become ready. */
+/** Undoes all faults injected by `scripts/fault`. Throws if a replica does not become ready. */
 export async function heal(cluster: RunningCluster, report: (line: string) => void): Promise<void> {
   const links = await cluster.links();
   let isOpen = links !== undefined;
@@ -34,7 +34,7 @@ export async function heal(cluster: RunningCluster, report: (line: string) => vo
   }
   try {
     await removeLinks(cluster);
-    // Each address change starts a new epoch, and with it an election.
+    // Removing the proxies changes peer addresses, which triggers elections. Wait for them to end.
     await untilReady(cluster, 'all');
     report('the replicas reach each other directly again');
   } catch (error) {

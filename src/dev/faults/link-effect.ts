@@ -10,7 +10,7 @@ import type { LinkFault } from './fault-actions.ts';
 import { findMembers, type Member, namesOf } from './members.ts';
 
 const SETTLE_MS = 8_000;
-/** Observation window, several elections long. The first half lets the fault take effect. */
+/** How long to observe a fault: enough for several elections. The first half is settling time. */
 const OBSERVE_MS = 2_500;
 const TOO_SLOW =
   'a leader can only be elected if responses arrive within the longest timeout: see docs/guide/configuration.md';
@@ -82,7 +82,7 @@ function observationOf({ id, status }: Member): Observation {
   };
 }
 
-/** Returns the effect of cut links, or `undefined` while some replica's view is still stale. */
+/** Returns how link cuts affect the cluster, or `undefined` until all replicas notice them. */
 export function settledEffect(
   replicas: readonly Observation[],
   table: LinkTable,

@@ -4,7 +4,7 @@ import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { clusterStatus } from '../processes/replica-status.ts';
 
 export interface Member extends RunningReplica {
-  /** The member's role in the latest epoch any replica knows. Missing if no replica responds. */
+  /** The member's role in the newest known cluster configuration. Absent if no replica responds. */
   readonly role?: string;
   /** The status that the replica reports; missing if it does not respond. */
   readonly status?: ClusterStatus;
@@ -42,7 +42,7 @@ export function membersAmong(
   return { members, removed: replicas.map(({ id }) => id).filter((id) => !isMember(id)) };
 }
 
-/** Whether the replica may have forgotten votes. Uses its peers' view if it does not respond. */
+/** Whether a replica may have lost Paxos votes, as it reports or, if unreachable, its peers do. */
 export function isSuspect({ role, status }: Member): boolean {
   if (status === undefined) return role === 'suspect';
   return status.reasons.some((reason) => reason.startsWith('suspect:'));

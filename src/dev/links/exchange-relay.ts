@@ -1,7 +1,7 @@
 /**
- * Relays a single-frame request and its single-frame response, as used for chosen slots, snapshot
- * chunks, probes and membership changes. Each frame is subject to the fault rules for its
- * direction. Frames are dropped silently, so the requesting peer times out.
+ * Proxies one request and its response between replicas: a log fetch, snapshot chunk, probe or
+ * membership change. Each is a single frame, subject to the fault rules for its direction. Frames
+ * are dropped silently, so the requesting peer times out.
  */
 import { Buffer } from 'node:buffer';
 import { senderOf } from './frame-lines.ts';
@@ -84,7 +84,7 @@ export class ExchangeRelay implements Relay {
     };
   }
 
-  /** Creates the `Outlet` that delivers a response. It drops duplicates: HTTP allows only one. */
+  /** Creates the sink for a response. It drops duplicates, as an HTTP request has one response. */
   #responseOutlet(link: Link, { head }: ExchangeResponse): Outlet {
     return {
       ...this.#outlet(link),
@@ -148,14 +148,14 @@ export class ExchangeRelay implements Relay {
     return true;
   }
 
-  /** Returns false, and records the drop, if both directions are cut. */
+  /** Whether traffic may pass. If the link is cut both ways, records the drop and returns false. */
   #mayPass(): boolean {
     const passes = !isCutBothWays(this.#pair);
     if (!passes) this.#isSwallowed = true;
     return passes;
   }
 
-  /** While both directions are cut, the replica must not learn that the peer disconnected. */
+  /** Propagates the requester's disconnect to the replica, unless the link is cut both ways. */
   #onPeerClosed(): void {
     if (this.#mayPass() || this.#cancels.size === 0) this.destroy();
   }

@@ -1,7 +1,7 @@
 /**
- * Relays a fetch stream (transport/fetch-stream.ts), applying each direction's fault rules. The
- * stream cannot skip a line, so dropping one closes the connection. That happens immediately or, if
- * the link is cut, when the rules next change.
+ * Proxies a catch-up stream (transport/fetch-stream.ts), applying each direction's fault rules. The
+ * stream does not tolerate gaps, so dropping a frame closes the connection: immediately or, if the
+ * link is cut, when the rules next change.
  */
 import type { Buffer } from 'node:buffer';
 import type { ClientRequest, IncomingMessage } from 'node:http';

@@ -18,7 +18,7 @@ const BYTE_VALUES = 256;
 const MAX_REPLACED_BYTES = 16;
 
 export interface LineHandlers {
-  /** Receives each line with its newline. The buffer may be kept. */
+  /** Called with each line, including its newline. The callback may retain the buffer. */
   readonly onLine: (line: Buffer) => void;
   /** Receives an oversized line in chunks, to be forwarded so that the replica can reject it. */
   readonly onBytes: (bytes: Buffer) => void;
@@ -67,13 +67,13 @@ export class LineCutter {
   }
 }
 
-/** Reads the sender without parsing the frame. `undefined` if the line is not a frame. */
+/** Extracts a frame's sender id without a full parse; `undefined` if the line is not a frame. */
 export function senderOf(line: Buffer): number | undefined {
   const from = FROM.exec(line.toString('latin1', 0, HEAD_BYTES))?.[1];
   return from === undefined ? undefined : Number(from);
 }
 
-/** Reads the type of the body without parsing the frame. Empty if there is none. */
+/** Extracts a frame's message type without a full parse. Returns an empty string if it has none. */
 export function bodyTypeOf(line: Buffer): string {
   return TYPE.exec(line.toString('latin1', 0, HEAD_BYTES))?.[1] ?? '';
 }

@@ -73,9 +73,8 @@ const ruledLinkSchema = z
 export const linkTableSchema = z.array(ruledLinkSchema).max(MAX_LINKS).readonly();
 
 /**
- * Control requests for the link proxies. `set` replaces all rules. With `before` it is a
- * compare-and-swap: if the current rules differ, nothing changes and the response has
- * `isOvertaken`.
+ * Control requests for the link proxies. `set` replaces all fault rules. If `before` is given and
+ * differs from the current rules, nothing changes and the response sets `isOvertaken`.
  */
 export const linksRequestSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('show') }),

@@ -29,7 +29,7 @@ export interface Outlet {
    * connection to send it on.
    */
   put(line: Buffer, split: boolean): boolean;
-  /** Sends a duplicate. If omitted, duplicates go to the newest open stream. */
+  /** Sends a duplicate of a message. If omitted, duplicates go to the link's newest open stream. */
   readonly repeat?: (line: Buffer, split: boolean) => boolean;
   /** Called when a message is lost because of a rule. */
   lost(): void;
@@ -97,7 +97,7 @@ export class Link {
     this.#rules = rules;
   }
 
-  /** Removes the rules and flushes delayed messages. Duplicates keep their due time. */
+  /** Clears the fault rules and sends delayed messages now. Queued duplicates stay delayed. */
   heal(): void {
     this.setRules(NO_RULES);
     for (const queue of this.#queues) queue.flush();
@@ -168,9 +168,9 @@ export class Link {
   }
 
   /**
-   * Returns when a message will finish transmitting, or `undefined` if that would take too long. A
-   * real link interleaves packets, so a single-packet message queues only behind its own
-   * connection.
+   * Returns when a message will finish transmitting under the bandwidth limit, or `undefined` if
+   * that would take too long. Real networks interleave packets from different connections, so a
+   * message that fits in one packet waits only for earlier messages on the same connection.
    */
   #transmit(bytes: number, nowMs: number, outlet: Outlet): number | undefined {
     const { bytesPerSecond } = this.#rules;
@@ -243,9 +243,7 @@ export class Link {
   }
 }
 
-/**
- * Copies the line, which may be a small part of a large chunk that would stay in memory with it.
- */
+/** Copies a line, so that queuing it does not retain the larger buffer it was sliced from. */
 function detached(line: Buffer): Buffer {
   return Buffer.from(line);
 }

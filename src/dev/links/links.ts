@@ -75,8 +75,8 @@ export class Links {
   }
 
   /**
-   * Removes all rules and flushes delayed messages, though duplicates keep their due time. Closes
-   * connections on which something was silently dropped.
+   * Clears all fault rules and sends delayed messages now, except for queued duplicates. Closes
+   * connections on which data was silently dropped.
    */
   heal(): void {
     for (const link of this.#links.values()) link.heal();
