@@ -1,7 +1,7 @@
 /** The disk budget for segment cleaning and checkpoints, which use space before they free any. */
 import { type DiskCapacity, UNLIMITED_DISK } from '../state/space-reclaimer.ts';
 
-/** Space kept free for the acceptor's log and deletes, capped at half of the free space. */
+/** Disk space reserved for the acceptor's log and key deletions; at most half of what is free. */
 const UNTOUCHED_BYTES = 32 * 1024 * 1024;
 
 export class DiskBudget {

@@ -1,4 +1,4 @@
-/** Decodes the items of an engine stream that has no history (engine-stream.ts). */
+/** Decodes the items in an engine snapshot without history, such as a backup (engine-stream.ts). */
 import { asBuffer } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
 import { DamagedStateError } from '../database/storage-error.ts';

@@ -7,8 +7,8 @@
  *                       a later change
  *   'm'                 the meta record
  *
- * The first digest of a change covers the rest of its entry. The offset only orders the changes. In
- * a backup the oldest revision is the state's own, so there are no changes.
+ * The first digest of a change covers the rest of its entry. The offset only orders the changes. A
+ * backup has no history: it holds the items at the current revision, and no changes.
  */
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
@@ -46,7 +46,7 @@ const ITEM_TAG = 0x62;
 const CHANGE_TAG = 0x63;
 const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
 const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
-/** Flag in the role of a change, from cluster level 5: the leader's wall clock follows. */
+/** Flag in a change entry: it includes the leader's wall-clock time (from cluster level 5). */
 const DATED = 0x80;
 const NOTHING: StatePart = { entries: [], more: false };
 

@@ -61,7 +61,7 @@ export class Engine implements State, Importer {
   /** Multiplier on the flush threshold. Large flushes amortize their fsyncs and do not block. */
   readonly flushFactor = 10;
   onDamage: (error: DamagedStateError) => void = () => undefined;
-  /** Import progress, stored by each flush. While it is set, the engine is not a usable state. */
+  /** Progress of an unfinished import, saved by each flush. The engine is unusable while set. */
   progress: string | undefined;
   readonly reclaimer: Reclaimer;
   readonly #database: Database;
@@ -72,8 +72,8 @@ export class Engine implements State, Importer {
   readonly #flusher: Flusher;
   #meta: StateMeta;
   /**
-   * While a large slot is applied in steps, the engine's totals from before that slot. Its records
-   * are already indexed, but readers skip them (MVCC) because their revision is too new.
+   * The engine's totals from before the large slot that is being applied incrementally. That slot's
+   * records are already indexed, but readers skip them (MVCC) because their revision is too new.
    */
   #beforeSlot: Totals | undefined;
   /** Records before this offset have been handed to a flush. */
@@ -382,8 +382,8 @@ export class Engine implements State, Importer {
   }
 
   /**
-   * Ends the import: the engine is now a usable state, durable after its next flush. A new cluster
-   * calls it again to skip slots and revisions (directory/new-state.ts). May throw on a disk read.
+   * Ends an import, making the engine usable; the next flush makes that durable. Also used to set a
+   * new cluster's starting slot and revision (directory/new-state.ts). Throws if a disk read fails.
    */
   endImport(meta: StateMeta): void {
     this.progress = undefined;

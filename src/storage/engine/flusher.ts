@@ -1,5 +1,5 @@
 /**
- * Makes the contents durable: first the segments, then the manifest that lists them. Each flush
+ * Flushes the engine to disk: first the segments, then the manifest that lists them. Each flush
  * then does maintenance in proportion to what was appended, which keeps up with any load: it writes
  * part of a checkpoint, cleans segments, and removes unneeded files.
  *
@@ -85,7 +85,7 @@ export class Flusher {
   #seen = { bytes: 0, deletions: 0 };
   /** Number of index entries when the last checkpoint finished or the engine opened. */
   #checkpointEntries: number;
-  /** During defragmentation, every target segment is removed, even at the cost of a checkpoint. */
+  /** Whether a defragmentation is running. It forces a checkpoint if needed to free a segment. */
   #isDefragmenting = false;
   #hasWork: boolean;
 
@@ -133,7 +133,7 @@ export class Flusher {
     const { segments } = this.#contents;
     const before = this.#manifest;
     const { manifest, writes } = this.#nextManifest(flush);
-    // Write an empty manifest first, so that segments without one always indicate a lost manifest.
+    // Write an empty manifest before any segment, so a crash cannot look like a lost manifest.
     if (!this.#isManifestStored) {
       const progress = flush.isImported ? NO_PROGRESS : undefined;
       yield* this.#write([
@@ -184,7 +184,7 @@ export class Flusher {
     return { manifest, writes: [...merged, ...added, ...deleted] };
   }
 
-  /** Whether a segment must stay in the manifest. `segment` may be an earlier copy of its entry. */
+  /** Whether a segment must stay in the manifest. `segment` may be a stale copy of its metadata. */
   #isNeeded(segment: Segment, checkpoint: Checkpoint): boolean {
     const isReplayed = segment.offset + segment.length > checkpoint.from;
     return isReplayed || !this.#isDead(segment);
@@ -286,7 +286,7 @@ export class Flusher {
     if (segments.end - from >= Math.max(checkpointBytes, worthIt)) return true;
     // Also checkpoint if most keys of the last checkpoint have been deleted.
     if (worthIt > Math.max(checkpointBytes, index.bytes)) return true;
-    // Also checkpoint if a large dead segment is being kept only for replay.
+    // Also checkpoint if a large segment without live records is kept only for replay at startup.
     const waiting = segments.all.filter((it) => it.offset + it.length > from && this.#isDead(it));
     return waiting.some(({ length }) => length >= worthIt);
   }

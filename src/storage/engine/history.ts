@@ -1,6 +1,6 @@
 /**
  * Maps revisions to the offsets of their changes, and decides how much history is retained.
- * Consecutive changes in a segment share a revision span. Each span is one record in the database:
+ * A revision span is a run of consecutive changes in a segment. Each has one database record:
  *
  *   'f' offset (8)    length  revision  cluster time  size of what was superseded  [wall clock]
  *
@@ -20,7 +20,7 @@ import type { Task } from './task.ts';
 export interface RevisionSpan {
   readonly offset: number;
   length: number;
-  /** Revision of the span's last change. The next span may hold more changes of that revision. */
+  /** Revision of the last change in this span of history. A revision may cross spans. */
   revision: number;
   timeMs: number;
   /** The leader's wall clock at the span's last change, or 0 if it was not recorded. */
@@ -42,7 +42,7 @@ interface SpanLimits extends HistoryLimits {
   readonly recentSpans: number;
 }
 
-/** Wall-clock resolution of the history: at first, and after its spans have been merged. */
+/** Precision of the history's wall-clock times: for recent changes, and for older ones. */
 const RECENT_MS = 100;
 const MERGED_MS = 1_000;
 
@@ -52,17 +52,17 @@ export const SPAN_KEYS = { gte: Buffer.of(SPAN_TAG), lt: Buffer.of(SPAN_TAG + 1)
 export class History implements Timeline {
   readonly #limits: SpanLimits;
   readonly #ages: HistoryAges;
-  /** Revision spans in offset order. The first `#stored` of them are in the database. */
+  /** The history as runs of changes, in offset order. The first `#stored` are in the database. */
   readonly #spans: RevisionSpan[];
   #stored: number;
-  /** Index of the span that `merge` tries to extend next. */
+  /** Index of the history span at which the merging of adjacent spans resumes. */
   #merging = 0;
-  /** The last span that has expired. It tells since when the oldest revision was current. */
+  /** Revision and time of the last discarded change, so the oldest revision has a timestamp. */
   #expired: DatedRevision | undefined;
-  /** The open revision span, which the next change extends if its record is adjacent. */
+  /** The newest run of changes, which the next change extends if its record is adjacent. */
   #open: RevisionSpan | undefined;
   readonly #kept = new Set<{ readonly revision: number }>();
-  /** Total size of the records superseded by the stored revision spans. */
+  /** Size of the history: total bytes of the records that flushed changes have superseded. */
   #bytes = 0;
   /** The oldest readable revision. Changes up to and including it are no longer available. */
   oldestRevision: number;
@@ -103,7 +103,7 @@ export class History implements Timeline {
     return true;
   }
 
-  /** The newest revision that is discarded, or at least halfway to a retention limit. */
+  /** The newest revision whose history is gone, or is at least halfway to being discarded. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.oldestRevision, this.#discarded, this.#ages.agingUpTo(nowMs), byNumber);
@@ -135,12 +135,12 @@ export class History implements Timeline {
     this.#open = span.length < this.#limits.spanBytes ? span : undefined;
   }
 
-  /** Ends the current revision span, so that a flush never writes part of one. */
+  /** Closes the current span (run of changes), so that a flush never writes part of one. */
   closeSpan(): void {
     this.#open = undefined;
   }
 
-  /** The first revision span with a change newer than `revision` and at or after `offset`. */
+  /** Finds the first run of changes with one newer than `revision` and at or after `offset`. */
   spanAfter(revision: number, offset: number): RevisionSpan | undefined {
     let low = 0;
     let high = this.#spans.length;
@@ -159,7 +159,7 @@ export class History implements Timeline {
     return this.spanAfter(revision - 1, 0)?.wallMs || undefined;
   }
 
-  /** Searches from the newest span, so that an earlier leader's wrong clock does not matter. */
+  /** Finds the revision at a time. Searches newest first, as an old leader's clock may be wrong. */
   revisionAt(wallMs: number): DatedRevision | undefined {
     const span = this.#spans.findLast((one) => one.wallMs <= wallMs) ?? this.#expired;
     if (span === undefined || span.wallMs === 0 || span.wallMs > wallMs) return undefined;
@@ -167,9 +167,9 @@ export class History implements Timeline {
   }
 
   /**
-   * Merges older spans of the same second, and returns the writes for that. Each flush ends a span,
-   * so a day of light traffic would otherwise keep nearly a million of them in memory. Call it
-   * before `store`: a span must not be partly on disk.
+   * Merges older spans (runs of changes) from the same second, and returns the database writes.
+   * Each flush ends a span, so a day of light traffic would otherwise keep nearly a million in
+   * memory. Call this before `store`, so that only spans already on disk are merged.
    */
   merge(segments: Pick<Segments, 'holding'>): readonly DatabaseWrite[] {
     const { recentSpans, spanBytes } = this.#limits;
@@ -204,7 +204,7 @@ export class History implements Timeline {
     };
   }
 
-  /** Marks the new revision spans before offset `end` as stored, and returns their writes. */
+  /** Returns the database writes for new history before offset `end`, and marks it as stored. */
   store(end: number): readonly DatabaseWrite[] {
     const spans = this.#spans.slice(this.#stored).filter(({ offset }) => offset < end);
     this.#stored += spans.length;
@@ -217,7 +217,7 @@ export class History implements Timeline {
     this.#ages.add(timeMs, revision, superseded);
   }
 
-  /** Advances `oldestRevision` to meet the retention limits. Returns deletes for expired spans. */
+  /** Discards history that exceeds the retention limits, and returns the database deletes. */
   age(now: Now): readonly DatabaseWrite[] {
     const due = Math.min(this.#dueUpTo(now), now.flushedRevision, this.pinnedRevision);
     this.oldestRevision = Math.max(this.oldestRevision, due);
@@ -237,8 +237,8 @@ export class History implements Timeline {
     let bytes = this.#bytes;
     for (const [at, span] of this.#spans.entries()) {
       const ageMs = timeMs - span.timeMs;
-      // etcd's Go client resumes a watch at the last revision it saw, not after it. An idle store
-      // has no newer one to report, so a revision starts to age only once the next one exists.
+      // etcd's Go client resumes a watch at the last revision it saw, so that one must stay
+      // readable even in an idle store. A revision's age therefore counts from the next write.
       const nextAgeMs = timeMs - (this.#spans[at + 1]?.timeMs ?? timeMs);
       const isSpared = bytes <= SMALL_HISTORY_BYTES && nextAgeMs <= historyMs;
       if (ageMs > historyMs) due = Math.max(due, span.revision - Number(isSpared));

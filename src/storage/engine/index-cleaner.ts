@@ -3,7 +3,7 @@
  *
  * - A key's tombstone stays while its deletion is in the history, because reads at older revisions
  *   reach the key's earlier records through it.
- * - Stored responses are never read at older revisions, so their tombstones are removed once the
+ * - Responses stored for retries are never read at older revisions, so their tombstones go once the
  *   deletion is durable and no open snapshot is older. A later snapshot then contains the deletion
  *   without the item, which the receiver ignores.
  */
@@ -17,7 +17,7 @@ import { NEXT_TURN, type Task } from './task.ts';
 /** Maximum tombstones to visit, and pages to compact, per event loop turn. */
 const TURN_TOMBSTONES = 1024;
 const TURN_PAGES = 128;
-/** Cost of removing a tombstone, relative to skipping one. Kept low to free memory quickly. */
+/** Work charged for removing a tombstone, where skipping one costs 1. Low, to free memory fast. */
 const REMOVAL_COST = 1 / 8;
 
 export class IndexCleaner {
@@ -37,7 +37,7 @@ export class IndexCleaner {
     return this.#sweeps.some(({ isDue }) => isDue);
   }
 
-  /** Removes old tombstones. `budget` limits how many are visited without being removed. */
+  /** Removes old tombstones. `budget` limits how many are visited; removed ones count for less. */
   *sweep(budget: number, flushedRevision: number): Task<void> {
     this.#flushedRevision = flushedRevision;
     for (const sweep of this.#sweeps) yield* sweep.run(budget, flushedRevision);

@@ -31,7 +31,7 @@ export interface Manifest {
   readonly end: number;
   readonly segments: readonly Segment[];
   readonly checkpoint: Checkpoint;
-  /** Number of revision spans in the database. */
+  /** Number of history records in the database, one per run of changes (history.ts). */
   readonly spans: number;
   readonly size: Size;
   /** Progress marker in the importer's own format. Present only during an import. */
@@ -42,7 +42,7 @@ export const MANIFEST_KEY: Buffer = Buffer.from('e');
 export const MANIFEST_NAME = "the state's manifest";
 
 const count = z.int().nonnegative();
-/** On disk, a segment's `offset` is called `place`, and `spans` is called `marks`. */
+/** The manifest's JSON schema. It stores `offset` as `place`, and `spans` as `marks`. */
 const schema = z.strictObject({
   source: z.string().optional(),
   end: count,

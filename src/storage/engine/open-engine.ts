@@ -25,13 +25,13 @@ import { errorOf, resultOf, run, type Task } from './task.ts';
 
 /** Size settings of the engine. Simulations and tests make them tiny. */
 export interface EngineOptions {
-  /** Segment size for a large state. A small state uses a sixteenth of it. */
+  /** Maximum target size of a segment file. Small states use less, down to a sixteenth of this. */
   readonly segmentBytes?: number;
   /** Minimum bytes appended between regular checkpoints. */
   readonly checkpointBytes?: number;
-  /** Size of a revision span, the unit in which history is located and expired. */
+  /** Target size of a run of changes that the history indexes as one unit (history.ts). */
   readonly spanBytes?: number;
-  /** This many of the newest revision spans are not merged. */
+  /** How many of the history's newest runs of changes stay unmerged, keeping precise timestamps. */
   readonly recentSpans?: number;
   /** Minimum byte budget per flush for checkpointing, and likewise for cleaning. */
   readonly workBytes?: number;
@@ -118,7 +118,7 @@ function* rebuildIndex(index: KeyIndex, segments: Segments, { checkpoint }: Mani
   }
 }
 
-/** Discards data beyond the manifest. Its offsets will be reused, so it must never be read. */
+/** Discards file data that the manifest does not cover, since new records reuse its offsets. */
 function* cutTornEnds(
   { files }: Database,
   manifest: Manifest,

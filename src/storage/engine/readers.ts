@@ -47,7 +47,7 @@ export class Readers {
     run(this.#disk, task, end, watchRead);
   }
 
-  /** Runs a read and reports damage to `onDamage`. On error, the result is `nothing`. */
+  /** Runs a read and reports damage to `onDamage`. `nothing` is the placeholder result on error. */
   read<Result>(
     task: Task<Result>,
     nothing: Result,

@@ -23,8 +23,8 @@ import { garbageOf, neededBelow, type Segment } from './segments.ts';
 const SHORTAGE_GARBAGE_SHARE = 1 / 8;
 const SEVERE_GARBAGE_SHARE = 1 / 64;
 /**
- * Fraction of the garbage that a defragmentation may leave in mostly live segments. The same
- * fraction may remain because the history still needs it.
+ * Fraction of the total garbage that a defragmentation may leave in mostly live segments. It may
+ * leave as much again in segments that the history still needs.
  */
 const LEFT_SHARE = 1 / 8;
 /** Time for open watches to report a change before a defragmentation discards it. */
@@ -40,7 +40,7 @@ interface Defragmentation {
   /** Segments from this offset on were created after the defragmentation was requested. */
   readonly end: number;
   readonly minGarbageShare: number;
-  /** Uncompacted history is discarded only if it pins more than this many bytes of garbage. */
+  /** Defragmentation discards uncompacted history only if it pins more garbage than this. */
   readonly maxPinnedBytes: number;
   cutsHistory: boolean;
 }
@@ -99,7 +99,7 @@ export class Reclaimer implements SpaceReclaimer {
     const { index } = this.#contents;
     let [keys, bytes] = [0, 0];
     index.scan(start, end, Infinity, (key, { lifetime }) => {
-      // A key with a lease or TTL counts twice: it also has a system record containing the key.
+      // Deleting a key with a lease or TTL writes a second tombstone, for its system record.
       bytes += (lifetime === undefined ? 1 : 2) * (TOMBSTONE_OVERHEAD_BYTES + key.length);
       keys += 1;
       return keys < SAMPLED_KEYS;

@@ -7,7 +7,7 @@ import type { Span } from './record.ts';
 
 /** Associativity of the cache: an offset hashes to a set of this many slots. */
 const SET_SLOTS = 4;
-/** Ring buffer bytes per lookup slot. */
+/** Sizes the cache's hash table: one slot for this many bytes of ring buffer. */
 const SLOT_BYTES = 192;
 /** Records above a quarter of the ring are not cached: they would evict too many others. */
 const LONGEST_SHARE = 4;
@@ -16,7 +16,7 @@ const SLOT_NUMBERS = 3;
 /** Index of the cache slot field that holds the record's ring buffer position (see `#added`). */
 const ADDED = 1;
 const ROOM = 2;
-/** Padding per cached record, so that the key's next record fits even with one more link. */
+/** Padding per cached record, so the key's next version fits in place with an extra skip link. */
 const SPARE_BYTES = 16;
 const GOLDEN_RATIO = 0x9e3779b1;
 
@@ -34,7 +34,7 @@ export class RecordCache {
     this.#slots = new Float64Array(SLOT_NUMBERS * SET_SLOTS * this.#sets);
   }
 
-  /** The share of the ring that has ever been used. It exceeds 1 once the ring has wrapped. */
+  /** The fraction of the ring buffer that has ever been used. Exceeds 1 once it has wrapped. */
   get usedShare(): number {
     return this.#added / this.#ring.length;
   }

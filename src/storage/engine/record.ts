@@ -4,7 +4,7 @@
  *   header   length (4)  check (4)  digest (8)  role (1)  size of the links (1)  links
  *   link     distance back  length  distance in revisions  level (1)
  *   content  shape (1)  revision  createRevision  key
- *            and unless the key is deleted:  version  [lifetime]  content type  value
+ *            and unless the key is deleted:  version  [lease or expiry]  content type  value
  *
  * The content is the same on every replica. The digest is its XXH64, which is both its checksum and
  * its contribution to the state checksum. The header is replica-specific. `check` covers the header
@@ -27,10 +27,10 @@ export interface Span {
   readonly length: number;
 }
 
-/** Role flags of a record. One without `CHANGE` was moved or imported, and is not a watch event. */
+/** Record flags. `CHANGE` marks a watch event; relocated records and imported items lack it. */
 export const CHANGE = 1;
 export const EXPIRED = 2;
-/** Record flag: the key was deleted and recreated, so it may predate its `createRevision`. */
+/** Record flag: the key was deleted and recreated, so it has versions before `createRevision`. */
 export const REBORN = 4;
 
 /** One version of a key. If `item` is undefined, the key was deleted at this revision. */

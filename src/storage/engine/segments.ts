@@ -23,7 +23,7 @@ export interface Segment {
   liveBytes: number;
   /** The highest revision with a change in this segment. */
   lastRevision: number;
-  /** The last revision that superseded a record in this segment. Older reads may need it. */
+  /** The last revision that superseded a record here. Reads below it may need this segment. */
   lastSuperseded: number;
 }
 
@@ -35,7 +35,7 @@ interface Chunk {
 }
 
 const CHUNK_BYTES = 1024 * 1024;
-/** Write buffers pooled for the next flush, because the garbage collector frees them slowly. */
+/** Maximum write buffers kept for reuse, because the garbage collector is slow to free them. */
 const SPARE_CHUNKS = 8;
 /** A segment's target size is 1/16 of all data, so that a small state wastes little space. */
 const SEGMENT_SHARE = 16;
@@ -162,7 +162,7 @@ export class Segments {
     return offset >= (this.#chunks[0]?.offset ?? this.#end);
   }
 
-  /** Returns buffered bytes; requires `isInMemory`. Valid only during this event loop turn. */
+  /** Reads a byte range that is still in the write buffers. Valid only in this event loop turn. */
   peek({ length, offset }: Span): Buffer {
     const parts = this.#partsOf(offset, offset + length);
     return parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);

@@ -15,7 +15,7 @@ import { openEngine } from './open-engine.ts';
 export interface StagingOptions {
   readonly identity: StateIdentity;
   readonly lock: StagingLock;
-  /** Makes older versions refuse the data directory. Throws if the disk fails. */
+  /** Records the cluster level on disk, which locks out older releases. Throws on a disk error. */
   readonly noteLevel: (level: Level) => void;
 }
 
@@ -53,7 +53,7 @@ export class StagedEngine implements StagedState {
     this.add(entries, undefined, done);
   }
 
-  /** Ends the import and scrubs it. The manifest's exact lengths reveal any missing entry. */
+  /** Ends the import and verifies it. File lengths in the manifest reveal any data lost on disk. */
   finish(meta: StateMeta, _totals: SnapshotTotals, done: FinishDone): void {
     const engine = this.#engine;
     assert(engine !== undefined, 'the last chunk was added');

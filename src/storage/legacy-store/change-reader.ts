@@ -239,7 +239,7 @@ class ChangeReader {
     this.#done(undefined, { type: 'compacted', oldestRevision });
   }
 
-  /** Reports `compacted` if the history was pruned mid-read, which can remove a large item. */
+  /** Fails the read, or reports `compacted` if the history it needs was pruned in the meantime. */
   #failUnlessCompacted(error: StorageError): void {
     if (this.#query.after < this.#source().oldestRevision) this.#compacted();
     else this.#fail(error);

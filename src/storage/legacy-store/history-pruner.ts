@@ -70,7 +70,7 @@ export class HistoryPruner {
     this.#ages.add(this.#open[0]?.timeMs ?? timeMs, revision, historyBytes);
   }
 
-  /** The newest revision that is pruned, or at least halfway to a retention limit. */
+  /** The newest revision whose history is gone, or is at least halfway to being pruned. */
   agingUpTo(nowMs: number, revision: number): number {
     const byNumber = revision - Math.ceil(this.#limits.historyRevisions / 2);
     return Math.max(this.#deletedUpTo, this.#ages.agingUpTo(nowMs), byNumber);
@@ -126,8 +126,8 @@ export class HistoryPruner {
     freed: number,
   ): boolean {
     const { historyBytes, historyMs, historyRevisions } = this.#limits;
-    // etcd's Go client resumes a watch at the last revision it saw, not after it. An idle store has
-    // no newer one to report, so a revision starts to age only once the next one exists.
+    // etcd's Go client resumes a watch at the last revision it saw, so that one must stay readable
+    // even in an idle store. A revision's age therefore counts from the next write.
     const isSpared = change === lastRevision && now.historyBytes - freed <= SMALL_HISTORY_BYTES;
     const sinceMs = isSpared ? (this.#open[1]?.timeMs ?? now.timeMs) : timeMs;
     if (now.timeMs - sinceMs > historyMs) return true;

@@ -104,7 +104,7 @@ class ItemReader {
     });
   }
 
-  /** Sizes the next scan for the items still expected, and skips outdated large values. */
+  /** Options for the next scan: a record limit, and a filter that skips superseded large values. */
   #extent(): Pick<ScanRange, 'limit' | 'isWanted'> {
     const { revision } = this.#range;
     const recordsPerItem = (this.#scanned + 1) / (this.#taken + 1);
@@ -186,8 +186,8 @@ class ItemReader {
   }
 
   /**
-   * Picks the key's record at the revision. A superseded record in the database wins, being older
-   * than any in the layers; the database's current record may be overridden by a layer.
+   * Picks the key's record at the revision being read. If the database's match is already
+   * superseded, it is final. If it is the current record, an unflushed write may override it.
    */
   #valueAt(
     key: Key,

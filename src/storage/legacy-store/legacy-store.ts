@@ -196,7 +196,7 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta.historyBytes;
   }
 
-  /** The newest revision that is discarded, or at least halfway to a retention limit. */
+  /** The newest revision whose history is gone, or is at least halfway to being discarded. */
   agingRevision(nowMs: number): number {
     return Math.max(this.#history.agingUpTo(nowMs, this.revision), this.#compactedRevision - 1);
   }
@@ -383,9 +383,9 @@ export class LegacyStore extends StateReader implements State {
   }
 
   /**
-   * Builds a layer that splits large items into two records, skipping keys with pending writes.
-   * Does nothing while a large slot is being applied, which could copy an unsplit item into the
-   * history.
+   * Builds an in-memory layer that splits large items into two records, skipping keys with pending
+   * writes. Does nothing while a large slot is being applied, because that slot could copy the
+   * unsplit item into the history.
    */
   #moved(): { readonly layer: StateLayer; readonly position: DatabaseWrite } | undefined {
     const found = this.#isDrafting ? undefined : this.#mover.take();
@@ -397,7 +397,7 @@ export class LegacyStore extends StateReader implements State {
     return { layer, position: found.position };
   }
 
-  /** Raises `oldestRevision` before any scan can see the deletions. */
+  /** Builds a flush's writes. Raises `oldestRevision` first, so no read uses pruned history. */
   #flushWrites(
     layers: readonly StateLayer[],
     position: DatabaseWrite | undefined,

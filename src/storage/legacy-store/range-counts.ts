@@ -1,6 +1,6 @@
 /**
- * Counts the keys of a range by scanning it. A paginated list asks for the remaining count with
- * each page, so the last count of each list is cached, and only the previous page is rescanned.
+ * Counts the keys of a range by scanning it. A paginated query needs the number of remaining keys
+ * for every page, so its last count is cached and the previous page's keys are subtracted from it.
  */
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
@@ -12,7 +12,7 @@ const REMEMBERED_LISTS = 256;
 
 export class RangeCounts {
   readonly #source: () => StateSource;
-  /** The last count of each list, keyed by revision and range end, in LRU order. */
+  /** LRU cache of each paginated query's last key count, keyed by revision and range end. */
   readonly #last = new Map<string, { readonly start: Key; readonly count: number }>();
 
   constructor(source: () => StateSource) {

@@ -101,7 +101,7 @@ export class RevisionView implements StateView {
   }
 
   #step(gte: Uint8Array, part: Part, done: PartDone): void {
-    // Scan only about as much as still fits, because any excess would have to be read again.
+    // Limit the scan to the space left in the result, since any excess would have to be reread.
     const maxBytes = Math.min(STEP_BYTES, Math.max(MIN_STEP_BYTES, part.maxBytes - part.bytes));
     const range = { gte, lt: END_OF_SYSTEM, limit: STEP_RECORDS, maxBytes };
     this.#parts.database.scan(range, (error, entries, more) => {

@@ -133,7 +133,7 @@ export function itemPlaceOf(recordKey: Uint8Array): ItemPlace {
   throw new DamagedStateError(`an item of key ${JSON.stringify(key)}`, 'its key is damaged');
 }
 
-/** Unverified check whether a record was superseded at or before `revision`. False if unsure. */
+/** Whether a record is known to be superseded as of `revision`. Does not verify its checksum. */
 export function isSupersededBy(recordKey: Uint8Array, revision: number): boolean {
   const revisionAt = recordKey.length - CHECK_BYTES - UINT64_BYTES;
   if (revisionAt < 0 || recordKey.at(-1) === CURRENT_MARK) return false;

@@ -49,7 +49,7 @@ import type { Witness } from './witness.ts';
 export interface LogBatch {
   /** The records to append, in order. If two are for the same slot, the later one wins. */
   readonly records: readonly LogRecord[];
-  /** All slots up to this one are chosen. Stored in the chain record, at no extra cost. */
+  /** All slots up to this one are chosen. Stored with the batch, so it needs no extra write. */
   readonly chosenUpTo: Slot;
 }
 
@@ -73,13 +73,13 @@ export interface RecoveredLog {
   /** All slots up to this one are chosen, according to the last batch. 0 in a new log. */
   readonly chosenUpTo: Slot;
   /**
-   * The accepted proposals above both `from` and the trim floor, from all epochs, in ascending
-   * order. Includes proposals that are void because a later epoch took over their slots.
+   * The accepted proposals of all epochs in ascending order, above both the requested start slot
+   * and the trim floor. Includes those that are void because a later epoch took over their slots.
    */
   readonly proposals: readonly EpochProposal[];
   /** The trim floor: slots up to this one are deleted, in every epoch. 0 if never trimmed. */
   readonly floor: Slot;
-  /** The slot of the last snapshot that this replica installed from a peer and ran on, or 0. */
+  /** The slot of the last peer snapshot that this replica installed and started using, or 0. */
   readonly base: Slot;
   /**
    * The highest slot whose record is damaged but which the state has already applied. 0 if there is
@@ -160,8 +160,8 @@ export class AcceptorLog {
   }
 
   /**
-   * Records how far a peer's log is durable, replacing what was known about an earlier incarnation
-   * with the same id. Call it for members only.
+   * Records how far a peer's log is durable. If the peer has a new data directory (incarnation),
+   * this replaces the position of its old log. Call it for cluster members only.
    */
   noteKnown(known: KnownSequence): void {
     const { id, incarnation, sequence } = known;

@@ -31,7 +31,7 @@ export interface ChainEntry {
   readonly ballot: Ballot;
 }
 
-/** How much of a peer's log, in one incarnation, is known to have been durable. */
+/** The last batch known to be durable in a peer's log. `incarnation` is its data directory's id. */
 export interface KnownSequence {
   readonly id: ReplicaId;
   readonly incarnation: Incarnation;

@@ -47,7 +47,7 @@ export class ExpectedVotes {
     this.#found.add(place);
   }
 
-  /** Checks off a vote whose record exists but was not decoded. Returns its listed ballot. */
+  /** Marks a vote as found without decoding it. Returns the ballot that the hash chain lists. */
   foundUnread(epoch: Epoch, slot: Slot): Ballot | undefined {
     const place = voteKey(epoch, slot);
     const listed = this.#listed.get(place);

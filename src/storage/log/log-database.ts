@@ -32,7 +32,8 @@ export async function openLog(root: string, bufferBytes = WRITE_BUFFER_BYTES): P
     await deleteLevelDatabase(join(root, 'log'));
     return await open(root, bufferBytes);
   } catch (error) {
-    // A disk-full error means LevelDB got the lock, so no other process is using the directory.
+    // If the disk is full, delete unused state directories and retry. That is safe: LevelDB got its
+    // lock before failing, so no other process is using the data directory.
     if (!isDiskFullError(error)) throw error;
     tidyStates(root, true);
     return open(root, bufferBytes);

@@ -32,7 +32,7 @@ export interface Vote {
   readonly digest: string;
   readonly type: Command['type'];
   readonly bytes: number;
-  /** The new membership, if the command is a stop. */
+  /** The new membership, if the vote is for a stop (reconfiguration) command. */
   readonly membership: Membership | undefined;
 }
 

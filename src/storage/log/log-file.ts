@@ -23,12 +23,15 @@ const count = z.int().nonnegative();
 const formatSchema = z.object({ format: z.literal(FORMAT), level: count });
 const headSchema = z.object({
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
-  /** The first and the last slot. If there are none, `last` is the cluster's newest slot. */
+  /** The file's slot range, inclusive. In an empty file, `last` is the cluster's newest slot. */
   first: count,
   last: count,
-  /** Wall-clock time at which the state after `last` was current. */
+  /** A wall-clock time at which the file's last slot was the newest one applied. */
   wallMs: count,
-  /** The state after `last`, to check a replay. Present if the replica had no later slot. */
+  /**
+   * Revision and state hash after the file's last slot, for verifying a replay. Present only if
+   * that was the replica's last applied slot.
+   */
   state: z.object({ revision: count, hash: z.string() }).optional(),
 });
 

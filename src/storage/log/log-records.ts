@@ -248,7 +248,7 @@ function decodeCommand(value: Buffer, slot: Slot): Command {
   return commandOf(slot, kind, timeMs, value.subarray(COMMAND_AT));
 }
 
-/** The inverse of `contentOf`. Throws a `DamagedRecordError`. */
+/** Decodes a command from its stored kind, timestamp and payload. Throws a `DamagedRecordError`. */
 export function commandOf(
   slot: Slot,
   kind: number | undefined,
@@ -266,13 +266,13 @@ export function commandOf(
 }
 
 /**
- * The slot of the last state that was installed from a peer has a record of its own,
+ * Key tag of the record that stores the slot of the last snapshot installed from a peer:
  *
  *   'B'   the slot
  *
- * It is synced before a replica runs on that state. Up to this slot the log may then have gaps, and
- * proposals that were never chosen; the installed state makes up for them. If that state is lost, or
- * only an older one is left, chosen slots must not be read from this log.
+ * The record is synced before the replica uses the snapshot. Up to this slot the log may have gaps
+ * and proposals that were never chosen, since the snapshot covers those slots. If the installed
+ * state is lost, or only an older one is left, chosen slots must not be read from this log.
  */
 const BASE_TAG = 0x42;
 const NAME = 'the slot of the state that was installed';

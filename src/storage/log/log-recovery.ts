@@ -1,23 +1,23 @@
 /**
- * Opens the acceptor's log. It is read from its end towards its start, as far as the caller needs
- * slots and as far as the chain must be checked. Every vote that the checked part of the chain
- * lists must exist exactly as it was last written. A chain record sorts after every slot that it
- * lists, so reading backwards finds each slot after all chain records that mention it.
+ * Opens the acceptor's log. It is read backwards, far enough to recover the slots that the caller
+ * needs and to verify the hash chain. Every vote that the checked part of the chain lists must
+ * exist exactly as it was last written. A chain record sorts after every slot that it lists, so
+ * reading backwards finds each slot after all chain records that mention it.
  *
  * A damaged slot record does no harm if the state has applied that slot durably: the slot is
  * chosen, and the chain lists the ballot of the vote. The caller then trims the log past that slot.
  *
  * A damaged chain record does no harm either, if the state has applied every slot that it may list
  * and a later record lists the promise. A chain record proves two things: that no write is missing,
- * and what each write left. This record exists, so its write does too, because LevelDB keeps a
- * write completely or not at all. What can no longer be proved is that the slots and the promise
- * are the latest versions. The slots are chosen, and the log does not read them any more. The
- * promise may have been raised by this very write. Only a later chain record that lists a promise
- * proves that the stored one is not older, since promises never decrease.
+ * and what each write stored. The damaged record exists, so the rest of its batch does too, because
+ * LevelDB writes are atomic. What can no longer be proved is that the slots and the promise are the
+ * latest versions. The slots are chosen, and the log does not read them any more. The promise may
+ * have been raised by that same batch. Only a later chain record that lists a promise proves that
+ * the stored one is not older, since promises never decrease.
  *
  * If the checksums of the whole database were checked (`isIntact`), each record is as LevelDB wrote
- * it. Then the slots that the state has applied are not read: it is enough that they exist, because
- * a write that is missing has left a gap in the chain. They are most of the log.
+ * it. Applied slots, which are most of the log, are then only checked for existence, because a lost
+ * write would show up as a gap in the chain.
  *
  * Reading stops at the trim floor. The first chain record above it must follow the one that the
  * floor names. Slots below the floor are deleted, whatever the chain lists.
@@ -294,8 +294,8 @@ class LogOpening {
   }
 
   /**
-   * Whether a damaged chain record does no harm: every vote that it may list is chosen, and the
-   * promise is known.
+   * Whether a damaged hash chain record can be skipped: all slots that it could list are chosen,
+   * and a later record establishes the acceptor's current promise.
    */
   #isHarmless(key: Uint8Array): boolean {
     const slot = slotOfKey(key);

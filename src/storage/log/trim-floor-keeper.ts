@@ -78,7 +78,7 @@ export class TrimFloorKeeper {
   /** Finds the highest allowed trim floor, unless it is too close to the current one. */
   find(request: TrimRequest & LogExtent, done: FloorFound): void {
     if (this.#next !== undefined || !canTrimAt(this.#floor, request, SLACK)) return done(undefined);
-    // Do not repeat a fruitless search: on a slow disk its reads would delay an election.
+    // Do not repeat a failed search for a trim point: slow disk reads would delay an election.
     const search = JSON.stringify([this.#floor, request]);
     if (search === this.#inVain) return done(undefined);
     this.#findIn(request.pieces, request, (error, floor) => {
@@ -212,7 +212,7 @@ export interface SweeperOptions {
 }
 
 /**
- * Deletes the slots up to the trim floor in the background, a piece at a time. The floor must be
+ * Deletes the slots up to the trim floor in the background, in small batches. The floor must be
  * durable first. A crash may leave some of them or bring some back, so a restarted replica begins
  * at the first key that exists. Earlier epochs are deleted completely (trim-floor.ts).
  */

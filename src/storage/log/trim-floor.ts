@@ -125,9 +125,9 @@ export function findFloor(search: FloorSearch, done: FloorFound, best?: TrimFloo
 }
 
 /**
- * Finds the last chain record before the key and above the search's lower bound. It skips damaged
- * ones: a running replica knows what it promised, and the slots below the floor are in its state.
- * The damaged record is deleted when the log is trimmed above it.
+ * Finds the last intact chain record before key `lt` and above the search's lower bound. Skipping
+ * damaged ones is safe: a running replica has its promise in memory, and has applied the slots
+ * being trimmed. A damaged record is deleted once the log is trimmed past it.
  */
 function placeBefore(search: FloorSearch, lt: Uint8Array, done: FloorFound): void {
   const { above, database, epoch } = search;

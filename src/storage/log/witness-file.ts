@@ -6,7 +6,7 @@
  *
  *   0    `synod-w1`
  *   8    the batch's sequence number, 8 bytes, big-endian
- *   16   16 bytes of SHA-256 over the directory's incarnation and the bytes before this
+ *   16   16 bytes of SHA-256 over the data directory's id and the preceding bytes
  *
  * Writes run in a worker thread, one at a time with a pause after each, so the cost under load is
  * not noticeable. Only the latest number that arrived meanwhile is written next. A killed process

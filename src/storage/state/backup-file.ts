@@ -155,7 +155,7 @@ async function checkEnd(bytes: ByteReader, digest: Buffer): Promise<void> {
     throw new StorageError('damaged backup: it has trailing data');
 }
 
-/** Reads a stream piece by piece, and hashes what was read. */
+/** Reads a stream incrementally, and hashes the bytes read. */
 class ByteReader {
   readonly #source: AsyncIterator<Buffer>;
   readonly #hash: Hash = createHash('sha256');

@@ -22,7 +22,7 @@ export interface CheckedBackup {
 
 const FRAME_BYTES = 256 * 1024;
 
-/** Opens a backup for `use`, and then closes its stream. */
+/** Opens a backup, passes it to the `use` callback, and closes the stream afterwards. */
 export async function withBackup<Result>(
   stream: ByteStream,
   use: (backup: OpenedBackup) => Promise<Result>,
@@ -44,8 +44,8 @@ export function checkBackup(stream: ByteStream): Promise<CheckedBackup> {
 }
 
 /**
- * Verifies a backup while `store` consumes its bytes. If it is damaged, those throw a `StorageError`
- * instead of ending.
+ * Verifies a backup while streaming it to the `store` callback. If the backup is damaged, the
+ * stream that `store` reads throws a `StorageError` instead of ending normally.
  */
 export function checkWhileStoring(
   stream: ByteStream,

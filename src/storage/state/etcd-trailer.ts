@@ -10,7 +10,7 @@ export class EtcdTrailer {
   readonly #hash;
   #length;
 
-  /** Starts empty, or continues from an existing hash over `length` bytes. */
+  /** To start partway through a backup, pass the running hash and length of its earlier bytes. */
   constructor(hash = createHash('sha256'), length = 0) {
     this.#hash = hash;
     this.#length = length;

@@ -1,6 +1,6 @@
 /**
- * Tracks which revisions are at least halfway to the history's age or size limit. A watch at such a
- * revision should be sent a newer one, so that it can still resume once that history is gone.
+ * Tracks which revisions are at least halfway to the history's age or size limit. Watchers at such
+ * a revision should be told a newer revision to resume from, before theirs is discarded.
  */
 
 /** A group of consecutive flushes whose changes all share the first flush's timestamp. */
@@ -22,7 +22,7 @@ const AGING_SHARE = 1 / 2;
 
 export class HistoryAges {
   readonly #limits: AgeLimits;
-  /** The groups of flushes within half of the history's age and size limits, oldest first. */
+  /** Groups of flushes that are not yet halfway to a history retention limit, oldest first. */
   readonly #spans: Span[] = [];
   #revision = 0;
   #bytes = 0;

@@ -1,8 +1,8 @@
 /**
- * Receives a peer's snapshot into a separate staging database. The first entry identifies the kind
- * of state. Each chunk is verified and stored together with the progress, so a transfer can resume
- * after a crash. The complete snapshot is then verified again. The resulting state records this
- * replica as its owner, and the snapshot's slot as its base.
+ * Receives a peer's snapshot into a separate staging database. The first entry identifies the
+ * format (engine or legacy store). Each chunk is verified and stored together with the progress, so
+ * a transfer can resume after a crash. The complete snapshot is then verified again. The resulting
+ * state records this replica as its owner, and the slot at which it was installed.
  */
 import { z } from 'zod';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -37,7 +37,7 @@ export type Added = 'more' | 'complete' | 'refused';
 
 type AddDone = (error: Error | undefined, added: Added) => void;
 
-/** Group commit: at most this much is buffered before a flush, and fetched again after a crash. */
+/** Limits on the snapshot data buffered between flushes, which must be refetched after a crash. */
 export const MAX_BUFFERED_CHUNKS = 16;
 const MAX_BUFFERED_BYTES = 4 * 1024 * 1024;
 

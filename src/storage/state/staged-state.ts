@@ -1,4 +1,4 @@
-/** The part of receiving a snapshot that depends on the kind of state (snapshot-staging.ts). */
+/** The format-specific part (engine or legacy) of receiving a snapshot (snapshot-staging.ts). */
 import type { Entry, WriteDone } from '../database/database.ts';
 import type { SnapshotTotals } from './snapshot-chunk.ts';
 import type { StateMeta } from './state-meta.ts';
@@ -17,8 +17,8 @@ export interface StagedState {
   /** Buffers entries until the next `add` persists them. Absent if buffering is unsupported. */
   buffer?(entries: readonly Entry[], done: WriteDone): void;
   /**
-   * Verifies everything stored, and turns it into a state with this meta record. `totals` covers
-   * all entries that were added.
+   * Verifies the received snapshot, and completes it with the meta record to make a usable state.
+   * `totals` covers all entries that were added.
    */
   finish(meta: StateMeta, totals: SnapshotTotals, done: FinishDone): void;
 }

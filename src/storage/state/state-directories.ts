@@ -118,7 +118,7 @@ export class StateDirectories {
     void this.#reportOpened(opening, done);
   }
 
-  /** Like `setAside`, but moves the state to `target`, once `prepare` has resolved. */
+  /** Awaits `prepare`, moves the state directory to `target`, and opens an empty replacement. */
   moveTo(target: string, prepare: () => Promise<void>, done: StagingDone): void {
     const opening = this.#next(async () => {
       await prepare();
@@ -231,8 +231,8 @@ export function stateNumberOf(name: string): number | undefined {
 }
 
 /**
- * Reads the state's directory number from `state.json`, defaulting to the directory `state`. If
- * both are missing, recreates the file so that the only remaining state is not deleted as unused.
+ * Reads the current state directory's number from `state.json`; the default is directory `state`.
+ * If neither exists, points a new `state.json` at the only state directory, so it is not deleted.
  */
 function findStateNumber(root: string): number {
   const path = join(root, 'state.json');

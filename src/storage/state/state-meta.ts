@@ -32,9 +32,12 @@ export interface StateMeta {
   readonly revision: number;
   /** Cluster time of the last applied slot. */
   readonly timeMs: number;
-  /** The highest ballot that a `NOOP` of this epoch has announced (replica/writes/stamp.ts). */
+  /**
+   * The highest ballot in a leader's no-op in this epoch. Write batches stamped with a lower ballot
+   * are skipped (replica/writes/stamp.ts).
+   */
   readonly ballot: Ballot;
-  /** The membership of the last applied stop command, or `undefined` if there was none. */
+  /** The membership set by the last applied reconfiguration, or `undefined` if there was none. */
   readonly membership: Membership | undefined;
   /** The first slot of the epoch that slot `appliedUpTo` + 1 belongs to. */
   readonly epochFrom: Slot;
@@ -157,7 +160,7 @@ export function hashedMeta(meta: StateMeta): Buffer {
   return Buffer.from(JSON.stringify(said));
 }
 
-/** Advances the metadata to a higher revision, and renumbers deferred writes to follow it. */
+/** Advances the metadata to `revision`, and moves its deferred writes to `revision + 1`. */
 export function metaAt(meta: StateMeta, revision: number): StateMeta {
   const { waiting, ...rest } = meta;
   if (waiting === undefined) return { ...rest, revision };

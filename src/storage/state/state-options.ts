@@ -11,7 +11,7 @@ export interface StateOptions {
   readonly historyBytes?: number;
   /** Maximum changes pruned from the history per flush. Large flushes get a higher limit. */
   readonly historyDeletions?: number;
-  /** Target size of a change list. The last change may exceed it (change-list.ts). */
+  /** Soft size limit of a legacy store record that lists a flush's changes (change-list.ts). */
   readonly changeListBytes?: number;
   /** A slot with more writes than this is applied in steps. */
   readonly joinedWrites?: number;

@@ -53,7 +53,7 @@ function openEmpty(parts: MigrationParts, old: LegacyStore, done: StateOpened): 
   const { database, identity, migration, options } = parts;
   database.files.list((error, files) => {
     if (error !== undefined) return done(error);
-    // Any files here belong to an engine that lost its manifest, which `openEngine` reports.
+    // Data files without a manifest mean a damaged engine. Open it so that the error is reported.
     const isEngine = migration.firstLevel >= STATE_ENGINE || files.size > 0;
     if (isEngine) openEngine(database, identity, options, done);
     else done(undefined, moving(parts, old, false));

@@ -20,9 +20,9 @@ import type { DamagedStateError } from '../database/storage-error.ts';
 import type { SpaceReclaimer } from './space-reclaimer.ts';
 import type { StateView, ViewContent } from './state-view.ts';
 
-/** What the index knows without reading the disk (engine/index/key-index.ts). */
+/** Lookups and statistics served by the in-memory key index (engine/index/key-index.ts). */
 export interface IndexUsage {
-  /** The key's newest change. A deletion is known for as long as it is in the history. */
+  /** Looks up the key's latest change. Deletions are found only while they are in the history. */
   get(key: Key): { readonly revision: number; readonly isDeleted: boolean } | undefined;
   count(start: Key, end: Key | undefined): number;
   bytesIn(start: Key, end: Key | undefined): number;
@@ -35,7 +35,7 @@ export interface DatedRevision {
   readonly wallMs: number;
 }
 
-/** Converts between revisions and wall-clock time. `undefined` means that no time is retained. */
+/** Converts between revisions and wall-clock time. Returns `undefined` if no timestamp is kept. */
 export interface Timeline {
   wallMsOf(revision: number): number | undefined;
   /** The last revision that is known to have been written at or before `wallMs`. */
@@ -88,10 +88,10 @@ export interface State {
   readonly migration?: MigrationStatus | undefined;
   /** Frees disk space and memory on demand. Absent in the legacy store. */
   readonly reclaimer?: SpaceReclaimer | undefined;
-  /** Absent in the legacy store. */
+  /** Converts between revisions and wall-clock time. Absent in the legacy store. */
   readonly timeline?: Timeline | undefined;
 
-  /** The newest revision that is discarded, or at least halfway to a retention limit. */
+  /** The newest revision whose history is gone, or is at least halfway to being discarded. */
   agingRevision(nowMs: number): number;
   /** Gets the current item, blocking on the disk if needed. Throws a `DamagedRecordError`. */
   item(key: Key): Item | undefined;
@@ -145,9 +145,9 @@ export interface Capacity {
   readonly memoryBytes: number;
 }
 
-/** Verifies the whole durable state, piece by piece. */
+/** One scrub pass, which verifies the whole durable state incrementally. */
 export interface ScrubPass {
-  /** Verifies the next piece. Fails with a `DamagedStateError` if data is damaged or missing. */
+  /** Verifies about `maxBytes` more. Fails with `DamagedStateError` on damaged or missing data. */
   read(maxBytes: number, done: (error: Error | undefined, piece: ScrubPiece) => void): void;
   close(): void;
 }
@@ -157,7 +157,7 @@ export interface ScrubPiece {
   readonly isLast: boolean;
 }
 
-/** The number of client keys and their total size with items. May be negative in a delta. */
+/** The number of client keys, and the total bytes of keys and items. May be negative in a delta. */
 export interface Size {
   keys: number;
   bytes: number;
@@ -171,9 +171,9 @@ export interface StateChange {
   readonly timeMs: number;
   /** The leader's wall clock. Absent or 0 if it was not recorded. */
   readonly wallMs?: number;
-  /** The state's `ballot` after the slot (see `StateMeta`). Absent if unchanged. */
+  /** The ballot below which later write batches are skipped (`StateMeta`). Absent if unchanged. */
   readonly ballot?: Ballot;
-  /** The new membership, if the slot holds a stop command. */
+  /** The new membership, if the slot holds a stop (reconfiguration) command. */
   readonly membership?: Membership;
   /** The slot's revisions in order, one for each command that changed something. */
   readonly revisions: readonly RevisionWrites[];
@@ -258,8 +258,8 @@ export interface ChangesQuery {
   /** Whether to include the items that the keys held before. */
   readonly withBefore: boolean;
   /**
-   * The engine splits a revision into pieces if it has more changes in the range than this, or more
-   * than `MAX_SUPERSEDED_BYTES` of previous items. The result then has a `cursor`.
+   * The engine paginates within a revision that has more matching changes than this, or more than
+   * `MAX_SUPERSEDED_BYTES` of previous items. The result then has a `cursor`.
    */
   readonly wholeChanges?: number;
   /** The cursor from the previous result, to resume partway through revision `after + 1`. */
@@ -276,7 +276,8 @@ export type Changes =
       readonly changes: readonly ChangedItem[];
       readonly upTo: number;
       /**
-       * Where to resume if revision `upTo + 1` was split. `changes` is then part of it, or empty.
+       * Where to resume if revision `upTo + 1` is too large for one result. `changes` then holds
+       * only part of that revision, and may be empty.
        */
       readonly cursor?: number;
     }

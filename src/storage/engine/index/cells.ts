@@ -49,8 +49,8 @@ export function fitInPage(cells: readonly Cell[]): boolean {
 
 /**
  * Picks the split point of a page that overflowed by one cell: the closest to `wanted` at which
- * both halves fit. One always exists, because a page holds two of the largest cells, and a key that
- * shortens the prefix is the first or the last.
+ * both halves fit. Such a point always exists: any two cells fit in a page, and a new key that
+ * shortens the common prefix (enlarging every cell) sorts first or last, so it can be split off.
  */
 export function cutOf(cells: readonly Cell[], wanted: number): number {
   let cut = Math.max(1, Math.min(wanted, cells.length - 1));

@@ -23,7 +23,7 @@ export interface ExportedPage {
   readonly last: Key;
 }
 
-/** Maximum keys per page, which bounds the cost of `count`. Leaves run out of bytes first. */
+/** Maximum keys per page, to bound the cost of range counts. Leaves fill up before reaching it. */
 const PAGE_ENTRIES = 256;
 
 /** Which entries a scan visits. */

@@ -33,7 +33,7 @@ const SPILL = { leaves: 6, fill: 0.85 } as const;
 const COMPACTION = { leaves: 16, fill: 0.92 } as const;
 /** A leaf with fewer free bytes counts as full, since an overwrite may add a skip link. */
 const SPARE_BYTES = 16;
-/** A leaf is a hot spot if it got more than this share of the recent inserts around it. */
+/** A leaf is a hot spot if it got over this fraction of recent inserts among nearby leaves. */
 const HOT_SHARE = 0.6;
 
 export class PageTree {
@@ -143,7 +143,7 @@ export class PageTree {
     this.#addSibling(last, separatorOf(below, above), leaf);
   }
 
-  /** Shares the cells of a full leaf with its neighbours, so that it need not be split. */
+  /** Redistributes the cells of a full leaf among its neighbours, to avoid a split. */
   #spill(leaf: Page): void {
     const leaves = leavesAround(leaf, SPILL.leaves);
     // Do not rebalance a leaf that receives most inserts: it would fill up again immediately.
@@ -210,7 +210,7 @@ export class PageTree {
     this.#addSibling(page, children === undefined ? separatorOf(below, above) : above, right);
   }
 
-  /** Links `right` after `left`, whose ancestors must already count the entries of `right`. */
+  /** Adds page `right` as the next sibling of `left`. Ancestor counts must already include it. */
   #addSibling(left: Page, separator: string, right: Page): void {
     const { parent } = left;
     if (parent?.children === undefined) {
@@ -280,8 +280,8 @@ export class PageTree {
 }
 
 /**
- * Picks the split point for sequential inserts, the newest of which is just before `end`. If the
- * keys after it shorten the common prefix, they are split off to preserve prefix compression.
+ * Picks where to split a page during sequential inserts; cell `end - 1` is the newest. If the later
+ * keys shorten the common prefix, they are split off to preserve prefix compression.
  */
 function cutOfRun(cells: readonly Cell[], end: number): number {
   const isSpoilt = prefixOf(cells.slice(0, end)).length > prefixOf(cells).length;

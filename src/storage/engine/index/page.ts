@@ -365,7 +365,7 @@ export class Page {
     return cell + lengthBytes(length) + length;
   }
 
-  /** Shifts the cells from `index` on by `by` bytes. The caller must update their offsets. */
+  /** Shifts cell `index` and all later cells within the page. The caller updates their offsets. */
   #moveCells(index: number, by: number): void {
     if (index === this.count) return;
     const from = this.#base + this.#offset(index);

@@ -1,7 +1,7 @@
 /**
- * Pages hold tagged keys: a byte that is 0 for a client's key and 1 for a system key, and then the
- * key's bytes. Their byte order is the order of the keys. The tag costs nothing, since it is part
- * of a page's common prefix.
+ * Index pages store each key with a leading tag byte: 0 for a client key, 1 for a system key.
+ * Comparing tagged keys bytewise therefore gives the key order. The tag takes no space per key,
+ * since it is part of a page's common prefix.
  */
 import { type Key, MAX_KEY_BYTES } from '../../../kv/key.ts';
 import { assert } from '../../../paxos/assert.ts';
@@ -9,7 +9,7 @@ import type { Cell } from './cells.ts';
 import { EntryCodec, MAX_ENTRY_BYTES } from './entry-codec.ts';
 import type { IndexEntry } from './index-entry.ts';
 
-/** Maximum length of a tagged key. A system key may hold a client key, a letter and numbers. */
+/** Maximum length of a key in the index. Leaves room for system keys that embed a client key. */
 export const MAX_TAGGED_BYTES = MAX_KEY_BYTES + 64;
 
 const MAX_BYTE = 0xff;

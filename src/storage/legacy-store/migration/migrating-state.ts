@@ -1,6 +1,6 @@
 /**
- * A legacy store that migrates to the engine while in use. All the work happens within flushes, so
- * nothing is being written between two of them:
+ * A legacy store that migrates to the engine while in use. The migration runs only as part of a
+ * flush, so it never writes between flushes:
  *
  * 1. Each flush of the legacy store is followed by a step of the copy (migration.ts).
  * 2. When the copy has caught up, the engine is marked complete on disk, so a restart opens it. It
@@ -43,7 +43,7 @@ export class MigratingState implements State {
   #tail: StateChange[] | undefined;
   /** Number of reads and views that still need the legacy records. */
   #oldReads = 0;
-  /** Whether the slot being prepared has lazy items that still read from the legacy store. */
+  /** Whether the next slot uses items whose values are loaded lazily from the legacy store. */
   #hasLentItems = false;
   #isAnnounced = false;
   #flushing = false;
@@ -133,7 +133,7 @@ export class MigratingState implements State {
     return (this.#migration ?? this.#current).pendingBytes;
   }
 
-  /** The flush factor is 0 during copying or cleanup, so that flushes run back to back. */
+  /** Scales the flush threshold: 0 during migration or cleanup, so flushes run back to back. */
   get flushFactor(): number {
     const hasWork = this.#migration?.isCopying ?? (this.#remains.isDue && this.#mayDelete);
     return hasWork ? 0 : this.#current.flushFactor;
@@ -280,7 +280,7 @@ export class MigratingState implements State {
       yield bytes;
       if (this.#current !== state) break;
     }
-    // If the engine took over mid-slot, apply the slot again there. No reader saw the partial slot.
+    // If the migration finished mid-slot, redo the slot on the engine. No reader has seen it yet.
     if (this.#current !== state) yield* this.#current.applySteps(change);
     this.#tail?.push(change);
     this.#hasLentItems = false;

@@ -19,7 +19,7 @@ import { fits, MARGIN, needsOf, needsText, capacityText, times } from './migrati
 import { firstProgress, progressOf, StateCopy } from './state-copy.ts';
 
 export interface MigrationOptions {
-  /** The initial cluster level. It holds until the first stop command (reconfiguration) applies. */
+  /** The initial cluster level, in effect until the first reconfiguration is applied. */
   readonly firstLevel: Level;
   readonly room: () => Capacity;
   readonly log: (level: 'info' | 'warn', text: string) => void;
@@ -39,7 +39,7 @@ export const STEP_BYTES = 2 * 1024 * 1024;
 const GAIN = 1.2;
 /** Backpressure threshold during migration: bytes of new writes allowed per byte copied. */
 const WRITTEN_SHARE = 0.75;
-/** Multiplier on pending bytes beyond the `WRITTEN_SHARE` allowance, to create backpressure. */
+/** Backpressure: unflushed bytes count this many times once writes outpace the migration. */
 const EXCESS_WEIGHT = 64;
 /** Number of migration steps between progress log lines. */
 const LOGGED_STEPS = 64;
@@ -80,8 +80,8 @@ export class Migration {
   }
 
   /**
-   * Pending bytes, inflated as backpressure, since the applier pauses when too many are pending.
-   * Writes that outrun the copy slow to its pace, instead of racing ahead and stalling for seconds.
+   * Unflushed bytes, overstated when writes outpace the migration so that applying slots pauses
+   * early. This backpressure slows writes evenly, instead of stalling them for seconds at a time.
    */
   get pendingBytes(): number {
     const { pendingBytes } = this.old;

@@ -36,7 +36,7 @@ import { readWritten, type WrittenRecord } from './written-records.ts';
 /** Maximum records, or changes, that the copy reads at a time. */
 const PIECE_RECORDS = 500;
 const PIECE_CHANGES = 128;
-/** Overhead charged per copied record. Equals that of a pending write, so the rates compare. */
+/** Overhead per copied record. Same as per client write, so copy and write rates are comparable. */
 const RECORD_BYTES = 128;
 
 const progressSchema = z.strictObject({
@@ -146,7 +146,7 @@ export class StateCopy {
     });
   }
 
-  /** Imports each key's item as of the starting revision: its oldest one not superseded by then. */
+  /** Imports the version that each key had at the revision from which the copy starts. */
   #importItems(entries: readonly Entry[]): void {
     const { from } = this.#progress;
     let found: Key | undefined;

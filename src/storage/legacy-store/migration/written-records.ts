@@ -14,7 +14,7 @@ export interface WrittenRecord {
 
 type Done = (error: Error | undefined, records: ReadonlyMap<Change, WrittenRecord>) => void;
 
-/** Reads the records these puts wrote. `database` must return whole items (whole-items.ts). */
+/** Reads the record each change wrote. `database` must reassemble large items (whole-items.ts). */
 export function readWritten(
   database: ReadableDatabase,
   changes: readonly Change[],
