@@ -1,9 +1,12 @@
-/** Tells an operator who has edited `members` why that had no effect. */
+/** Warns the operator that the `members` setting is ignored once the cluster exists. */
 import { leaderOf } from '../paxos/core-state.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { InitialMember } from './bootstrap.ts';
 
-/** Warns only while there is no leader, because the lists differ after any change of members. */
+/**
+ * Warns if the configured members differ from the stored ones, but only after a long time without a
+ * leader, because a difference is normal after any membership change.
+ */
 export function ignoredMembersWarning(
   configured: readonly InitialMember[],
   replica: Replica | undefined,

@@ -92,7 +92,7 @@ export class Lifecycle {
     this.#damage.close();
   }
 
-  /** Opens the log and the state of the cluster with this genesis, and starts a replica on them. */
+  /** Opens the log and state, and starts a replica. `genesis` is the founding membership. */
   begin(genesis: Membership): void {
     const { onFatal, openStorage } = this.#options;
     this.#run.cancelDeferred();
@@ -144,9 +144,8 @@ export class Lifecycle {
   }
 
   /**
-   * Fetches the state from a member of a later epoch, as if the missing slots had been trimmed.
-   * Used when this replica's epoch has ended and none of that epoch's members is left to catch up
-   * from.
+   * Fetches a snapshot from a member of a later epoch. Used when this replica's epoch has ended and
+   * none of that epoch's members is left to send it the missing log slots.
    */
   continueFrom(later: Membership): void {
     const { directory, observe } = this.#options;
@@ -191,8 +190,8 @@ export class Lifecycle {
     if (access instanceof StorageError) {
       return this.#run.defer(() => this.#damage.repair(access, storage.store));
     }
-    // The state and the log are now complete, so delete any damaged state that was set aside. A
-    // suspect replica keeps it, because its log may have lost its last writes.
+    // The state and the log are now complete, so delete any damaged state that was set aside. Keep
+    // it if this replica is suspect, since its log may then have lost its last writes.
     if (options.directory.suspicion === undefined) this.#damage.deleteStateSetAside();
     const onMembership = (next: Membership): void => {
       options.directory.noteMembership(next);

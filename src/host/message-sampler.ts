@@ -16,9 +16,7 @@ export interface MessageSamplerOptions {
 }
 
 const MS_PER_SECOND = 1_000;
-/**
- * Frequent messages. They may use only half of the rate, to leave room for more interesting ones.
- */
+/** Frequent message types. They get only half of the sampling rate, to leave room for others. */
 const ROUTINE: ReadonlySet<Message['type']> = new Set(['heartbeat', 'heard', 'status']);
 
 export class MessageSampler implements StepWatcher {

@@ -29,7 +29,7 @@ type Answers = ReadonlyMap<ReplicaId, MigrationCapacity | undefined>;
 /** Upper bound on the state engine's index memory per byte of legacy store on disk. */
 const MEMORY_PER_STATE_BYTE = 2;
 
-/** Starts a membership request. For a migration, checks and reports the capacity needed. */
+/** Starts a membership request. If it migrates the state, first checks each member's capacity. */
 export function startIfRoom(
   replica: Replica,
   askCapacity: AskCapacity | undefined,

@@ -39,7 +39,8 @@ export interface RunningReplica {
   readonly chosenUpTo: Slot;
   readonly isHeard: (id: ReplicaId) => boolean;
   /**
-   * Time without a known leader, in ms. 0 for a suspect replica, which uses readmission instead.
+   * Time without a known leader, in ms. Always 0 for a replica that may have forgotten votes, since
+   * it recovers by rejoining the cluster instead (readmission.ts).
    */
   readonly leaderlessMs: number;
 }
@@ -64,7 +65,7 @@ export function runningReplica(
  * its own epoch would have elected a leader or said that the epoch has ended.
  */
 export const LOST_MS = 2_000;
-/** If peers stop sending a later membership for this long, assume that contact is restored. */
+/** If no peer sends a newer membership for this long, this replica no longer counts as stuck. */
 const SHOWN_AGAIN_MS = 1_000;
 
 /** Tracks how long peers have been sending a newer membership while this replica is stuck. */
@@ -95,7 +96,7 @@ export class MissedEpochs {
     for (const { id } of this.#known?.members ?? []) if (id !== self) network.send(id, message);
   }
 
-  /** Handles a received membership. Returns false if it should go to the bootstrap instead. */
+  /** Handles a membership sent by a peer. Returns false to leave it to bootstrap.ts. */
   takes(membership: Membership): boolean {
     const { directory, isRebuilding, onMembership, self } = this.#options;
     const known = this.#known;
@@ -108,7 +109,7 @@ export class MissedEpochs {
     return true;
   }
 
-  /** Sends the membership to silent members. In the first epoch, bootstrap.ts does that. */
+  /** Sends our membership to unresponsive members. In the first epoch, bootstrap.ts does that. */
   #show(): void {
     const { network, running, self } = this.#options;
     const { isHeard, membership } = running() ?? {};

@@ -4,7 +4,7 @@ import type { Membership } from '../paxos/membership.ts';
 import type { OpenedStorage } from '../replica/opened-storage.ts';
 
 export interface MissingState {
-  /** The fetched state must be at a slot above this one. */
+  /** An exclusive lower bound on the slot of the snapshot to fetch. */
   readonly above: Slot;
   /** Why the state must be fetched, as a message for the operator. */
   readonly reason: string;

@@ -18,9 +18,9 @@ export interface OwnAddressOptions {
 }
 
 export class OwnAddress {
-  /** Whether a peer's message has arrived, which proves that the member's address leads here. */
+  /** Whether a peer's message has arrived, proving that this process owns the member's address. */
   isReached = false;
-  /** Whether this process has answered a probe, perhaps its own. */
+  /** Whether this process has answered an address probe, possibly one that it sent itself. */
   isProbed = false;
   readonly #options: OwnAddressOptions;
   #probeAtMs = Number.NEGATIVE_INFINITY;

@@ -1,11 +1,11 @@
 /**
- * How a suspect, a replica that may have forgotten votes, votes again without an operator. It can
- * never vote again in its present incarnation. So it asks the leader to make it a member in a new
- * one, as an operator would do after the loss of a disk. The leader agrees if it can reach a quorum
- * of the other replicas.
+ * Lets a suspect replica (one that may have forgotten votes) rejoin without an operator. It must
+ * never vote again under its current incarnation (data directory identity), so it asks the leader
+ * to add it under a new one, as an operator would after the loss of a disk. The leader agrees if it
+ * can reach a quorum of the other replicas.
  *
- * It asks only once a peer has reached it at the member's address. Otherwise a started copy of a
- * data directory would evict the original (own-address.ts).
+ * The replica asks only after a peer has reached it at its member address. Otherwise a process
+ * started on a copy of the data directory would evict the original (own-address.ts).
  *
  * As soon as any member sends a membership that names the new incarnation, the replica restarts
  * with an empty log and state, and fetches the state from a peer. Until then it keeps its data,
@@ -20,9 +20,9 @@ import type { Clock, ReplicaEvent } from '../replica/ports.ts';
 export interface ReadmissionStore {
   readonly incarnation: Incarnation;
   readonly suspicion: string | undefined;
-  /** The incarnation to rejoin as. Generated once and stored durably. Throws if the disk fails. */
+  /** The new identity to rejoin under. Generated once and persisted. Throws if the disk fails. */
   nextIncarnation(): Incarnation;
-  /** Durably records the readmission, so the next start uses the new incarnation. May throw. */
+  /** Persists the readmission, so the replica restarts under its new identity. May throw. */
   storeReadmission(membership: Membership): void;
 }
 
@@ -43,7 +43,7 @@ export interface ReadmissionOptions {
 /** The retry interval and timeout of a readmission request to the leader. */
 export const ASK_MS = 1_000;
 const MEMBERSHIP_REQUEST_MS = 5_000;
-/** Warn the operator if no peer has answered this replica's introductions for this long. */
+/** Warn the operator if no peer has reached this replica this long after it announced itself. */
 const UNREACHED_MS = 5_000;
 const UNREACHED =
   'no peer has reached this process at the address of its member. Start the other replicas; ' +
@@ -96,7 +96,7 @@ export class Readmission {
     return true;
   }
 
-  /** Announces the new incarnation. A peer replies with its membership if that includes it. */
+  /** Announces this replica's new identity. Peers reply once their membership includes it. */
   #introduce(others: readonly ReplicaId[]): void {
     const { directory, network } = this.#options;
     const message = { type: 'introduce', incarnation: directory.nextIncarnation() } as const;

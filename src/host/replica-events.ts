@@ -18,7 +18,7 @@ export type StreamedEvent =
   /** This acceptor has promised a higher ballot. */
   | { readonly type: 'promised'; readonly ballot: Ballot }
   | MessagePassed
-  /** A peer has started to fetch this replica's state at this slot, or has fetched all of it. */
+  /** A peer has started or finished downloading this replica's snapshot, taken at `slot`. */
   | {
       readonly type: 'snapshotSent';
       readonly fact: SendingFact;
@@ -56,7 +56,7 @@ export interface MessagePassed {
   readonly epoch: Epoch;
   readonly ballot?: Ballot;
   readonly slot?: Slot;
-  /** How many messages were left out since the last one in the stream. */
+  /** How many peer messages the sampler has skipped since the last one that it reported. */
   readonly skipped: number;
 }
 

@@ -1,7 +1,6 @@
 /**
- * One run of the replica on the log and the state that are open: first a scrub that checks the
- * state, then the replica itself. A process may have several runs, one after the other
- * (lifecycle.ts).
+ * One run of the replica, from start to stop: first a scrub (integrity check) of the state on disk,
+ * then normal operation. A process has several runs if it restarts its replica (lifecycle.ts).
  */
 import type { Slot } from '../paxos/command.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';

@@ -63,9 +63,9 @@ interface Pass {
   bytes: number;
 }
 
-/** The scrub's read size before the replica serves requests, as a multiple of `pieceBytes`. */
+/** The scrub's reads are this many times larger until the replica starts serving requests. */
 const EARLY_PIECES = 16;
-/** Share of the startup wait after which the scrub's throughput can be estimated. */
+/** The fraction of the startup wait that must pass before the scrub's throughput is estimated. */
 const SAMPLE_SHARE = 0.1;
 /** How often to check, between two passes, whether the next one is due. */
 const PAUSE_TICK_MS = 1_000;
@@ -178,7 +178,7 @@ export class Scrub {
   }
 }
 
-/** Opens a scrub pass; `undefined` without a state. Reads the meta record, which may be damaged. */
+/** Opens a scrub pass, if there is a state. Returns an error if its metadata is damaged. */
 function passOf({ store, watchDisk }: ScrubOptions): ScrubPass | DamagedStateError | undefined {
   try {
     return store.openScrub(watchDisk);

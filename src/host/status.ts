@@ -59,7 +59,7 @@ export function runningStatus(
   };
 }
 
-/** Warns while an upgrade is unfinished: the level is not raised, or the state is not migrated. */
+/** Warns until an upgrade has raised the cluster level and migrated this replica's state. */
 function upgradeWarning({ core, peers, store }: Replica): string | undefined {
   const parts = [
     levelWarning(levelOf(core.membership), peers.members(core)),
@@ -68,7 +68,7 @@ function upgradeWarning({ core, peers, store }: Replica): string | undefined {
   return parts.filter((part) => part !== undefined).join('; ') || undefined;
 }
 
-/** Warns about an unfinished upgrade, whose new rules are not in force yet. */
+/** Warns if the cluster level is below the newest one that this version supports. */
 export function levelWarning(level: Level, members: readonly MemberStatus[]): string | undefined {
   if (level >= NEWEST_LEVEL) return undefined;
   const unfinished = `the upgrade is unfinished: the cluster is at level ${level} of ${NEWEST_LEVEL}`;
@@ -114,7 +114,7 @@ function reasonsOf(
   return reasons;
 }
 
-/** Whether slots that the leader has announced as chosen are missing here. */
+/** Whether this replica lags the leader's last reported chosen slot by more than `openSlots`. */
 function isCatchingUp({ learner, limits }: CoreState): boolean {
   return learner.announced.upTo > learner.chosenUpTo + limits.openSlots;
 }
@@ -163,7 +163,7 @@ export function startingStatus(
 export interface BriefStatus {
   readonly clusterId: string;
   readonly level: Level;
-  /** The round of the leader's ballot, never that of a campaign; `undefined` without a leader. */
+  /** The round of the elected leader's ballot, not a candidate's; `undefined` without a leader. */
   readonly leaderRound: number | undefined;
   /** How much the adaptive leader timeout currently exceeds its minimum. */
   readonly extraTimeoutMs: number;

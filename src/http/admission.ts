@@ -27,8 +27,8 @@ export type Routing =
 type Arrived = Pick<Admitted, 'context' | 'request' | 'response'> & { readonly routing: Routing };
 
 /**
- * Runs the admission checks on a request, and calls `serve` if they pass. If the caller's rights
- * are in doubt, it first waits for this replica to catch up.
+ * Runs the admission checks on a request, and calls `serve` if they pass. Before denying access, it
+ * waits for this replica to catch up, since its tokens and rules may be out of date.
  */
 export function admit(arrived: Arrived, serve: (exchange: HttpExchange) => void): void {
   const { context, request, routing } = arrived;
@@ -46,7 +46,7 @@ export function admit(arrived: Arrived, serve: (exchange: HttpExchange) => void)
 function isInDoubt({ context, routing }: Arrived, caller: Caller): boolean {
   const access = routing.route?.spec.access;
   if (access !== undefined && isPublic(access)) return false;
-  // Access changes need a token even while access control is off.
+  // Changing access control needs a token even while it is off, so catch up before checking.
   if (access === 'writeAccess' && !context.access.isOn) return true;
   return caller.isInDoubt(rightFor(routing));
 }
@@ -56,7 +56,7 @@ function rightFor(routing: Routing): Right {
   return (rules) => isAllowed(routing.route.spec.access, rules, routing.target);
 }
 
-/** Runs the admission checks and creates the exchange. Returns `undefined` after a refusal. */
+/** Runs the admission checks. Returns the request's `HttpExchange`, or `undefined` if refused. */
 function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExchange | undefined {
   const { context, request, response, routing } = arrived;
   try {

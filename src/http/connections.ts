@@ -167,8 +167,8 @@ export class Connections {
   }
 
   /**
-   * Serves the next pipelined request once the current response closes. It is scheduled through
-   * `intake`, so that a run of instant responses cannot hog the event loop.
+   * Serves the next pipelined request once the current response closes. It may be deferred to a
+   * later event loop turn, so that a series of instant responses cannot starve other work.
    */
   #serveNextAfter(connection: Connection, serve: RequestListener): void {
     const serveNext = (): void => {

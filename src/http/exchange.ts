@@ -76,7 +76,7 @@ export class HttpExchange {
     this.#replay = replay;
   }
 
-  /** Adds the write's trace to the response. `null` means requested but unavailable. */
+  /** Adds a write's timing trace to the response. `null` means requested but unavailable. */
   trace(trace: WriteTrace | null): void {
     this.#trace = trace;
   }
@@ -226,7 +226,7 @@ export class HttpExchange {
     else this.respond(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
   }
 
-  /** Responds to a retry whose original response was too large to store, with only the revision. */
+  /** Replays only the revision to an idempotent retry whose response was too large to store. */
   #respondCut(status: number, revision: number, headers: readonly string[]): void {
     const json = `{"revision":${revision},"truncated":true}`;
     this.respond(status, revision, ['Content-Type', 'application/json', ...headers], json);

@@ -72,7 +72,7 @@ export class UnsentResponses {
     return bytes;
   }
 
-  /** The response's share of the memory budget. Opened on first use, closed with the response. */
+  /** The memory reserved for a response. Created on first use, freed when the response closes. */
   shareOf(response: ServerResponse): Share {
     const known = this.#shares.get(response);
     if (known !== undefined) return known;

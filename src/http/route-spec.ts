@@ -32,12 +32,12 @@ export type RouteRule =
   /** The route needs no token, but `?verbose` needs the right to read the cluster. */
   | 'status'
   | 'anyToken'
-  /** This rule and the next three require access to the key or lock named in the path. */
+  /** `readKey`, `writeKey`, `readLock` and `useLock` apply to the key or lock in the path. */
   | 'readKey'
   | 'writeKey'
   | 'readLock'
   | 'useLock'
-  /** This rule and the next two require access to at least one key. The route checks which. */
+  /** Multi-key routes need access to at least one key. Their handlers check the actual keys. */
   | 'readKeys'
   | 'transact'
   | 'writeKeys'

@@ -198,7 +198,7 @@ function buildNodeServer(
     socket.on('error', () => socket.destroy());
     refuseConnect(context, socket);
   });
-  // Without a listener, Node closes the connection silently, even if the client is owed a response.
+  // Handle socket timeouts, or Node would close silently even if the client awaits a response.
   server.on('timeout', (socket: Socket) => {
     const connection = connections.of(socket);
     if (!connection.isResting) endIdle(context, connection, socket);
@@ -235,7 +235,7 @@ function refuseTls(context: HttpContext, refusal: TlsRefusal): string {
     refusal.type === 'plainText'
       ? 'this port speaks TLS: use https://'
       : `this port needs a certificate from its clients: ${refusal.why}`;
-  // The sender is unauthenticated, and a sequential id would reveal the request count.
+  // Give unauthenticated clients a random request id: a sequential one reveals the request count.
   const requestId = context.access.isOn ? randomUUID() : context.nextRequestId();
   const body = renderProblem(new Problem('malformed_request', detail), requestId, undefined);
   return (

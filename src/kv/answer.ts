@@ -169,7 +169,7 @@ interface TooManyScanned extends OfRevision {
   readonly actual: number;
 }
 
-/** A put asked to keep the value or lifetime of a missing key. Nothing was changed. */
+/** A put asked to keep the value, TTL or lease of a key that does not exist. Nothing changed. */
 interface KeyAbsent extends OfRevision {
   readonly type: 'keyAbsent';
   /** The index, from 0, of the outermost action that is or contains the put. */
@@ -191,7 +191,7 @@ type RevisionAnswer =
 
 export type LeaseAnswer =
   | ({ readonly type: 'leaseGranted' | 'leaseRenewed'; readonly lease: LeaseId } & OfTtl)
-  /** Number of keys deleted with the lease so far. */
+  /** The lease was revoked. `deleted` is the number of its keys deleted so far. */
   | ({ readonly type: 'leaseRevoked'; readonly deleted: number } & OfRevision)
   /**
    * The lease does not exist or has ended. `action` is the index of the failed action of a
@@ -200,7 +200,7 @@ export type LeaseAnswer =
   | ({ readonly type: 'leaseGone'; readonly action?: number } & OfRevision)
   /** The client holds the lock. */
   | ({ readonly type: 'lockHeld'; readonly fence: number; readonly lease: LeaseId } & OfTtl)
-  /** Another client holds the lock. This client waits in the queue under its command's id. */
+  /** Another client holds the lock. This one is queued, identified by its acquire command's id. */
   | ({ readonly type: 'lockQueued'; readonly waiter: CommandId } & OfRevision)
   /** Another client holds the lock. Its lease expires in `freeInMs` unless it is renewed. */
   | ({ readonly type: 'lockBusy'; readonly freeInMs: number } & OfRevision)

@@ -52,9 +52,9 @@ export function applyCommand(
 }
 
 /**
- * Fast path: returns the operation if it is on one key, with no idempotency key, fence or lifetime.
- * Unless the stored key has a lifetime, `applyToKey` is then equivalent to `applyCommand`. Most
- * commands qualify, and running them through generators would cost several times as much.
+ * Fast path: returns the operation if it is on one key and has no idempotency key, fencing token,
+ * TTL or lease. If the stored key has no TTL or lease either, `applyToKey` can replace
+ * `applyCommand`, whose generators cost several times as much. Most commands qualify.
  */
 export function plainOperation({
   fence,
@@ -108,7 +108,7 @@ function* fencedSteps(
   return yield* withLifetimes(view, applied, lifetimes, context);
 }
 
-/** Whether a fencing token is stale: its lock is free, or is held under a different one. */
+/** Whether a fencing token is stale: its lock is free, or the holder has a different token. */
 function isStale(view: Items, fence: Fence | undefined): fence is Fence {
   return fence !== undefined && lockOf(view, fence.name)?.fence !== fence.fence;
 }

@@ -26,14 +26,17 @@ export interface ApplyContext extends Moment {
    * (deferred-writes.ts). Absent at cluster level 1, where each one creates its own revision.
    */
   readonly deferredAnswers?: number;
-  /** Whether responses use the layout of cluster level 5 and up (responses/generations.ts). */
+  /**
+   * Whether idempotent responses are stored grouped by expiry time, as they are from cluster level
+   * 5 (responses/generations.ts).
+   */
   readonly hasGenerations?: boolean;
 }
 
 /** A read-only view of the store, including the effects of all earlier operations. */
 export interface View {
   item(key: Key): Item | undefined;
-  /** Returns the range's first `limit` keys in byte order. Call it via the `scanned` wrapper. */
+  /** Returns the range's first `limit` keys in byte order. Use `scanned`, which allows prefetch. */
   scan(range: KeyRange, limit: number): readonly Key[];
   /** Whether the key's value is in memory (used-values.ts). Absent if all values always are. */
   isInMemory?(key: Key): boolean;
@@ -43,8 +46,8 @@ export interface View {
    */
   minKeysIn?(range: KeyRange): number;
   /**
-   * A cheap alternative to `yield bytes`: counts the work and returns true, unless a pause is due.
-   * A real yield passes through every enclosing generator, which costs more than deleting a key.
+   * Counts `bytes` of work, and returns false if it is time to yield. This avoids needless yields,
+   * each of which passes through every enclosing generator and costs more than deleting a key.
    */
   goesOn?(bytes: number): boolean;
 }
@@ -73,7 +76,7 @@ export interface Writes extends Iterable<Write> {
   readonly length: number;
 }
 
-/** A key whose lifetime was set, changed or removed. */
+/** A key whose TTL or lease was set, changed or removed. */
 export interface LifetimeChange {
   readonly key: Key;
   readonly before: Lifetime | undefined;
@@ -96,8 +99,9 @@ export interface ApplyLimits {
   /** Maximum number of keys that one operation may change. */
   readonly changedKeys: number;
   /**
-   * Maximum additional keys that an operation may range-delete without `prev`. Absent below cluster
-   * level 5, where every delete counts toward `changedKeys` and `MAX_SUPERSEDED_BYTES`.
+   * Maximum keys that an operation may range-delete without returning them, on top of
+   * `changedKeys`. Absent below cluster level 5, where every delete counts toward `changedKeys` and
+   * `MAX_SUPERSEDED_BYTES`.
    */
   readonly deletedKeys?: number;
 }

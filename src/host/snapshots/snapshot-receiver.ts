@@ -1,7 +1,7 @@
 /**
- * Fetches the state of a peer into a staging database, chunk by chunk. The network reads ahead. The
- * progress is stored with the chunks, so a transfer can continue after a lost connection or a
- * restart. If anything is wrong with the data, it is thrown away and the transfer starts again.
+ * Downloads a peer's snapshot into a staging database, in chunks that the transport prefetches.
+ * Progress is stored with the chunks, so a transfer can resume after a lost connection or a
+ * restart. Invalid data is discarded, and the transfer starts again.
  */
 import type { Clock, DiskSpace, ReceiverFact } from '../../replica/ports.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -17,7 +17,7 @@ import type { Fetched, Network, SnapshotResponse, SnapshotPart } from '../../tra
 import type { SnapshotTransfer } from '../api.ts';
 import type { SnapshotLimits } from '../../replica/limits.ts';
 
-/** Give up on a response after this much silence if the link was interrupted meanwhile. */
+/** The idle timeout of a chunk request, if the link to the peer has dropped since it was sent. */
 const SILENT_MS = 2_000;
 /** Backoff after a transfer runs out of disk space, as a multiple of that transfer's duration. */
 const NO_SPACE_BACKOFF = 5;
@@ -206,7 +206,7 @@ export class SnapshotReceiver {
     this.#askAgainAtMs = clock.nowMs() + limits.retryMs;
   }
 
-  /** Gives up on the current sender, and falls back to the requested peer if that is different. */
+  /** Gives up on the sender. A transfer resumed from another peer restarts with `options.from`. */
   #giveUp(): void {
     this.#failures = 0;
     this.#requests += 1;
@@ -256,9 +256,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * A staged state is not in use yet, so it is thrown away if it is damaged or if the disk is full.
-   * The remains of an earlier transfer are thrown away after any error. Otherwise every start of
-   * the replica might fail because of them.
+   * Handles a disk error in the staging database. It is not in use yet, so it is discarded if it is
+   * damaged or the disk is full. If it was left by an earlier transfer, it is discarded after any
+   * error, because it could otherwise make every start of the replica fail.
    */
   #diskFailed(error: Error): void {
     if (error instanceof DiskFullError) return this.#makeRoom(error);

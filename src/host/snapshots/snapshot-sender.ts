@@ -52,7 +52,7 @@ const HUNG_MS = 5_000;
 const LATE_MS = 4_000;
 /** How many chunks a transfer can rewind: twice the maximum that are sent but not yet durable. */
 const KEPT_POSITIONS = 2 * (MAX_READ_AHEAD_FRAMES + MAX_BUFFERED_CHUNKS);
-/** Size of the rate limit's token bucket. Without one, each chunk would wait for a tick. */
+/** The rate limiter's burst allowance. Without it, each chunk would wait for a timer tick. */
 const BURST_MS = 50;
 
 type Done = (answer: SnapshotResponse | undefined) => void;
@@ -80,7 +80,7 @@ interface Sending {
   usedAtMs: number;
   /** Whether the final chunk was sent. It is kept in case the peer requests it again. */
   isDone: boolean;
-  /** Whether the first chunk was so slow that the receiver may retry without the snapshot's id. */
+  /** Whether reading the first chunk took so long that the receiver may time out and retry. */
   isFirstLate: boolean;
   waiting: { readonly request: SnapshotRequest; readonly done: Done } | undefined;
 }
@@ -134,8 +134,8 @@ export class SnapshotSender {
     const known = this.#sendings.get(from);
     if (request.id === '') {
       if (known === undefined || !isOwed(known, request)) return this.#begin(from, request, done);
-      // Reuse the open snapshot, since a new one would be just as slow. Resend a finished first
-      // chunk only once, because a receiver also starts over after rejecting a chunk.
+      // Reuse the open snapshot, since a new one would be just as slow to read. Resend its first
+      // chunk only once: a further request may mean that the receiver rejected the data.
       known.isFirstLate = known.chunk === undefined;
       return this.#queue(known, request, done);
     }
@@ -146,7 +146,7 @@ export class SnapshotSender {
     this.#queue(known, request, done);
   }
 
-  /** Keeps a peer's snapshot, and the log above it, while the peer is still downloading. */
+  /** Keeps a snapshot open, and later log slots untrimmed, while the peer is downloading it. */
   keep(to: ReplicaId): void {
     const sending = this.#sendings.get(to);
     if (sending?.chunk === undefined) return;
@@ -196,7 +196,7 @@ export class SnapshotSender {
     }
   }
 
-  /** Refuses waiting and later requests. */
+  /** Closes all snapshots, and refuses pending and future chunk requests. */
   close(): void {
     this.#isClosed = true;
     for (const to of this.#sendings.keys()) this.#end(to);
@@ -352,7 +352,7 @@ function positionOf({ positions }: Sending, request: SnapshotRequest): Position 
     : undefined;
 }
 
-/** The snapshot's estimated size. It stays above the bytes sent until the last chunk. */
+/** The snapshot's estimated size, adjusted so that progress reaches 100 % only at the end. */
 function estimateOf({ expectedBytes, isDone, next }: Sending): { readonly expectedBytes?: number } {
   if (expectedBytes === undefined) return {};
   return { expectedBytes: isDone ? next.bytes : Math.max(expectedBytes, next.bytes + 1) };

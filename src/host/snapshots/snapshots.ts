@@ -125,7 +125,7 @@ export class Snapshots {
     this.#membership = membership;
   }
 
-  /** Fetches the state of this peer. `failed` is called if that is not possible. One at a time. */
+  /** Downloads a peer's snapshot, cancelling any earlier download. Calls `failed` if it cannot. */
   pull(from: ReplicaId, above: Slot, failed: () => void): void {
     const { clock, limits, network, observe, onComplete, onFatal, self, staging } = this.#options;
     const membership = this.#membership;

@@ -1,7 +1,7 @@
 /**
- * Clients of this replica that wait for a lock. The log decides which client gets it
- * (kv/leases/lock-and-lease-grants.ts). This class only notices the result in the state, where the
- * lock's record contains the id of the command that asked for it.
+ * Tracks this replica's clients that are waiting for a lock. The state machine grants locks
+ * (kv/leases/lock-and-lease-grants.ts). This class only detects a grant, by finding the id of the
+ * client's acquire command in the lock's record.
  */
 import type { CommandId } from '../../kv/command-id.ts';
 import type { Item } from '../../kv/item.ts';

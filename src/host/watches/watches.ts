@@ -79,13 +79,13 @@ export interface WatchesOptions {
 /** Soft limits on one read of the change history. A read always completes its last revision. */
 const CHANGES = 256;
 const CHANGED_BYTES = 1024 * 1024;
-/** Maximum changes per read within a revision that is read in pieces. */
+/** Maximum changes per read when a revision is too large to be read at once. */
 const PIECE_CHANGES = 2_048;
 /** Maximum watches removed from the index of waiting watches per event-loop turn. */
 const MANY_WATCHES = 4_096;
 const NO_CHANGES: WatchResult = { type: 'changes', changes: [] };
 const EVERYTHING: KeyRange = rangeOfPrefix('');
-/** A query from before all history, which makes the store report its oldest revision at once. */
+/** A query for changes before revision 0. It fails at once, revealing the oldest kept revision. */
 const BEFORE_ALL: ChangesQuery = {
   after: -1,
   range: EVERYTHING,
@@ -97,12 +97,12 @@ const BEFORE_ALL: ChangesQuery = {
 export class Watches {
   readonly #options: WatchesOptions;
   readonly #waiting = new WatchIndex<OpenWatch>();
-  /** Up-to-date watches that could not join the shared read. They retry at the next change. */
+  /** Up-to-date watches that could not join the waiting watches. They retry at the next change. */
   #ahead: OpenWatch[] = [];
   /** Watches that must read from the disk, in the order in which they asked. */
   readonly #behind = new Set<OpenWatch>();
   #reads = 0;
-  /** The last revision too large to read whole. Watches queue for it as they do for disk reads. */
+  /** The latest revision too large to read at once. Watches behind it use the disk read queue. */
   #oversized = 0;
   /** The waiting watches have seen all changes up to this revision. */
   #upTo = 0;
@@ -169,7 +169,7 @@ export class Watches {
     });
   }
 
-  /** Adds a watch to the waiting watches. Returns false if it cannot share their read. */
+  /** Adds a watch to those waiting for new changes. Returns false if it needs a separate read. */
   wait(watch: OpenWatch): boolean {
     if (this.#waiting.size === 0 && !this.#isReporting) this.#upTo = this.#startFor(watch);
     const lacks = this.#lacksBefore && watch.options.withBefore;
@@ -181,9 +181,9 @@ export class Watches {
   }
 
   /**
-   * The revision at which shared reads start if this is the first watch to wait. A lagging watch
-   * may join if its missing changes are in memory, so that watches just as far behind share one
-   * read.
+   * Picks the revision from which changes are read for all waiting watches, when the first one
+   * joins. If that watch lags but its missing changes are in memory, reading starts at its
+   * revision, so that other watches just as far behind can share the read.
    */
   #startFor({ upTo }: OpenWatch): number {
     const { flushedRevision, revision } = this.#options.store();
@@ -276,9 +276,9 @@ export class Watches {
     const isOversized = changes.type === 'changes' && changes.cursor !== undefined;
     if (isOversized) this.#oversized = changes.upTo + 1;
     if (error !== undefined || changes.type === 'compacted' || isOversized) {
-      // Fall back to a separate read per watch, since some are further ahead and can continue.
-      // Advance the shared revision first, so that an up-to-date watch waits for new changes
-      // instead of unavailable ones.
+      // The read for all waiting watches failed or was too large. Let each read separately, since
+      // those further ahead may succeed. Advance `#upTo` first, so that an up-to-date watch waits
+      // for new changes instead of repeating the failed read.
       const upTo = this.#upTo;
       this.#upTo = this.#options.store().revision;
       for (const watch of this.#waiting.takeAll()) {
@@ -349,7 +349,7 @@ class OpenWatch implements Watch {
   readonly #watches: Watches;
   readonly #range: KeyRange;
   #upTo: number;
-  /** The position within a partly read revision. Valid only for `cursorStore`. */
+  /** The position within a partly read revision. Valid only in the store that returned it. */
   #cursor: number | undefined;
   cursorStore: WatchedStore | undefined;
   #done: PullDone | undefined;

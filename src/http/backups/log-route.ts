@@ -1,6 +1,6 @@
 /**
- * `GET /v1/backup/log`: chosen slots as a log file of an archive. The replica keeps nothing for the
- * caller, so a slow or dead archiver cannot hold back the trimming of the log.
+ * `GET /v1/backup/log`: returns chosen log slots as a file for a backup archive. The replica does
+ * not retain slots for the caller, so a slow or dead archiver cannot block log trimming.
  */
 import { type Command, commandBytes, type Slot } from '../../paxos/command.ts';
 import { wallMsOf } from '../../replica/applier.ts';
@@ -46,11 +46,11 @@ export function serveBackupLog(exchange: HttpExchange): void {
   const { replica } = exchange.context;
   const from = parseQuery(exchange, BACKUP_LOG.query).whole('from') ?? Infinity;
   expectNoBody(exchange);
-  // A linearizable read, so that a replica that is cut off does not pass for an idle cluster.
+  // Read linearizably, or a partitioned replica would wrongly report that there are no new writes.
   readLatest(exchange, () => {
     const { appliedUpTo, hash, revision, timeline } = replica.store;
     const { clusterId = '', level } = replica.status();
-    // The leader's clock may be ahead of this one, and a file must not predate its writes.
+    // The file's timestamp must not precede its writes, even if the leader's clock runs ahead.
     const nowMs = Math.max(Date.now(), timeline?.wallMsOf(revision) ?? 0);
     const first = Math.min(from, appliedUpTo + 1);
     readCommands(exchange, first, appliedUpTo, (commands) => {
@@ -65,7 +65,7 @@ export function serveBackupLog(exchange: HttpExchange): void {
   });
 }
 
-/** Bytes that a slot takes in memory besides its command. Limits a run of tiny slots. */
+/** Memory overhead per log slot. Counting it bounds the number of tiny commands in a response. */
 const SLOT_BYTES = 256;
 
 function readCommands(

@@ -1,4 +1,4 @@
-/** The routes of `synod backup`: a snapshot, the log after it, and the record of its success. */
+/** Routes for `synod backup`: download a snapshot or the log, and record a completed backup. */
 import type { FastifyInstance } from 'fastify';
 import type { HttpExchange } from '../exchange.ts';
 import { readJson } from '../request/body.ts';

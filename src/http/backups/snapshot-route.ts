@@ -39,7 +39,10 @@ export const BACKUP = {
 } as const satisfies RouteSpec;
 
 const TYPE = 'application/vnd.synod.backup';
-/** A client that uploads to S3 reads nothing while it sends 8 MiB, which can take minutes. */
+/**
+ * Multiplies the idle timeout for backup downloads. A client that forwards the backup to S3 stops
+ * reading while it uploads each 8 MiB part, which can take minutes.
+ */
 const PAUSE_FACTOR = 20;
 
 export function serveBackup(exchange: HttpExchange): void {

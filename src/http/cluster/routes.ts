@@ -192,7 +192,7 @@ function serveLeaderTransfer(exchange: HttpExchange): void {
   });
 }
 
-/** Responds to a dry run of a leadership transfer from local state. Quorums do not change. */
+/** Answers a leadership transfer's dry run locally, with the same quorums before and after. */
 function explainTransfer(exchange: HttpExchange, to: ReplicaId, status: ReplicaStatus): void {
   const { epoch, leader, revision } = status;
   const deciders = exchange.context.replica.deciders();

@@ -1,6 +1,4 @@
-/**
- * `PUT /v1/kv/{key}`: puts a value, creates a key, or compares and sets. This is the busiest route.
- */
+/** `PUT /v1/kv/{key}`: a plain put, create-if-absent or compare-and-set. The busiest route. */
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, entityTag } from '../response/outcome.ts';
 import { Problem, tooLarge } from '../problem.ts';

@@ -93,7 +93,10 @@ function checkBounds(bounds: Bounds, all: boolean): void {
     throw invalid('all', 'can only be used with an empty `prefix` or `start`');
 }
 
-/** A plain prefix delete works at every cluster level. Bounds or `prev` need a transaction. */
+/**
+ * Builds the delete operation. Uses a transaction only for `start`, `end` or `prev`, since a plain
+ * prefix delete works at every cluster level.
+ */
 function deletionOf(bounds: Bounds, prev: boolean): DeleteRange | Transaction {
   if (!prev && !hasEnds(bounds)) return { type: 'deleteRange', prefix: bounds.prefix ?? '' };
   const action = { type: 'deleteKeys', ...rangeOfAction(bounds), prev } as const;
@@ -105,7 +108,7 @@ function respondWithDeletedKeys(
   { results, revision }: TransactionDone,
 ): void {
   const [result] = results;
-  // An idempotent retry has no results if they were too large to store. It gets `truncated`.
+  // A replayed response lacks results that were too large to store, and is marked `truncated`.
   const { deleted, prev } = result?.type === 'deleted' ? result : { deleted: 0, prev: undefined };
   const before = prev === undefined ? '' : [',"prev":', jsonListed(prev, exchange.context.ttlOf)];
   respondInPieces(exchange, revision, [

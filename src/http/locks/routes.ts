@@ -178,14 +178,14 @@ interface QueuePlace {
   readonly waiter: CommandId;
   /** The request's idempotency key, if it has one. */
   readonly idempotency: IdempotencyKey | undefined;
-  /** The ticket for resuming the wait, if the client stays queued after this request. */
+  /** A ticket that lets the client keep its queue position in its next request, if requested. */
   readonly ticket: string | undefined;
 }
 
 /**
- * Maximum time before a client waiting for a lock is sent a ticket, with which it can keep its
- * queue position if the connection breaks. The same cap applies to an idempotent retry, whose queue
- * entry may be about to expire.
+ * Caps the wait of a client's first `stay-queued` lock request, so that it soon gets the ticket
+ * that keeps its queue position if the connection breaks. Also caps the wait of an idempotent
+ * retry, whose queue entry may be about to expire.
  */
 const FIRST_TICKET_MS = 1_000;
 

@@ -242,7 +242,8 @@ function jsonWantsPrev({ prev }: { readonly prev?: boolean }): string {
 
 /**
  * Serializes an idempotency key, hiding its token-name prefix (request/write.ts) from callers who
- * may not list tokens. With access control off, commands do not record whether they had a token.
+ * may not list tokens. A command sent with access control off records no sender, so an apparent
+ * prefix may be part of the client's own key. In that case the whole key is hidden.
  */
 function jsonIdempotency(
   idempotency: IdempotencyKey | undefined,
@@ -253,7 +254,7 @@ function jsonIdempotency(
   const mayShowAll = rules === undefined || mayReadAccess(rules) || by?.name === ADMIN;
   const key = mayShowAll ? idempotency.key : idempotency.key.replace(/^[a-z0-9-]+:/, '');
   if (key !== idempotency.key && by === undefined) return '';
-  // The key may contain quotes and backslashes, which need an escape.
+  // An idempotency key may contain quotes and backslashes, so it must be escaped.
   return `,"idempotencyKey":${JSON.stringify(key)}`;
 }
 

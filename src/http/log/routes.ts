@@ -131,7 +131,7 @@ function parseRange(exchange: HttpExchange): LogRange {
   const to = query.whole('to');
   const { chosenUpTo, floor } = exchange.context.replica.status();
   const last = to ?? chosenUpTo;
-  // If only `to` is given and that slot was trimmed, start there, so the error reports it as gone.
+  // Default to the oldest kept slot. If `to` is even older, start at `to` to report it as trimmed.
   const first = from ?? Math.min(floor + 1, to ?? floor + 1);
   if (to !== undefined && to < first) throw invalid('to', 'must not be below `from`');
   return { from: first, to: last, maxBytes: limits.listBytes };

@@ -1,4 +1,4 @@
-/** The components of `/openapi.json`: schemas, headers, and parameters that are headers. */
+/** The components of `/openapi.json`: schemas, response headers and request header parameters. */
 import { z } from 'zod';
 import { RESPONSE_HEADERS, type ResponseHeader, REQUEST_HEADERS } from './headers.ts';
 import type { HeaderJson, Json, ParameterJson, RefJson } from './openapi-types.ts';

@@ -83,7 +83,7 @@ export function readWith(
   });
 }
 
-/** A linearizable read, for a route that offers no other. `serve` may throw a `Problem`. */
+/** A linearizable read, for routes with no consistency option. `serve` may throw a `Problem`. */
 export function readLatest(exchange: HttpExchange, serve: () => void): void {
   const deadlineMs = exchange.context.limits.requestMs;
   const options = { deadlineMs, maxStalenessMs: Infinity, requiresLeader: prefersLeader(exchange) };

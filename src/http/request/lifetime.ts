@@ -1,4 +1,4 @@
-/** The lifetime that a request asks for: `ttl` or `lease`. */
+/** Parses the TTL or lease that a request sets on a key. */
 import type { LeaseId, RequestedLifetime } from '../../kv/lifetime.ts';
 import type { Problem } from '../problem.ts';
 import { invalid, type LIFETIME_PARAMETERS, type Query } from './query.ts';
@@ -21,7 +21,7 @@ export function parseLifetime(
   return lifetimeOf(ttlMs, id);
 }
 
-/** Builds a key's lifetime from a TTL or a lease. At most one of them may be given. */
+/** Builds a key's expiry setting from a TTL or a lease. At most one of them may be given. */
 export function lifetimeOf(
   ttlMs: number | undefined,
   lease: LeaseId | undefined,

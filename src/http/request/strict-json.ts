@@ -18,7 +18,7 @@ import {
   readJsonTokens,
 } from './json-reader.ts';
 
-/** Maximum escapes to give JSON.parse: a million would take up a whole event loop turn. */
+/** Input with more escape sequences avoids JSON.parse: a million would stall the event loop. */
 const MAX_ESCAPES = 250_000;
 /** Matches an escaped surrogate, the only way that valid UTF-8 input can produce a lone one. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
@@ -68,9 +68,9 @@ const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
-/** Maximum characters outside strings to give JSON.parse, which stalls on a million digits. */
+/** Input with more characters outside strings avoids JSON.parse: a million digits stall it. */
 const MAX_COUNTED_CHARS = 100_000;
-/** Characters to scan between yields when counting JSON fields. Each may start a long string. */
+/** Characters to scan between yields when counting JSON fields. A whole string counts as one. */
 const COUNTED_IN_STEP = 16_384;
 
 /**

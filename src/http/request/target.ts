@@ -13,7 +13,7 @@ export interface Url {
 export interface Target extends Omit<Url, 'path'> {
   /** The variable part of the path: a key, a name, a slot or an id. Empty if there is none. */
   readonly rest: string;
-  /** Whether `rest` is a base64url key taken from `?key64=`, which is then removed from `query`. */
+  /** Whether the key came, in base64url, from `?key64=`. That parameter is removed from `query`. */
   readonly isKey64: boolean;
 }
 
@@ -28,7 +28,7 @@ export function splitUrl(raw: string): Url {
   return { path: origin.slice(0, mark), query: origin.slice(mark + 1), origin };
 }
 
-/** Builds a target whose key comes from `?key64=`; `undefined` if the query has no `key64`. */
+/** Extracts `?key64=` for use as the path parameter; `undefined` if the query has no `key64`. */
 export function key64Target({ origin, query = '' }: Url): Target | undefined {
   const match = KEY64.exec(query);
   if (match === null) return undefined;

@@ -104,7 +104,7 @@ export function write(
  */
 function keyOfOwner(key: string, token = ADMIN): string {
   if (token === ADMIN) return key;
-  // User names may contain colons, so `name:key` would be ambiguous for them.
+  // User names may contain colons, so joining one to the idempotency key with `:` is ambiguous.
   const isUser = token.startsWith(USER_MARK);
   const own = isUser ? JSON.stringify([token, key]) : `${token}:${key}`;
   return !isUser && own.length <= MAX_IDEMPOTENCY_KEY_BYTES

@@ -40,7 +40,7 @@ export function readPageWhenRoom(
   );
 }
 
-/** Like `write`, but first reserves memory if the response may contain values. */
+/** Submits a write. If it can return stored values, first reserves memory for the response. */
 export function writeWhenRoom(
   ...[exchange, operation, options, done]: Parameters<typeof write>
 ): void {
@@ -76,7 +76,7 @@ export function respondInPieces(
     if (step.done === true)
       return exchange.respondJson(status, revision, step.value, headers, pieces);
     const share = unsent.shareOf(exchange.response);
-    // The client is gone, but responding still releases the request and audits a write.
+    // Respond even though the client is gone, to free the request's resources and audit any write.
     if (share.isClosed) return exchange.respondJson(status, revision, '{}');
     bytes += pieces.at(-1)?.length ?? 0;
     const missingBytes = bytes - share.keptBytes;

@@ -130,7 +130,7 @@ export interface Replay {
   readonly isCut: boolean;
 }
 
-/** Maps a write's outcome to a reply. `operation` lets an error name the cluster level needed. */
+/** Maps a write's outcome to a reply. `operation` is used to report its required cluster level. */
 export function replyOf(outcome: WriteOutcome, operation?: Operation): WriteReply {
   switch (outcome.type) {
     case 'applied':

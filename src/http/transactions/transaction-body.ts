@@ -62,7 +62,7 @@ interface Branch {
   readonly writes: BranchWrites;
 }
 
-/** `path` prefixes field names in errors: empty at the top level, like `then[2].` when nested. */
+/** Parses a transaction. If it is nested, `path` locates it in errors, such as `then[2].`. */
 function readTransaction(json: TransactionJson, path: string, outer: Branch): Transaction {
   const { limits, writes } = outer;
   const guards = (json.if ?? []).map((guard, at) =>

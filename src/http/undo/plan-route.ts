@@ -1,6 +1,6 @@
 /**
- * `GET /v1/undo`: streams what it takes to undo some revisions. It is not paged, because one
- * revision can have a million changes, and a position within it is only valid on one replica.
+ * `GET /v1/undo`: streams the writes that would undo a range of revisions. It is not paginated: one
+ * revision can have a million changes, and a cursor within it is valid on only one replica.
  */
 import { loadLeases } from '../../api/item-leases.ts';
 import type { StoreReader } from '../../host/api.ts';
@@ -104,7 +104,7 @@ function parseUndo(exchange: HttpExchange): Undo {
   return { from, to, onlyDeletes: query.flag('deletes'), range };
 }
 
-/** Returns without ending the response if the plan cannot be completed. */
+/** Streams the undo plan. If it cannot be completed, returns without ending the response. */
 async function sendPlan(exchange: HttpExchange, store: StoreReader, undo: Undo): Promise<void> {
   const { caller, context, response } = exchange;
   const isOver = (): boolean => response.destroyed || store !== context.replica.store;
@@ -129,7 +129,10 @@ async function sendPlan(exchange: HttpExchange, store: StoreReader, undo: Undo):
   response.end();
 }
 
-/** Leaves out changes that are known not to be the first of their key in these revisions. */
+/**
+ * Whether to undo this change. Skips it if the undone revisions are known to have changed the key
+ * earlier. With `onlyDeletes`, selects the explicit deletes instead.
+ */
 function isToUndo({ before, isExpired, item, revision }: ChangedItem, undo: Undo): boolean {
   if (revision > undo.to) return false;
   return undo.onlyDeletes ? item === undefined && !isExpired : (before?.revision ?? 0) < undo.from;
@@ -153,7 +156,7 @@ function eventOf({ context }: HttpExchange, change: ChangedItem, undo: Undo): st
   return eventText('events', event, json);
 }
 
-/** Ignores when a TTL ends, because an undo can only restore that approximately. */
+/** Compares two items, ignoring expiry times, which an undo can restore only approximately. */
 function isSame(one: Item | undefined, other: Item | undefined): boolean {
   if (one === undefined || other === undefined) return one === other;
   return (
@@ -168,7 +171,7 @@ function lifetimeOf({ lifetime }: Item): number | string | undefined {
   return lifetime?.type === 'lease' ? lifetime.lease : lifetime?.type;
 }
 
-/** Resolves in a later turn of the event loop, once the client has taken the text or is gone. */
+/** Writes `text`, and resolves in a later event loop turn, once the response drains or closes. */
 function send({ context, response }: HttpExchange, text: string): Promise<void> {
   return new Promise((resolve) => {
     const next = (): void => {

@@ -1,4 +1,4 @@
-/** The reads behind `synod undo` and `synod rollback`. Their writes are ordinary transactions. */
+/** Read-only routes for `synod undo` and `synod rollback`, which write via normal transactions. */
 import type { FastifyInstance } from 'fastify';
 import { WALL_CLOCK } from '../../paxos/cluster-level.ts';
 import type { HttpExchange } from '../exchange.ts';

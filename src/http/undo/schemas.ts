@@ -1,4 +1,4 @@
-/** Response schemas for moments in the history, and for the plan of an undo. */
+/** Response schemas for `/v1/moment` (a revision and its time) and `/v1/undo` (an undo plan). */
 import { z } from 'zod';
 import { itemSchema, keyed } from '../keys/schemas.ts';
 import { COMPONENTS, revision } from '../openapi/building-blocks.ts';

@@ -148,8 +148,8 @@ function beginOnceReady(exchange: HttpExchange, watch: WatchRequest, after: numb
   const { format, options, prev, watched } = watch;
   const headers = consistencyHeaders(unreadConsistency(options));
   const linearizable = { consistency: 'linearizable', deadlineMs: options.deadlineMs } as const;
-  // Fall back to a linearizable read: if the revision `after` is from another cluster, a local read
-  // would wait for it forever.
+  // Fall back to a linearizable read: if the watch's start revision is from another cluster, a
+  // local read would wait for it forever.
   const reads = [optionsAt(options, after), linearizable] as const;
   streamWatchOnceReady(exchange, { watched, after, withBefore: prev }, reads, { format, headers });
 }

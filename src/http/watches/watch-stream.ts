@@ -36,8 +36,8 @@ export function streamWatch(
 
 /**
  * Starts a watch stream before the replica knows whether it has the starting revision, because a
- * browser never reconnects after a status other than 200. Then retries each of `reads` until one
- * succeeds.
+ * browser never reconnects after a status other than 200. Changes follow once a read succeeds with
+ * one of the consistency options in `reads`, which are retried in turn.
  */
 export function streamWatchOnceReady(
   exchange: HttpExchange,
@@ -135,7 +135,7 @@ class WatchedChanges implements StreamSource, Resumable {
   #stream: EventStream | undefined;
   /** The revision up to which the client has received everything. */
   #sentUpTo: number;
-  /** The changes that are being sent, piece by piece: one revision can change 100,000 keys. */
+  /** The changes being sent. They go out in chunks, as one revision can change 100,000 keys. */
   #sending: { readonly changes: readonly Change[]; sent: number } | undefined;
   /** Whether the most recent batch of changes stopped partway through a revision. */
   #isPartial = false;
@@ -180,7 +180,7 @@ class WatchedChanges implements StreamSource, Resumable {
     });
   }
 
-  /** Starts sending changes. If watches share them, only the first reserves memory for them. */
+  /** Starts sending a batch of changes. Only the first watch to send it reserves memory for it. */
   #take(changes: readonly Change[], isPartial: boolean, stream: EventStream): void {
     const { caller, context, response } = this.#exchange;
     const bytes = memoryOfChanges(changes);

@@ -16,7 +16,7 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['.js', 'text/javascript; charset=utf-8'],
 ]);
 const START = 'index.html';
-/** The single-file Paxos course. Scripts that it shares with the web UI are extracted from it. */
+/** The Paxos course as one HTML file. The server extracts scripts from it for the web UI too. */
 export const COURSE = 'learn.html';
 const INNER_SCRIPT = /<script type="text\/plain" data-file="([\w-]+\.js)">(.*?)<\/script>/gs;
 /** Matches file names with a content hash from the bundler. These files are immutable. */

@@ -88,7 +88,7 @@ const FILE = {
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; frame-src 'self'; " +
   "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-/** Matches the iframe page that runs user code in the course's labs: own origin, no network. */
+/** Matches the course's sandbox page, which runs user code in an isolated, offline iframe. */
 const SANDBOX = /^sandbox-[\w-]+\.html$/;
 const SANDBOX_POLICY =
   "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline' 'unsafe-eval'; " +

@@ -19,8 +19,8 @@ export type Rule =
   /** A rule for the locks whose names have this prefix. The empty prefix matches all locks. */
   | { readonly allow: Right; readonly locks: Key }
   /**
-   * A rule for all leases. Revoking a lease deletes its keys, regardless of any key rules. Only
-   * etcd users have `ownKeysOnly` (foreign-leases.ts).
+   * A rule for all leases. Revoking a lease deletes its keys, regardless of any key rules. For etcd
+   * users, `ownKeysOnly` limits the rule to leases whose keys they may write (foreign-leases.ts).
    */
   | { readonly allow: Right; readonly leases: true; readonly ownKeysOnly?: true }
   /**
@@ -57,7 +57,7 @@ export function isTokenName(text: string): boolean {
   return /^[a-z0-9-]{1,64}$/.test(text) && text !== ADMIN;
 }
 
-/** The key ranges that a list of rules allows, sorted and merged so that none touch. */
+/** The key ranges that a rule list allows, sorted, with adjacent or overlapping ones merged. */
 type Spans = readonly { readonly start: Key; readonly end: Key }[];
 
 /** Caches the sorted ranges of each rule list, since a transaction checks up to 10,000 keys. */

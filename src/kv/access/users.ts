@@ -76,7 +76,7 @@ export const USERS_REFUSALS = [
 
 export type UsersRefusal = (typeof USERS_REFUSALS)[number];
 
-/** The name of the superuser and of its role, which it cannot lose while access control is on. */
+/** The name of the superuser and its role. It must keep that role while access control is on. */
 export const ROOT = 'root';
 /** The prefix that tells user names from token names, which never contain a colon. */
 export const USER_MARK = 'user:';
@@ -91,7 +91,7 @@ export const MAX_USER_NAME_BYTES = 255;
 
 const LEASES_OF_USER: Rule = { allow: 'write', leases: true, ownKeysOnly: true };
 
-/** Caches each user's rule list until a role changes, since rules.ts sorts each new list. */
+/** Caches each user's rules until a role changes, so that rules.ts need not sort them again. */
 const RULES = new WeakMap<User, { readonly granted: readonly Role[]; readonly rules: Rules }>();
 
 export function rulesOfUser(user: User, roles: Users['roles']): Rules {
