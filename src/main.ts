@@ -1,4 +1,4 @@
-/** `npm start`: runs one replica. `replica-process.ts` is where its work begins. */
+/** Entry point of `npm start`. Runs one replica; the startup logic is in `replica-process.ts`. */
 import { startServer } from './process/server-loader.ts';
 
 await startServer(process.argv.slice(2));

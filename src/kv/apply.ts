@@ -47,7 +47,7 @@ export function apply(
   return runToEnd(applySteps(view, operation, context, limits));
 }
 
-/** Like `apply`, but can be paused. The view must not change until it has finished. */
+/** Applies an operation in pausable steps. The store's view must not change until it ends. */
 export function* applySteps(
   view: View,
   operation: Operation,
@@ -160,7 +160,7 @@ function* bulkDeleteSteps(
   return { writes, answer, released: deletes.released };
 }
 
-/** Deletes a prefix below cluster level 5. Scans one key past the limit to detect an excess. */
+/** Deletes a prefix before cluster level 5. Scans one extra key to see if there are too many. */
 function* deleteRangeSteps(
   view: View,
   prefix: Key,

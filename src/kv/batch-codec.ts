@@ -5,7 +5,7 @@
  *
  * Format 2 has the ballot in which the batch was first proposed (replica/writes/stamp.ts). Format
  * 1, used below cluster level 4, has none. Format 3, from level 5, adds the leader's wall clock.
- * It lets an operator name a moment to go back to, and never affects what a command does.
+ * That time is used for point-in-time restores, and never affects what a command does.
  */
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 

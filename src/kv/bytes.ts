@@ -13,7 +13,7 @@ const PIECE_CHARS = 1024;
 /** Scratch buffer for decoding strings. Reused, since a new array would have to grow many times. */
 const codes: number[] = [];
 const MORE = 0x80;
-/** The weight of a varint's last 7-bit group. The largest count has 53 bits, in 8 groups. */
+/** The place value of a varint's last 7-bit group. A safe integer (53 bits) needs 8 groups. */
 const MAX_SCALE = MORE ** 7;
 
 /** Arrays up to this size come from a shared pool. Larger ones get their own buffer. */
@@ -249,7 +249,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** Runs `write` twice: to count the bytes, and to write them. */
+/** Encodes into an exactly sized buffer by calling `write` twice: to measure, then to write. */
 export function written(write: (sink: ByteSink) => void): Uint8Array {
   const counter = new ByteCounter();
   write(counter);

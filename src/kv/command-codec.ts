@@ -60,7 +60,10 @@ const PUT = 1;
 const DELETE = 2;
 const DELETE_RANGE = 3;
 const PREV = 4;
-/** Other command types reuse the range delete's code, with flag bits that it never sets. */
+/**
+ * The 2-bit operation codes are all taken, so further command types are encoded as a range delete
+ * with flag bits that a real range delete never sets.
+ */
 const TRANSACTION = DELETE_RANGE + PREV;
 const IF_MATCH_UNIT = 8;
 const LEASE_OR_LOCK = DELETE_RANGE + IF_MATCH_UNIT;

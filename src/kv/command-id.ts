@@ -10,7 +10,7 @@ export type CommandId = string;
 export const COMMAND_ID_BYTES = 16;
 
 const DIGITS = '0123456789abcdef';
-/** Scratch buffer for decoding an id. Concatenation would leave V8 a rope of 16 strings. */
+/** Scratch buffer for decoding an id into a flat string, instead of concatenating 16 parts. */
 const codes = Array.from({ length: 2 * COMMAND_ID_BYTES }, () => 0);
 
 export function isCommandId(text: string): boolean {

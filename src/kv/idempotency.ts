@@ -52,7 +52,7 @@ const MAX_EXPIRED_RESPONSES = 2_048;
 /** The key range that holds the stored responses of both layouts (responses/), and nothing else. */
 export const RESPONSE_RECORDS = { start: systemKey('o'), end: systemKey('r') } as const;
 
-/** Like `Applied`, for a request with an idempotency key. */
+/** The result of applying a request that has an idempotency key: its writes and its response. */
 interface IdempotentlyApplied {
   readonly writes: readonly Write[];
   /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
@@ -96,7 +96,7 @@ export function* keepAnswer(
     ? yield* insertIntoGeneration(view, response, timeMs, limits.keepMs)
     : yield* insertIntoQueue(view, response, timeMs);
   const isFull = entries > limits.entries || bytes > limits.bytes;
-  // Even when storage is full, a lock waiter may replace its stored response with the final one.
+  // Even if response storage is full, a lock request may replace its stored "queued" response.
   if (isFull && !(hasGenerations && (yield* findKeptAnswer(view, idempotency, context)))) {
     return { writes: [], answer: { type: 'onceFull', revision } };
   }
@@ -109,8 +109,8 @@ export function* keepAnswer(
 }
 
 /**
- * Deletes a batch of expired responses, and always creates a revision. It is safe even if proposed
- * by a deposed leader, because it deletes only what `findKeptAnswer` already ignores.
+ * Deletes a batch of expired responses, and always creates a revision. This is safe even if a
+ * deposed leader proposed it, because lookups already ignore expired responses.
  */
 export function* expireResponses(view: View, { revision, timeMs }: Moment): Applying<Applied> {
   const changes = [

@@ -1,4 +1,4 @@
-/** Computes the item that a write produces, and the change to the key's lifetime. */
+/** Computes the item that a write produces, and the change to the key's TTL or lease. */
 import type { LifetimeChange, Moment, View } from './apply-context.ts';
 import { type Item, withLifetime } from './item.ts';
 import type { Key } from './key.ts';
@@ -40,7 +40,7 @@ export function incremented(
   return { item, number };
 }
 
-/** Resolves a requested lifetime. Returns `'gone'` if its lease has ended or never existed. */
+/** Turns a put's TTL into an expiry time, or checks its lease: `'gone'` if ended or unknown. */
 export function lifetimeOf(
   view: Pick<View, 'item'>,
   requested: RequestedLifetime | undefined,

@@ -29,9 +29,9 @@ export interface ItemFacts extends Omit<Item, 'value' | 'contentType'> {
 }
 
 /**
- * A lazy item: each access reads the value from disk, and the content type too unless it is known.
- * Most writes need only the metadata of the item they replace. Use it at once, since the value may
- * be deleted later. To copy it, call `readItem`: spreading it would lose the value.
+ * A lazily loaded item, since most writes need only the old item's metadata. Each access reads the
+ * value (or an unknown content type) from disk. Do not retain the item: its value may be deleted
+ * later. To copy it, call `readItem`, because object spread would lose the value.
  */
 export class UnreadItem implements Item {
   readonly createRevision: number;
@@ -67,7 +67,10 @@ export function valueLength(item: Item | undefined): number {
   return item instanceof UnreadItem ? item.valueBytes : item.value.length;
 }
 
-/** On Node 20, `{ ...item, lifetime }` would give each item a hidden class of its own. */
+/**
+ * Copies an item with a new expiry or lease. Avoids object spread, which on Node 20 would give each
+ * item its own hidden class.
+ */
 export function withLifetime(item: Item, lifetime: Lifetime): Item {
   const { contentType, createRevision, revision, value, version } = item;
   return { value, contentType, createRevision, revision, version, lifetime };

@@ -18,7 +18,7 @@ export interface LastBackup {
   readonly everyMs: number;
 }
 
-/** Replaces the record. Creates no revision. */
+/** The operation that records the latest successful backup. It creates no revision. */
 export interface RecordBackup extends LastBackup {
   readonly type: 'recordBackup';
 }

@@ -62,7 +62,7 @@ export class ListSelection {
     if (steps !== undefined) runToEnd(steps);
   }
 
-  /** Like `add`, but may return a generator, which must be run to its end before the next call. */
+  /** Adds a key to the selection. If a generator is returned, finish it before adding another. */
   addInSteps(entry: Selected): Pausable<void> | undefined {
     const { filter, order } = this.#options;
     this.#count += 1;
@@ -108,7 +108,7 @@ export class ListSelection {
   }
 }
 
-/** The base cost of one sort comparison, in bytes. Sorting yields after `STEP_BYTES` of work. */
+/** A comparison counts as this many bytes of work. Sorting yields after every `STEP_BYTES`. */
 const COMPARISON_BYTES = 64;
 const STEP_BYTES = 32 * KEY_BYTES;
 

@@ -17,7 +17,7 @@ export function runToEnd<Result>(steps: Generator<unknown, Result, void>): Resul
 export const KEY_BYTES = 1_024;
 const PAUSE_BYTES = 32 * KEY_BYTES;
 
-/** Batches cheap steps, because yielding costs as much as several of them. */
+/** Adds up the cost of cheap steps so that they share one yield, which is relatively slow. */
 export class Pace {
   #bytes = 0;
 

@@ -26,7 +26,7 @@ export function unprefixed(key: Key): string {
   return isSystemKey(key) ? key.slice(SYSTEM.length) : key;
 }
 
-/** The item of a system record. `revision` is the revision that the write creates. */
+/** Builds the item to store when a system record is written at `revision`. */
 export function systemItem(before: Item | undefined, value: Uint8Array, revision: number): Item {
   const createRevision = before?.createRevision ?? revision;
   return { value, contentType: '', createRevision, revision, version: (before?.version ?? 0) + 1 };

@@ -26,8 +26,8 @@ export function promise(context: StepContext, ballot: Ballot): void {
 }
 
 /**
- * Phase 1b: reports the accepted proposals, split into parts. Starts with the first part that the
- * candidate lacks, because a full outgoing queue drops the last parts sent.
+ * Phase 1b: reports the accepted proposals in one or more messages. Starts with the first message
+ * that the candidate lacks, because a full send queue would drop the same last ones on every retry.
  */
 export function answerPrepare(context: StepContext, to: ReplicaId, message: Prepare): void {
   const { core } = context;
@@ -131,10 +131,10 @@ export function hasRoomFor(
 }
 
 /**
- * Whether this acceptor has accepted a stop command in `ballot` or a higher one, in a slot that it
- * does not know to be chosen. The stop may be chosen and the next epoch may have begun, so this
- * acceptor confirms no reads to the leader of `ballot`. A stop with a lower ballot does not matter:
- * if it had been chosen, that leader would have inherited it.
+ * Whether this acceptor has accepted a stop (reconfiguration) command in `ballot` or higher that it
+ * does not know to be chosen. If so, the next epoch may already have begun, so it must not confirm
+ * reads for the leader of `ballot`. A stop command with a lower ballot does not matter: had it been
+ * chosen, that leader would have found it in phase 1.
  */
 export function hasOpenStop({ acceptor, learner }: CoreState, ballot: Ballot): boolean {
   for (const [slot, entry] of acceptor.accepted) {

@@ -26,8 +26,8 @@ export function tickElection(
 ): void {
   const { core } = context;
   const { election, limits, role } = core;
-  // The election is waiting for this replica's own disk, not for a peer, so do not time out.
-  // Another campaign would only queue one more promise behind this one.
+  // Pause the election timer while this replica's promise is still being written to disk. A new
+  // campaign would only queue another write behind that one.
   if (isPromisePending && election.leader === undefined && !diskStalled) return;
   election.ticksSinceLeader += 1;
   if (role.name === 'follower') {
@@ -105,7 +105,7 @@ function askPeers(context: StepContext, { ballot, granted }: Checking): void {
   }
 }
 
-/** Counts a pre-vote, but only for the ballot that it names: a late grant may be out of date. */
+/** Counts a pre-vote response. Responses for another ballot are stale, and are not counted. */
 export function receiveCampaignChecked(
   context: StepContext,
   from: ReplicaId,
@@ -123,10 +123,10 @@ export function receiveCampaignChecked(
 }
 
 /**
- * The current leader hands over, and this replica campaigns as its successor. If chosen slots are
- * missing here, it fetches them first. The leader keeps leading meanwhile and will ask again. If
- * the disk is stalled, this replica does nothing: no `prepare` could leave, and the campaign would
- * only make it refuse the leader.
+ * Handles the leader's request to take over by starting a campaign. If this replica lacks chosen
+ * slots, it fetches them instead, and the leader asks again later. If its disk is stalled, it
+ * ignores the request: it could not send `prepare`, and its new ballot would only make it reject
+ * the current leader.
  */
 export function receiveTakeOver(context: StepContext, from: ReplicaId, message: TakeOver): void {
   const { core } = context;
@@ -199,7 +199,7 @@ function firstLacking(report: PromiseReport | undefined): number {
   return part;
 }
 
-/** Collects a phase 1b promise, which counts once complete. A newer one replaces a partial one. */
+/** Collects the parts of a phase 1b promise. A newer promise replaces an incomplete older one. */
 export function receivePromise(
   context: StepContext,
   from: ReplicaId,
@@ -265,8 +265,8 @@ function inherit(
 }
 
 /**
- * Proposals above the first stop command are not re-proposed. If the stop is chosen, they are void.
- * If it is not, acceptors still report them to the next leader.
+ * Drops inherited proposals after the first stop (reconfiguration) command. If that command is
+ * chosen, they are void. If not, acceptors still report them to the next leader.
  */
 function dropAboveStop(inherited: Map<Slot, Proposal>): void {
   const stops = [...inherited.values()].filter(({ command }) => command.type === 'stop');
@@ -275,8 +275,8 @@ function dropAboveStop(inherited: Map<Slot, Proposal>): void {
 }
 
 /**
- * Gives up this ballot if a higher one was promised. A rejection from a peer that merely still
- * hears its leader is ignored.
+ * Handles a rejection: steps down if the peer has promised a higher ballot. Does not step down if
+ * the peer refused only because it believes that its current leader is alive.
  */
 export function receiveRejected(context: StepContext, from: ReplicaId, message: Rejected): void {
   const { core } = context;

@@ -19,8 +19,8 @@ import { peersOf, type StepContext } from './step-context.ts';
 /** Ticks without progress before slots are fetched. Most gaps close by themselves sooner. */
 const FETCH_DELAY_TICKS = 3;
 /**
- * A fetch that has been silent for this many ticks counts as failed. If the peer is known to be cut
- * off, this replica does not wait so long.
+ * A catch-up fetch fails after this many ticks without data, or sooner if the peer is known to be
+ * unreachable.
  */
 const FETCH_TICKS = 300;
 /** Backpressure: no more slots are fetched while this many chosen bytes wait to be applied. */
@@ -38,7 +38,7 @@ export function receiveSnapshotFailed({ learner }: CoreState, from: ReplicaId): 
   learner.failedSnapshots = [...learner.failedSnapshots.filter((id) => id !== from), from];
 }
 
-/** Keeps waiting for a peer whose slots are arriving. A second fetch would split the bandwidth. */
+/** Resets the fetch timeout while data arrives. A second fetch would compete for bandwidth. */
 export function receiveFetchProgress(core: CoreState, from: ReplicaId): void {
   if (isFetchingSnapshot(core)) return;
   core.learner.fetching = { from, what: 'slots', fromLeader: false, ticks: 0, isArriving: true };
@@ -58,7 +58,7 @@ export function receiveFetched(
   if (floor !== undefined) learner.floors.set(from, floor);
   const before = learner.chosenUpTo;
   for (const proposal of proposals ?? []) {
-    // Stop at the epoch's end. Later slots need the next epoch's promise, and are refetched then.
+    // Stop at the end of the epoch. The next epoch, which has its own ballots, refetches the rest.
     if (core.ended !== undefined || proposal.epoch !== core.membership.epoch) break;
     if (isRoundTooHigh(context, from, proposal.ballot)) break;
     if (proposal.slot === learner.chosenUpTo + 1) learnChosen(context, from, proposal);
@@ -75,9 +75,9 @@ export function receiveFetched(
 }
 
 /**
- * Records a chosen slot from a peer, unless it is already accepted here in at least that ballot. If
- * the two commands then differ, the history has forked. This replica defers only to its leader in
- * that case, so that one returning replica cannot stop a working quorum.
+ * Records a chosen slot fetched from a peer. If this replica accepted a different command in the
+ * same or a higher ballot, the logs have diverged. That is fatal only if the peer is the leader.
+ * Otherwise it raises an alarm, so that one rejoining replica cannot crash a working quorum.
  */
 function learnChosen(context: StepContext, from: ReplicaId, proposal: Proposal): void {
   const own = context.core.acceptor.accepted.get(proposal.slot);
@@ -200,8 +200,8 @@ function hasRoomToPull({ acceptor, learner, limits }: CoreState): boolean {
 }
 
 /**
- * Whether the `accept` for the next slot may still be crossing a slow link. Heartbeats overtake it,
- * but later `accept`s and the leader's status do not, so either of those shows that it was lost.
+ * Whether the next slot's `accept` may still be in transit on a slow link. Heartbeats can overtake
+ * it, but later `accept`s and status messages cannot, so receiving one means that it was lost.
  */
 function isNextOnItsWay({ acceptor, election, learner }: CoreState): boolean {
   if (!learner.isLeaderSending || election.leader === undefined) return false;
@@ -247,10 +247,9 @@ export function isFetchingSnapshot({ learner }: CoreState): boolean {
 }
 
 /**
- * Fetches a snapshot. A replica that needs one does not know what was chosen, so it stops leading,
- * and the peer that sends the snapshot can lead instead. The exception is a leader whose peer has
- * already failed to send one, because that peer may not be able to lead either. Such a leader stays
- * the leader, so that other replicas can catch up with it and choose what it has proposed.
+ * Fetches a snapshot from a peer. A leader that is this far behind steps down, so that the peer can
+ * lead instead. But if the peer has already failed to send a snapshot, it may be unable to lead
+ * too. Then the leader stays, so that others can catch up with it and choose its proposals.
  */
 export function fetchSnapshot(context: StepContext, from: ReplicaId): void {
   const { core } = context;

@@ -83,7 +83,7 @@ export const LOCK_TICKETS: Level = 5;
  * From this cluster level on, the leader announces chosen slots without waiting for a heartbeat.
  */
 export const ANNOUNCEMENTS: Level = 5;
-/** From this cluster level on, a follower's request for a read index also confirms the leader. */
+/** From this cluster level on, a read index request counts as a confirmation of leadership. */
 export const CONFIRMING_READS: Level = 5;
 /** From this cluster level on, a follower can learn from the leader's vote (shared-votes.ts). */
 export const SHARED_VOTES: Level = 5;

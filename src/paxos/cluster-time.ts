@@ -20,8 +20,8 @@ import type { CoreState } from './core-state.ts';
 import type { StepContext } from './step-context.ts';
 
 /**
- * Updates cluster time from a timestamp of a ballot whose `NOOP` is chosen. A timestamp from a
- * higher ballot wins even if it is earlier.
+ * Updates cluster time from the timestamp of an established leader (one whose initial `NOOP` is
+ * chosen). A timestamp from a higher ballot wins even if it is earlier.
  */
 export function noteStamp(core: CoreState, ballot: Ballot, stampMs: number): void {
   if (isHigher(core.stampBallot, ballot)) return;

@@ -16,7 +16,7 @@ import { type Epoch, isSameMembership, type Membership } from './membership.ts';
 
 export type Slot = number;
 
-/** Approximate size of a member in a membership record: an id, an incarnation and two addresses. */
+/** Approximate encoded size of one member: its id, its data directory's id and two addresses. */
 const MEMBER_BYTES = 256;
 
 interface Batch {

@@ -20,10 +20,12 @@ export interface CoreLimits {
   readonly openBytes: number;
   /** Maximum size of the commands in one part of a promise. A part holds at least one proposal. */
   readonly promisePartBytes: number;
-  /** How long an acceptor that heard its leader refuses to promise to any other replica. 0 turns
-   * read leases off. */
+  /**
+   * Read lease duration: how long after a heartbeat an acceptor refuses to promise to any replica
+   * but its leader. 0 turns read leases off.
+   */
   readonly leaseGrantMs: number;
-  /** How far a replica's clock rate may be off while leases are on (read-lease.ts); at most 200. */
+  /** Clock drift that read leases tolerate, in parts per thousand; at most 200 (read-lease.ts). */
   readonly leaseDriftPerMille: number;
 }
 

@@ -42,10 +42,7 @@ export interface AcceptorState {
   floor: Slot;
 }
 
-/**
- * The fetch in progress. `ticks` is ignored for a snapshot, because the driver reports when it
- * ends.
- */
+/** A running catch-up fetch. Snapshots do not time out by `ticks`: the driver reports failure. */
 export interface Fetching {
   readonly from: ReplicaId;
   readonly what: 'slots' | 'snapshot';
@@ -98,7 +95,7 @@ export interface ElectionState {
   known: Known | undefined;
   ticksSinceLeader: number;
   /**
-   * Whether there is no leader to wait for: none was seen, it disconnected, or it was abandoned.
+   * Whether there is no leader to wait for: none was seen, it disconnected, or we gave up on it.
    */
   isLeaderGone: boolean;
   /**
@@ -109,7 +106,7 @@ export interface ElectionState {
   /** The highest round seen anywhere. The next campaign uses a higher one. */
   highestRound: number;
   failedCampaigns: number;
-  /** State of the generator that draws timeouts, seeded by the driver. */
+  /** State of the random generator for election timeouts, seeded by the driver. */
   random: number;
 }
 
@@ -160,7 +157,7 @@ export interface ReadRound {
   nonce: number;
   readonly readIndex: Slot;
   confirmed: Set<ReplicaId>;
-  /** Whether this read round asked only the fastest quorum instead of all peers. */
+  /** Whether this leadership check for reads went only to the fastest quorum, not to all peers. */
   isNarrow: boolean;
   readonly waiters: readonly ReadWaiter[];
   /** Ticks since the last `confirmLeader` was sent. */
@@ -171,7 +168,7 @@ export interface ReadRound {
 
 /** The leader's read lease (read-lease.ts), timed by its own clock. */
 export interface Lease {
-  /** When each peer's lease grant expires for the leader. */
+  /** For each peer, the time until which the leader may rely on that peer's read lease grant. */
   readonly untilMs: Map<ReplicaId, number>;
   /** Grants that answer a heartbeat sent at or before this time are ignored. */
   voidUpToMs: number;
@@ -204,7 +201,7 @@ export interface Beats {
   sent: number;
   /** Send times of recent heartbeats, by heartbeat number. */
   readonly sentAtMs: Map<number, number>;
-  /** The leader's `readBound` when each recent heartbeat was sent, by heartbeat number. */
+  /** The leader's read index at the time of each recent heartbeat, by heartbeat number. */
   readonly bounds: Map<number, Slot>;
   readonly answers: Map<ReplicaId, BeatReply>;
 }
@@ -216,7 +213,7 @@ export interface Leader {
   readonly inFlight: Map<Slot, InFlight>;
   /** The slot of the leader's own `NOOP`. The leader serves no read index until it is chosen. */
   readonly firstOwnSlot: Slot;
-  /** The slot of this leader's stop command, if any. No proposal or read starts after it. */
+  /** Slot of this leader's stop (reconfiguration) command. Once set, no proposal or read starts. */
   stop: Slot | undefined;
   /** The highest `chosenUpTo` that was sent to all peers. */
   announcedUpTo: Slot;
@@ -230,7 +227,7 @@ export interface Leader {
   heartbeatIn: number;
   round: ReadRound | undefined;
   readQueue: ReadWaiter[];
-  /** The quorum that confirmed the last read round, if that round began in the current tick. */
+  /** The quorum that answered the last leadership check first. Cleared on every tick. */
   quickest: ReadonlySet<ReplicaId> | undefined;
   /** The read lease; `undefined` if leases are off or the leader gave them up for this ballot. */
   lease: Lease | undefined;
@@ -261,17 +258,15 @@ export interface CoreState {
   readonly learner: LearnerState;
   readonly election: ElectionState;
   readonly grants: Grants;
-  /** The incarnation of the data directory; `undefined` until a membership names it. */
+  /** The unique id of this replica's data directory; `undefined` until a membership lists it. */
   readonly incarnation: Incarnation | undefined;
-  /**
-   * Whether the membership names this replica in its current incarnation. If not, it has no vote.
-   */
+  /** Whether the membership lists this replica with its current data directory. Needed to vote. */
   readonly isNamed: boolean;
   /** Whether the replica may have lost votes from its log, and so must not vote (suspect.ts). */
   isSuspect: boolean;
   /** Whether the disk was too slow for this replica to lead, as of the last tick. */
   diskStalled: boolean;
-  /** Ticks to add to the minimum timeout, as reported by the last tick (timeouts.ts). */
+  /** Extra ticks added to timeouts while the machine or network is slow (timeouts.ts). */
   extraTicks: number;
   role: Role;
   /** Number of writes requested so far. */
@@ -322,11 +317,11 @@ export interface CoreOptions {
   readonly membership: Membership;
   readonly limits: CoreLimits;
   readonly recovered: Recovered;
-  /** This replica's incarnation. Defaults to the one in the membership. */
+  /** The unique id of this replica's data directory. Defaults to the id in the membership. */
   readonly incarnation?: Incarnation | undefined;
   /** Whether the replica may have forgotten votes (suspect.ts). Defaults to false. */
   readonly isSuspect?: boolean;
-  /** Seed for drawing timeouts; any integer. */
+  /** Seed for randomizing election timeouts; any integer. */
   readonly seed: number;
   /**
    * The initial nonce. Draw it at random: this replica must never reuse one, even after a restart.

@@ -37,7 +37,7 @@ export type Input =
       readonly bytes: Uint8Array;
       readonly awaitedBy?: readonly ReplicaId[];
     }
-  /** Tells these peers of the chosen slots now. Otherwise the next `accept` or heartbeat does. */
+  /** Sends these peers a commit notification now, ahead of the next `accept` or heartbeat. */
   | { readonly type: 'announce'; readonly to: readonly ReplicaId[] }
   /** Ends the epoch and names the next membership. Only allowed while `canStop` is true. */
   | { readonly type: 'stop'; readonly membership: Membership }
@@ -45,7 +45,7 @@ export type Input =
   | { readonly type: 'read'; readonly nonce: number }
   /** The stream from a peer has ended, which hints that the peer is down. */
   | { readonly type: 'linkClosed'; readonly peer: ReplicaId }
-  /** A part of the response to a `fetch` has arrived. Optional, but slow links need it. */
+  /** Part of a `fetch` response has arrived. Optional; it prevents timeouts on slow links. */
   | { readonly type: 'fetchProgress'; readonly from: ReplicaId }
   /** Chosen slots from a peer, in order; `undefined` if the fetch failed. */
   | {
@@ -72,7 +72,7 @@ export type Input =
   | { readonly type: 'machinePaused' }
   /** The log may have lost writes at its end, so this replica must not vote any more. */
   | { readonly type: 'suspect' }
-  /** Campaign now, without asking the peers first. For lessons and the explorer. */
+  /** Starts an election at once, without a pre-vote. For lessons and the state-space explorer. */
   | { readonly type: 'campaign' };
 
 /** A record that the acceptor must make durable. */

@@ -14,9 +14,9 @@ import { reportRole, type StepContext } from './step-context.ts';
 const MAX_BACKOFF = 4;
 
 /**
- * Handles any message from the owner of `ballot`, which is at least the promised ballot. It counts
- * as a sign of life if the ballot or the content (`isNews`) is new, because duplicates may arrive
- * long after the owner has died.
+ * Notes a message from a leader or candidate whose `ballot` is at least the promised one. It resets
+ * the election timer only if the ballot or the content (`isNews`) is new, because duplicates may
+ * arrive long after the sender has died.
  */
 export function hearBallot(
   context: StepContext,
@@ -85,9 +85,8 @@ export function yieldTo(context: StepContext, ballot: Ballot): void {
 }
 
 /**
- * Becomes a follower. Its next campaign waits, so that another replica can win. The wait grows
- * while nothing gets chosen. Otherwise two replicas with slow disks could overtake each other for
- * ever.
+ * Makes this replica a follower, and delays its next campaign so that another can win. The delay
+ * grows while nothing is chosen, or two replicas with slow disks could preempt each other forever.
  */
 export function stepDown(context: StepContext, why: string): void {
   const { core } = context;
@@ -134,8 +133,8 @@ export function receiveLinkClosed(context: StepContext, peer: ReplicaId): void {
 }
 
 /**
- * How many voters come between the leader and this replica, in a ring of their ids. All followers
- * see the connection close at about the same time, so they campaign in this order, not at random.
+ * This replica's turn to campaign: the number of voters between the leader and it, in circular id
+ * order. Followers all notice a leader's disconnect at once, so they take turns to avoid colliding.
  */
 function placeAfter({ membership, self }: CoreState, leader: ReplicaId): number {
   const isBetween = (id: ReplicaId): boolean =>

@@ -16,7 +16,10 @@ export interface EpochHistory extends EpochBegin {
   readonly proposals: readonly EpochProposal[];
 }
 
-/** Follows the log from a known epoch. `proposals` must hold all entries above a slot in it. */
+/**
+ * Finds the current epoch by following the log's reconfigurations from the known epoch `begin`.
+ * `proposals` must be a complete suffix of the log, from some slot of that epoch on.
+ */
 export function resolveEpochs(
   begin: EpochBegin,
   chosenUpTo: Slot,

@@ -24,7 +24,7 @@ import { isBoundByLease } from './read-lease.ts';
 import { mayCampaign } from './suspect.ts';
 import { reportRole, sendNow, type StepContext } from './step-context.ts';
 
-/** Ends the epoch if this step chose a stop command. A leader first announces that to its peers. */
+/** Ends the epoch if a stop (reconfiguration) command was chosen. A leader first tells peers. */
 export function finishEpoch(context: StepContext): void {
   const { core, effects } = context;
   if (core.ended === undefined) return;
@@ -106,8 +106,8 @@ function extraTimeoutTicks(before: CoreState, { election, limits, membership }: 
 }
 
 /**
- * Starts catching up from a peer in a later epoch. That peer must hold this epoch's stop command,
- * which is above every slot known here to be chosen.
+ * Starts catching up from a peer in a later epoch. That peer has at least one chosen slot that this
+ * replica lacks: the stop command that ended this epoch.
  */
 export function noteLaterEpoch(context: StepContext, from: ReplicaId, message: Message): void {
   const { core } = context;

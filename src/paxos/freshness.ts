@@ -77,7 +77,7 @@ function knownByLeader(core: CoreState, role: Leader, nowMs: number): Known | un
   return atMs === undefined ? undefined : { atMs, upTo };
 }
 
-/** The highest heartbeat number that a phase 2 quorum has acknowledged or passed; 0 if none. */
+/** The highest n such that a phase 2 quorum has acknowledged heartbeat n or later; 0 if none. */
 export function confirmedBeat({ membership, self }: CoreState, { answers }: Beats): number {
   const answered = new Set([self]);
   for (const [peer, { beat }] of [...answers].toSorted(([, a], [, b]) => b.beat - a.beat)) {

@@ -29,7 +29,7 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   }
 }
 
-/** Whether this replica leads, and slots were chosen since its last message that listed them. */
+/** Whether this replica is the leader and has not yet told all peers of newly chosen slots. */
 export function hasUnannounced({ learner, role }: CoreState): boolean {
   return role.name === 'leader' && role.announcedUpTo < learner.chosenUpTo;
 }

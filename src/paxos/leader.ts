@@ -42,12 +42,12 @@ const RETRANSMIT_SLOTS = 4;
  * timeout of a large command, since resending too early would only delay it further.
  */
 const BYTES_PER_TICK = 64 * 1024;
-/** Lower throughput assumed after a retransmission, so more copies do not congest a slow link. */
+/** The lower throughput assumed once a command was resent, so retries do not clog a slow link. */
 const SLOW_BYTES_PER_TICK = 4 * 1024;
 /** How many recent slots keep their votes, for log inspection and duplicate detection. */
 const RECENT_SLOTS = 1024;
 
-/** Starts to lead with what phase 1 reported. From here on only phase 2 is needed. */
+/** Becomes leader and re-proposes the proposals found in phase 1. New slots need only phase 2. */
 export function lead(
   context: StepContext,
   ballot: Ballot,
@@ -130,9 +130,8 @@ export function propose(
 }
 
 /**
- * Whether the epoch may be ended now. The leader's own `NOOP` must be chosen first. Only then does
- * the leader know whether an earlier leader had already begun something, such as another stop
- * (Ongaro 2015).
+ * Whether the leader may propose a stop (reconfiguration) command. Its initial `NOOP` must be
+ * chosen first, to rule out an unfinished reconfiguration by an earlier leader (Ongaro 2015).
  */
 export function canStop(core: CoreState): boolean {
   return canPropose(core) && isNoopChosen(core);
@@ -185,7 +184,7 @@ function proposeCommand(
   role.recentVotes.delete(slot - RECENT_SLOTS);
 }
 
-/** Stops serving reads after proposing a stop command: the next epoch may have newer writes. */
+/** Stops serving reads once a reconfiguration is proposed: the next epoch may have newer writes. */
 function endReads(role: Leader, stop: Slot): void {
   role.stop = stop;
   role.lease = undefined;

@@ -38,7 +38,7 @@ export function learnAnnounced(context: StepContext, ballot: Ballot, upTo: Slot)
   chooseAnnounced(context);
 }
 
-/** Marks own accepted proposals as chosen, up to the slot that the leader announced. */
+/** Marks this replica's accepted proposals as chosen, up to the leader's reported commit point. */
 export function chooseAnnounced(context: StepContext): void {
   chooseAccepted(context, context.core.learner.announced);
 }
@@ -86,7 +86,7 @@ export function receiveApplied(context: StepContext, upTo: Slot, timeMs = 0): vo
   noteStoreTime(context, timeMs);
 }
 
-/** Raises the trim floor after the log has deleted slots that are durable in the state. */
+/** Records that the log was trimmed up to `upTo`, after those slots were durably applied. */
 export function receiveTrimmed(core: CoreState, upTo: Slot): void {
   const { acceptor, learner } = core;
   assert(upTo <= learner.appliedUpTo, 'I18: only applied slots are trimmed');

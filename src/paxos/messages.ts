@@ -141,7 +141,7 @@ export interface Freshness {
 export interface LeaseGrant {
   /** The leader's send time, copied from the heartbeat that this grant answers. */
   readonly sentAtMs: number;
-  /** Lease duration by the sender's clock. It makes no promise to another replica meanwhile. */
+  /** Read lease duration, by the granting acceptor's clock. Meanwhile it elects no other leader. */
   readonly forMs: number;
 }
 
@@ -176,7 +176,10 @@ export interface ReadIndex {
   readonly type: 'readIndex';
   readonly epoch: Epoch;
   readonly nonce: number;
-  /** The sender's promised ballot. For this read, it confirms any leader at or above it. */
+  /**
+   * The sender's promised ballot. A leader with at least this ballot counts the request as the
+   * sender's confirmation of its leadership, for this read only.
+   */
   readonly promised?: Ballot;
 }
 
@@ -188,7 +191,8 @@ export interface ReadIndexed {
   readonly nonce: number;
   readonly readIndex?: Slot;
   /**
-   * The leader's `chosenUpTo`, if below `readIndex`. It has durably voted for the slots between.
+   * The leader's highest chosen slot, sent only if it is below `readIndex`. The leader has durably
+   * accepted the slots in between.
    */
   readonly chosenUpTo?: Slot;
 }
@@ -236,7 +240,7 @@ export interface Status {
   /** Whether the sender may have lost votes from its log, and so does not vote (suspect.ts). */
   readonly suspect: boolean;
   readonly disk: CapacityLevel;
-  /** Key memory pressure; absent if there is none, or below cluster level 4. */
+  /** Memory pressure from the stored keys; absent if there is none, or below cluster level 4. */
   readonly memory?: CapacityLevel;
   /** Memory pressure of stored responses; absent if there is none, or below cluster level 5. */
   readonly responseMemory?: CapacityLevel;
@@ -244,7 +248,7 @@ export interface Status {
    * The sender's recent peak disk latency; absent if its disk is fast, or below cluster level 4.
    */
   readonly slowDiskMs?: number;
-  /** Asks the leader for `announce` messages. Absent below cluster level 5. */
+  /** Subscribes to the leader's commit notifications (`announce`). Absent below cluster level 5. */
   readonly subscribed?: true;
   /** For each other replica, the number of its latest log write known to have been durable. */
   readonly known: readonly {
@@ -255,8 +259,8 @@ export interface Status {
 }
 
 /**
- * Answers a message from an epoch that has ended. `epoch` is the epoch of that message. The sender
- * holds all slots up to `slot` as chosen, among them the stop that ended `epoch`.
+ * Tells a peer that `epoch`, the epoch of its message, has ended. The sender has all chosen slots
+ * up to `slot`, including the stop (reconfiguration) command that ended the epoch.
  */
 export interface EpochEnded {
   readonly type: 'epochEnded';

@@ -42,7 +42,7 @@ const MAX_WAITERS = 1024;
 /** Maximum backoff factor for retrying a read round, relative to the first timeout. */
 const MAX_BACKOFF = 32;
 
-/** Starts a read at this replica. The leader starts a round; any other replica asks the leader. */
+/** Starts a linearizable read. A leader confirms its leadership; a follower asks the leader. */
 export function read(context: StepContext, nonce: number): void {
   const { core } = context;
   const { leader } = core.election;
@@ -91,9 +91,7 @@ function addWaiter(context: StepContext, role: Leader, waiter: ReadWaiter): void
   startReadRound(context, role);
 }
 
-/**
- * Starts a round for all waiting reads, unless one is running or the leader is not ready for reads.
- */
+/** Starts one leadership check for all waiting reads, unless one is running or reads are paused. */
 export function startReadRound(context: StepContext, role: Leader): void {
   const { core } = context;
   if (role.round !== undefined || role.readQueue.length === 0) return;
@@ -171,7 +169,7 @@ function giveReadIndex(
   sendNow(context, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex, ...open });
 }
 
-/** Tries an unconfirmed round again, with a new nonce and a longer wait. */
+/** Retries a leadership check that no quorum has answered, with a new nonce and backoff. */
 export function tickReads(context: StepContext, role: Leader): void {
   const { round } = role;
   role.quickest = undefined;

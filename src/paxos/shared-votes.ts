@@ -37,8 +37,8 @@ export function shareVote(context: StepContext, role: Leader, vote: Accepted): v
 }
 
 /**
- * Handles the leader's votes for its proposals up to `upTo`. Those that this replica has accepted
- * too are chosen once its own writes are durable, so it announces them to itself at that moment.
+ * Handles the leader's votes for slots up to `upTo`. A slot that this follower also accepted is
+ * chosen once its own vote is durable, so it sends itself a commit notification after that write.
  */
 export function learnFromVotes(context: StepContext, ballot: Ballot, upTo: Slot): void {
   const { core } = context;

@@ -36,7 +36,8 @@ export function becomeSuspect(context: StepContext): void {
   if (core.isSuspect) return;
   core.isSuspect = true;
   if (core.role.name !== 'follower') stepDown(context, 'it may have forgotten votes');
-  // A suspect replica follows only leaders, so forget a candidate's ballot: it may have lost.
+  // Forget a candidate's ballot. If that candidate loses, its higher ballot would make this
+  // non-voting replica ignore the actual leader.
   if (core.election.leader === undefined) core.election.heard = ZERO_BALLOT;
 }
 

@@ -53,8 +53,8 @@ export function transfer(context: StepContext, to: ReplicaId): void {
 }
 
 /**
- * Whether the successor looks healthy enough to promise its ballot in advance. If it fails after
- * that promise, an election is needed.
+ * Whether the successor is responsive and up to date. Only then does the leader promise the
+ * successor's ballot in advance, because a failed handover after that promise forces an election.
  */
 function keepsUp({ learner, limits }: CoreState, role: Leader, to: ReplicaId): boolean {
   const silentTicks = role.ticksSinceHeard.get(to) ?? Infinity;
@@ -68,7 +68,7 @@ export function isHandingOver(role: Leader): boolean {
   return role.transfer?.takesLastBatch === false;
 }
 
-/** Starts the successor's phase 1 if a handover was waiting for the batch just proposed. */
+/** During a handover, tells the successor to campaign right after the leader's final batch. */
 export function endBatches(context: StepContext, role: Leader): void {
   const { core } = context;
   if (role.transfer === undefined) return;
@@ -86,7 +86,7 @@ export function tickTransfer(context: StepContext, role: Leader): void {
   if (handOver.ticks >= leaderTimeoutTicksOf(core)) return giveUp(context, role);
   const { takesLastBatch, ticks } = handOver;
   const { heartbeatTicks } = core.limits;
-  // While a slot is in flight, a final batch is probably queued behind it, so keep waiting.
+  // Delay the handover while a slot is in flight: one more batch is probably waiting behind it.
   handOver.takesLastBatch &&= role.inFlight.size > 0 && ticks < heartbeatTicks;
   if (takesLastBatch || ticks % heartbeatTicks === 0) offerLeadership(context, role);
   handOver.ticks += 1;

@@ -64,7 +64,7 @@ export function receiveAccept(context: StepContext, from: ReplicaId, message: Ac
   }
   const { ballot, slot } = message;
   yieldTo(context, ballot);
-  // Never accept a trimmed slot (I19). Our status message tells the leader that it is chosen.
+  // Never accept a trimmed slot (I19). The leader learns from our status that the slot is chosen.
   const isHere = slot > core.acceptor.floor && hasRoomFor(core, message);
   const isNews = isHere && accept(context, message);
   if (isHere) sendAfter(context, core.writes, from, { type: 'accepted', epoch, ballot, slot });
@@ -90,7 +90,7 @@ export function receiveHeartbeat(context: StepContext, from: ReplicaId, message:
   if (!mayVote(core)) return followWithoutVote(context, message);
   if (isHigher(core.acceptor.promised, message.ballot)) {
     reject(context, from, message.ballot);
-    // Learn chosen slots even from an old ballot: in a handover, the last batch is announced late.
+    // Still learn chosen slots from the old leader: its last batch may commit after a handover.
     return learnAnnounced(context, message.ballot, message.chosenUpTo);
   }
   yieldTo(context, message.ballot);
@@ -132,10 +132,10 @@ export function receiveConfirmLeader(
 }
 
 /**
- * Refuses a ballot, either because a higher one is promised or because this replica still hears its
- * leader. The answer waits until the promise is durable. Safety does not need that wait. But if the
- * disk hung in the middle of a campaign, the answer would depose a good leader in favour of a
- * ballot in which nobody will ever lead.
+ * Rejects a ballot, because a higher one is promised or the current leader is still alive. The
+ * rejection is sent only once this replica's promise is durable. That is for liveness, not safety:
+ * a candidate whose disk hangs would otherwise depose a healthy leader with a ballot that it can
+ * never use.
  */
 function reject(context: StepContext, to: ReplicaId, ballot: Ballot): void {
   const { core } = context;

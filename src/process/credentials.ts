@@ -41,7 +41,7 @@ export interface CredentialsOptions {
   readonly loaded: RunnableConfig;
   readonly variables: SecretVariables;
   readonly ports: TriedPorts;
-  /** Tracks settings that need a restart. `Credentials` polls its files and logs its warnings. */
+  /** Detects changed settings that need a restart. Its files are polled with the credentials. */
   readonly restart?: PendingRestart;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
@@ -140,11 +140,12 @@ export class Credentials {
     const known = this.#stamps;
     const before = await known;
     const found = await this.#readStamps();
-    // Retry refused files too: a certificate may have become valid, or our address may now match.
+    // Also retry unchanged files that were rejected: a certificate may have become valid since, or
+    // may cover this replica's new address.
     if (found !== before || this.#refused.size > 0) {
       await new Promise<void>((resolve) => setTimeout(resolve, SETTLE_MS).unref());
       const isSettled = (await this.#readStamps()) === found;
-      // SIGHUP may have read the files meanwhile.
+      // Skip the reload if the files are still changing, or if a SIGHUP already reloaded them.
       if (isSettled && this.#stamps === known) {
         this.#stamps = Promise.resolve(found);
         this.#restart?.check();
@@ -153,7 +154,7 @@ export class Credentials {
       }
     }
     this.#forgetReplaced();
-    // The warnings changed, as when a certificate expires, so repeat the trial handshakes.
+    // If the warnings changed, for example because a certificate expired, retest TLS on each port.
     if (this.#currentWarnings().join() !== this.#warnings.join()) {
       await this.#forEachPort((port) => this.#tryAgain(port));
     }

@@ -20,7 +20,7 @@ async function hasIpv6(): Promise<boolean> {
     server.close();
     return true;
   } catch (error) {
-    // Other errors are reported later, when the real ports are opened.
+    // Only EAFNOSUPPORT means no IPv6. Other errors surface when the replica opens its ports.
     return !(error instanceof Error && 'code' in error && error.code === 'EAFNOSUPPORT');
   }
 }

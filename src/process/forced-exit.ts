@@ -42,7 +42,7 @@ export function exitInTime(status: number, returnMs = RETURN_MS): never {
       if (isBlocked) blockedPolls.set(id, (blockedPolls.get(id) ?? 0) + 1);
     }
     if (performance.now() >= untilMs) {
-      // Kill the process if a thread was blocked in most polls, so is stuck rather than busy.
+      // A thread that was blocked in most polls is stuck, not just busy, so kill the process.
       if (threads.some(({ id }) => (blockedPolls.get(id) ?? 0) > polls / 2)) killNow();
       // No thread is stuck, but its next system call may hang, so arrange a delayed kill.
       killFromOutside();

@@ -100,7 +100,8 @@ export class LogOutput {
       return;
     }
     this.#waiting.push({ text, ends: [bytes], reports: 0 });
-    // Retry now: one event loop turn can log more than a pipe holds, so a timer would fall behind.
+    // Write without waiting for the retry timer: one event loop turn can log more than a pipe
+    // holds, so the backlog would keep growing.
     if (this.#roomMs > 0) this.#stopTimer();
     this.#writeWaiting();
   }

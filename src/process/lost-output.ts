@@ -15,7 +15,8 @@ export function guardOutput(): void {
   if (process.stderr.listenerCount('error') > 0) return;
   // Ignore errors on stderr: there is nowhere left to report them.
   process.stderr.on('error', () => undefined);
-  // Use `bigint`: a plain `fstatSync` of a pipe stops `require` from resolving the next symlink.
+  // `bigint` works around a Node bug: after a plain `fstatSync` of a pipe, `require` fails to
+  // resolve the next symlink.
   if (fstatSync(STDOUT, { bigint: true }).isFile()) {
     Object.defineProperty(process, 'stdout', { value: fileOutput() });
   }
@@ -35,7 +36,7 @@ export function endWithReader(): void {
   process.stdout.once('error', () => process.exit());
 }
 
-/** Fails the command if its output is truncated. `loss` gives the consequence and the remedy. */
+/** Fails the command if stdout breaks, and prints `loss`: what was lost and what to do about it. */
 export function needWholeOutput(loss: string): void {
   process.stdout.once('error', (error: Error) => {
     const why = isClosed(error) ? `synod: ${writeProblem(error)}\n` : '';

@@ -10,7 +10,7 @@ let timer: NodeJS.Timeout | undefined;
 
 export function endWithNpm(): void {
   const { npm_lifecycle_event: script = '', npm_package_name: name } = process.env;
-  // Skip a launcher's children, which inherit npm's variables but have an IPC channel.
+  // An IPC channel means that Synod, not npm, spawned this process: npm's variables are inherited.
   if (name !== 'synod' || !SCRIPTS.includes(script) || process.channel !== undefined) return;
   const { ppid } = process;
   timer ??= setInterval(() => {

@@ -16,7 +16,7 @@ export class PendingRestart {
     this.#started = fixedPartOf(started);
   }
 
-  /** Reads the configuration again, unless a part of it came through a pipe. */
+  /** Rereads the configuration to detect changes, unless it cannot be read twice (a pipe). */
   check(): void {
     if (this.files.some((file) => rereadProblem(file) !== undefined)) return;
     const loaded = loadAgain(this.#sources);

@@ -35,7 +35,10 @@ export async function openTls(config: Config): Promise<TlsOpened> {
   return problems.length > 0 ? { type: 'refused', problems } : { type: 'tls', ports };
 }
 
-/** Runs a trial handshake. The client port's CAs sign its clients' certificates, not its own. */
+/**
+ * Tests a port's certificate with a TLS handshake. Only the peer port is verified against its
+ * configured CAs: the client port's CAs are for verifying clients.
+ */
 export async function tryTls(port: Port, tls: PortTls): Promise<TriedTls> {
   return { tls, failure: await (port === 'peer' ? tryAsPeers(tls) : tryAsClient(tls)) };
 }
@@ -51,7 +54,7 @@ export function ownAddresses({ listen, members, replicaId }: Config): Addresses 
   return { ...members.find(({ id }) => id === replicaId), etcdUrl: listen.etcd.url };
 }
 
-/** Validation errors of certificates that the ports can still load and use. */
+/** Finds problems in certificates that loaded successfully, such as expiry or a wrong host name. */
 export function tlsValidationErrors(
   ports: TriedPorts,
   addresses: Addresses,

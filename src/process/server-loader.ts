@@ -24,7 +24,7 @@ export async function startServer(argv: readonly string[], embedding?: Embedding
   flushCompileCacheSoon();
 }
 
-/** A replica relies on signals, on Unix sockets, and on syncing directories. */
+/** Exits on Windows, because a replica needs signals, Unix sockets and directory fsync. */
 export function refuseWindows(): void {
   if (process.platform !== 'win32') return;
   process.stderr.write(
@@ -33,7 +33,7 @@ export function refuseWindows(): void {
   process.exit(1);
 }
 
-/** Loads the server from its bundle, which is faster. Mutation test builds have only tsc output. */
+/** Loads the server's bundle for speed, or the tsc output if there is none (mutation tests). */
 async function loadServer(): Promise<{ runReplica: RunReplica }> {
   const bundle = fileURLToPath(new URL('../../bundle/replica-process.js', import.meta.url));
   if (existsSync(bundle)) return createRequire(import.meta.url)(bundle);

@@ -21,7 +21,7 @@ export interface Survivor {
 }
 
 export interface Evidence {
-  /** The last slot applied to the state that recovery starts from, the most up-to-date one. */
+  /** The last applied slot of the most up-to-date surviving state, where recovery starts. */
   readonly appliedUpTo: Slot;
   /** The epoch of the slot after `appliedUpTo`. */
   readonly epoch: Epoch;

@@ -26,7 +26,7 @@ export function warningsOn({ config, replicaId }: OwnMember, made: NewCluster): 
   const others = config.members.map(({ id }) => id).filter((id) => id !== replicaId);
   const warnings: string[] = [];
   if (others.length > 0) {
-    // Only one member may be restored. Warn about this, because in etcd every member is.
+    // Warn against restoring the other members too, which is the usual procedure in etcd.
     warnings.push(
       `do not repeat this for the other members of the configuration (${others.join(', ')}): ` +
         'each would be a cluster of its own. Start them with empty data directories, and add them',

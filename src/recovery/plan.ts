@@ -52,7 +52,7 @@ export function planRecovery(read: SurvivorsRead, options: { readonly pastLost: 
   };
 }
 
-/** The highest epoch known to any surviving replica, even from a merely proposed stop command. */
+/** The highest epoch that any surviving replica knows of, including epochs only proposed. */
 function highestEpochOf({ evidence, survivors }: SurvivorsRead): Epoch {
   let highest = Math.max(evidence.epoch, ...evidence.memberships.keys());
   for (const { epoch, votes } of survivors) {
@@ -62,10 +62,7 @@ function highestEpochOf({ evidence, survivors }: SurvivorsRead): Epoch {
   return highest;
 }
 
-/**
- * Reads the command again from the copied log, because commands are not kept in memory. Throws a
- * `StorageError`.
- */
+/** Reads a vote's command from the copied log, as it is not in memory. May throw `StorageError`. */
 export function commandOf({ by, vote }: Held, survivors: readonly ReadSurvivor[]): Command {
   const log = survivors.find((one) => one === by)?.directory.log;
   if (log === undefined) throw new StorageError(`no log holds slot ${vote.slot}`);

@@ -129,7 +129,7 @@ async function takeOver(
   let reached = evidence.epoch;
   for (const { epoch, taken, upTo, verdict } of steps) {
     if (verdict !== 'certain') replay.doubt();
-    // Reset the ballot in each new epoch, even if the stop command that began the epoch is lost.
+    // Reset the state's ballot at each new epoch, even if the reconfiguration command was lost.
     if (epoch > reached) continueWith(engine, { ...engine.meta, ballot: ZERO_BALLOT });
     if (taken === undefined) pass(engine, upTo, verdict === 'lost');
     if (epoch > reached || taken === undefined) replay.resume();

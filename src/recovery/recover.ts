@@ -78,7 +78,7 @@ function checkOptions(options: RecoveryOptions, { argv, otherFlags = [] }: Confi
   }
 }
 
-/** Runs the recovery on scratch copies. If no new replica (`own`) is given, only reports. */
+/** Runs the recovery on scratch copies. Builds a new cluster only if given its replica (`own`). */
 async function withCopies(options: RecoveryOptions, own: OwnMember | undefined): Promise<void> {
   const roots = (options.dir ?? []).map(rootOf);
   const twice = roots.find((root, at) => roots.indexOf(root) !== at);

@@ -14,7 +14,7 @@ import { commandsToApply } from '../replica/applier.ts';
 export class RepeatedWrites {
   readonly #applied = new Set<CommandId>();
 
-  /** Removes already applied writes from a command. `mark` is the state's current ballot. */
+  /** Removes already applied writes from a batch. `mark` is the highest applied leader ballot. */
   without(command: Command, mark: Ballot): Command {
     const ballot = command.type === 'batch' ? ballotOfBatch(command.bytes) : undefined;
     if (command.type !== 'batch' || ballot === undefined) return command;

@@ -1,4 +1,4 @@
-/** Indexes surviving replicas' votes by slot. An epoch's votes after its stop command are void. */
+/** Indexes surviving replicas' votes by slot. Votes for slots past their epoch's end are void. */
 import { isHigher } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Epoch } from '../paxos/membership.ts';
@@ -52,7 +52,7 @@ export class SlotVotes {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** Partitions a slot's votes into candidates and stop commands known not to be chosen. */
+  /** Splits a slot's votes into those possibly chosen and reconfigurations known not to be. */
   withoutDisprovedStops(held: readonly Held[]): readonly [readonly Held[], readonly Held[]] {
     const disproved = held.filter((one) => this.#isDisproved(one));
     return [held.filter((one) => !disproved.includes(one)), disproved];

@@ -134,7 +134,7 @@ function identify(
   );
 }
 
-/** Summarizes a state, unless it is from an earlier incarnation and so unrelated to the log. */
+/** Summarizes a state database, unless its data directory id shows that it predates the log. */
 function summaryOfThisIncarnation(
   database: LevelDatabase,
   { identity }: SurvivingFiles,

@@ -1,6 +1,7 @@
 /**
- * Reads the log of a surviving directory. The log is intact if its checksum chain is unbroken back
- * to the trim floor. Its tail may still be lost, which the witness file or peers' logs can reveal.
+ * Reads a surviving replica's log. It is intact if its checksum chain is unbroken back to where it
+ * was trimmed. Its tail may still be lost, which peers' logs or the witness file (a separate record
+ * of the last durable write) can reveal.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,7 +50,7 @@ export function openSurvivingLog(
   });
 }
 
-/** Reads the number of the log's last durable batch from a copy of the witness file. */
+/** Reads a copy of the witness file, which records the number of the log's last durable write. */
 export async function readWitness(
   root: string,
   scratch: string,

@@ -32,7 +32,7 @@ export interface WholeState {
 
 const PART_BYTES = 1024 * 1024;
 
-/** Facts from a possibly damaged state's meta record, which has its own checksum. */
+/** A state database's metadata. It has its own checksum, so it is reliable despite other damage. */
 export interface StateSummary {
   readonly identity: StateIdentity;
   readonly appliedUpTo: Slot;
@@ -76,7 +76,7 @@ export function readStateSummary(database: Database): StateSummary | undefined {
   return { identity: stored.identity, appliedUpTo, base, membership };
 }
 
-/** The meta record of an engine or legacy store, or `undefined` if missing or unreadable. */
+/** Reads a state's metadata in either storage format; `undefined` if missing or unreadable. */
 export function storedMeta(database: Database): Pick<WholeState, 'identity' | 'meta'> | undefined {
   const found = caught(() => {
     const manifest = completeManifest(database);

@@ -104,7 +104,7 @@ function bestOf(directories: readonly SurvivingDirectory[]): WholeState | undefi
     .toSorted((a, b) => b.meta.appliedUpTo - a.meta.appliedUpTo)[0];
 }
 
-/** Collects the memberships that took effect. A state never stores a merely proposed one. */
+/** Collects the memberships that took effect: the initial one, and those in the applied states. */
 function membershipsOf(directories: readonly SurvivingDirectory[]): ReadonlyMap<Epoch, Membership> {
   const found = directories.flatMap(({ genesis, summary }) => [genesis, summary?.membership]);
   return new Map(found.flatMap((one) => (one === undefined ? [] : [[one.epoch, one] as const])));

@@ -1,6 +1,6 @@
 /**
- * The changes that one command makes to leases, locks and keys with a limited lifetime. Reads
- * return the changed records, and nothing is written until `writes` is called.
+ * Buffers one command's changes to leases, locks and expiring keys. Reads see the buffered changes.
+ * The caller collects them with `writes` at the end.
  */
 import type { ApplyContext, View, Write } from '../apply-context.ts';
 import { valueLength } from '../item.ts';
@@ -110,8 +110,8 @@ export class LeaseDraft {
   }
 
   /**
-   * Grants a new lease without keys. `requestedId` must be free. Without it, the lease gets the
-   * next id that no client has taken.
+   * Grants a new lease with no keys attached. `requestedId`, if given, must be unused. Otherwise
+   * the lease gets the next free id in sequence.
    */
   *grant(ttlMs: number, lock: Key | undefined, requestedId?: LeaseId): Pausable<LeaseId> {
     const { last, leases } = this.counters;

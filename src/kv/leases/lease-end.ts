@@ -39,7 +39,7 @@ export interface EndLimits extends ApplyLimits {
 
 type Items = Pick<View, 'item'>;
 
-/** Applies an `Expire` to the keys and leases still due. Returns the number of deleted keys. */
+/** Expires the listed keys and leases, unless since renewed. Returns how many keys it deleted. */
 export function* expire(draft: LeaseDraft, operation: Expire, limits: EndLimits): Applying<number> {
   const { context, view } = draft;
   let budget = limits.changedKeys - operation.keys.length;

@@ -38,13 +38,13 @@ export interface LockAcquire {
   readonly ttlMs: number;
   /** How long to wait in the queue, in cluster time; 0 means not to wait. */
   readonly waitMs: number;
-  /** The ticket of an earlier wait to resume. Needs cluster level 5. */
+  /** Lets the request keep an earlier request's place in the lock queue. Needs cluster level 5. */
   readonly ticket?: LockTicket;
 }
 
 /**
- * Lets a client resume an earlier wait for a lock. The new command takes over the queue position,
- * or the lock if it was granted meanwhile, so a late `lockLeave` for the old one has no effect.
+ * Lets a client resume waiting for a lock. The new request takes over the old one's queue position,
+ * or its lock if granted meanwhile. Cancelling the old request (`lockLeave`) then has no effect.
  */
 export interface LockTicket {
   /** The revision in which the client first joined the queue. */
@@ -52,7 +52,7 @@ export interface LockTicket {
   readonly waiter: CommandId;
 }
 
-/** Leaves a lock's wait queue. If the lock was granted meanwhile, `givesBack` releases it. */
+/** Cancels a wait for a lock. With `givesBack`, also releases the lock if granted meanwhile. */
 export interface LockLeave {
   readonly type: 'lockLeave';
   readonly name: Key;

@@ -71,7 +71,7 @@ export function* isOpen(
   return place === undefined || place.untilMs <= timeMs;
 }
 
-/** A lock request's queue position: taken from its ticket, or else the request's revision. */
+/** A lock request's queue position: that of the wait it resumes, or else its own revision. */
 export function positionOf({ ticket }: LockAcquire, revision: number): number {
   return Math.min(ticket?.position ?? revision, revision);
 }

@@ -1,6 +1,6 @@
 /**
- * Deletes ranges of up to a million keys without an object for each key, and without reading a value.
- * A whole range travels as one `Write`, which is expanded only while the store consumes it.
+ * Deletes ranges of up to a million keys without allocating per-key objects or reading values. A
+ * whole range is represented by one `Write`, which is expanded lazily as the store consumes it.
  */
 import {
   type Applying,
@@ -74,7 +74,7 @@ export class BulkDeletes {
     return { deleted: bulk.keys.length, writes: [{ key, item: undefined, bulk }] };
   }
 
-  /** Returns the name of the system record that tracks the key's lifetime. */
+  /** Detaches a deleted key from its TTL or lease. Returns the index record to delete with it. */
   #release(key: Key, lifetime: Lifetime): string {
     if (lifetime.type === 'until') return unprefixed(keyDueKey(lifetime.untilMs, key));
     const { released } = this;

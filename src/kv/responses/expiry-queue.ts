@@ -88,7 +88,8 @@ export function* expireQueue(view: View, timeMs: number, limit: number): Applyin
     [queued, undefined],
     [queuedRecordKey(keyOfQueued(queued)), undefined],
   ]);
-  // Update only the next expiry time. Only inserts need the totals, and cluster level 5 has none.
+  // Update only the next expiry time. The count and size totals can go stale: only inserts need
+  // them, and from cluster level 5 nothing is inserted into this queue.
   const counters =
     nextMs === undefined ? undefined : encodeCounters({ ...countersOf(view), dueMs: nextMs });
   return [...changes, [QUEUE_COUNTERS, counters]];

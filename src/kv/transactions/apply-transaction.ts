@@ -187,7 +187,7 @@ class Actions {
     return deletedResult(before === undefined ? 0 : 1, gone);
   }
 
-  /** Deletes a range. Scans at most one key past the limit, which is enough to detect an excess. */
+  /** Deletes a range. Scans one key more than the limit allows, to see if there are too many. */
   *#deleteKeys(range: KeyRange, wantsPrev: boolean): Applying<ActionResult | undefined> {
     const { overlay } = this;
     const { limits, view } = this.#around;

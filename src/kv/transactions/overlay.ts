@@ -34,7 +34,7 @@ export class Overlay {
   #deleted = 0;
   /** The leases or expiry times that changed keys had before the transaction. */
   readonly #lifetimes = new Map<Key, Lifetime>();
-  /** Whether a changed key has or had a limited lifetime. */
+  /** Whether any key that the transaction changed has or had a TTL or lease. */
   #hasLifetimes = false;
   #supersededBytes = 0;
 
@@ -117,7 +117,7 @@ export class Overlay {
     return { writes, lifetimes, released };
   }
 
-  /** Records the size and lifetime of `before`, the key's item from before the transaction. */
+  /** Records the size, and the TTL or lease, of a stored item that the transaction replaces. */
   #supersede({ item, key }: Write, before: Item): void {
     const isCounted = item !== undefined || this.#limits.deletedKeys === undefined;
     if (isCounted) this.#supersededBytes += valueLength(before);

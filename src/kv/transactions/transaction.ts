@@ -65,7 +65,7 @@ export interface PutAction {
   readonly prev?: boolean;
   /** Keeps the key's value and content type, ignoring the put's own. The key must exist. */
   readonly keepValue?: boolean;
-  /** Keeps the key's lifetime, ignoring `lifetime`. The key must exist. */
+  /** Keeps the key's current TTL or lease, ignoring the put's own. The key must exist. */
   readonly keepLifetime?: boolean;
 }
 
@@ -145,8 +145,8 @@ export const MAX_TRANSACTION_DEPTH = 128;
 export const MAX_TRANSACTION_RANGES = 256;
 
 /**
- * A transaction's scan budget, as a multiple of `changedKeys`. Lists that count, sort or filter
- * scan their whole range. So do range guards, which share this budget below cluster level 5.
+ * A transaction may scan this many times as many keys as it may change. This budget is spent by
+ * lists that count, sort or filter a whole range and, below cluster level 5, by range guards.
  */
 export const SCANNED_PER_CHANGED = 2;
 

@@ -88,7 +88,7 @@ function onAccept(acceptor: Acceptor, { ballot, value }: Accept): readonly Accep
   ];
 }
 
-/** PMS 2.3: repeats a vote, because the first message may have been lost. */
+/** Resends this acceptor's vote on request, as the learner may have missed it (PMS 2.3). */
 function onAsk(acceptor: Acceptor, from: Party): readonly AcceptorEffect[] {
   const { accepted } = acceptor.record;
   if (accepted === undefined) return [];

@@ -26,7 +26,7 @@ export interface Learner {
 
 type LearnerInput =
   | { readonly type: 'message'; readonly from: Party; readonly message: ToLearner }
-  /** Ask all acceptors again. Repeat this from time to time until a value is learned. */
+  /** Asks all acceptors to resend their votes. Repeat it periodically until a value is learned. */
   | { readonly type: 'ask' };
 
 type LearnerEffect = Send<Ask> | Learned;

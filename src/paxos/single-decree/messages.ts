@@ -22,15 +22,15 @@ export type Value = string;
 export type Role = 'proposer' | 'acceptor' | 'learner';
 
 /**
- * One participant in one role. Ids count from 1 within a role. A proposer's id is `leader` in its
- * ballots.
+ * Identifies a proposer, acceptor or learner. Ids count from 1 within each role. A proposer's id is
+ * also the `leader` field of its ballots.
  */
 export interface Party {
   readonly role: Role;
   readonly id: number;
 }
 
-/** A ballot and a value. (With a single slot, this is a whole proposal.) */
+/** A proposal that an acceptor voted for. Single-decree Paxos needs no slot number. */
 export interface Vote {
   readonly ballot: Ballot;
   readonly value: Value;

@@ -12,7 +12,7 @@ import { commanderWords, readCommandLine } from './word-reader.ts';
 /** A program's main function. Returns the exit status, or nothing if it is 0 or already set. */
 type Work = () => Promise<number | void> | number | void;
 
-/** Creates a standalone command. `typed` is how users invoke it; `epilogue` ends its help. */
+/** Creates a script's command. `typed` is its name in usage lines; `epilogue` follows its help. */
 export function scriptCommand(typed: string, description: string, epilogue: string): StrictCommand {
   const command = new StrictCommand(typed).standalone();
   return command.description(description).addHelpText('after', `\n${epilogue}`);

@@ -36,7 +36,7 @@ export class StrictCommand extends Command {
   declare readonly options: readonly StrictOption[];
   declare parent: StrictCommand | null;
 
-  /** The words that this command was invoked with. */
+  /** The command-line options and arguments that this command was invoked with. */
   words: Words = { options: [], args: [], program: [], settings: [] };
   isStandalone = false;
   takesSettings = false;
@@ -44,7 +44,7 @@ export class StrictCommand extends Command {
   readonly advice = new Map<string, string>();
   /** Example lines at the end of the command's help. */
   examples: readonly string[] = [];
-  /** Loads command details on demand. They are slow to load, and only for help and completion. */
+  /** Lazily loads slow data that only help and completion need, such as the list of settings. */
   loadDetails: (() => Promise<void>) | undefined;
 
   constructor(name?: string) {
@@ -92,7 +92,7 @@ export class StrictCommand extends Command {
     return { argv: this.words.settings, env: process.env, otherFlags };
   }
 
-  /** Refuses the first given option that has no effect. `when` is a phrase like `with --list`. */
+  /** Fails if the user passed an option that has no effect. `when` says why: `with --list`. */
   refuseUnused(isUnused: (name: string) => boolean, when: string): void {
     const typed = this.words.options.map((word) => word.replace(/^--|=.*/gs, ''));
     const name = typed.find(isUnused);

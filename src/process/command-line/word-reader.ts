@@ -11,7 +11,7 @@ export interface CommandLine extends Words {
   readonly wantsHelp: boolean;
 }
 
-/** The name of the last argument of a command that runs a program. */
+/** A CLI command whose last argument has this name runs a child program, as `synod lock` does. */
 const PROGRAM = 'command';
 const HELP = ['-h', '--help'];
 const NEGATIVE = /^-(\d+|\d*\.\d+)(e[+-]?\d+)?$/;
@@ -54,7 +54,8 @@ class WordReader {
     const options = [...this.#given].flatMap(([{ long = '', required }, values]) =>
       required ? values.map((value) => `${long}=${value}`) : [long],
     );
-    // Fail if `-h` might be a value to write: exit status 0 would look like a successful write.
+    // After an argument, `-h` or `-V` may have been meant as a value, as in `put KEY -h`. Fail,
+    // because exit status 0 would look like a successful write.
     const mayBeValue = args.length > 0 && !command.scope.isStandalone;
     if (mayBeValue && (this.#wantsHelp || options.includes('--version'))) {
       if (this.#wantsHelp) command.outputHelp();
@@ -146,7 +147,7 @@ class WordReader {
     }
   }
 
-  /** Reads an option's value. An empty shell variable must not make the next option the value. */
+  /** Reads an option's value. Refuses another option there, as in `--ttl $EMPTY --json`. */
   #valueOf(flag: string): string {
     const value = this.#left.shift();
     if (value === undefined || value === '--') this.#refuse(`${flag} needs a value`);
@@ -184,7 +185,8 @@ class WordReader {
       }
     }
     if (this.#args.length < this.#maxArguments) return void this.#args.push(word);
-    // After an optional KEY, the next word could be a program or, as in etcdctl, a range end.
+    // Accept a child program without `--` only after a required argument. After an optional KEY,
+    // the word could also be meant as a range end, as in etcdctl.
     const hasName = this.#command.registeredArguments[0]?.required === true;
     if (this.#runsProgram && hasName) return this.#readProgram(word);
     const usage = `usage: ${this.#command.fullName} ${this.#command.usage()}`;
