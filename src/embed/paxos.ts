@@ -47,7 +47,7 @@ export interface PaxosOptions {
   readonly records?: Iterable<LogRecord>;
   /** After a restart: the last slot that your durable state contains. */
   readonly appliedUpTo?: Slot;
-  /** After a restart: the slot up to which you have deleted records, or installed a snapshot. */
+  /** After a restart: the highest slot that was trimmed from your log or replaced by a snapshot. */
   readonly trimmedUpTo?: Slot;
 }
 

@@ -12,8 +12,8 @@ import type { State } from '../storage/state/state.ts';
 export const SOFT_SHARE = 0.25;
 export const HARD_SHARE = 0.1;
 /**
- * Tombstones beyond this fraction of the memory limit are charged as keys. That can happen while an
- * open backup pins them.
+ * Tombstones beyond this fraction of the memory limit count against the memory for live keys.
+ * That can happen while an open backup pins them.
  */
 const TOMBSTONE_SHARE = 2 / 3;
 /** Memory for responses stored for retries, on top of key memory. Enough for 1,000 writes/s. */

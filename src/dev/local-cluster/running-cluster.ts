@@ -32,7 +32,7 @@ export interface RunningCluster {
   replicas(): Promise<readonly RunningReplica[]>;
   execute(action: ProcessAction, id: number): Promise<string>;
   harm(id: number, harm: Harm): Promise<string>;
-  /** Undoes clock and disk faults, which may stop the replica. `undefined` if there were none. */
+  /** Undoes any clock and disk faults, and describes them. It may have to stop the replica. */
   undoHarm(id: number): Promise<string | undefined>;
   peerAddresses(): Promise<readonly PeerAddress[]>;
   /** Returns the state of the link proxies, or `undefined` if they are not running. */

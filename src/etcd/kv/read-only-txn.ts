@@ -8,7 +8,7 @@ import { type RangeTools, readRange } from './range.ts';
 import type { Reading, Work } from './reading.ts';
 import type { Plan } from './txn-plan.ts';
 
-/** Runs a read-only transaction. Its response gets `header`; range responses get `tools.header`. */
+/** Runs a read-only transaction. `header` goes on its response, but not on the ranges in it. */
 export function* readTxn(
   plan: Plan,
   header: Outgoing<'ResponseHeader'>,

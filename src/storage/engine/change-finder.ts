@@ -89,7 +89,7 @@ function bytesOf(name: string, { pointers = [] }: FoundChanges): number {
   return RESULT_BYTES + 2 * name.length + POINTER_BYTES * pointers.length;
 }
 
-/** One search for changes. Concurrent writes are safe: new records link back to the old ones. */
+/** Finds changes by walking back each key's versions, which concurrent writes only extend. */
 class Search {
   readonly #contents: Contents;
   readonly #after: number;

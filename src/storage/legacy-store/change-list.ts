@@ -3,7 +3,7 @@
  * key and the size of the superseded item. Pruning uses these lists to delete old history
  * (history-pruner.ts), and watches use them to find events (change-reader.ts).
  *
- * A list is one record and travels in one piece with a snapshot, so its size is limited. Further
+ * A list is one record, which a snapshot transfer cannot split, so its size is limited. Further
  * changes go into the next list, even in the middle of a revision.
  *
  *   cluster time of the flush (8 bytes)

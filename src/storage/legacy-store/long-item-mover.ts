@@ -38,8 +38,8 @@ export class LongItemMover {
   #found: { readonly items: readonly FoundItem[]; readonly upTo: Uint8Array } | undefined;
 
   /**
-   * `longBytes` returns the record size from which an item is large; infinity disables splitting.
-   * Throws a `DamagedStateError` if the stored position is damaged.
+   * `longBytes` returns the size threshold for storing an item in two records, or infinity.
+   * Throws a `DamagedStateError` if the saved progress of this migration is damaged.
    */
   constructor(database: Database, longBytes: () => number) {
     this.#database = database;

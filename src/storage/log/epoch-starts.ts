@@ -40,7 +40,7 @@ export class EpochStarts {
 
   /**
    * Returns each epoch's highest trimmable slot, latest epoch first. The log's last slot is never
-   * trimmable, because future batches may still store their chain records under it.
+   * trimmable, because the hash chain records of later batches may be keyed by that slot.
    */
   pieces(latest: Epoch, highestSlot: Slot): readonly TrimRange[] {
     const pieces = this.#starts.map(({ epoch }, index): TrimRange => {

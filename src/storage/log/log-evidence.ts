@@ -38,7 +38,7 @@ export interface Vote {
 
 export interface LogEvidence {
   readonly votes: readonly Vote[];
-  /** All slots up to this one are chosen, according to the last readable chain record. */
+  /** All slots up to this one are chosen, as recorded with the log's last readable batch. */
   readonly chosenUpTo: Slot;
   /** The highest slot with any record, even below the queried range. 0 if there is none. */
   readonly highestSlot: Slot;

@@ -100,7 +100,7 @@ export function chainKey(epoch: Epoch, highestSlot: Slot, sequence: number): Buf
   return key;
 }
 
-/** Whether a key belongs to a chain record. Chain and slot records share one key range. */
+/** Whether a key belongs to the hash chain of the log's batches, rather than to a slot. */
 export function isChainKey(key: Uint8Array): boolean {
   return key.length === CHAIN_KEY_BYTES;
 }

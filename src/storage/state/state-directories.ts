@@ -231,8 +231,8 @@ export function stateNumberOf(name: string): number | undefined {
 }
 
 /**
- * Reads the current state directory's number from `state.json`; the default is directory `state`.
- * If neither exists, points a new `state.json` at the only state directory, so it is not deleted.
+ * Reads the current state directory's number from `state.json`; the default is 0, for `state/`.
+ * If that file was lost, writes it again for the only state directory, or cleanup would delete it.
  */
 function findStateNumber(root: string): number {
   const path = join(root, 'state.json');

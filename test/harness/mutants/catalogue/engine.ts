@@ -91,7 +91,7 @@ export const ENGINE: readonly Mutant[] = [
         replace: `    if (before === undefined) return void (this.appended.bytes += record.length);
     const segment = this.segments.holding(record.offset);
     segment.lastRevision = Math.max(...this.segments.all.map((one) => one.lastRevision));
-    this.history.add({ ...record, revision: segment.lastRevision }, segment, 0, 0);`,
+    this.history.add({ ...record, revision: segment.lastRevision }, segment, 0, 0, 0);`,
       },
       {
         file: 'storage/engine/change-feed.ts',

@@ -44,7 +44,8 @@ test('reports a history that is deleted at once', async () => {
 test('streams with hardly any event are not enough', async () => {
   const one = await memoryRun([], SPEED);
   const workload = watchWorkload();
-  await one.run(workload, EVENTS);
+  // Keys expire in real time, so on a fast machine a short run sees too few of them.
+  await one.run(workload, 4 * EVENTS);
   const { events } = one.recorder;
   const silent = events.map((event) =>
     event.f === 'watch' && event.type === 'ok' && isRecord(event.value)
