@@ -106,7 +106,10 @@ it('deletes 1,000 values of 70 kB at once, and gives watches each previous value
   const refused = await post(`${replica.etcdUrl}/v3/kv/deleterange`, { ...RANGE, prev_kv: true });
   expect(await refused.text()).toContain('synod del');
   const events = (await watchBoth(replica, true))();
-  expect(await del(replica)).toMatchObject({ stderr: '', status: 0 });
+  expect(await del(replica)).toMatchObject({
+    stderr: expect.stringMatching(/^To undo this: {2}synod undo \d+ \S+\n$/),
+    status: 0,
+  });
   expect(await events).toEqual([1000, 1000]);
 });
 

@@ -12,7 +12,7 @@ import {
   type SourceCopy,
 } from '../harness/mutants/source-copy.ts';
 
-const STAMP = 'slot, timeMs, revisions';
+const STAMP = 'slot, timeMs, wallMs';
 const APPLY = 'export function apply(';
 const directory = mkdtempSync(join(tmpdir(), 'synod-mutants-'));
 let copy: SourceCopy;
@@ -93,10 +93,7 @@ describe('npm run mutants -- --patch', () => {
     const find = 'const lifetime = lifetimeOf(view, operation.lifetime, context);';
     const patches = [
       ['hung', diffOf('src/kv/apply.ts', find, `${find}\n  for (;;) {}`)],
-      [
-        'bug',
-        diffOf('src/replica/applier.ts', STAMP, 'slot, timeMs: performance.now(), revisions'),
-      ],
+      ['bug', diffOf('src/replica/applier.ts', STAMP, 'slot, timeMs: performance.now(), wallMs')],
       ['thrown', diffOf('src/kv/apply.ts', find, `${find}\n  null.value;`)],
     ].flatMap(([name, diff = '']) => ['--patch', writePatch(`${name}.patch`, diff)]);
     const { status, text } = run(...patches, ...few, '--seed-seconds', '3', '--jobs', '2');

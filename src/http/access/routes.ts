@@ -192,7 +192,8 @@ const RENEW_TOKEN = {
   ...change,
   id: 'renewToken',
   summary: "Rotate a token's secret",
-  description: 'Revokes the old secret immediately. The new one is returned only in this response.',
+  description:
+    'The old secret stops working at once. The new one is returned only in this response.',
   pathParameter: TOKEN_IN_PATH,
   responses: {
     200: {

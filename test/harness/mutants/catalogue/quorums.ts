@@ -23,7 +23,7 @@ export const QUORUMS: readonly Mutant[] = [
   if (counter.count < core.membership.quorums.phase2) return;`,
       },
     ],
-    hints: [20],
+    hints: [21],
   },
   {
     id: 'M08b',
