@@ -6,7 +6,7 @@ const CHECK_FIRST = `  askPeers(context, role);
   if (isPhase1Quorum(core.membership, role.granted)) startCampaign(context, undefined);`;
 const REFUSE_LOWER_HEARTBEAT = `  if (isHigher(core.acceptor.promised, message.ballot)) {
     reject(context, from, message.ballot);
-    // Learn chosen slots`;
+    // Still learn chosen slots`;
 
 export const LEADERSHIP: readonly Mutant[] = [
   {
