@@ -91,6 +91,8 @@ if [ $restore = yes ]; then
   install -m 644 "$here/config.json" /etc/synod
   mv $data-new $data
   echo "$cluster" >> /etc/synod/restored
+  # A power cut must not bring the old directory back once the new replica has voted.
+  sync
   rm -rf "$here/restored-$cluster" /etc/synod/restart-pending
 fi
 # This marker file records a pending restart, in case the script is interrupted.
