@@ -32,6 +32,8 @@ export interface WriterOptions {
 const REPORT_MS = 30_000;
 /** How often the writer checks that no log file since the last base backup has disappeared. */
 const CHECK_MS = 3_600_000;
+/** After this long without contact, the cluster's disks may have been rolled back meanwhile. */
+const OUT_OF_TOUCH_MS = 5_000;
 /**
  * To bound restore time, a new base backup is taken after this many bytes of log, or after twice
  * the last base backup's size if that is larger.
@@ -67,8 +69,8 @@ export class ArchiveWriter {
   #logBytesLeft = LOG_BYTES_PER_BASE;
   #reportAtMs = 0;
   #checkAtMs = performance.now() + CHECK_MS;
-  /** Whether the last log fetch succeeded. If not, check that the cluster was not rolled back. */
-  #isInTouch = false;
+  /** When the last log fetch ended; minus infinity if it failed. */
+  #fetchedAtMs = -Infinity;
 
   constructor(
     options: WriterOptions,
@@ -139,10 +141,11 @@ export class ArchiveWriter {
       this.#archive.refuseOtherCluster((await feed.position()).clusterId);
       return false;
     }
-    if (!this.#isInTouch) await this.#refuseOtherHistory(before);
-    this.#isInTouch = false;
+    if (performance.now() - this.#fetchedAtMs > OUT_OF_TOUCH_MS)
+      await this.#refuseOtherHistory(before);
+    this.#fetchedAtMs = -Infinity;
     const log = await feed.log(before.slot + 1);
-    this.#isInTouch = true;
+    this.#fetchedAtMs = performance.now();
     if (log === undefined) return this.#skipGap(before);
     const { clusterId, first, last, state, wallMs } = log.head;
     this.#archive.refuseOtherCluster(clusterId);

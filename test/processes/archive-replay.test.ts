@@ -1,7 +1,7 @@
 /** Archives of a real replica, written round by round, then damaged and replayed. */
 import { fail } from 'node:assert';
 import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { checkArchive } from '../../src/backup/archive-check.ts';
 import type { Target } from '../../src/backup/archive-replay.ts';
 import {
@@ -234,10 +234,15 @@ test('a cluster whose disks were rolled back cannot add its new history', async 
     await cluster.start();
   };
   await copy(replica.plan.directory, image);
-  await put('lost', await newWriter());
+  const stalled = await newWriter();
+  await put('lost', stalled);
   await copy(image, replica.plan.directory);
   for (const value of 'abc') await put(value);
   await expect(newWriter()).rejects.toThrow('rolled back');
+  // This writer saw no request fail, as if it had waited a minute for an upload.
+  const now = performance.now.bind(performance);
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + 60_000);
+  await expect(stalled.round().finally(() => clock.mockRestore())).rejects.toThrow('rolled back');
   expect(await valueAt()).toBe('lost');
 });
 
