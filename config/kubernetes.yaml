@@ -112,7 +112,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: synod
-          image: registry.example/synod:0.5.0
+          image: registry.example/synod:0.6.0
           env:
             - name: SYNOD_CONFIG
               value: /etc/synod/config/config.json

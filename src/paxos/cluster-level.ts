@@ -20,6 +20,8 @@
  *      - a client keeps its position in the queue of a lock from one request to the next
  *      - reads and writes at a follower take one round trip
  *      - batches carry the leader's wall clock, and the state records the last backup
+ *   6  - replicas compare their histories by a chained hash
+ *      - keys may be longer than 1,024 bytes
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -27,7 +29,7 @@ export type Level = number;
 
 export const FIRST_LEVEL: Level = 1;
 /** The highest cluster level that this version supports. */
-export const NEWEST_LEVEL: Level = 5;
+export const NEWEST_LEVEL: Level = 6;
 
 /** From this cluster level on, heartbeats carry the cluster time. */
 export const TIMED_HEARTBEATS: Level = 2;
@@ -91,6 +93,10 @@ export const SHARED_VOTES: Level = 5;
 export const WALL_CLOCK: Level = 5;
 /** From this cluster level on, the state records the last good backup (kv/last-backup.ts). */
 export const BACKUP_RECORD: Level = 5;
+/** From this cluster level on, replicas compare their histories by a chained hash. */
+export const HISTORY_HASHES: Level = 6;
+/** From this cluster level on, keys may be longer than 1,024 bytes. */
+export const LONG_KEYS: Level = 6;
 
 /** A membership's cluster level. Level 1 is implicit, as version 0.1.0 rejects unknown fields. */
 export function levelOf(membership: { readonly level?: Level }): Level {
