@@ -57,8 +57,9 @@ describe('a version', () => {
     ['0.3.0', 3],
     ['0.4.0', 4],
     ['0.5.0', 5],
-    ['0.10.0', 5],
-    ['1.0.0', 5],
+    ['0.6.0', 6],
+    ['0.10.0', 6],
+    ['1.0.0', 6],
     ['', 1],
     ['unknown', 1],
   ])('%j knows level %i', (version, level) => expect(newestLevelOf(version)).toBe(level));
