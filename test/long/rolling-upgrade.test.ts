@@ -22,6 +22,7 @@ const RELEASES = [
   { commit: '1af4307', version: '0.1.0', level: 1, rangeDeletion: { code: 'level_too_low' } },
   { commit: '73bd81f6', version: '0.3.0', level: 3, rangeDeletion: { deleted: 0 } },
   { commit: 'fe121f92', version: '0.4.0', level: 4, rangeDeletion: { deleted: 0 } },
+  { commit: 'ed42f289', version: '0.5.0', level: 5, rangeDeletion: { deleted: 0 } },
 ];
 const TODAY = resolve('.');
 const LIMIT_MS = 60_000;
@@ -88,7 +89,7 @@ it.for(RELEASES)(
     for (const replica of cluster.replicas) {
       const isFinished = async () => !(await warningsOf(replica)).includes(UNFINISHED) || undefined;
       await waitFor(isFinished, { what: 'the end of the upgrade', limitMs: LIMIT_MS });
-      expect(await statusOf(replica)).toMatchObject({ level: 5 });
+      expect(await statusOf(replica)).toMatchObject({ level: 6 });
     }
     expect(await deleteRange(first)).toMatchObject({ deleted: 0 });
 
@@ -96,7 +97,7 @@ it.for(RELEASES)(
     install(upgrade, old, third);
     third.start();
     expect(await third.child.ended).toBe(1);
-    expect(third.logTail()).toMatch(/has format version 9, and this server reads/);
+    expect(third.logTail()).toMatch(/has format version 10, and this server reads/);
     install(upgrade, TODAY, third);
     third.start();
     await cluster.ready();

@@ -1,5 +1,5 @@
 /** Data directories and backups of the releases can still be opened, and are complete. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type ReplicaPlan, writeConfig } from '../../src/dev/processes/cluster-layout.ts';
@@ -44,10 +44,13 @@ async function raiseLevel(url: string, headers: Record<string, string> = {}): Pr
 }
 
 /** Restores the backup of a release as a cluster of one. */
-async function restored(release: string, environment: Readonly<Record<string, string>> = {}) {
+async function restored(
+  release: string,
+  environment: Readonly<Record<string, string>> = {},
+  backup = `test/released/${release}/release.backup`,
+) {
   const directory = makeFolder();
   const cluster = await layOutCluster({ directory, founders: 1, etcd: true });
-  const backup = `test/released/${release}/release.backup`;
   const config = join(directory, 'replica-1.json');
   const restore = ['dist/src/restore.js', '--file', backup, '--config', config];
   expect(await runProgram(process.execPath, restore)).toMatchObject({ status: 0 });
@@ -55,6 +58,11 @@ async function restored(release: string, environment: Readonly<Record<string, st
   replica.environment = environment;
   await start(replica);
   return { cluster, replica };
+}
+
+/** Leaves out the times to live, which change. */
+async function exported(synod: SynodCommand, ...flags: string[]): Promise<string> {
+  return (await synod.output('export', ...flags)).replaceAll(/,"ttl":"\w+"/g, '');
 }
 
 describe('release 1af4307', () => {
@@ -94,9 +102,7 @@ describe('release 1af4307', () => {
     await synod.output('put', 'after', '1');
     follower.signal('SIGTERM');
     expect(await follower.ended).toMatchObject({ status: 0 });
-    const exported = async (...flags: string[]) =>
-      (await synod.output('export', ...flags)).replaceAll(/,"ttl":"\w+"/g, '');
-    expect(await exported('--from', archive)).toBe(await exported());
+    expect(await exported(synod, '--from', archive)).toBe(await exported(synod));
   });
 
   it('a backup can be restored', async () => {
@@ -111,6 +117,7 @@ describe('release 1af4307', () => {
 describe.each([
   { release: '73bd81f6', keys: 271, migrates: true },
   { release: 'fe121f92', keys: 218, migrates: false },
+  { release: 'ed42f289', keys: 221, migrates: false },
 ])('release $release', ({ release, keys, migrates }) => {
   const expected = expectedOf(release);
   const metrics = readFileSync(`test/released/${release}/metrics.txt`, 'utf8').trim().split('\n');
@@ -156,7 +163,48 @@ describe.each([
   });
 });
 
-it.each(['1af4307', '73bd81f6', 'fe121f92'])(
+describe('the archive of release ed42f289', () => {
+  const RELEASE = 'ed42f289';
+  const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
+
+  function unpacked(): string {
+    const folder = makeFolder();
+    unpack(`test/released/${RELEASE}/archive.tar.br`, folder);
+    return join(folder, 'archive');
+  }
+
+  it('can be restored', async () => {
+    const { replica } = await restored(RELEASE, environment, unpacked());
+    const expected = { ...expectedOf(RELEASE), history: expect.anything() };
+    expect(await guardedContentsOf(RELEASE, replica)).toEqual(expected);
+  });
+
+  it('continues through the upgrade', async () => {
+    const [folder, archive] = [makeFolder(), unpacked()];
+    unpack(`test/released/${RELEASE}/closed.tar.br`, folder);
+    const urls = (await startReplicas(folder, environment)).map(({ clientUrl }) => clientUrl);
+    const synod = new SynodCommand(urls, { SYNOD_TOKEN: ADMIN_TOKEN });
+    const files = () => readdirSync(archive, { recursive: true, encoding: 'utf8' });
+    const logFiles = () => files().filter((name) => name.endsWith('.log')).length;
+    const released = logFiles();
+    const follower = synod.start(['backup', '--follow', archive]);
+    await synod.output('put', 'before', '1');
+    await waitFor(() => logFiles() > released || undefined, {
+      what: 'a new log file',
+      limitMs: READY_LIMIT_MS,
+    });
+    await raiseLevel(`${urls[0]}`, bearer(ADMIN_TOKEN));
+    await synod.output('put', 'after', '1');
+    follower.signal('SIGTERM');
+    expect(await follower.ended).toMatchObject({ status: 0 });
+    // Without newer bases, the replay needs the log files of both versions.
+    const bases = files().filter((name) => name.includes('/bases/'));
+    for (const name of bases.toSorted().slice(1)) rmSync(join(archive, name));
+    expect(await exported(synod, '--from', archive)).toBe(await exported(synod));
+  });
+});
+
+it.each(['1af4307', '73bd81f6', 'fe121f92', 'ed42f289'])(
   'two restores of %s give out no number twice',
   { tags: 'long' },
   async (release) => {

@@ -17,7 +17,8 @@ export function unpack(archive: string, folder: string): void {
   while (tar[at] !== 0) {
     const text = (from: number, length: number): string =>
       tar.toString('latin1', at + from, at + from + length).replace(/\0.*$/s, '');
-    const [name, type] = [path.join(folder, text(0, 100)), text(156, 1)];
+    // The ustar format has the start of a long name in a field of its own.
+    const [name, type] = [path.join(folder, text(345, 155), text(0, 100)), text(156, 1)];
     const mode = Number.parseInt(text(100, 8), 8);
     const size = Number.parseInt(text(124, 12), 8);
     const start = at + BLOCK;

@@ -29,6 +29,7 @@ test.each([
   ['1af4307', NAMED_CHANGES],
   ['73bd81f6', new Map<string, string>()],
   ['fe121f92', new Map<string, string>()],
+  ['ed42f289', new Map<string, string>()],
 ])('the API offers everything that release %s did', (release, changes) => {
   const released = JSON.parse(readFileSync(`test/released/${release}/openapi.json`, 'utf8'));
   const today = JSON.parse(JSON.stringify(describeApi(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0')));
