@@ -12,6 +12,7 @@ import { parseTrace } from '../harness/simulator/trace/trace-file.ts';
 import { copyBuild } from '../support/mutant-build.ts';
 import { DIST, simulate } from '../support/simulate-command.ts';
 import { hasBrowser, type Look, openView, sharedPage, type View } from './support/page.ts';
+import { ACCEPTS_ALL } from '../support/mutations.ts';
 
 const page = sharedPage();
 const folder = mkdtempSync(join(tmpdir(), 'synod-runs-'));
@@ -23,11 +24,6 @@ const LOOKS: readonly Look[] = [
   { language: 'zh-CN', theme: 'light', width: 320 },
   { language: 'en', theme: 'dark', width: 320 },
 ];
-const ACCEPTS_ALL = {
-  file: 'paxos/acceptor-rules.js',
-  find: 'export function mayAccept(promised, ballot) {',
-  replace: 'export function mayAccept(promised, ballot) { return true;',
-};
 
 /** The file that a command tells its user to open. */
 function fileIn(

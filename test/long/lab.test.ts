@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { edited, HIGHEST, labOf, proposes, RIGHT } from '../scripts/lab/repairs.ts';
+import { edited, HIGHEST, labOf, proposes, RIGHT, RUNAWAYS } from '../scripts/lab/repairs.ts';
 import { directory, DIST } from '../support/simulate-command.ts';
 
 function lab(cwd: string, args: string, LANG = 'C'): string {
@@ -37,13 +37,7 @@ test.each(RIGHT)('lab %i passes if %s', (number, _, edits) => {
   expect(lab(cwd, `${number} --dir .`)).toMatch(/PASSED.*status 0$/s);
 });
 
-test.each([
-  ['return this.value;', 'for (;;);', />> +5 .*promise\(1\).*endless loop/s],
-  ['export class', 'for (;;);', /endless loop/],
-  ['return this.value;', 'for (const all = []; ; ) all.push(Array(1e5).fill(0));', /endless loop/],
-  ['return this.value;', 'process.exit(0);', /ended before the test was over/],
-  ['return this.value;', 'setInterval(() => {}, 1000);', /TWO VALUES/],
-])('it ends and explains if "%s" comes after "%s"', (find, code, explanation) => {
+test.each(RUNAWAYS)('it ends and explains if "%s" comes after "%s"', (find, code, explanation) => {
   const cwd = directory();
   writeFileSync(join(cwd, labOf(3).file), edited(3, [[find, `${code} ${find}`]]));
   const output = lab(cwd, '3 --dir .');

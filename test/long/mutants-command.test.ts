@@ -11,9 +11,16 @@ import {
   removeCopy,
   type SourceCopy,
 } from '../harness/mutants/source-copy.ts';
+import type { Mutation } from '../support/mutant.ts';
+import {
+  APPLIES_OWN_TIME,
+  MISSING_EXPORT,
+  PUT_HANGS,
+  PUT_THROWS,
+  SYNTAX_ERROR,
+  TYPE_ERROR,
+} from '../support/mutations.ts';
 
-const STAMP = 'slot, timeMs, wallMs';
-const APPLY = 'export function apply(';
 const directory = mkdtempSync(join(tmpdir(), 'synod-mutants-'));
 let copy: SourceCopy;
 
@@ -42,7 +49,8 @@ function writePatch(name: string, text: string): string {
 }
 
 /** A diff that replaces this text in one file. */
-function diffOf(file: string, find: string, replace: string): string {
+function diffOf({ file: name, find, replace }: Mutation): string {
+  const file = `src/${name}`;
   const before = readFileSync(join(PROJECT, file), 'utf8');
   expect(before).toContain(find);
   const after = before.replace(find, replace);
@@ -90,11 +98,10 @@ describe('npm run mutants -- --patch', () => {
   const few = ['--seeds', '4', '--baseline', '1'];
 
   test('finds bugs, including one that throws and one that hangs, and prints a command to replay them', () => {
-    const find = 'const lifetime = lifetimeOf(view, operation.lifetime, context);';
     const patches = [
-      ['hung', diffOf('src/kv/apply.ts', find, `${find}\n  for (;;) {}`)],
-      ['bug', diffOf('src/replica/applier.ts', STAMP, 'slot, timeMs: performance.now(), wallMs')],
-      ['thrown', diffOf('src/kv/apply.ts', find, `${find}\n  null.value;`)],
+      ['hung', diffOf(PUT_HANGS)],
+      ['bug', diffOf(APPLIES_OWN_TIME)],
+      ['thrown', diffOf(PUT_THROWS)],
     ].flatMap(([name, diff = '']) => ['--patch', writePatch(`${name}.patch`, diff)]);
     const { status, text } = run(...patches, ...few, '--seed-seconds', '3', '--jobs', '2');
     expect(text).toMatch(/bug\.patch: killed by I12 with seed \d, .*\n {2}I12: /);
@@ -111,7 +118,7 @@ describe('npm run mutants -- --patch', () => {
   });
 
   test('a patch without a bug survives, even with a type error', () => {
-    const none = diffOf('src/kv/apply.ts', APPLY, `const n: string = 1;\n${APPLY}`);
+    const none = diffOf(TYPE_ERROR);
     const { status, text } = run('--patch', writePatch('none.patch', none), ...few);
     expect(text).toContain('none.patch: survived 4 seeds');
     expect(text).toContain('warning: type errors');
@@ -129,12 +136,8 @@ describe('npm run mutants -- --patch', () => {
       '--- a/src/main.ts\n+++ b/src/main.ts\n@@ -1 +1 @@\n-a\n+b\n',
       'does not apply',
     ],
-    ['is not a program', diffOf('src/kv/apply.ts', APPLY, 'export function ('), 'does not compile'],
-    [
-      'does not load',
-      diffOf('src/kv/apply.ts', 'export function applyToKey(', 'export function other('),
-      'cannot be loaded',
-    ],
+    ['is not a program', diffOf(SYNTAX_ERROR), 'does not compile'],
+    ['does not load', diffOf(MISSING_EXPORT), 'cannot be loaded'],
   ])('one that %s is refused', (name, text, problem) => {
     const refused = run('--patch', writePatch(`${name}.patch`, text), ...few);
     expect(refused.text).toContain(problem);

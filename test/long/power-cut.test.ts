@@ -12,7 +12,7 @@ import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { expectNothingLost } from '../support/load-checks.ts';
 import { ClientLoad } from '../support/client-load.ts';
 import { clientsOf, startCluster } from '../support/cluster.ts';
-import { buildMutant, SYNC_OFF } from '../support/mutant-build.ts';
+import { buildMutant } from '../support/mutant-build.ts';
 import {
   fileLengths,
   hasStrace,
@@ -23,6 +23,7 @@ import {
 } from '../support/syscall-trace.ts';
 import { findLosses } from '../support/write-workload.ts';
 import { cutPower } from '../storage/power-cut.ts';
+import { SYNC_OFF } from '../support/mutations.ts';
 
 const CUTS = 3;
 const MUTANT_CUTS = 10;

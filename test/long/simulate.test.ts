@@ -2,15 +2,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { copyBuild, type PlantedBug } from '../support/mutant-build.ts';
+import { copyBuild } from '../support/mutant-build.ts';
 import { DIST, directory, simulate } from '../support/simulate-command.ts';
+import { ACCEPTS_ALL } from '../support/mutations.ts';
 
-/** An acceptor ignores its promises. */
-const ACCEPTS_ALL: PlantedBug = {
-  file: 'paxos/acceptor-rules.js',
-  find: 'export function mayAccept(promised, ballot) {',
-  replace: 'export function mayAccept(promised, ballot) { return true;',
-};
 test('a violation ends with a replay command, a shrunk trace, a saved file and status 1', () => {
   const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts', 'test']);
   const cwd = directory();

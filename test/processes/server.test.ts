@@ -8,21 +8,13 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { commandOf } from '../../src/dev/local-cluster/orphans.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { buildMutant, type PlantedBug } from '../support/mutant-build.ts';
+import { buildMutant } from '../support/mutant-build.ts';
 import { freeBasePort, makeFolder, runProgram } from './launcher.ts';
 import { CANARY, LIMIT_MS, SingleReplica } from './single-replica.ts';
+import { WRITES_FAIL } from '../support/mutations.ts';
 
 const MAIN = ['--disable-proto=delete', 'dist/src/main.js'];
 const OPEN_FILES = 400;
-
-/** Makes every write fail after the first 40. */
-const WRITES_FAIL: PlantedBug = {
-  file: 'storage/database/level-database.js',
-  find: 'batch.write({ sync })',
-  replace:
-    '(globalThis.writes = (globalThis.writes ?? 0) + 1) > 40 ' +
-    "? Promise.reject(new Error('IO error: planted')) : batch.write({ sync })",
-};
 
 async function startReplica(...flags: string[]): Promise<SingleReplica> {
   return new SingleReplica(makeFolder(), await freeBasePort(), { flags });

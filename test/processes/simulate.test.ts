@@ -7,15 +7,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseTrace } from '../harness/simulator/trace/trace-file.ts';
-import { copyBuild, type PlantedBug } from '../support/mutant-build.ts';
+import { copyBuild } from '../support/mutant-build.ts';
 import { DIST, directory, simulate } from '../support/simulate-command.ts';
-
-/** Makes two runs of a seed differ. */
-const FORGETS_SEED: PlantedBug = {
-  file: '../test/harness/simulator/random.js',
-  find: 'this.#state = seed | 0;',
-  replace: 'this.#state = (Math.random() * 1e9) | 0;',
-};
+import { FORGETS_SEED } from '../support/mutations.ts';
 
 test('many seeds end with a summary and status 0', () => {
   const ran = simulate(DIST, directory(), '--seeds', '12', '--from', '5', '--jobs', '2');

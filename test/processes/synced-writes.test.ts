@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { clientOf, clientsOf, startCluster } from '../support/cluster.ts';
-import { buildMutant, SYNC_OFF } from '../support/mutant-build.ts';
+import { buildMutant } from '../support/mutant-build.ts';
 import {
   hasStrace,
   readEndedTrace,
@@ -21,6 +21,7 @@ import {
   traceFile,
   tracing,
 } from '../support/syscall-trace.ts';
+import { SYNC_OFF } from '../support/mutations.ts';
 
 const PUTS = 200;
 const QUORUM = 2;

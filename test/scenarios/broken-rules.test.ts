@@ -8,6 +8,7 @@ import type * as core from '../harness/explorer/core/core-system.ts';
 import { DEFAULT_CORE_SCOPE } from '../harness/explorer/core/scope.ts';
 import type * as explorer from '../harness/explorer/explorer.ts';
 import { importMutant } from '../support/mutant.ts';
+import { type BrokenRule, rulesOf } from './broken-rules.ts';
 
 type Modules = typeof explorer & typeof core;
 
@@ -15,27 +16,8 @@ const MODULES = [
   '../test/harness/explorer/explorer.ts',
   '../test/harness/explorer/core/core-system.ts',
 ];
-const ROW = /^\|[^|]*\| `src\/([^`]+)` +\| `([^`]+)` +\| `([^`]+)` +\| (I\d+) +\|$/gm;
 const STORY = /^```text explore\n([^]*?)^```$/m;
 const isWriting = process.env['SYNOD_GOLDEN'] === 'write';
-
-interface BrokenRule {
-  readonly file: string;
-  readonly find: string;
-  readonly replace: string;
-  readonly invariant: string;
-}
-
-function rulesOf(page: string): BrokenRule[] {
-  return [...readFileSync(page, 'utf8').matchAll(ROW)].map(
-    ([, file = '', find = '', replace = '', invariant = '']) => ({
-      file,
-      find,
-      replace,
-      invariant,
-    }),
-  );
-}
 
 /** What `npm run explore -- --slots 1` finds. */
 async function explored(rule: BrokenRule): Promise<explorer.FoundViolation | undefined> {

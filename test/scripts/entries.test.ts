@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
+import { transform } from 'sucrase';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { clusterStatus } from '../../src/dev/processes/replica-status.ts';
 import { withinMs } from '../../src/dev/processes/wait.ts';
@@ -42,8 +43,8 @@ function timers(): number {
 
 describe('a script whose work cannot end', () => {
   test('fails with a message', () => {
-    // The script has no types, so Node can run its source.
-    const guard = readFileSync('src/process/early-end.ts', 'utf8');
+    const source = readFileSync('src/process/early-end.ts', 'utf8');
+    const guard = transform(source, { transforms: ['typescript'] }).code;
     const run = (work: string) =>
       spawnSync(
         process.execPath,

@@ -2,29 +2,15 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { onTestFinished } from 'vitest';
-
-export interface PlantedBug {
-  /** Within `dist/src`, such as `storage/database/level-database.js`. */
-  readonly file: string;
-  /** Must occur exactly once. */
-  readonly find: string;
-  readonly replace: string;
-}
-
-/** LevelDB acknowledges writes that are only in the page cache. */
-export const SYNC_OFF: PlantedBug = {
-  file: 'storage/database/level-database.js',
-  find: 'batch.write({ sync })',
-  replace: 'batch.write({ sync: false })',
-};
+import type { Mutation } from './mutant.ts';
 
 /** Returns the path of `main.js` in the copy. */
-export function buildMutant(bug: PlantedBug): string {
+export function buildMutant(bug: Mutation): string {
   return join(copyBuild([bug], ['src']), 'src', 'main.js');
 }
 
 /** Copies these folders of `dist`. The copy lies in the project, so that it finds its packages. */
-export function copyBuild(bugs: readonly PlantedBug[], folders: readonly string[]): string {
+export function copyBuild(bugs: readonly Mutation[], folders: readonly string[]): string {
   const parent = resolve('runs', 'mutants');
   mkdirSync(parent, { recursive: true });
   const directory = mkdtempSync(join(parent, 'build-'));
@@ -35,7 +21,7 @@ export function copyBuild(bugs: readonly PlantedBug[], folders: readonly string[
   }
   cpSync('package.json', join(directory, 'package.json'));
   for (const { file, find, replace } of bugs) {
-    const path = join(dist, 'src', file);
+    const path = join(dist, 'src', file.replace(/\.ts$/, '.js'));
     const parts = readFileSync(path, 'utf8').split(find);
     if (parts.length !== 2) {
       throw new Error(`${file} has ${parts.length - 1} occurrences of ${find}, not one`);

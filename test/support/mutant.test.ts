@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import * as rules from '../../src/paxos/acceptor-rules.ts';
 import { importMutant, type Mutation } from './mutant.ts';
+import { ACCEPTS_ALL } from './mutations.ts';
 
 const FILE = 'paxos/acceptor-rules.ts';
 const LOW = { round: 1, leader: 1 };
@@ -14,24 +15,21 @@ function mutant(mutation: Omit<Mutation, 'file'>): Promise<typeof rules> {
 
 describe('a mutant', () => {
   it('differs from the source only in the replaced text', async () => {
-    const find = 'export function mayAccept(promised: Ballot, ballot: Ballot): boolean {';
-    const broken = await mutant({ find, replace: `${find} return true;` });
+    const broken = await mutant(ACCEPTS_ALL);
     expect(rules.mayAccept(HIGH, LOW)).toBe(false);
     expect(broken.mayAccept(HIGH, LOW)).toBe(true);
     expect(broken.mayPromise(HIGH, LOW)).toBe(false);
   });
 
   it('is refused unless the text occurs exactly once', async () => {
-    await expect(mutant({ find: 'no such text', replace: '' })).rejects.toThrow(
-      'has 0 occurrences',
-    );
-    const twice = 'return isAtLeast(ballot, promised);';
-    await expect(mutant({ find: twice, replace: '' })).rejects.toThrow('has 2 occurrences');
+    const without = (find: string) => mutant({ find, replace: '' });
+    await expect(without('no such text')).rejects.toThrow('has 0 occurrences');
+    await expect(without('export')).rejects.toThrow(/has [1-9]\d* occurrences/);
   });
 
   it('leaves no files behind after it was loaded', async () => {
     const parent = resolve(import.meta.dirname, '../../runs/mutants');
-    const find = 'export function mayPromise';
+    const { find } = ACCEPTS_ALL;
     const before = existsSync(parent) ? new Set(readdirSync(parent)) : new Set();
     const broken = await mutant({
       find,

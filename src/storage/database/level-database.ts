@@ -327,8 +327,8 @@ async function writeBatch(
       else batch.put(key, value);
     }
   }
-  if (threaded === undefined) await batch.write({ sync });
-  else await Promise.all([batch.close(), threaded.write({ sync })]);
+  if (threaded !== undefined) await batch.close();
+  await (threaded ?? batch).write({ sync });
 }
 
 /** Splits writes into parts that each fit in one event loop turn. */

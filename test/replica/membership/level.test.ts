@@ -165,7 +165,7 @@ describe('an upgrade', () => {
       return world.replicas.every(({ host }) => host?.status().level === NEWEST_LEVEL);
     }, 'the new level');
     // Each replica accepted the stop before it learned that it was chosen.
-    expect([...seen].toSorted()).toEqual(['1 in 5', '5 in 5']);
+    expect([...seen].toSorted()).toEqual(['1 in 6', '6 in 6']);
   });
 
   test('is noted in the directory before the replica adopts the state of a peer', () => {

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import * as forwarding from '../../../src/replica/writes/forwarding.ts';
 import * as pending from '../../../src/replica/writes/pending-writes.ts';
 import { importMutant, type Mutation } from '../../support/mutant.ts';
+import { REFUSAL_IGNORES_STAMP, STAMP_IGNORES_EPOCH } from '../../support/mutations.ts';
 
 type Code = typeof forwarding & typeof pending;
 
@@ -40,13 +41,11 @@ function resubmittedAtOldRefusal(code: Code): number {
 }
 
 test('a higher ballot of an earlier epoch does not send a write twice (O203)', async () => {
-  const find = 'if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;';
-  const bug = await planted({ file: 'replica/writes/stamp.ts', find, replace: '' });
+  const bug = await planted(STAMP_IGNORES_EPOCH);
   expect([REAL, bug].map(resubmittedAtOlderMark)).toEqual([0, 1]);
 });
 
 test('a repeated refusal of an earlier attempt does not send a write twice (O205)', async () => {
-  const find = 'if (!isSameStamp(stamp, request.sent.stamp)) return;';
-  const bug = await planted({ file: 'replica/writes/forwarding.ts', find, replace: '' });
+  const bug = await planted(REFUSAL_IGNORES_STAMP);
   expect([REAL, bug].map(resubmittedAtOldRefusal)).toEqual([0, 1]);
 });

@@ -165,3 +165,12 @@ export const WRONG: readonly (readonly [
   ],
   [5, 'a late vote resets the count', [CLEARS], 'announced nothing'],
 ];
+
+/** Code that keeps lab 3 from ending normally, and the text before which it is inserted. */
+export const RUNAWAYS: readonly (readonly [find: string, code: string, explanation: RegExp])[] = [
+  ['return this.value;', 'for (;;);', />> +5 .*promise\(1\).*endless loop/s],
+  ['export class', 'for (;;);', /endless loop/],
+  ['return this.value;', 'for (const all = []; ; ) all.push(Array(1e5).fill(0));', /endless loop/],
+  ['return this.value;', 'process.exit(0);', /ended before the test was over/],
+  ['return this.value;', 'setInterval(() => {}, 1000);', /TWO VALUES/],
+];

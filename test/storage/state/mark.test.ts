@@ -5,6 +5,7 @@ import type * as Recovery from '../../../src/storage/state/state-recovery.ts';
 import { openStateStore } from '../../../src/storage/state/state-recovery.ts';
 import { importMutant } from '../../support/mutant.ts';
 import { IDENTITY } from '../records.ts';
+import { HASH_WITHOUT_BALLOT } from '../../support/mutations.ts';
 
 function hashAt(open: typeof openStateStore, round: number): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -21,13 +22,8 @@ test('the state hash covers the ballot', async () => {
 });
 
 test('the two hashes are equal if the ballot is left out (O212)', async () => {
-  const bug = {
-    file: 'storage/state/state-meta.ts',
-    find: 'timeMs, ballot, membership?.epoch',
-    replace: 'timeMs, membership?.epoch',
-  };
   const modules = ['storage/state/state-recovery.ts'];
-  const planted = await importMutant<typeof Recovery>([bug], modules, [
+  const planted = await importMutant<typeof Recovery>([HASH_WITHOUT_BALLOT], modules, [
     'paxos',
     'kv',
     'config',

@@ -20,6 +20,7 @@ import { distinct } from '../multiset.ts';
 import type * as coreSystem from '../core/core-system.ts';
 import type * as explorer from '../explorer.ts';
 import { importMutant } from '../../../support/mutant.ts';
+import { WHOLE_NAMES } from '../../../support/mutations.ts';
 
 type Modules = typeof coreSystem & typeof explorer;
 
@@ -68,22 +69,7 @@ describe('the reductions', () => {
 
   test('leave nothing out of names that matters', async () => {
     const { CoreSystem: Plain, explore: search } = await importMutant<Modules>(
-      [
-        {
-          file: '../test/harness/explorer/core/step-table.ts',
-          find: 'new Interner<Machine>(nameMachine)',
-          replace: 'new Interner<Machine>(nameWhole)',
-        },
-        {
-          file: '../test/harness/explorer/core/step-table.ts',
-          find: 'const OWN_INPUTS:',
-          replace: `const nameWhole = (machine: Machine): string => nameMachine(machine) + JSON.stringify(
-  machine,
-  (_, value) => (value instanceof Map || value instanceof Set ? [...value] : value),
-);
-const OWN_INPUTS:`,
-        },
-      ],
+      WHOLE_NAMES,
       ['../test/harness/explorer/core/core-system.ts', '../test/harness/explorer/explorer.ts'],
       ['../test/harness/explorer', '../test/harness/checkers', 'paxos'],
     );

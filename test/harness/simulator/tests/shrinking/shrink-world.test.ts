@@ -7,7 +7,8 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import type * as caseModule from '../../case.ts';
 import { CHOICE_KINDS } from '../../choices.ts';
 import type * as shrinkModule from '../../shrinking/shrink.ts';
-import { importMutant, type Mutation } from '../../../../support/mutant.ts';
+import { importMutant } from '../../../../support/mutant.ts';
+import { ACCEPTS_ALL } from '../../../../support/mutations.ts';
 
 const FOLDERS = [
   'config',
@@ -21,12 +22,6 @@ const FOLDERS = [
   '../test/harness/checkers',
   '../test/harness/memory-storage',
 ];
-/** An acceptor accepts proposals below its promise. */
-const ACCEPTS_ALL: Mutation = {
-  file: 'paxos/acceptor-rules.ts',
-  find: 'export function mayAccept(promised: Ballot, ballot: Ballot): boolean {',
-  replace: 'export function mayAccept(promised: Ballot, ballot: Ballot): boolean { return true;',
-};
 /** The seed to shrink must make many choices and fail quickly. */
 const MIN_CHOICES = 50;
 const MAX_EVENTS = 800;

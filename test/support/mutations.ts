@@ -1,0 +1,92 @@
+/**
+ * The changes that single tests plant in a copy of the source or of the build. They are kept here so
+ * that `npm test` can check their quotations without running those tests. One that is planted in the
+ * build must quote text that the compiler leaves as it is: part of one line, without types.
+ */
+import type { Mutation } from './mutant.ts';
+
+function before(file: string, find: string, code: string): Mutation {
+  return { file, find, replace: `${code}\n${find}` };
+}
+
+/** An acceptor accepts proposals below its promise. */
+export const ACCEPTS_ALL: Mutation = {
+  file: 'paxos/acceptor-rules.ts',
+  find: 'export function mayAccept(',
+  replace: 'export function mayAccept() { return true; }\nfunction unused(',
+};
+
+/** LevelDB acknowledges writes that are only in the page cache. */
+export const SYNC_OFF: Mutation = {
+  file: 'storage/database/level-database.ts',
+  find: 'await (threaded ?? batch).write({ sync });',
+  replace: 'await (threaded ?? batch).write({ sync: false });',
+};
+
+/** Every write fails after the first 40. */
+export const WRITES_FAIL = before(
+  SYNC_OFF.file,
+  SYNC_OFF.find,
+  "if ((globalThis.writes = (globalThis.writes ?? 0) + 1) > 40) throw new Error('IO error: planted');",
+);
+
+/** Two runs of a seed differ. */
+export const FORGETS_SEED: Mutation = {
+  file: '../test/harness/simulator/random.ts',
+  find: 'this.#state = seed | 0;',
+  replace: 'this.#state = (Math.random() * 1e9) | 0;',
+};
+
+export const HASH_WITHOUT_BALLOT: Mutation = {
+  file: 'storage/state/state-meta.ts',
+  find: 'timeMs, ballot, membership?.epoch',
+  replace: 'timeMs, membership?.epoch',
+};
+
+export const STAMP_IGNORES_EPOCH: Mutation = {
+  file: 'replica/writes/stamp.ts',
+  find: 'if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;',
+  replace: '',
+};
+
+export const REFUSAL_IGNORES_STAMP: Mutation = {
+  file: 'replica/writes/forwarding.ts',
+  find: 'if (!isSameStamp(stamp, request.sent.stamp)) return;',
+  replace: '',
+};
+
+export const APPLIES_OWN_TIME: Mutation = {
+  file: 'replica/applier.ts',
+  find: 'slot, timeMs, wallMs',
+  replace: 'slot, timeMs: performance.now(), wallMs',
+};
+
+const IN_PUT = 'const lifetime = lifetimeOf(view, operation.lifetime, context);';
+export const PUT_HANGS = before('kv/apply.ts', IN_PUT, 'for (;;) {}');
+export const PUT_THROWS = before('kv/apply.ts', IN_PUT, 'null.value;');
+
+export const TYPE_ERROR = before('kv/apply.ts', 'export function apply(', 'const n: string = 1;');
+export const SYNTAX_ERROR: Mutation = { ...TYPE_ERROR, replace: 'export function (' };
+export const MISSING_EXPORT: Mutation = {
+  file: 'kv/apply.ts',
+  find: 'export function applyToKey(',
+  replace: 'export function other(',
+};
+
+/** The explorer tells machines apart by everything in them. */
+export const WHOLE_NAMES: readonly Mutation[] = [
+  {
+    file: '../test/harness/explorer/core/step-table.ts',
+    find: 'new Interner<Machine>(nameMachine)',
+    replace: 'new Interner<Machine>(nameWhole)',
+  },
+  {
+    file: '../test/harness/explorer/core/step-table.ts',
+    find: 'const OWN_INPUTS:',
+    replace: `const nameWhole = (machine: Machine): string => nameMachine(machine) + JSON.stringify(
+  machine,
+  (_, value) => (value instanceof Map || value instanceof Set ? [...value] : value),
+);
+const OWN_INPUTS:`,
+  },
+];
