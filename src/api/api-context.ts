@@ -13,6 +13,7 @@ import type { OnLimit } from './metrics/limit-warnings.ts';
 import { Metrics } from './metrics/metrics.ts';
 import { certificateMetrics, statusMetrics, type Validity } from './metrics/replica-metrics.ts';
 import { Traffic } from './metrics/traffic.ts';
+import { Outage } from './outage.ts';
 import { BackupAge } from './reports/backup-age.ts';
 import { ClusterReports, NO_SOURCES, type ReportSources } from './reports/cluster-reports.ts';
 import { ResumePoints } from './resume-points.ts';
@@ -26,6 +27,7 @@ export interface ApiContext {
   readonly intake: Intake;
   readonly metrics: Metrics;
   readonly onLimit: OnLimit;
+  readonly outage: Outage;
   readonly reports: ClusterReports;
   readonly resumePoints: ResumePoints;
   readonly traffic: Traffic;
@@ -65,6 +67,7 @@ export function createApiContext(options: ApiOptions): ApiContext {
     intake,
     metrics,
     onLimit,
+    outage: new Outage(replica),
     reports: new ClusterReports({ replica, clock, traffic, sources }),
     resumePoints: new ResumePoints(replica, capacity.turns),
     traffic,

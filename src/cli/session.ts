@@ -97,6 +97,8 @@ export class Session {
   /** Whether any attempt of the current request may have reached a replica. */
   #mayHaveArrived = false;
   #wasReached = false;
+  /** When to say that the replicas refuse a watch; `undefined` unless they do. */
+  #watchNoteAtMs: number | undefined;
   #nobodyAnswers = new AbortController();
 
   constructor(options: SessionOptions, out: Output, environment: NodeJS.ProcessEnv) {
@@ -251,13 +253,16 @@ export class Session {
 
   async #fetch(send: Transport, url: string, init: PlainRequest): Promise<PlainResponse> {
     if (this.isCurl) return this.#print(url, init);
-    const endpoint = new URL(url).origin;
+    const { origin: endpoint, pathname } = new URL(url);
+    // The client's own probes say nothing about the command's request.
+    if (url.endsWith('/readyz')) return send(url, init);
     this.#lastEndpoint = endpoint;
     this.#lastKey = init.headers['idempotency-key'] ?? this.#lastKey;
     try {
       const response = await send(url, init);
       this.#unreachable.clear();
       this.#mayHaveArrived = true;
+      if (pathname.endsWith('/v1/watch')) this.#noteIfWatchIsRefused(response);
       return response;
     } catch (error) {
       if (!init.signal || !unsent.has(init.signal)) this.#mayHaveArrived = true;
@@ -285,6 +290,17 @@ export class Session {
     if (this.#notedMs !== this.#refusedUntilMs)
       this.out.note(`synod: ${this.#nobody().message}; trying again`);
     this.#notedMs = this.#refusedUntilMs;
+  }
+
+  /** Warns once per outage, because a watch that retries looks like one without changes. */
+  #noteIfWatchIsRefused({ status }: PlainResponse): void {
+    const nowMs = performance.now();
+    this.#watchNoteAtMs = status === 503 ? (this.#watchNoteAtMs ?? nowMs + REFUSED_MS) : undefined;
+    if (nowMs < (this.#watchNoteAtMs ?? Infinity)) return;
+    this.#watchNoteAtMs = Infinity;
+    this.out.note(
+      `synod: no replica at ${this.endpoints.join(', ')} can serve the watch (see "synod health"); trying again`,
+    );
   }
 
   #isNobodyThere(): boolean {

@@ -1,5 +1,7 @@
 /** Aborts an HTTP request or stream when it times out, or when any of the given signals aborts. */
 export class Cutoff {
+  /** Called on release and on abort, so perhaps twice. */
+  onOver: (() => void) | undefined;
   readonly #controller = new AbortController();
   readonly #outer: readonly AbortSignal[];
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -48,6 +50,7 @@ export class Cutoff {
   release(): void {
     clearTimeout(this.#timer);
     for (const signal of this.#outer) removeAbortListener(signal, this.#abort);
+    this.onOver?.();
   }
 
   /** Aborts immediately and cleans up. */
@@ -56,7 +59,10 @@ export class Cutoff {
     this.#abort();
   }
 
-  readonly #abort = (): void => this.#controller.abort();
+  readonly #abort = (): void => {
+    this.#controller.abort();
+    this.onOver?.();
+  };
 }
 
 /** Sleeps for `ms`, or until one of the signals aborts. */

@@ -8,6 +8,7 @@ import { type Failed, failureOf, refusalOf, unsent } from './attempt.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
+import { ReadinessProbes } from './readiness-probes.ts';
 import { BufferedResponse, StreamedResponse } from './responses.ts';
 import type { PlainRequest, PlainResponse, Transport } from './transport.ts';
 
@@ -38,6 +39,8 @@ export interface Request extends CallOptions {
   readonly attemptMs?: number | undefined;
   /** How long the server may block, for example waiting for a lock. Added to the timeouts. */
   readonly waitMs?: number | undefined;
+  /** Marks a stream that the caller resumes elsewhere, so it is cut if its replica is not ready. */
+  readonly isResumable?: boolean | undefined;
   /** Lets an attempt use the call's whole remaining timeout once it has connected. */
   readonly isPatient?: boolean | undefined;
   /** An HTTP status of 300 or above to treat as a result rather than a failure. */
@@ -112,6 +115,7 @@ export interface Holder {
 
 export class Requests {
   readonly #endpoints: Endpoints;
+  readonly #probes: ReadinessProbes;
   readonly #options: RequestsOptions;
   readonly #closing = new AbortController();
   readonly #closed = new AbortController();
@@ -122,6 +126,7 @@ export class Requests {
 
   constructor(urls: readonly string[], options: RequestsOptions) {
     this.#endpoints = new Endpoints(urls);
+    this.#probes = new ReadinessProbes(this.#endpoints, options.transport);
     this.#options = options;
   }
 
@@ -239,6 +244,7 @@ export class Requests {
     const cutoff = new Cutoff(signal, this.#endOf(request));
     const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : extraMs);
     cutoff.limit(attempt.limitMs, longerMs);
+    if (canMove(request)) this.#probes.guard(endpoint, cutoff);
     const sent = { endpoint, sentAtMs: performance.now(), cutoff };
     try {
       const options = { method, headers, body: bodyOf(body), signal: cutoff.signal } as const;
@@ -255,10 +261,18 @@ export class Requests {
       return { type: 'failed', failed: refusalOf(refusal, endpoint, isContinued !== true) };
     } catch (error) {
       cutoff.release();
-      const limitMs = attempt.limitMs + longerMs();
+      const limitMs = Math.min(
+        attempt.limitMs + longerMs(),
+        canMove(request) ? performance.now() - sent.sentAtMs : Infinity,
+      );
       return { type: 'failed', failed: failureOf(error, { cutoff, endpoint, limitMs }) };
     }
   }
+}
+
+/** Whether a request may wait for long, and could do so at another replica. */
+function canMove({ isResumable = false, isRetryable, waitMs = 0 }: Request): boolean {
+  return isResumable || (isRetryable && waitMs > 0);
 }
 
 function targetOf({ headers, path }: Request): string {

@@ -261,6 +261,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     try {
       const opened = await this.#requests.open({
         ...request,
+        isResumable: true,
         headers: { accept: 'text/event-stream' },
       });
       this.#hasBegun = true;

@@ -15,6 +15,16 @@ import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 
 /** Prefix of the not-ready message of a lagging replica. */
 export const CATCHING_UP = 'catching up';
+const IN_DOUBT = 'its state is in doubt until a majority shares it; start all voters';
+const HUNG_DISK = 'the disk has not answered for several seconds';
+const FETCHING = 'too far behind for the logs of its peers; fetching a snapshot from one of them';
+
+/** Whether the replica's state or disk keeps it from serving, so that another would do better. */
+export function hasOwnFault({ leader, reasons, replicaId, role }: ReplicaStatus): boolean {
+  if (role === 'starting' || reasons.includes(IN_DOUBT) || reasons.includes(FETCHING)) return true;
+  // A replica with a hung disk still leads only if no other disk is faster.
+  return reasons.includes(HUNG_DISK) && leader !== replicaId;
+}
 
 export function runningStatus(
   replica: Replica,
@@ -55,8 +65,20 @@ export function runningStatus(
     revision: store.revision,
     floor: core.acceptor.floor,
     transfers: host.transfers,
-    members: peers.members(core),
+    members: withClusterLag(core, peers.members(core), leader),
   };
+}
+
+/** Counts lag from the cluster's last chosen slot, which a replica that is behind does not have. */
+function withClusterLag(
+  { learner }: CoreState,
+  members: readonly MemberStatus[],
+  leader: ReplicaId | undefined,
+): readonly MemberStatus[] {
+  const trusted = members.filter(({ id, reachable }) => reachable && id === (leader ?? id));
+  const told = trusted.map(({ chosenUpTo }) => chosenUpTo);
+  const goal = Math.max(learner.chosenUpTo, learner.announced.upTo, ...told);
+  return members.map((member) => ({ ...member, lag: Math.max(0, goal - member.appliedUpTo) }));
 }
 
 /** Warns until an upgrade has raised the cluster level and migrated this replica's state. */
@@ -92,14 +114,12 @@ function reasonsOf(
     );
   }
   if (suspicion !== undefined) reasons.push(`suspect: ${suspicion}; ${SUSPECT_ADVICE}`);
-  if (replica.divergence.isInDoubt(host.leader))
-    reasons.push('its state is in doubt until a majority shares it; start all voters');
+  if (replica.divergence.isInDoubt(host.leader)) reasons.push(IN_DOUBT);
   if (host.isClosed) reasons.push('shutting down');
   else if (replica.isStopped) reasons.push('stopped after an error; see the log for details');
-  if (replica.diskSpeed.isHung) reasons.push('the disk has not answered for several seconds');
+  if (replica.diskSpeed.isHung) reasons.push(HUNG_DISK);
   if (host.leader === undefined) reasons.push('no leader is known');
-  if (isFetchingSnapshot(core) && core.role.name !== 'leader')
-    reasons.push('too far behind for the logs of its peers; fetching a snapshot from one of them');
+  if (isFetchingSnapshot(core) && core.role.name !== 'leader') reasons.push(FETCHING);
   const obstacle = replica.peers.readObstacle(core);
   if (obstacle === 'behind' || isCatchingUp(core)) {
     const { announced, appliedUpTo, chosenUpTo } = core.learner;

@@ -105,6 +105,7 @@ export class HttpContext implements ApiContext {
   readonly catchUp: CatchUp;
   readonly intake: Intake;
   readonly onLimit: ApiContext['onLimit'];
+  readonly outage: ApiContext['outage'];
   isClosing = false;
   listStreams = 0;
   /** Open watches. Each one ends its stream when the server closes. */
@@ -117,6 +118,8 @@ export class HttpContext implements ApiContext {
   readonly resumePoints: ResumePoints;
   /** Long polls and other waiting requests. They are all woken when the server closes. */
   readonly waits = new Set<{ readonly exchange: OpenExchange; end(): void }>();
+  /** The watches and waits with `Prefer: require-leader`. They end during an outage. */
+  readonly needingLeader = new Set<{ end(): void }>();
   /** All streaming responses that are still open. */
   readonly streams = new Set<OpenExchange>();
   /** The `Keep-Alive` header: how long a connection stays open without a request. */
@@ -148,6 +151,7 @@ export class HttpContext implements ApiContext {
     this.catchUp = api.catchUp;
     this.intake = api.intake;
     this.onLimit = api.onLimit;
+    this.outage = api.outage;
     this.metrics = api.metrics;
     this.resumePoints = api.resumePoints;
     this.unsent = new UnsentResponses(options.limits, options.clock, this.capacity.memory);
@@ -166,6 +170,12 @@ export class HttpContext implements ApiContext {
   nextRequestId(): string {
     this.#requests += 1;
     return `${this.#bootNonce}-${this.#requests}`;
+  }
+
+  /** Sends clients that can use another replica away during an outage. Call it once a second. */
+  checkOutage(): void {
+    this.outage.check();
+    if (this.outage.isOn) for (const one of this.needingLeader) one.end();
   }
 
   /** Disconnects streams and waiting requests whose callers have lost access. */

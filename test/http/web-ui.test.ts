@@ -35,7 +35,11 @@ test('the web UI may load only from its own replica, and no other page may frame
   const policy = headers.get('content-security-policy') ?? '';
   expect(policy).toContain("default-src 'none'; script-src 'self'; style-src 'self'");
   expect(policy).toContain("frame-ancestors 'none'");
-  expect(policy).not.toMatch(/unsafe|\*|https?:/);
+  expect(policy).not.toMatch(/unsafe|\*/);
+  expect(policy.match(/https?:[^ ;]*/g)).toEqual([
+    'http://127.0.0.1:7610/readyz',
+    'http://127.0.0.1:7620/readyz',
+  ]);
   expect(headers.get('x-content-type-options')).toBe('nosniff');
 });
 

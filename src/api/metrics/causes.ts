@@ -11,6 +11,8 @@ export interface Holdups {
   /** Time in which the event loop was busy. */
   readonly busyMs: number;
   readonly leaderlessMs: number;
+  /** Time in which the replica fetched a snapshot or missed slots. */
+  readonly catchUpMs: number;
   /** Time that this replica's reads or writes waited for the cluster. Only long waits count. */
   readonly clusterMs: number;
 }
@@ -21,14 +23,16 @@ export interface ClusterFacts {
   readonly isLeaderNew: boolean;
 }
 
-export type Cause = 'disk' | 'processor' | 'noLeader' | 'peer' | 'request';
+export type Cause = 'disk' | 'processor' | 'noLeader' | 'catchUp' | 'peer' | 'request';
 
 /**
  * Picks the cause of a slow request. Locally measured delays come first. A wait for the cluster
  * that they do not explain is blamed on a peer.
  */
 export function causeOf(holdups: Holdups, { hasPeers, isLeaderNew }: ClusterFacts): Cause {
-  const { busyMs, clusterMs, diskMs, leaderlessMs, stalledMs, tookMs } = holdups;
+  const { busyMs, catchUpMs, clusterMs, diskMs, leaderlessMs, stalledMs, tookMs } = holdups;
+  // Catching up keeps the CPU busy too, but the request waited for the data.
+  if (catchUpMs >= tookMs / 2 && diskMs < tookMs / 2) return 'catchUp';
   const maxMs = Math.max(diskMs, leaderlessMs, tookMs / 3);
   // A busy machine also stalls during other waits, so blaming the CPU has a higher threshold.
   if (stalledMs > Math.max(maxMs, tookMs / 2)) return 'processor';
@@ -50,6 +54,7 @@ export function causeText(cause: Cause, follows?: ReplicaId): string {
     disk: 'the disk was slow to sync',
     processor: 'the process was busy, paused or short of CPU time',
     noLeader: 'there was no leader',
+    catchUp: 'this replica was behind, and waited for a snapshot or slots from a peer',
     peer,
     request: 'no other delay was found, so the request itself was expensive',
   }[cause];

@@ -21,7 +21,7 @@ export interface MonitorOptions extends Omit<EventLoopOptions, 'onDelay'> {
   readonly self: ReplicaId;
   readonly logger: { readonly info: WriteLine; readonly warn: WriteLine };
   /** The Paxos core's state; `undefined` while no replica is running. */
-  readonly core: () => Pick<CoreState, 'election' | 'membership' | 'role'> | undefined;
+  readonly core: () => Pick<CoreState, 'election' | 'learner' | 'membership' | 'role'> | undefined;
 }
 
 const SLOW_REQUEST_MS = 500;
@@ -57,9 +57,11 @@ export class Monitor implements Meter {
   readonly #longSyncs = new Spans();
   readonly #longStalls = new Spans();
   readonly #longWaits = new Spans();
+  readonly #catchUps = new Spans();
   readonly #tooSlow = new Set<Resource>();
   #syncBeganAtMs: number | undefined;
   #reviewedAtMs = 0;
+  #sampledAtMs: number | undefined;
 
   constructor(options: MonitorOptions) {
     const { clock, logger } = options;
@@ -183,6 +185,7 @@ export class Monitor implements Meter {
       stalledMs: this.scheduler.stalledMsSince(sinceMs),
       busyMs: this.scheduler.busyMsSince(sinceMs),
       leaderlessMs: this.#elections.leaderlessMsSince(sinceMs, nowMs),
+      catchUpMs: this.#catchUps.msSince(sinceMs),
       clusterMs: this.#longWaits.msSince(sinceMs),
     };
   }
@@ -203,6 +206,7 @@ export class Monitor implements Meter {
   #onDelay(delayMs: number, nowMs: number): void {
     this.#delays.observe(delayMs / MS_PER_S);
     if (delayMs >= LONG_MS) this.#longStalls.add(nowMs - delayMs, nowMs);
+    this.#noteCatchUp(delayMs, nowMs);
     if (nowMs - this.#reviewedAtMs < REVIEW_MS) return;
     this.#reviewedAtMs = nowMs;
     this.#noteSync(nowMs);
@@ -210,6 +214,17 @@ export class Monitor implements Meter {
     this.#review('processor', this.#longStalls.msSince(nowMs - WINDOW_MS));
     for (const log of Object.values(this.#logs)) log.tick(nowMs);
     this.#limits.tick(nowMs);
+  }
+
+  #noteCatchUp(delayMs: number, nowMs: number): void {
+    const core = this.#options.core();
+    const what = core?.learner.fetching?.what;
+    const sinceMs = this.#sampledAtMs ?? nowMs;
+    this.#sampledAtMs = nowMs;
+    if (what === 'snapshot') this.#catchUps.add(sinceMs, nowMs);
+    // A stall makes a replica miss slots, so there the stall is the cause.
+    else if (what !== undefined && core?.election.leader !== undefined && delayMs < LONG_MS)
+      this.#catchUps.add(sinceMs, nowMs);
   }
 
   #review(resource: Resource, lostMs: number): void {

@@ -51,6 +51,7 @@ export class ClusterReports {
       ...sources.figures(),
       uptimeMs,
       traffic: traffic.report(nowMs),
+      ...(reasons.length > 0 ? { reasons: [...reasons] } : {}),
       ...(reasons.some((reason) => reason.startsWith(CATCHING_UP)) ? { catchingUp: true } : {}),
       ...(transfers.length > 0 ? { transfers: [...transfers] } : {}),
     };

@@ -1,10 +1,13 @@
 /** Fetches and summarizes the cluster status that the replicas report. */
-import type { ClusterStatus } from '../../client/routes/cluster.ts';
+import { reliableSpare, type Unready } from '../../client/member-readiness.ts';
+import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
 import { SynodError } from '../../client/client.ts';
 import { CommandError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 
 const ASK_MS = 1_000;
+/** Exceeds the time that a replica waits for the reports of its peers. */
+const REPORTS_MS = 3_000;
 
 /**
  * Fetches the cluster status from the leader. If the leader does not respond quickly, falls back to
@@ -64,6 +67,16 @@ export async function viewFrom(
   }
 }
 
+/** Asks a replica for all members' reports. Empty if that fails. */
+export async function reportsFrom(
+  session: Session,
+  endpoint: string | undefined,
+): Promise<readonly MemberReport[]> {
+  const { cluster } = endpoint === undefined ? session.client : session.connectTo([endpoint]);
+  const told = await cluster.reports({ timeoutMs: REPORTS_MS }).catch(() => undefined);
+  return told?.replicas ?? [];
+}
+
 export interface Voters {
   readonly all: number;
   readonly answering: number;
@@ -72,11 +85,15 @@ export interface Voters {
 }
 
 /** Counts voters against the cluster's configured quorums, which need not be majorities. */
-export async function countVoters(session: Session, view: ClusterStatus): Promise<Voters> {
+export async function countVoters(
+  session: Session,
+  view: ClusterStatus,
+  unready: Unready = new Map(),
+): Promise<Voters> {
   const voters = view.members.filter(({ role }) => role === 'voter');
   const answering = voters.filter(({ reachable }) => reachable).length;
   const needed = (await largestQuorum(session, view)) ?? Math.floor(voters.length / 2) + 1;
-  return { all: voters.length, answering, spare: answering - needed };
+  return { all: voters.length, answering, spare: reliableSpare(answering - needed, view, unready) };
 }
 
 /**

@@ -1,9 +1,11 @@
 /** `synod health`: exit status 8 if a check fails, for monitoring and scripts. */
+import { type Unready, unreadyMembers } from '../../client/member-readiness.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
+import type { Session } from '../session.ts';
 import { roundedDuration } from '../durations.ts';
 import { EXIT } from '../../process/exit-status.ts';
-import { bestOf, countVoters, viewFrom, votersSentence } from './cluster-view.ts';
+import { bestOf, countVoters, reportsFrom, viewFrom, votersSentence } from './cluster-view.ts';
 
 interface Check {
   readonly check: string;
@@ -23,12 +25,20 @@ export async function health({ session }: Call<object>): Promise<number> {
     ...sameClusterChecks(endpoints, views),
   ];
   if (view !== undefined) {
-    const voters = await countVoters(session, view);
+    const own = views
+      .filter((one) => one !== undefined)
+      .filter(({ clusterId }) => clusterId === view.clusterId);
+    const unready = await findUnready(session, {
+      endpoint: endpoints[views.indexOf(view)],
+      own,
+      view,
+    });
+    const voters = await countVoters(session, view, unready);
     const isServing = view.leader !== null && voters.spare >= 0;
     checks.push(
       { check: 'leader', ok: view.leader !== null, detail: leaderOf(view) },
       { check: 'quorum', ok: isServing, detail: votersSentence(voters, view) },
-      ...memberChecks(view),
+      ...memberChecks(view, unready),
       ...backupChecks(view),
     );
   }
@@ -41,6 +51,26 @@ export async function health({ session }: Call<object>): Promise<number> {
     for (const warning of warnings) out.note(`Warning: ${warning}`);
   }
   return isHealthy ? EXIT.done : EXIT.unhealthy;
+}
+
+interface Views {
+  /** The most reliable status, and where it came from. */
+  readonly view: ClusterStatus;
+  readonly endpoint: string | undefined;
+  /** The status of each member that was asked directly. */
+  readonly own: readonly ClusterStatus[];
+}
+
+/** Only a member itself knows whether it can serve, so the others are asked through a peer. */
+async function findUnready(session: Session, { endpoint, own, view }: Views): Promise<Unready> {
+  const unasked = view.members.filter(
+    ({ id, reachable }) => reachable && !own.some(({ replica }) => replica === id),
+  );
+  const reports = unasked.length === 0 ? [] : await reportsFrom(session, endpoint);
+  const mute = reports
+    .filter(({ id, missing }) => missing === 'noAnswer' && unasked.some((one) => one.id === id))
+    .map(({ id }) => [id, `it does not report its state to replica ${view.replica}`] as const);
+  return new Map([...mute, ...unreadyMembers(view, reports, own)]);
 }
 
 function endpointCheck(check: string, view: ClusterStatus | undefined): Check {
@@ -91,7 +121,7 @@ function leaderOf({ leader }: ClusterStatus): string {
   return leader === null ? 'no replica leads' : `replica ${leader} leads`;
 }
 
-function memberChecks({ members }: ClusterStatus): readonly Check[] {
+function memberChecks({ members }: ClusterStatus, unready: Unready): readonly Check[] {
   return members.map(({ disk, id, memory, reachable, lag, role }) => {
     // Older versions do not report their memory.
     const isShort = memory === 'low' || memory === 'full';
@@ -100,6 +130,7 @@ function memberChecks({ members }: ClusterStatus): readonly Check[] {
       ...(reachable && disk !== 'ok' ? [`its disk is ${disk}`] : []),
       ...(reachable && isShort ? [`its memory for keys is ${memory}`] : []),
       ...(reachable && lag > MAX_LAG ? [`is ${lag} slots behind`] : []),
+      ...(unready.has(id) && role !== 'suspect' ? [`is not ready: ${unready.get(id)}`] : []),
       ...(role === 'suspect' ? ['may have lost votes, and has to rejoin'] : []),
     ];
     return {

@@ -1,15 +1,13 @@
 /** `synod status` and `synod metrics`. */
 import { type CatchUp, catchUpOf } from '../../client/catch-up.ts';
-import type { ClusterStatus, Member, MemberReport } from '../../client/routes/cluster.ts';
+import { unreadyMembers } from '../../client/member-readiness.ts';
+import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { amount } from '../progress.ts';
-import type { Session } from '../session.ts';
-import { countVoters, viewCluster, votersSentence } from './cluster-view.ts';
+import { countVoters, reportsFrom, viewCluster, votersSentence } from './cluster-view.ts';
 
 const HEAD = ['REPLICA', 'ROLE', 'APPLIED', 'LAG', 'DISK', 'CLIENTS'];
-/** Timeout for fetching replica statistics. Exceeds the time a replica waits for its peers. */
-const REPORTS_MS = 3_000;
 
 export async function status({ session }: Call<object>): Promise<void> {
   const { out } = session;
@@ -19,25 +17,21 @@ export async function status({ session }: Call<object>): Promise<void> {
     HEAD,
     view.members.map((member) => rowOf(member, view)),
   );
-  out.note(votersSentence(await countVoters(session, view), view));
+  const reports = await reportsFrom(
+    session,
+    session.endpoints.find((one) => one === view.leaderUrl),
+  );
+  const unready = unreadyMembers(view, reports);
+  out.note(votersSentence(await countVoters(session, view, unready), view));
   if (view.leader === null) out.note('No replica leads at the moment.');
-  const reports = await reportsIfBehind(session, view);
   for (const member of view.members) {
     if (member.reachable && member.memory === 'full')
       out.note(`The memory for keys of replica ${member.id} is full.`);
     const catchUp = catchUpOf(member, view.members, reports);
     if (catchUp !== undefined) out.note(catchUpSentence(member.id, catchUp));
+    else if (unready.has(member.id))
+      out.note(`Replica ${member.id} is not ready: ${unready.get(member.id)}.`);
   }
-}
-
-/** Best-effort fetch of replica statistics, for catch-up progress. Servers before 0.4.0 lack it. */
-async function reportsIfBehind(
-  session: Session,
-  { members, ready }: ClusterStatus,
-): Promise<readonly MemberReport[]> {
-  if (ready && members.every(({ lag, reachable }) => reachable && lag === 0)) return [];
-  const asked = session.client.cluster.reports({ timeoutMs: REPORTS_MS });
-  return (await asked.catch(() => undefined))?.replicas ?? [];
 }
 
 function catchUpSentence(id: number, catchUp: CatchUp): string {

@@ -111,6 +111,8 @@ export interface ReplicaReport {
   readonly events: readonly PastEvent[];
   readonly uptimeMs: number;
   readonly traffic: Traffic;
+  /** Why the replica is not ready; absent if it is. */
+  readonly reasons?: readonly string[];
   /** Present while the replica lags too far behind to be ready. */
   readonly catchingUp?: boolean;
   /** The snapshots that the replica is sending or receiving, if any. */

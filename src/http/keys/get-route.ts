@@ -26,7 +26,7 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
-import { parseWaitMs, redirectsToLeader } from '../request/prefer-header.ts';
+import { parseWaitMs, redirectsToLeader, refusesToWait } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, REVISION } from '../request/query.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { waitForChange } from '../request/waiting.ts';
@@ -148,6 +148,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
     return serveWhenRoom(exchange, get, grant, missingBytes);
   }
   waitForChange(exchange, { key, after: grant.revision, waitMs }, (hasChanged) => {
+    if (!hasChanged && refusesToWait(exchange)) return;
     const { revision } = exchange.context.replica.store;
     if (hasChanged && options.consistency !== 'local') {
       return serveCurrent(exchange, get, { ...grant, revision });

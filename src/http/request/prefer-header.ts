@@ -6,6 +6,7 @@
  */
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
+import { notDone } from '../response/outcome.ts';
 
 const REDIRECT = /(?:^|,)[ \t]*redirect[ \t]*(?:[;,]|$)/i;
 const REQUIRE_LEADER = /(?:^|,)[ \t]*require-leader[ \t]*(?:[;,]|$)/i;
@@ -34,6 +35,14 @@ export function redirectsToLeader(exchange: HttpExchange): boolean {
 
 export function prefersLeader({ headers: { prefer } }: HttpExchange): boolean {
   return prefer !== undefined && REQUIRE_LEADER.test(prefer);
+}
+
+/** Refuses to wait for changes during an outage, if the client would rather go elsewhere. */
+export function refusesToWait(exchange: HttpExchange): boolean {
+  const { outage, replica } = exchange.context;
+  if (!prefersLeader(exchange) || !outage.isOn || replica.isRemoved()) return false;
+  exchange.refuse(notDone(replica.leader() === undefined ? 'noLeader' : 'notReady'));
+  return true;
 }
 
 export function prefersToStayQueued({ headers: { prefer } }: HttpExchange): boolean {

@@ -4,6 +4,7 @@ import type { Key } from '../../kv/key.ts';
 import type { Granted, NotDoneReason, ReadOptions } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
+import { prefersLeader } from './prefer-header.ts';
 
 export interface Wait<Found> {
   readonly waitMs: number;
@@ -12,7 +13,7 @@ export interface Wait<Found> {
    * `found` at most once, possibly synchronously.
    */
   begin(found: (what: Found) => void): () => void;
-  /** Called with the result, or with `undefined` on timeout, shutdown or too many waiters. */
+  /** Called with the result, or with `undefined` on timeout, outage, shutdown or too many waiters. */
   done(what: Found | undefined): void;
   /** Called instead of `done` if the client is gone. */
   abandoned?(): void;
@@ -46,6 +47,7 @@ export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void 
     clearTimeout(timer);
     stop?.();
     context.waits.delete(ending);
+    context.needingLeader.delete(ending);
     response.off('close', abandon);
     socket.off('end', abandon);
     socket.setTimeout(idleMs);
@@ -64,6 +66,7 @@ export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void 
   const timer = setTimeout(ending.end, wait.waitMs);
   exchange.leaveOutOfTraffic();
   context.waits.add(ending);
+  if (prefersLeader(exchange)) context.needingLeader.add(ending);
   response.once('close', abandon);
   // Treat a half-close from a waiting client as a disconnect.
   socket.once('end', abandon);

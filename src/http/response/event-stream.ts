@@ -5,6 +5,7 @@
  * heartbeats is disconnected.
  */
 import type { HttpExchange } from '../exchange.ts';
+import { prefersLeader } from '../request/prefer-header.ts';
 import { NDJSON } from '../route-spec.ts';
 import type { StreamFormat } from './event-format.ts';
 
@@ -71,6 +72,8 @@ export class EventStream {
       return this.#leave();
     }
     among.add(this);
+    // The replica's own events are most useful during an outage, so only watches end then.
+    if (among === context.watches && prefersLeader(this.#exchange)) context.needingLeader.add(this);
     response.once('close', () => this.#leave());
     const type = ['Content-Type', CONTENT_TYPE[format]];
     const closing = context.isClosing ? [] : ['Connection', 'close'];
@@ -138,6 +141,7 @@ export class EventStream {
     clearInterval(this.#heartbeat);
     this.#source.close();
     this.#options.among.delete(this);
+    this.#exchange.context.needingLeader.delete(this);
     this.#exchange.context.unsent.release(this.#exchange.response);
   }
 }

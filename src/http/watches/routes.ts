@@ -21,7 +21,7 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
-import { redirectsToLeader } from '../request/prefer-header.ts';
+import { prefersLeader, redirectsToLeader, refusesToWait } from '../request/prefer-header.ts';
 import {
   invalid,
   MAX_WHOLE,
@@ -53,7 +53,7 @@ const WATCH = {
     'Sends every event exactly once and in order, as server-sent events or as lines of JSON. ' +
     'To continue at any replica, send the last `id` that you received; only the last event ' +
     'of a revision has one. If the replica is not ready, the watch waits for it, unless you ' +
-    'set `timeout`, `Min-Revision` or `Max-Staleness`.',
+    'set `timeout`, `Min-Revision`, `Max-Staleness` or `Prefer: require-leader`.',
   access: 'readKeys',
   // Browsers never retry a watch after a 503, so skip load shedding. Watches have their own limit.
   isServedUnderOverload: true,
@@ -100,7 +100,7 @@ interface WatchRequest {
   readonly options: ConsistencyOptions;
   /**
    * Whether the watch waits until the replica is ready. A client that sets a deadline or a minimum
-   * revision gets an error instead.
+   * revision, or requires a leader, gets an error instead.
    */
   readonly waitsUntilReady: boolean;
 }
@@ -114,7 +114,7 @@ function serveWatch(exchange: HttpExchange): void {
 
 function openWatch(exchange: HttpExchange, watch: WatchRequest): void {
   const { context } = exchange;
-  if (redirectsToLeader(exchange)) return;
+  if (redirectsToLeader(exchange) || refusesToWait(exchange)) return;
   const { waitsUntilReady, options, since, watched } = watch;
   exchange.caller.needsReadable(rangeOfWatched(watched));
   const readOptions = optionsAt(options, since);
@@ -220,7 +220,10 @@ function parseWatch(exchange: HttpExchange): WatchRequest {
   }
   const { maxStaleness, minRevision } = headers;
   const waitsUntilReady =
-    !query.has('timeout') && maxStaleness === undefined && minRevision === undefined;
+    !query.has('timeout') &&
+    maxStaleness === undefined &&
+    minRevision === undefined &&
+    !prefersLeader(exchange);
   return {
     watched,
     since: seen ?? asked,

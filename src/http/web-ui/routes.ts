@@ -46,7 +46,7 @@ const HOME = {
   example: { headers: { Accept: 'text/html' } },
 } as const satisfies RouteSpec;
 
-const FILE_HEADERS = ['ETag', 'Vary'] as const;
+const FILE_HEADERS = ['ETag', 'Vary', 'Content-Security-Policy'] as const;
 
 const FILE = {
   id: 'page',
@@ -65,7 +65,6 @@ const FILE = {
       description: 'The web UI, or one of its files.',
       headers: [
         ...FILE_HEADERS,
-        'Content-Security-Policy',
         'Cross-Origin-Opener-Policy',
         'Cross-Origin-Resource-Policy',
         'Referrer-Policy',
@@ -88,6 +87,8 @@ const FILE = {
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; frame-src 'self'; " +
   "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+/** The URLs that a policy can name. It has no syntax for IPv6 addresses. */
+const POLICY_SOURCE = /^https?:\/\/[a-z\d.-]+(:\d+)?\/[\w./-]+$/i;
 /** Matches the course's sandbox page, which runs user code in an isolated, offline iframe. */
 const SANDBOX = /^sandbox-[\w-]+\.html$/;
 const SANDBOX_POLICY =
@@ -137,13 +138,17 @@ function respondWithFile(exchange: HttpExchange, file: WebUiFile): void {
   const { context, request, target } = exchange;
   exchange.allowCaching(file.isImmutable ? 'max-age=31536000, immutable' : 'no-cache');
   const shared = ['ETag', file.tag, 'Vary', 'Accept-Encoding'];
+  // Also sent with a 304, because the members may have changed.
+  shared.push(
+    'Content-Security-Policy',
+    SANDBOX.test(target.rest) ? SANDBOX_POLICY : policyOf(exchange),
+  );
   if (isKnown(exchange.headers.ifNoneMatch, file.tag)) {
     exchange.respondEmpty(304, context.replica.store.revision, shared);
     return;
   }
   const coding = codingFor(request.headers['accept-encoding']);
   const headers = ['Content-Type', file.type, ...shared, ...SECURITY];
-  headers.push('Content-Security-Policy', SANDBOX.test(target.rest) ? SANDBOX_POLICY : POLICY);
   if (coding !== 'identity') headers.push('Content-Encoding', coding);
   // Serve the course as a download, because the Content-Security-Policy blocks its inline scripts.
   if (target.rest === COURSE)
@@ -155,6 +160,18 @@ function respondWithFile(exchange: HttpExchange, file: WebUiFile): void {
       exchange.refuse(new Problem('internal', 'the file could not be compressed'));
     },
   );
+}
+
+/** Lets the page ask whether the other members are ready, and nothing else. */
+function policyOf({ context: { access, replica } }: HttpExchange): string {
+  // Anyone may load the page, but the members' addresses need a token.
+  if (access.isOn) return POLICY;
+  const { members, replicaId } = replica.status();
+  const probes = members
+    .filter(({ id }) => id !== replicaId)
+    .map(({ clientUrl }) => `${clientUrl.replace(/\/$/, '')}/readyz`)
+    .filter((url) => POLICY_SOURCE.test(url));
+  return POLICY.replace("connect-src 'self'", (own) => [own, ...probes].join(' '));
 }
 
 function isKnown(ifNoneMatch: string | undefined, tag: string): boolean {

@@ -61,6 +61,7 @@ const TRANSFER = z.object({
 export const REPORT = FIGURES.extend({
   uptimeMs: count,
   traffic: TRAFFIC,
+  reasons: z.array(z.string()).optional().describe('why it is not ready; absent if it is'),
   catchingUp: z.boolean().optional().describe('present while it lags too much to be ready'),
   transfers: z.array(TRANSFER).optional().describe('snapshots that it sends or receives, if any'),
 });

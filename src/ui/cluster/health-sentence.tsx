@@ -11,6 +11,7 @@ const TEXT = texts(
     silent: (ids: readonly number[]) =>
       `${replicas(ids)} ${ids.length === 1 ? 'does' : 'do'} not answer.`,
     mute: (ids: readonly number[]) => `${replicas(ids)} may have lost votes and cannot vote.`,
+    unready: (ids: readonly number[]) => `${replicas(ids)} cannot serve requests.`,
     answering: ({ answering, members }: Health) =>
       `${answering} of ${members} ${members === 1 ? 'replica answers' : 'replicas answer'}`,
     leads: (id: number) => `replica ${id} leads`,
@@ -29,6 +30,7 @@ const TEXT = texts(
   {
     silent: (ids: readonly number[]) => `副本 ${ids.join('、')} 无响应。`,
     mute: (ids: readonly number[]) => `副本 ${ids.join('、')} 的投票记录可能丢失，已暂停投票。`,
+    unready: (ids: readonly number[]) => `副本 ${ids.join('、')} 暂时无法处理请求。`,
     answering: ({ answering, members }: Health) => `${answering}/${members} 个副本在线`,
     leads: (id: number) => `领导者为副本 ${id}`,
     leaderless: '当前无领导者',
@@ -57,7 +59,7 @@ function replicas(ids: readonly number[]): string {
 
 export function HealthSentence({ health }: { readonly health: Health }): JSX.Element {
   const text = TEXT.value;
-  const { leader, mute, silent, state } = health;
+  const { leader, mute, silent, state, unready } = health;
   const clauses = [
     text.answering(health),
     leader === null ? text.leaderless : text.leads(leader),
@@ -67,15 +69,16 @@ export function HealthSentence({ health }: { readonly health: Health }): JSX.Ele
     <p class={`notice ${TONES[state]} cluster-health`} role="status">
       {silent.length > 0 && <strong>{text.silent(silent)} </strong>}
       {mute.length > 0 && <strong>{text.mute(mute)} </strong>}
+      {unready.length > 0 && <strong>{text.unready(unready)} </strong>}
       {clauses.join(text.comma)}
       {text.end}
     </p>
   );
 }
 
-function consequence({ leader, mute, silent, spare, state }: Health): string {
+function consequence({ leader, spare, state }: Health): string {
   const text = TEXT.value;
   if (spare >= 0 && leader === null) return text.election;
-  if (spare >= 0) return text.spare(spare, silent.length + mute.length === 0);
+  if (spare >= 0) return text.spare(spare, state === 'good');
   return state === 'bad' ? text.unwritable(-spare) : text.unelectable;
 }

@@ -3,9 +3,11 @@
  * responds from memory. Polling runs only while a component subscribes to `live` and the page is
  * visible.
  */
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
+import { type Unready, unreadyMembers } from '../../client/member-readiness.ts';
 import { client } from './connection.ts';
 import { NOTHING_SEEN, type Observations, observe } from './observations.ts';
+import { reports } from './reports.ts';
 
 export interface Live extends Observations {
   /** The error from the latest poll. `connection.ts` tracks whether the replica is reachable. */
@@ -20,6 +22,13 @@ export const live = signal<Live>(
   { ...NOTHING_SEEN, failure: undefined },
   { watched: begin, unwatched: end },
 );
+
+/** The members that answer, but cannot serve. */
+export const unready = computed((): Unready => {
+  const { status } = live.value;
+  const told = reports.value.value?.replicas ?? [];
+  return status === undefined ? new Map() : unreadyMembers(status, told);
+});
 
 let timer: ReturnType<typeof setTimeout> | undefined;
 let isWatched = false;

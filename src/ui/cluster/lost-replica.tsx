@@ -36,7 +36,6 @@ export function LostReplica({
   readonly status: ClusterStatus | undefined;
 }): JSX.Element {
   const text = TEXT.value;
-  const others = status?.members.filter(({ id }) => id !== status.replica) ?? [];
   return (
     <div class="notice bad cluster-lost" role="alert">
       <p>
@@ -47,19 +46,27 @@ export function LostReplica({
           </>
         )}
       </p>
-      {others.length > 0 && (
-        <>
-          <p>{text.others}</p>
-          <ul>
-            {others.map(({ clientUrl, id }) => (
-              <li key={id}>
-                <a href={`${webUiAt(clientUrl)}${location.hash}`}>{clientUrl}</a>
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
+      <OtherReplicas />
     </div>
+  );
+}
+
+/** Links to the current page at each other replica. */
+export function OtherReplicas(): JSX.Element | null {
+  const { status } = live.value;
+  const others = status?.members.filter(({ id }) => id !== status.replica) ?? [];
+  if (others.length === 0) return null;
+  return (
+    <>
+      <p>{TEXT.value.others}</p>
+      <ul>
+        {others.map(({ clientUrl, id }) => (
+          <li key={id}>
+            <a href={`${webUiAt(clientUrl)}${location.hash}`}>{clientUrl}</a>
+          </li>
+        ))}
+      </ul>
+    </>
   );
 }
 

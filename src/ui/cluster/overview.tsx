@@ -4,7 +4,7 @@ import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 import { catchUpOf } from '../../client/catch-up.ts';
 import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
-import { client, lostAtMs } from './connection.ts';
+import { lostAtMs } from './connection.ts';
 import { EventList } from './event-list.tsx';
 import { countText, Figures, known } from './figures.tsx';
 import { silentSinceMs } from './happenings.ts';
@@ -12,9 +12,9 @@ import { live } from './live.ts';
 import { changesPerSecond } from './observations.ts';
 import { ProblemList } from './problem-list.tsx';
 import { RateCharts, type Reports } from './rate-charts.tsx';
-import { useReading } from './reading.ts';
 import { ReadingState } from './reading-state.tsx';
 import { ReplicaCard } from './replica-card.tsx';
+import { refreshReports, reports as polled } from './reports.ts';
 import { READ_CLUSTER, Screen } from './screen.tsx';
 import { sizeText } from './size.ts';
 import { valueText } from './time-chart.tsx';
@@ -45,8 +45,6 @@ const TEXT = texts(
   },
 );
 
-const EVERY_MS = 2_000;
-
 export function Overview(): JSX.Element {
   return (
     <Screen title={TEXT.value.title} needs={[READ_CLUSTER]} isOverview>
@@ -58,7 +56,7 @@ export function Overview(): JSX.Element {
 function State({ status }: { readonly status: ClusterStatus }): JSX.Element {
   const { leader, members, replica } = status;
   const isOld = lostAtMs.value !== undefined;
-  const reading = useReading('reports', readReports, EVERY_MS);
+  const reading = { ...polled.value, again: refreshReports };
   // Keep showing the last fetched reports while the replica is unreachable.
   const last = useRef<Reports>(undefined);
   const reports = reading.value ?? (isOld ? last.current : undefined);
@@ -89,10 +87,6 @@ function State({ status }: { readonly status: ClusterStatus }): JSX.Element {
       {reports !== undefined && <EventList replicas={reports.replicas} />}
     </>
   );
-}
-
-async function readReports(signal: AbortSignal): Promise<Reports> {
-  return { ...(await client.cluster.reports({ signal })), readAtMs: Date.now() };
 }
 
 const UNITS = [

@@ -6,6 +6,7 @@ import { linkTo } from '../app/route.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { Command } from './command.tsx';
 import { sentence } from './explain.ts';
+import { unready } from './live.ts';
 import { type Problem, problemsOf } from './problems.ts';
 
 const TEXT = texts(
@@ -31,6 +32,7 @@ const TEXT = texts(
     finish: 'Finish the upgrade',
     backup: 'Backups have stopped. Check that “synod backup” is running, and read its log.',
     notReady: (text: string) => `This replica cannot serve requests: ${text}`,
+    peerNotReady: (id: number, text: string) => `Replica ${id} cannot serve requests: ${text}`,
     warning: (text: string) => text,
   },
   {
@@ -52,13 +54,14 @@ const TEXT = texts(
     finish: '完成升级',
     backup: '备份已中断。请确认“synod backup”仍在运行，并查看其日志。',
     notReady: (text: string) => `当前副本无法处理请求：${text}`,
+    peerNotReady: (id: number, text: string) => `副本 ${id} 无法处理请求：${text}`,
     warning: (text: string) => text,
   },
 );
 
 export function ProblemList({ status }: { readonly status: ClusterStatus }): JSX.Element | null {
   const text = TEXT.value;
-  const problems = problemsOf(status);
+  const problems = problemsOf(status, unready.value);
   if (problems.length === 0) return null;
   return (
     <section aria-labelledby="cluster-problems">
@@ -99,6 +102,8 @@ function OneProblem({ problem }: { readonly problem: Problem }): JSX.Element {
     case 'slowDisk':
     case 'slowProcessor':
       return <p>{text[problem.type](problem.replica)}</p>;
+    case 'peerNotReady':
+      return <p>{text.peerNotReady(problem.replica, problem.text)}</p>;
     case 'backup':
       return <p>{text.backup}</p>;
     case 'level':

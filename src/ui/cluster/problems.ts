@@ -1,4 +1,5 @@
 /** Derives a list of cluster problems from member status and this replica's warnings. */
+import type { Unready } from '../../client/member-readiness.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 
 export type Problem =
@@ -7,6 +8,7 @@ export type Problem =
       readonly type: 'suspect' | 'low' | 'full' | 'slowDisk' | 'slowProcessor';
       readonly replica: number;
     }
+  | { readonly type: 'peerNotReady'; readonly replica: number; readonly text: string }
   | { readonly type: 'backup' }
   | { readonly type: 'level'; readonly isReady: boolean; readonly text: string }
   | { readonly type: 'notReady' | 'warning'; readonly text: string };
@@ -19,14 +21,19 @@ const UNFINISHED = /^the upgrade is unfinished/;
 const BACKUP = /^backups have stopped/;
 const READY = /Every replica supports/;
 
-export function problemsOf(status: ClusterStatus): readonly Problem[] {
+export function problemsOf(
+  status: ClusterStatus,
+  unready: Unready = new Map(),
+): readonly Problem[] {
   const { members, reasons, warnings } = status;
   return [
     ...reasons.map((text) => ({ type: 'notReady', text }) as const),
     ...members.flatMap(({ disk, id, reachable, peerUrl, role }): readonly Problem[] => {
       if (!reachable) return [{ type: 'silent', replica: id, host: hostOf(peerUrl) }];
       const problems: Problem[] = [];
+      const text = id === status.replica ? undefined : unready.get(id);
       if (role === 'suspect') problems.push({ type: 'suspect', replica: id });
+      else if (text !== undefined) problems.push({ type: 'peerNotReady', replica: id, text });
       if (disk === 'low' || disk === 'full') problems.push({ type: disk, replica: id });
       return problems;
     }),

@@ -5,6 +5,7 @@ import { durationText, momentText, nowMs } from './clock.ts';
 import type { CatchUp } from '../../client/catch-up.ts';
 import type { Member, MemberReport, ReplicaReport } from '../../client/routes/cluster.ts';
 import { countText, type Figure, Figures, known } from './figures.tsx';
+import { unready } from './live.ts';
 import { webUiAt } from './replica-url.ts';
 import { sizeText } from './size.ts';
 import { valueText } from './time-chart.tsx';
@@ -17,6 +18,7 @@ const TEXT = texts(
     nonVoting: 'follows without a vote',
     joining: 'is joining',
     suspect: 'may have lost votes',
+    unready: 'is not ready',
     silent: 'does not answer',
     lost: 'does not answer the web UI',
     since: (time: string, duration: string) => `Silent since ${time}, for ${duration}.`,
@@ -48,6 +50,7 @@ const TEXT = texts(
     nonVoting: '无投票权成员',
     joining: '加入中',
     suspect: '投票记录可能丢失',
+    unready: '未就绪',
     silent: '无响应',
     lost: '无法连接',
     since: (time: string, duration: string) => `${time} 起无响应，已持续 ${duration}。`,
@@ -128,15 +131,16 @@ function roleText({ isLeader, isLost, member }: RoleProps): string {
   const text = TEXT.value;
   if (isLost) return text.lost;
   if (!member.reachable) return text.silent;
+  const { id, role } = member;
+  if (unready.value.has(id) && role !== 'suspect' && role !== 'joining') return text.unready;
   if (isLeader) return text.leader;
-  const { role } = member;
   if (role === 'nonVoting' || role === 'joining' || role === 'suspect') return text[role];
   return text.voter;
 }
 
-function toneOf({ isLeader, isLost, member: { reachable, role } }: RoleProps): string {
+function toneOf({ isLeader, isLost, member: { id, reachable, role } }: RoleProps): string {
   if (!reachable || isLost) return 'bad';
-  if (role === 'suspect') return 'warn';
+  if (role === 'suspect' || unready.value.has(id)) return 'warn';
   return isLeader ? 'info' : 'good';
 }
 

@@ -10,7 +10,7 @@ import { askForFirstToken, may, question, rights } from './access.ts';
 import { lostAtMs } from './connection.ts';
 import { healthOf } from './health.ts';
 import { HealthSentence } from './health-sentence.tsx';
-import { live } from './live.ts';
+import { live, unready } from './live.ts';
 import { LostReplica } from './lost-replica.tsx';
 import { rightText, RuleList } from './rule-list.tsx';
 import type { Right } from './rules.ts';
@@ -73,7 +73,7 @@ function Health({ isAlwaysShown }: { readonly isAlwaysShown: boolean }): JSX.Ele
   const { failure, status } = live.value;
   if (lostAtMs.value !== undefined) return <LostReplica status={status} />;
   if (failure !== undefined || status === undefined || status.members.length === 0) return null;
-  const health = healthOf(status, status.quorums);
+  const health = healthOf(status, status.quorums, unready.value);
   return isAlwaysShown || health.state !== 'good' ? <HealthSentence health={health} /> : null;
 }
 

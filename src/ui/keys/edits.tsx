@@ -50,8 +50,12 @@ const MS_PER_S = 1_000;
 
 const unsaved = signal<readonly Edit[]>([]);
 
+export function hasDrafts(): boolean {
+  return unsaved.peek().length > 0;
+}
+
 addEventListener('beforeunload', (event) => {
-  if (unsaved.peek().length > 0) event.preventDefault();
+  if (hasDrafts()) event.preventDefault();
 });
 
 /** Starts editing a key, or resumes its draft. `earlier` is an old version to restore. */

@@ -7,6 +7,7 @@ import { KV } from '../../client/routes/kv.ts';
 import { watchRequest } from '../../client/watch.ts';
 import { texts } from '../app/language.ts';
 import { may } from '../cluster/access.ts';
+import { lostAtMs } from '../cluster/connection.ts';
 import { Failure } from '../cluster/failure.tsx';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
@@ -30,6 +31,7 @@ const TEXT = texts(
     remove: 'Delete',
     watch: 'Watch',
     watching: 'Changes appear as they happen.',
+    paused: 'Waiting for a replica that can report changes.',
     absent: 'There is no such key.',
     value: 'Value',
     curl: 'With curl',
@@ -42,6 +44,7 @@ const TEXT = texts(
     remove: '删除',
     watch: '监听',
     watching: '变更会实时显示。',
+    paused: '监听已暂停，正在等待可用的副本。',
     absent: '该键不存在。',
     value: '值',
     curl: 'curl 命令',
@@ -93,7 +96,8 @@ export function KeyPage({ name }: { readonly name: Key }): JSX.Element {
           {text.watch}
         </button>
         <span class="dim" role="status">
-          {watch.isOn && text.watching}
+          {watch.isOn &&
+            (isCutOff.value || lostAtMs.value !== undefined ? text.paused : text.watching)}
         </span>
       </div>
       {watch.failure !== undefined && <Failure error={watch.failure} />}

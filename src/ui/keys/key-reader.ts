@@ -5,7 +5,10 @@ import { SynodError } from '../../client/errors.ts';
 import { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { KV } from '../../client/routes/kv.ts';
+import { linkTo, route } from '../app/route.ts';
 import { client } from '../cluster/connection.ts';
+import { seekOtherReplica } from '../cluster/other-replica.ts';
+import { hasDrafts } from './edits.tsx';
 import { readOptions } from './quorum.tsx';
 
 export interface KeyState {
@@ -37,7 +40,10 @@ export interface KeyWatch {
 }
 
 export function useWatch(key: Key, onChange: () => void): KeyWatch {
-  const state = useSignal<Omit<KeyWatch, 'toggle'>>({ isOn: false, failure: undefined });
+  const state = useSignal<Omit<KeyWatch, 'toggle'>>({
+    isOn: route.peek().query.has('watch'),
+    failure: undefined,
+  });
   const { isOn } = state.value;
   useEffect(() => {
     if (!isOn) return undefined;
@@ -45,9 +51,17 @@ export function useWatch(key: Key, onChange: () => void): KeyWatch {
     follow(key, onChange, ending.signal).catch((failure: unknown) => {
       if (!ending.signal.aborted) state.value = { isOn: false, failure };
     });
+    void seekOtherReplica(ending.signal, continueAt);
     return () => ending.abort();
   }, [isOn]);
   return { ...state.value, toggle: () => (state.value = { isOn: !isOn, failure: undefined }) };
+}
+
+/** Opens this page at another replica, with the watch on, unless the user would lose any input. */
+function continueAt(webUi: string): void {
+  if (hasDrafts() || document.querySelector('dialog[open]') !== null) return;
+  const { path, query } = route.peek();
+  location.replace(webUi + linkTo(path, { ...Object.fromEntries(query), watch: 'on' }));
 }
 
 async function follow(key: Key, onChange: () => void, signal: AbortSignal): Promise<void> {

@@ -9,7 +9,10 @@ import type { ReadOptions } from '../../client/options.ts';
 import { MAINTENANCE } from '../../client/routes/maintenance.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
+import { may } from '../cluster/access.ts';
 import { client } from '../cluster/connection.ts';
+import { OtherReplicas } from '../cluster/lost-replica.tsx';
+import { READ_CLUSTER } from '../cluster/screen.tsx';
 
 const TEXT = texts(
   {
@@ -65,6 +68,7 @@ export function NoQuorum(): JSX.Element | null {
       <p class="keys-no-quorum">
         <strong>{TEXT.value.what}</strong> {TEXT.value.effect}
       </p>
+      {may(READ_CLUSTER) && <OtherReplicas />}
     </Notice>
   );
 }

@@ -13,6 +13,7 @@ class Bench {
   nowMs = 0;
   readonly lines: Record<string, unknown>[] = [];
   readonly monitor: Monitor;
+  isFetchingSnapshot = false;
   #idleMs = 0;
   readonly #timers: (() => void)[] = [];
   readonly #stops: (() => void)[] = [];
@@ -31,7 +32,12 @@ class Bench {
       },
       idleMs: () => this.#idleMs,
       logger: { info: write, warn: write },
-      core: () => world.host(world.followers[0] ?? 0).replica?.core,
+      core: () => {
+        const core = world.host(world.followers[0] ?? 0).replica?.core;
+        if (core === undefined || !this.isFetchingSnapshot) return core;
+        const fetching = { from: 2, what: 'snapshot' } as typeof core.learner.fetching;
+        return { ...core, learner: { ...core.learner, fetching } };
+      },
     });
     this.replaceTimers();
     this.role(1, 2, 'heard a leader');
@@ -104,6 +110,14 @@ describe('a slow request', () => {
       (bench) => {
         bench.monitor.syncBegan(bench.nowMs);
         bench.run(600);
+      },
+    ],
+    [
+      'catchUp',
+      'a snapshot keeps it busy',
+      (bench) => {
+        bench.isFetchingSnapshot = true;
+        bench.run(600, { isBusy: true });
       },
     ],
     ['processor', 'the process stalls in a sync', (bench) => bench.sync(() => bench.stall(600))],

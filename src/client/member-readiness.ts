@@ -1,0 +1,36 @@
+/** Which members cannot serve, as shown by the CLI and the web UI. */
+import { catchUpOf } from './catch-up.ts';
+import type { ClusterStatus, MemberReport } from './routes/cluster.ts';
+
+/** Why members are not ready, by id. A member that is ready, or silent, has no entry. */
+export type Unready = ReadonlyMap<number, string>;
+
+/** `own` has what replicas have said about themselves, which is newer than a relayed report. */
+export function unreadyMembers(
+  status: ClusterStatus,
+  reports: readonly MemberReport[],
+  own: readonly ClusterStatus[] = [status],
+): Unready {
+  const unready = new Map<number, string>();
+  for (const member of status.members.filter(({ reachable }) => reachable)) {
+    const { id } = member;
+    // Versions before 0.6.0 report only their progress.
+    const isBehind = catchUpOf(member, status.members, reports) !== undefined;
+    const reasons =
+      own.find(({ replica }) => replica === id)?.reasons ??
+      reports.find((one) => one.id === id)?.report?.reasons ??
+      (isBehind ? ['catching up'] : []);
+    if (reasons.length > 0) unready.set(id, reasons.join('; '));
+  }
+  return unready;
+}
+
+/** Lowers how many voters may fail by those that are not ready, since they cannot be relied on. */
+export function reliableSpare(
+  spare: number,
+  { members }: Pick<ClusterStatus, 'members'>,
+  unready: Unready,
+): number {
+  const count = members.filter(({ id, role }) => role === 'voter' && unready.has(id)).length;
+  return Math.min(spare, Math.max(0, spare - count));
+}

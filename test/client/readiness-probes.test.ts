@@ -1,0 +1,58 @@
+/** Watches and waits for locks at a replica that keeps them open although it cannot serve. */
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { A, answer, B, C, problem, replicas, type Reply, silent } from './replicas.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const ready: Reply = () => new Response('ready\n');
+const unready = problem(503, 'not_ready');
+
+/** A replica whose watches begin at revision 7, and whose locks never become free. */
+function quiet(probe: Reply): Reply {
+  return (request) => {
+    if (request.url.endsWith('/readyz')) return probe(request);
+    if (request.method === 'POST') return silent(request);
+    return new Response(
+      new ReadableStream({ start: (to) => to.enqueue(Buffer.from('id: 7\n\n')) }),
+    );
+  };
+}
+
+/** The requests of a client that has a watch and waits for a lock, in its first five seconds. */
+async function waitAt(replies: Record<string, Reply>) {
+  const { seen, store } = replicas(replies);
+  const waits = Promise.allSettled([
+    store.watch({ key: 'k' })[Symbol.asyncIterator]().next(),
+    store.lock('job'),
+  ]);
+  await vi.advanceTimersByTimeAsync(5_000);
+  await store.close();
+  await vi.advanceTimersByTimeAsync(100);
+  await waits;
+  expect(vi.getTimerCount()).toBe(0);
+  return (part: string) => seen.map(({ url }) => url).filter((url) => url.includes(part));
+}
+
+test.each([
+  ['is not ready', unready],
+  ['is frozen', silent],
+])('waits move to a ready replica from one that %s', async (_, probe) => {
+  const sent = await waitAt({ [A]: quiet(probe), [B]: quiet(unready), [C]: quiet(ready) });
+  expect(sent('watch')).toEqual([`${A}/v1/watch?key=k`, `${C}/v1/watch?key=k&since=7`]);
+  expect(sent('locks')).toEqual([`${A}/v1/locks/job`, `${C}/v1/locks/job`]);
+});
+
+test.each<[string, Reply, Reply]>([
+  ['their replica is ready', ready, ready],
+  ['no replica is ready', unready, unready],
+  ['a proxy hides /readyz', () => answer(404, {}), ready],
+])('waits stay, and share one probe, if %s', async (_, own, other) => {
+  const sent = await waitAt({ [A]: quiet(own), [B]: quiet(other) });
+  expect(sent('/v1/')).toHaveLength(2);
+  expect(sent(`${A}/readyz`)).toHaveLength(2);
+});
+
+test('a client with one endpoint sends no probes', async () => {
+  expect((await waitAt({ [A]: quiet(ready) }))('readyz')).toEqual([]);
+});
