@@ -30,8 +30,8 @@ export interface TlsServerOptions {
    */
   readonly maxHandshakes?: number;
   readonly onDisplaced?: () => void;
-  /** ALPN protocols in order of preference. Defaults to HTTP/1.1 only. */
-  readonly protocols?: readonly string[];
+  /** ALPN protocols in their current order of preference. Defaults to HTTP/1.1 only. */
+  readonly protocols?: () => readonly string[];
   /** Whether a port with a CA requests an optional client certificate, to identify the user. */
   readonly namesClients?: boolean;
 }
@@ -47,7 +47,7 @@ const BEGINNING_CHARS = 64;
  * function closes the connections that have not yet been handed to the server.
  */
 export function speakTls(server: Server, options: TlsServerOptions): () => void {
-  const { maxHandshakes = MAX_HANDSHAKES, protocols = ['http/1.1'] } = options;
+  const { maxHandshakes = MAX_HANDSHAKES, protocols = () => ['http/1.1'] } = options;
   const { onFailure, refuse, tls } = options;
   // `requireCertificate` is read once: SIGHUP does not change it.
   const { requireCertificate } = tls.settings;
@@ -68,7 +68,7 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
     opening.clear();
   };
   const terminator = createTerminator(tls, {
-    ALPNProtocols: [...protocols],
+    ALPNCallback: (offered) => protocols().find((one) => offered.protocols.includes(one)),
     handshakeTimeout: HANDSHAKE_MS,
     requestCert: asks(),
   });

@@ -13,11 +13,14 @@ import type { ApiLimits } from '../api/limits.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import type { MemberEtcdUrl } from '../transport/messages/probe-messages.ts';
 import { MemberUrls, type UrlOptions } from './cluster/member-urls.ts';
 import { stateSizeIn } from './cluster/state-size.ts';
+import { UrlFile } from './cluster/url-file.ts';
 import { metricsPage } from './etcd-metrics.ts';
-import { type Failure, FAILURES } from './failures.ts';
+import { type Failure, FAILURES, ofServer } from './failures.ts';
 import { ETCD_LIMITS, type EtcdLimits } from './limits.ts';
+import { GrpcGate } from './listener/grpc-gate.ts';
 import { Listener } from './listener/listener.ts';
 import { Load } from './listener/load.ts';
 import { routesOf } from './listener/routes.ts';
@@ -38,29 +41,37 @@ export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOp
   /** The limits shared by both client ports, plus overrides of the etcd port's defaults. */
   readonly limits: ApiLimits & Partial<EtcdLimits> & Pick<EtcdLimits, 'leaderlessMs'>;
   readonly dataDir: string;
+  /** Where the members' etcd URLs are kept across restarts. */
+  readonly urlFile?: string;
+  readonly warn?: (text: string) => void;
   readonly tls?: PortTls | undefined;
   readonly onTlsFailure?: OnTlsFailure;
 }
 
 const TICK_MS = 100;
 const TICKS_PER_SWEEP = 5;
+const CANNOT_SERVE = ofServer('unavailable', 'this member cannot serve now, use another');
 
 export class EtcdPort {
   readonly #port: PortContext;
   readonly #listener: Listener;
   readonly #urls: MemberUrls;
+  readonly #urlFile: UrlFile | undefined;
+  readonly #gate: GrpcGate;
   readonly #load = new Load();
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
 
   constructor(options: EtcdPortOptions) {
-    const { api, clock, dataDir, tls } = options;
+    const { api, clock, dataDir, replica, tls, urlFile, warn = () => undefined } = options;
     const requestBytes = Math.max(ETCD_LIMITS.requestBytes, options.limits.valueBytes);
     const limits = { ...ETCD_LIMITS, requestBytes, ...options.limits };
     const port = new PortContext({ ...options, limits });
     const load = this.#load;
     this.#port = port;
-    this.#urls = new MemberUrls(options);
+    this.#gate = new GrpcGate({ clock, replica, warn, onClosed: () => this.#sendClientsAway() });
+    this.#urlFile = urlFile === undefined ? undefined : new UrlFile(urlFile, warn);
+    this.#urls = new MemberUrls(options, this.#urlFile);
     const stateBytes = stateSizeIn(dataDir, clock);
     const handlers = handlersOf(this.#urls, stateBytes);
     const metricsText = metricsPage(port, {
@@ -69,7 +80,7 @@ export class EtcdPort {
       traffic: () => this.#listener.traffic,
     });
     this.#listener = new Listener(
-      { port, load, routes: routesOf(handlers), metricsText },
+      { port, load, gate: this.#gate, routes: routesOf(handlers), metricsText },
       tls,
       options.onTlsFailure,
     );
@@ -82,8 +93,14 @@ export class EtcdPort {
   /** Starts listening and resolves to the port number. Port 0 picks a free one. */
   async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
     const port = await this.#listener.listen(address);
+    this.#gate.check();
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
     return port;
+  }
+
+  /** The etcd URLs of the other members, as far as this replica knows them. */
+  get peerUrls(): readonly MemberEtcdUrl[] {
+    return this.#urls.known;
   }
 
   /** Marks a peer's cached etcd URL as stale. Call it when that peer connects to this replica. */
@@ -98,6 +115,7 @@ export class EtcdPort {
       this.#endLongLived(FAILURES.stopped, () => true);
     });
     clearInterval(this.#timer);
+    await this.#urlFile?.settle();
   }
 
   #tick(): void {
@@ -110,6 +128,7 @@ export class EtcdPort {
     if (this.#port.isLongLeaderless) {
       this.#endLongLived(FAILURES.noLeader, (call) => call.needsLeader);
     }
+    this.#gate.check();
     for (const look of this.#load.awaitingStart) look();
     this.#ticks += 1;
     if (this.#ticks % TICKS_PER_SWEEP !== 0) return;
@@ -117,7 +136,15 @@ export class EtcdPort {
     if (replica.isRemoved()) this.#endLongLived(FAILURES.removed, () => true);
     this.#endLongLived(FAILURES.deadlineExceeded, (call) => call.isOverdue);
     this.#listener.sweep(nowMs);
+    this.#urls.save();
     void this.#urls.refresh();
+  }
+
+  #sendClientsAway(): void {
+    const failure = this.#port.replica.isRemoved() ? FAILURES.removed : CANNOT_SERVE;
+    // The GOAWAY comes first, so that clients reopen their streams at another member.
+    this.#listener.sendAway(failure.text);
+    this.#endLongLived(failure, () => true);
   }
 
   #endLongLived(failure: Failure, isMeant: (call: LongLivedCall) => boolean): void {

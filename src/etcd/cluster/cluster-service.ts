@@ -31,7 +31,7 @@ function listMembers(call: CallOf<'MemberList'>, urls: MemberUrls): void {
     ID: member.id,
     name: `replica-${member.id}`,
     peerURLs: [member.peerUrl],
-    clientURLs: urls.urlsOf(member.id),
+    clientURLs: urls.urlsOf(member),
     isLearner: isLearner(call, member),
   }));
   call.respond({ header: { ...call.header(), revision: 0 }, members });

@@ -1,6 +1,6 @@
 /**
- * The gRPC health service. As in etcd, an empty service name checks only the process, so that a
- * liveness probe does not restart a leaderless replica. A named service mirrors `/health`.
+ * The gRPC health service. As in etcd, an empty service name checks only the process. A named
+ * service mirrors `/health`.
  */
 import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
 import { CODE, Failure } from '../failures.ts';

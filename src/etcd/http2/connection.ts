@@ -182,6 +182,8 @@ export class Connection {
       if (this.#lingeredSweeps === LINGER_SWEEPS) this.#link.destroy();
       return;
     }
+    const isIdle = this.#streams.size === 0 && this.#writer.unsentBytes === 0;
+    if (isIdle && this.#finalStreamId !== undefined) return this.end();
     const isIncomplete = !this.#hasSettings || (this.#heads.isInBlock && this.#input === 'read');
     this.#incompleteSinceMs = isIncomplete ? (this.#incompleteSinceMs ?? nowMs) : undefined;
     this.#unreadSinceMs = this.#writer.unsentBytes > 0 ? (this.#unreadSinceMs ?? nowMs) : undefined;

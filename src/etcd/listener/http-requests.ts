@@ -8,6 +8,7 @@ import { CODE, denied, Failure, FAILURES } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
 import { tokenIn } from './admission.ts';
 import type { ExchangeContext } from './exchange.ts';
+import type { GrpcGate } from './grpc-gate.ts';
 import {
   errorJson,
   type HttpRequest,
@@ -20,6 +21,7 @@ import type { Open } from './load.ts';
 import type { Routes } from './routes.ts';
 
 export interface ListenerContext extends ExchangeContext {
+  readonly gate: GrpcGate;
   readonly routes: Routes;
   readonly metricsText: () => Promise<string>;
 }

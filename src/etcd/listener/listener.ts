@@ -62,7 +62,8 @@ export class Listener {
     if (tls === undefined) return;
     this.#closeTls = speakTls(server, {
       tls,
-      protocols: ['h2', 'http/1.1'],
+      // curl and the kubelet offer both, and their probes must be answered while gRPC is refused.
+      protocols: () => (context.gate.isOpen ? ['h2', 'http/1.1'] : ['http/1.1', 'h2']),
       namesClients: true,
       refuse: refuseTls,
       onFailure,
@@ -94,6 +95,11 @@ export class Listener {
     for (const connection of this.#http2) connection.sweep(nowMs);
   }
 
+  /** Makes gRPC clients send further calls elsewhere. A connection ends after its last open call. */
+  sendAway(why: string): void {
+    for (const connection of this.#http2) connection.goAway(why);
+  }
+
   /**
    * Shuts down gracefully. Calls `onQuiet` once gRPC clients have stopped sending calls, waits for
    * in-flight calls, then closes all connections. The total wait is at most `drainMs`.
@@ -106,7 +112,7 @@ export class Listener {
     const warned = [...this.#http2].map((connection) => connection.warnOfStop(STOPPING));
     const waitMs = Math.min(ROUND_TRIP_MS, port.limits.drainMs / 2);
     await Promise.race([Promise.all(warned), sleep(waitMs, undefined, { ref: false })]);
-    for (const connection of this.#http2) connection.goAway(STOPPING);
+    this.sendAway(STOPPING);
     onQuiet();
     const timer = setInterval(() => {
       if (load.open.size > 0 && port.clock.nowMs() < untilMs) return;
@@ -151,8 +157,11 @@ export class Listener {
   }
 
   #serveHttp2(socket: Socket): void {
-    // Drop connections over the limit: gRPC clients fail over only if they cannot connect.
-    if (this.#probes.has(socket)) return void socket.destroy();
+    const { gate } = this.#context;
+    const { isOpen } = gate;
+    if (!isOpen) gate.noteRefusal();
+    // Drop the connection before our SETTINGS: gRPC clients fail over only if they cannot connect.
+    if (!isOpen || this.#probes.has(socket)) return void socket.destroy();
     const connection = serveHttp2(this.#context, socket);
     this.#http2.add(connection);
     socket.once('close', () => this.#http2.delete(connection));

@@ -1,5 +1,6 @@
 /** The requests that ask a replica about itself. They change nothing. */
 import { z } from 'zod';
+import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import type { Probed } from '../membership-request.ts';
 import { ETCD_URL_PATH, MIGRATION_CAPACITY_PATH, PROBE_PATH, REPORT_PATH } from '../routes.ts';
 import { PROBE_TYPE } from './messages.ts';
@@ -11,13 +12,25 @@ import {
   CAPACITY_LEVEL,
   HEX_128,
   HEX_128_OR_EMPTY,
+  listOf,
+  REPLICA_ID,
   variant,
   VERSION,
 } from './value-schemas.ts';
 
+/** A member's etcd URL. It holds only while the member with this id has this `clientUrl`. */
+export type MemberEtcdUrl = z.infer<typeof MEMBER_ETCD_URLS>[number];
+
+export const MEMBER_ETCD_URLS = listOf(
+  z.strictObject({ id: REPLICA_ID, clientUrl: CLIENT_URL, url: CLIENT_URL.nullable() }),
+  MAX_MEMBERS,
+);
+
 export interface EtcdUrl {
   /** The member's etcd URL, or `null` if it has no etcd port. */
   readonly url: string | null;
+  /** What the member knows of its peers. Versions before cluster level 6 refuse this field. */
+  readonly others?: readonly MemberEtcdUrl[] | undefined;
 }
 
 const CAPACITY = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
@@ -52,7 +65,9 @@ export const PROBE = question<Probed>(
 export const ETCD_URL = question<EtcdUrl>(
   ETCD_URL_PATH,
   'etcdUrl',
-  variant('etcdUrl', { url: CLIENT_URL.nullable() }).transform(withoutType),
+  variant('etcdUrl', { url: CLIENT_URL.nullable(), others: MEMBER_ETCD_URLS.optional() }).transform(
+    withoutType,
+  ),
 );
 
 /**
