@@ -206,6 +206,7 @@ function buildNodeServer(
   const sweep = setInterval(() => {
     context.unsent.sweep();
     connections.sweep(context.clock.nowMs());
+    context.checkOutage();
     // A replica removed from the cluster gets no more updates, so wake its waiting requests.
     if (context.replica.isRemoved()) endWaits(context);
   }, SWEEP_MS);

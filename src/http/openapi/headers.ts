@@ -54,7 +54,8 @@ export const REQUEST_HEADERS = {
   Prefer: {
     description:
       '`redirect`: a follower responds with a 307 to the leader. `require-leader`: a replica that ' +
-      'has had no leader for a second refuses at once. `wait=30`: a conditional ' +
+      'has had no leader for a second refuses at once, and one that stays unready ends watches ' +
+      'and waits. `wait=30`: a conditional ' +
       'GET waits up to 30 seconds for a change. `stay-queued`: a request that has waited for a lock ' +
       'gets a `ticket` with its 409, to keep its position. Unknown preferences are ignored.',
     schema: TEXT,
@@ -157,6 +158,10 @@ export const RESPONSE_HEADERS = {
   'WWW-Authenticate': {
     description: 'How to send a token.',
     schema: { type: 'string', const: 'Bearer' },
+  },
+  'Access-Control-Allow-Origin': {
+    description: 'Lets the web UI of another replica see that this one is ready.',
+    schema: TEXT,
   },
   'X-Content-Type-Options': {
     description: 'Keeps browsers from guessing the content type.',

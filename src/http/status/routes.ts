@@ -72,6 +72,7 @@ const READYZ = {
   responses: {
     200: {
       description: 'The replica is ready.',
+      optionalHeaders: ['Access-Control-Allow-Origin'],
       content: {
         'text/plain': { type: 'text', description: '`ready`' },
         'application/json': { type: 'json', schema: readySchema },
@@ -239,7 +240,14 @@ function respondToProbe(
   const { revision } = exchange.context.replica.store;
   if (exchange.request.method === 'OPTIONS') respondToOptions(exchange);
   else if (verbose) exchange.respondJson(200, revision, json);
-  else exchange.respond(200, revision, ['Content-Type', 'text/plain'], text);
+  else exchange.respond(200, revision, ['Content-Type', 'text/plain', ...corsOf(exchange)], text);
+}
+
+/** Any page may read the word `ready`, and no header of ours. The web UI needs it to fail over. */
+function corsOf({ headers, route: { path } }: HttpExchange): readonly string[] {
+  return path === '/readyz' && headers.origin !== undefined
+    ? ['Access-Control-Allow-Origin', '*']
+    : [];
 }
 
 /** Load balancers that send OPTIONS to a probe only look at the status. */
