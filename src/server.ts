@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import { type ApiContext, createApiContext } from './api/api-context.ts';
 import { type Logger, setLogLevel } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
@@ -19,7 +20,7 @@ import type { EtcdPort } from './etcd/port.ts';
 import { DEFAULT_HTTP_LIMITS, type HttpLimits } from './http/limits.ts';
 import { buildHttpServer } from './http/server.ts';
 import { assert } from './paxos/assert.ts';
-import { levelOf } from './paxos/cluster-level.ts';
+import { levelOf, SHARED_ETCD_URLS } from './paxos/cluster-level.ts';
 import { DEFAULT_CORE_LIMITS } from './paxos/core-limits.ts';
 import { memberOf, type Membership } from './paxos/membership.ts';
 import { Host } from './host/host.ts';
@@ -40,7 +41,7 @@ import { type LogOpened, openAcceptorLog } from './storage/log/log-recovery.ts';
 import { type OpeningOptions, openStateStore } from './storage/state/state-recovery.ts';
 import type { Capacity } from './storage/state/state.ts';
 import { openHttpNetwork, type HttpNetwork } from './transport/http-network.ts';
-import type { MigrationCapacity } from './transport/messages/probe-messages.ts';
+import type { EtcdUrl, MigrationCapacity } from './transport/messages/probe-messages.ts';
 import type { Figures } from './transport/messages/report-schema.ts';
 import { NO_KNOWN_WRITES } from './transport/network.ts';
 import { SYSTEM_TIMERS } from './transport/timers.ts';
@@ -235,6 +236,8 @@ async function openEtcdPort(
     clock: CLOCK,
     version: config.listen.etcd.version,
     dataDir: parts.directory.path,
+    urlFile: join(parts.directory.path, 'etcd-urls.json'),
+    warn: (text) => parts.options.logger.warn(text),
     tls: credentials.tls.client,
     onTlsFailure: tlsFailureLog('etcd', (text) => parts.options.logger.warn(text)),
     ownUrl: () => ownEtcdUrl(parts),
@@ -250,6 +253,11 @@ function ownEtcdUrl({ host, options: { config } }: Parts): string {
   const own = members.find(({ id }) => id === config.replicaId);
   assert(own !== undefined, 'the configuration has this replica among its members');
   return etcdUrlOf(config, own.clientUrl);
+}
+
+function etcdUrlsForPeer(parts: Parts): EtcdUrl {
+  const isUnderstood = (parts.host?.briefStatus()?.level ?? 0) >= SHARED_ETCD_URLS;
+  return { url: ownEtcdUrl(parts), others: isUnderstood ? parts.etcd?.peerUrls : undefined };
 }
 
 function openNetwork(parts: Parts): Promise<HttpNetwork> {
@@ -291,7 +299,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
         else parts.host.serveSnapshot(from, request, done);
       },
     },
-    etcdUrl: config.listen.etcd.port === undefined ? undefined : () => ownEtcdUrl(parts),
+    etcdUrl: config.listen.etcd.port === undefined ? undefined : () => etcdUrlsForPeer(parts),
     migrationCapacity: () => migrationCapacityOf(parts),
     report: () => parts.api?.reports.own(),
     onLinkChange: (change) => {

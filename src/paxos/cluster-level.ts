@@ -95,6 +95,8 @@ export const WALL_CLOCK: Level = 5;
 export const BACKUP_RECORD: Level = 5;
 /** From this cluster level on, replicas compare their histories by a chained hash. */
 export const HISTORY_HASHES: Level = 6;
+/** From this cluster level on, a replica tells its peers the etcd URLs of the other members. */
+export const SHARED_ETCD_URLS: Level = 6;
 /** From this cluster level on, keys may be longer than 1,024 bytes. */
 export const LONG_KEYS: Level = 6;
 

@@ -69,7 +69,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly peers: readonly Peer[];
   readonly handlers: NetworkHandlers;
   /** Returns the etcd URL that this replica advertises to peers. Absent without an etcd port. */
-  readonly etcdUrl?: (() => string) | undefined;
+  readonly etcdUrl?: (() => EtcdUrl) | undefined;
   readonly migrationCapacity?: () => MigrationCapacity;
   readonly report?: () => Report | undefined;
   readonly onLinkChange: (change: LinkChange) => void;
@@ -188,7 +188,7 @@ export class HttpNetwork implements Network {
         this.#isClosed ? done(undefined) : options.handlers.serveSnapshot(from, request, done),
       keepSnapshot: (from) => this.#isClosed || options.handlers.keepSnapshot?.(from),
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
-      serveEtcdUrl: () => ({ url: options.etcdUrl?.() ?? null }),
+      serveEtcdUrl: () => options.etcdUrl?.() ?? { url: null },
       serveMigrationCapacity: () => options.migrationCapacity?.(),
       serveReport: () => options.report?.(),
       serveMembershipRequest: (request, done) =>

@@ -5,6 +5,7 @@
  *   identity.json   which replica it belongs to (directory-files.ts)
  *   genesis.json    the cluster's first membership, once this replica has stored it
  *   members.json    the latest membership that this replica was in: whom to ask for a state
+ *   etcd-urls.json  the last known etcd URLs of the other members (etcd/cluster/url-file.ts)
  *   suspect.json    present if this replica must not vote
  *   next-incarnation.json   the incarnation in which a suspect asks to rejoin (incarnation.ts)
  *   fenced.json     present if a recovery made another cluster from this directory (fence.ts)
