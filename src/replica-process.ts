@@ -158,14 +158,14 @@ async function run(
   onListening?.();
 }
 
-/** A replica that has rejoined the cluster restarts within the same process. */
+/** A replica that has rejoined the cluster or has diverged restarts within the same process. */
 class RestartableServer {
-  readonly #options: Omit<ServerOptions, 'onRejoined'>;
+  readonly #options: Omit<ServerOptions, 'restartServer'>;
   readonly #onFailed: (error: unknown) => void;
   #server: Promise<Server> | undefined;
   #isClosing = false;
 
-  constructor(options: Omit<ServerOptions, 'onRejoined'>, onFailed: (error: unknown) => void) {
+  constructor(options: Omit<ServerOptions, 'restartServer'>, onFailed: (error: unknown) => void) {
     this.#options = options;
     this.#onFailed = onFailed;
   }
@@ -182,7 +182,7 @@ class RestartableServer {
   }
 
   #open(): Promise<Server> {
-    return openServer({ ...this.#options, onRejoined: () => this.#restart() });
+    return openServer({ ...this.#options, restartServer: () => this.#restart() });
   }
 
   #restart(): void {
@@ -195,7 +195,7 @@ class RestartableServer {
   /** If the disk hangs, the process must exit, so that its launcher can start it again. */
   async #closeInTime(server: Server): Promise<void> {
     const { closeMs } = this.#options.config.timing;
-    const text = `rejoined the cluster, but did not shut down within ${closeMs} ms`;
+    const text = `had to restart, but did not shut down within ${closeMs} ms`;
     const timer = setTimeout(() => this.#onFailed(new Error(text)), closeMs);
     const cancelKill = killLater(closeMs + END_NOW_MS, `${text}: ${KILLED}`);
     await server.close();

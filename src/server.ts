@@ -55,8 +55,8 @@ export interface ServerOptions {
   readonly version: string;
   /** The folder with the web UI's files. */
   readonly webUiFolder: string;
-  /** Called when a replica that may have lost data has rejoined. The caller must reopen it. */
-  readonly onRejoined: () => void;
+  /** Closes the server and opens it again. Called when its replica has rejoined or has diverged. */
+  readonly restartServer: () => void;
   /** Called on a bug or a disk failure. Nothing may be acknowledged after this. */
   readonly onFatal: (error: Error) => void;
 }
@@ -335,7 +335,7 @@ function recoveryWarnings({ api, host, options }: Parts): readonly string[] {
 
 function buildHost(parts: Parts, network: HttpNetwork): Host {
   const { options, directory, diskSpace, monitor } = parts;
-  const { adminToken, config, credentials, logger, onFatal, onRejoined, version } = options;
+  const { adminToken, config, credentials, logger, onFatal, restartServer, version } = options;
   // Another replica with an admin token may have turned on access control for the cluster.
   const openPort = (): readonly string[] => {
     const isOn = adminToken !== undefined || parts.host?.access().isOn === true;
@@ -390,7 +390,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       isPortReported = true;
       for (const warning of openPort()) logger.warn(warning);
     },
-    onRejoined,
+    restartServer,
     onCopy: onFatal,
     onFatal,
   });

@@ -8,14 +8,18 @@
  *   state may be the only complete copy, so peers can still fetch it.
  * - A **diverged** replica has a state or a vote that contradicts the cluster. Its log may hold
  *   another history, and would rebuild the same state. So it keeps both for the operator, and runs
- *   again only on a peer's state. It has forgotten no vote, and so remains a voter.
+ *   again only on a peer's state. It remains a voter. If it has lost a fork (replica/forks.ts), it
+ *   keeps its promise but drops its votes, which would bring its history back in a phase 1.
  */
 import { Disagreement } from '../paxos/assert.ts';
-import type { Slot } from '../paxos/command.ts';
-import { latestOf, type Membership } from '../paxos/membership.ts';
+import type { ReplicaId } from '../paxos/ballot.ts';
+import { type Epoch, latestOf, type Membership } from '../paxos/membership.ts';
 import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
 import type { Replica } from '../replica/replica.ts';
 import { DamagedStateError, isLogDamage } from '../storage/database/storage-error.ts';
+import type { DivergenceMark } from '../storage/directory/directory-files.ts';
+import type { PromiseRecord, RecoveredLog } from '../storage/log/acceptor-log.ts';
+import type { Lineage } from '../storage/state/lineage.ts';
 import type { State } from '../storage/state/state.ts';
 import { type DivergenceStore, type HostOptions, runOrFail } from './host-options.ts';
 import { withoutKey } from './replica-events.ts';
@@ -32,6 +36,8 @@ export interface DamagedStorageOptions extends HostOptions {
   readonly useLatestMembership: (genesis: Membership) => void;
 }
 
+const DIVERGED = 'it has diverged from the cluster; setting its data aside';
+
 export class DamagedStorage {
   readonly #options: DamagedStorageOptions;
   /** The state that peers may fetch although the log is damaged. */
@@ -46,6 +52,10 @@ export class DamagedStorage {
   /** The membership under which this replica serves snapshots despite a damaged log, if it does. */
   get offeredIn(): Membership | undefined {
     return this.#offered?.membership;
+  }
+
+  get offeredLineage(): Lineage | undefined {
+    return this.#offered?.lineage;
   }
 
   close(): void {
@@ -64,7 +74,7 @@ export class DamagedStorage {
     const { onFatal, run, scheduler } = this.#options;
     if (error instanceof Disagreement) {
       const reason = `its log differs from that of the leader at slot ${error.slot}`;
-      return runOrFail(this.#options, () => this.diverged(reason, error.slot));
+      return runOrFail(this.#options, () => this.diverged(reason, { slot: error.slot }));
     }
     if (!(error instanceof DamagedStateError) && !isLogDamage(error)) return onFatal(error);
     scheduler.defer(() => {
@@ -82,33 +92,43 @@ export class DamagedStorage {
     run.defer(() => this.replaceState(error.message));
   }
 
-  /** Durably marks the replica as diverged at this slot, then sets its data aside. */
-  diverged(finding: string, slot: Slot): void {
-    const { directory, observe, run } = this.#options;
-    directory.diverged.mark(slot);
-    const reason = `${finding}; setting its data aside, and fetching the state from a peer`;
+  /**
+   * Durably marks the replica as diverged, and restarts the server, which then sets the data aside.
+   * The restart ends all watches and drops all else that refers to revisions of this state.
+   */
+  diverged(finding: string, mark: DivergenceMark): void {
+    const { directory, observe, restartServer, run } = this.#options;
+    directory.diverged.mark(mark);
+    const reason = `diverged: ${finding}; setting its data aside, and fetching the state from a peer`;
     observe({ type: 'diverged', reason });
-    run.defer(() => this.abandonHistory(slot));
+    run.defer(() => {
+      run.waitsFor = DIVERGED;
+      run.end(restartServer);
+    });
   }
 
   /** Sets diverged data aside, and records that a peer's state at `slot` or later is required. */
-  abandonHistory(slot: Slot): void {
-    const { directory, restart, run } = this.#options;
+  abandonHistory({ epoch, slot }: DivergenceMark): void {
+    const { directory, observe, restart, run, self } = this.#options;
     const { diverged, genesis } = directory;
     const { storage } = run;
     if (genesis === undefined || storage === undefined || run.isClosed) return;
-    run.waitsFor = 'it has diverged from the cluster; setting its data aside';
+    const { log, recovered, store } = storage;
+    run.waitsFor = DIVERGED;
+    observe({ type: 'diverged', reason: DIVERGED });
     this.#isReported = true;
-    const base = Math.max(slot, storage.recovered.base, storage.store.base);
     restart(genesis, (done) => {
       const finish = (error: Error | undefined): void => {
+        if (run.isClosed) return;
         if (error === undefined) runOrFail(this.#options, () => diverged.unmark());
         done(error);
       };
       diverged.setAside((error) => {
         if (run.isClosed) return;
-        if (error === undefined) storage.log.noteBase(base, finish);
-        else done(error);
+        if (error !== undefined) return done(error);
+        if (epoch === undefined)
+          return log.noteBase(Math.max(slot, recovered.base, store.base), finish);
+        log.dropVotes(keptPromise(recovered, Math.max(epoch, genesis.epoch), self), slot, finish);
       });
     });
   }
@@ -133,7 +153,7 @@ export class DamagedStorage {
 
   /** Deletes the damaged state that was moved aside. Call it once a complete state exists again. */
   deleteStateSetAside(): void {
-    this.#options.staging.discardDamaged();
+    this.#options.staging.discardSetAside();
     this.#isReported = false;
   }
 
@@ -157,7 +177,7 @@ export class DamagedStorage {
       run.waitsFor += '; peers cannot fetch its state either: it was damaged, and was moved aside';
     }
     if (state === undefined || state.durablyApplied === 0 || run.isClosed) return;
-    if (directory.diverged.slot !== undefined) return;
+    if (directory.diverged.marked !== undefined) return;
     if (membership !== undefined) this.#offerState(state, membership);
   }
 
@@ -173,6 +193,17 @@ export class DamagedStorage {
       },
     });
   }
+}
+
+/**
+ * The promise that the loser of a fork keeps in the majority's epoch. Ballots of different epochs
+ * cannot be compared, so one that moves to another epoch is above all that the log has seen.
+ */
+function keptPromise(log: RecoveredLog, latest: Epoch, self: ReplicaId): PromiseRecord {
+  const epoch = Math.min(log.epoch, latest);
+  const isHighest = epoch === log.epoch && log.promised.round === log.highestRound;
+  const ballot = isHighest ? log.promised : { round: log.highestRound + 1, leader: self };
+  return { type: 'promised', epoch, ballot };
 }
 
 export function divergedWarning({ keptIn }: DivergenceStore): string | undefined {
@@ -220,6 +251,10 @@ export class OfferedState {
   /** The membership of the offered state; `undefined` if peers cannot fetch it. */
   get membership(): Membership | undefined {
     return this.#isOffered ? this.#options.membership : undefined;
+  }
+
+  get lineage(): Lineage | undefined {
+    return this.#isOffered ? this.#options.store.lineage : undefined;
   }
 
   #begin(): void {

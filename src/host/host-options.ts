@@ -1,7 +1,6 @@
 /** The dependencies and settings that a replica's host is given for its whole lifetime. */
 import { toError } from '../config/unknown-values.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { ReplicaLimits } from '../replica/limits.ts';
 import type { SuspicionStore } from '../replica/lost-writes.ts';
@@ -15,6 +14,7 @@ import type {
   Scheduler,
   StepWatcher,
 } from '../replica/ports.ts';
+import type { DivergenceMark } from '../storage/directory/directory-files.ts';
 import type { State } from '../storage/state/state.ts';
 import type { Network } from '../transport/network.ts';
 import type { AccessMemory } from './access.ts';
@@ -32,12 +32,12 @@ export type StorageOpened = (
 
 /** The part of the data directory that records that this replica diverged from the cluster. */
 export interface DivergenceStore {
-  /** The slot at which the replica diverged. While it is set, the state must not be served. */
-  readonly slot: Slot | undefined;
+  /** While this is set, the state must not be served. */
+  readonly marked: DivergenceMark | undefined;
   /** The folder in which the diverged data is kept until an operator removes it. */
   readonly keptIn: string | undefined;
   /** Durably records the divergence; `unmark` durably clears it. Both throw if the disk fails. */
-  mark(slot: Slot): void;
+  mark(mark: DivergenceMark): void;
   unmark(): void;
   /** Moves diverged data aside for an operator, leaving an empty state. Safe to repeat. */
   setAside(done: (error: Error | undefined) => void): void;
@@ -84,8 +84,8 @@ export interface HostOptions {
   readonly observe: (event: ReplicaEvent) => void;
   readonly meter?: Meter | undefined;
   readonly watcher?: StepWatcher | undefined;
-  /** Called when the replica is readmitted. It must then restart with its new data directory id. */
-  readonly onRejoined: () => void;
+  /** Closes this host, its ports and its data directory, and opens them again. */
+  readonly restartServer: () => void;
   /**
    * Called if this process runs on a copy of a running member's data directory, and must exit. If
    * the callback is absent, copies are not detected.

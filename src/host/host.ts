@@ -355,8 +355,12 @@ export class Host implements ReplicaApi, NetworkHandlers {
   /** Handles a peer's message, even during shutdown, so that voting and the handover continue. */
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void {
     this.#address.isReached = true;
-    if (!isBootstrap(message)) this.replica?.onMessage(from, message, knownWrites);
-    else this.#runStep(() => this.#receiveBootstrap(from, message));
+    if (!isBootstrap(message)) return this.replica?.onMessage(from, message, knownWrites);
+    const forks = this.replica?.forks;
+    // A suspect with a damaged log only introduces itself, but its state counts in a fork.
+    if (message.type === 'introduce') forks?.admits(from, knownWrites.history, message);
+    else if (forks?.isRival(from) === true) return;
+    this.#runStep(() => this.#receiveBootstrap(from, message));
   }
 
   #receiveBootstrap(from: ReplicaId, message: BootstrapMessage): void {
@@ -373,7 +377,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   knownWritesFor(peer: ReplicaId): KnownWrites {
-    return this.replica?.lostWrites.knownWritesFor(peer) ?? NO_KNOWN_WRITES;
+    if (this.replica !== undefined) return this.replica.lostWrites.knownWritesFor(peer);
+    const lineage = this.#lifecycle.offeredLineage;
+    return { ...NO_KNOWN_WRITES, history: lineage && { lineage, hasMajority: false } };
   }
 
   onLink(): void {

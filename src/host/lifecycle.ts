@@ -8,13 +8,15 @@ import { readAccess } from '../kv/access/access-records.ts';
 import type { Key } from '../kv/key.ts';
 import { assert } from '../paxos/assert.ts';
 import type { Slot } from '../paxos/command.ts';
-import type { Level } from '../paxos/cluster-level.ts';
-import { memberOf, type Membership } from '../paxos/membership.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
+import { FIRST_EPOCH, memberOf, type Membership } from '../paxos/membership.ts';
 import { suspectIfLogIsShort } from '../replica/lost-writes.ts';
 import { findEpoch, firstGap, type OpenedStorage } from '../replica/opened-storage.ts';
 import { Replica } from '../replica/replica.ts';
 import type { StepWatchers } from '../replica/traces/step-watchers.ts';
 import { caught, StorageError } from '../storage/database/storage-error.ts';
+import { compareLineages, type Lineage } from '../storage/state/lineage.ts';
+import type { StateMeta } from '../storage/state/state-meta.ts';
 import { DamagedStorage } from './damaged-storage.ts';
 import { drawHex, type HostOptions, runOrFail } from './host-options.ts';
 import { missingState } from './missing-state.ts';
@@ -48,7 +50,7 @@ export class Lifecycle {
       drawId: () => drawHex(options.drawInteger, 32),
       watchDisk: () => this.#run.watchDisk(),
       onSent: (to, slot) => this.#run.replica?.trimmer.hold(to, slot, options.clock.nowMs()),
-      onComplete: (slot, level) => this.#install(slot, level),
+      onComplete: (meta) => this.#install(meta),
     });
     this.#run = new ReplicaRun(options, this.snapshots);
     this.#damage = new DamagedStorage({
@@ -77,6 +79,11 @@ export class Lifecycle {
   /** The membership according to the log or the state; `undefined` if neither is open yet. */
   get membership(): Membership | undefined {
     return this.#run.replica?.core.membership ?? this.#damage.offeredIn;
+  }
+
+  /** The lineage of the state that peers may fetch although the log is damaged. */
+  get offeredLineage(): Lineage | undefined {
+    return this.#damage.offeredLineage;
   }
 
   /** Why the replica is not running, as a message for the operator. */
@@ -123,8 +130,8 @@ export class Lifecycle {
     const options = this.#options;
     suspectIfLogIsShort(options.directory, storage.recovered);
     this.#run.storage = storage;
-    const { slot } = options.directory.diverged;
-    if (slot !== undefined) return this.#damage.abandonHistory(slot);
+    const { marked } = options.directory.diverged;
+    if (marked !== undefined) return this.#damage.abandonHistory(marked);
     this.#damage.reportStateSetAside();
     this.snapshots.begin(genesis, storage.store);
     const missing = missingState(genesis, storage, options.staging.hasSetAside());
@@ -210,7 +217,7 @@ export class Lifecycle {
       bootNonce: drawHex(drawInteger, 16),
       onFatal: (error) => this.#damage.replicaFailed(replica, error),
       onApplied: this.#onApplied,
-      onWrongState: (reason, slot) => this.#damage.diverged(reason, slot),
+      onWrongState: (reason, mark) => this.#damage.diverged(reason, mark),
       fetchSnapshot: (from, above, failed) => {
         if (this.#run.isClosed) failed();
         else this.snapshots.pull(from, above, failed);
@@ -224,20 +231,39 @@ export class Lifecycle {
    * Installs the fetched snapshot as the state. Pending requests fail as they do at shutdown. Log
    * writes in progress are not lost, because the next run reads the log after they finish.
    */
-  #install(slot: Slot, level: Level): boolean {
+  #install(meta: StateMeta): boolean {
+    const slot = meta.appliedUpTo;
     const { directory, staging } = this.#options;
     const { genesis } = directory;
     const { storage } = this.#run;
     if (storage === undefined || genesis === undefined || this.#run.isClosed) return false;
     const { base, floor } = storage.recovered;
     if (slot <= storage.store.appliedUpTo || slot < Math.max(base, floor)) return false;
+    if (!this.#continuesHistory(storage, meta)) return false;
     this.#run.waitsFor = 'restarting from a downloaded snapshot';
     this.#restart(genesis, (done) => {
-      directory.noteLevel(level);
+      directory.noteLevel(levelOf(meta.membership ?? {}));
       staging.adopt();
       done();
     });
     return true;
+  }
+
+  /**
+   * Whether a snapshot may replace the state. If it has another history, a running replica leaves
+   * the decision to the majority (replica/forks.ts). One that was left behind knows no voters to
+   * count, and gives way.
+   */
+  #continuesHistory({ store }: OpenedStorage, meta: StateMeta): boolean {
+    if (this.replica !== undefined) return !this.replica.forks.contradicts(meta.lineage);
+    const comparison = compareLineages(store.lineage, meta.lineage);
+    if (comparison.type !== 'forked') return true;
+    const mark = { slot: meta.appliedUpTo, epoch: meta.membership?.epoch ?? FIRST_EPOCH };
+    this.#damage.diverged(
+      `its log differs from a peer's snapshot at slot ${comparison.slot}`,
+      mark,
+    );
+    return false;
   }
 
   /** Stops the replica, lets `change` replace the state on disk, and restarts the replica. */

@@ -8,8 +8,8 @@
  * started on a copy of the data directory would evict the original (own-address.ts).
  *
  * As soon as any member sends a membership that names the new incarnation, the replica restarts
- * with an empty log and state, and fetches the state from a peer. Until then it keeps its data,
- * which may be all that is left if the other replicas do not come back.
+ * with an empty log and state, and fetches the state from a peer. Until that has arrived it keeps
+ * its old data, which may be all that is left if the other replicas do not come back.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Incarnation, type Membership, memberOf } from '../paxos/membership.ts';
@@ -37,7 +37,7 @@ export interface ReadmissionOptions {
   readonly isReached: () => boolean;
   readonly observe: (event: ReplicaEvent) => void;
   /** Called once the replica is readmitted. The process must then restart it. */
-  readonly onRejoined: () => void;
+  readonly restartServer: () => void;
 }
 
 /** The retry interval and timeout of a readmission request to the leader. */
@@ -84,7 +84,7 @@ export class Readmission {
 
   /** Whether the received membership readmits this replica. If so, the replica restarts. */
   takes(membership: Membership): boolean {
-    const { directory, observe, onRejoined, self } = this.#options;
+    const { directory, observe, restartServer, self } = this.#options;
     if (directory.suspicion === undefined || this.#hasRejoined) return false;
     const known = this.#options.membership();
     if (known === undefined || membership.clusterId !== known.clusterId) return false;
@@ -92,7 +92,7 @@ export class Readmission {
     directory.storeReadmission(membership);
     this.#hasRejoined = true;
     observe({ type: 'letIn', epoch: membership.epoch });
-    onRejoined();
+    restartServer();
     return true;
   }
 

@@ -7,6 +7,7 @@
  * limited number of keys per event-loop turn, to leave time for heartbeats and reads. No change of
  * the slot is visible until the last step, and the next slot waits until then.
  */
+import type { StoredLineage } from '../storage/state/lineage.ts';
 import type { KeysQuery, RevisionWrites } from '../storage/state/state.ts';
 import { isForbidden, rulesForLeases } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
@@ -61,6 +62,7 @@ export interface AppliedStore extends StoreBeforeSlot {
     readonly timeMs: number;
     readonly wallMs: number;
     readonly ballot?: Ballot;
+    readonly lineage?: StoredLineage | undefined;
     readonly membership?: Membership;
     readonly revisions: readonly RevisionWrites[];
     readonly noted: { readonly answers: number; readonly writes: readonly Write[] };
@@ -94,6 +96,7 @@ export interface ApplierOptions {
 interface Chosen {
   readonly slot: Slot;
   readonly command: Command;
+  readonly lineage: StoredLineage | undefined;
 }
 
 /** A key range that must be read from the store before applying can continue. */
@@ -149,8 +152,8 @@ export class Applier {
     return this.#chosen.length + (this.#steps === undefined ? 0 : 1);
   }
 
-  push(slot: Slot, command: Command): void {
-    this.#chosen.push({ slot, command });
+  push(slot: Slot, command: Command, lineage?: StoredLineage): void {
+    this.#chosen.push({ slot, command, lineage });
   }
 
   hold(isHeld: boolean): void {
@@ -259,7 +262,7 @@ export class Applier {
 
   *#apply(chosen: Chosen): Generator<Pause, void, void> {
     const { store, onAnswer, onApplied } = this.#options;
-    const { slot, command } = chosen;
+    const { slot, command, lineage } = chosen;
     const work = new SlotWork(timeAfter(store, command, this.#level), store, this.#access);
     const commands = commandsToApply(command, store.ballot);
     for (const bytes of commands) {
@@ -287,7 +290,17 @@ export class Applier {
     const ballot = ballotAfter(store.ballot, command, this.#level);
     const next = command.type === 'stop' ? { membership: command.membership } : {};
     const wallMs = wallMsOf(command);
-    const change = { slot, timeMs, wallMs, revisions, noted, isCompaction, ballot, ...next };
+    const change = {
+      slot,
+      timeMs,
+      wallMs,
+      revisions,
+      noted,
+      isCompaction,
+      ballot,
+      lineage,
+      ...next,
+    };
     yield* store.applySteps(change);
     this.#access = work.access;
     for (const { id, answer } of work.answers) onAnswer(id, slot, answer);

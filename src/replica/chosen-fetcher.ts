@@ -7,15 +7,17 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import { commandBytes } from '../paxos/command.ts';
 import type { Input } from '../paxos/effects.ts';
 import type { ChosenRequest, ChosenResponse, Network } from '../transport/network.ts';
+import type { Forks } from './forks.ts';
 import type { GroupCommit } from './group-commit.ts';
 
 export interface ChosenFetcherOptions {
   readonly network: Pick<Network, 'fetchChosen'>;
   readonly commit: Pick<GroupCommit, 'hold'>;
+  readonly forks: Pick<Forks, 'contradicts'>;
   readonly catchUpBytes: number;
   readonly isStopped: () => boolean;
-  /** Passes an input to the core in the next turn of the replica loop. */
-  readonly post: (input: Input) => void;
+  /** Makes an input and passes it to the core, in the next turn of the replica loop. */
+  readonly post: (input: () => Input) => void;
 }
 
 /** Maximum factor by which the response size (`catchUpBytes`) shrinks after truncated fetches. */
@@ -50,7 +52,7 @@ export class ChosenFetcher {
   }
 
   #send(to: ReplicaId, { epoch, from }: Omit<ChosenRequest, 'maxBytes'>): void {
-    const { catchUpBytes, isStopped, network, post } = this.#options;
+    const { catchUpBytes, forks, isStopped, network, post } = this.#options;
     if (isStopped()) return;
     const request = { epoch, from, maxBytes: Math.ceil(catchUpBytes / this.#divisor) };
     this.#wanted = [...this.#wanted.filter((other) => other.from === from), request];
@@ -59,7 +61,7 @@ export class ChosenFetcher {
       if (isStopped() || !this.#wanted.includes(request)) return false;
       this.#wanted = [request];
       hasBegun = true;
-      post({ type: 'fetchProgress', from: to });
+      post(() => ({ type: 'fetchProgress', from: to }));
       return true;
     };
     const done = (response: ChosenResponse | undefined): void => {
@@ -71,7 +73,10 @@ export class ChosenFetcher {
         this.#divisor = 1;
       for (const { command } of slots?.proposals ?? []) this.#batch.bytes += commandBytes(command);
       const floor = response?.type === 'trimmed' ? response.floor : undefined;
-      post({ type: 'fetched', from: to, proposals: slots?.proposals, floor });
+      post(() => {
+        const proposals = forks.contradicts(slots?.lineage) ? undefined : slots?.proposals;
+        return { type: 'fetched', from: to, proposals, floor };
+      });
     };
     network.fetchChosen(to, request, done, onProgress);
   }

@@ -10,10 +10,13 @@
  *
  * Until a majority decides, a replica whose state is in doubt serves no clients. It keeps voting,
  * because the cluster may need it to admit the member that breaks the tie.
+ *
+ * From cluster level 6, different logs are found earlier, by forks.ts.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import { majorities, type Membership, memberOf, votersOf } from '../paxos/membership.ts';
+import type { Forks } from './forks.ts';
 
 /** How many of the last applied slots keep their hashes. */
 const KEPT_SLOTS = 4096;
@@ -31,6 +34,7 @@ export interface HashedSlot {
 export interface DivergenceOptions {
   readonly self: ReplicaId;
   readonly membership: Membership;
+  readonly forks: Pick<Forks, 'isInDoubt' | 'warning'>;
   /** The state's slot and hash at startup. */
   readonly start: HashedSlot;
   /** Called once, when a majority of the voters agrees on a state that differs from ours. */
@@ -83,10 +87,11 @@ export class Divergence {
   }
 
   /**
-   * Whether this replica's state is in doubt: it differs from a majority of the voters, or it
-   * differs from the leader and no majority agrees with it.
+   * Whether this replica's state is in doubt: its history is, or it differs from a majority of the
+   * voters, or it differs from the leader and no majority agrees with it.
    */
   isInDoubt(leader: ReplicaId | undefined): boolean {
+    if (this.#options.forks.isInDoubt) return true;
     if (this.#differing.size === 0) return false;
     if (this.#isMajority((id) => this.#differing.has(id))) return true;
     if (leader === undefined || !this.#differing.has(leader)) return false;
@@ -95,7 +100,7 @@ export class Divergence {
 
   /** The operator's warning about divergence; `undefined` if no peer's state is known to differ. */
   get warning(): string | undefined {
-    if (this.#differing.size === 0) return undefined;
+    if (this.#differing.size === 0) return this.#options.forks.warning;
     const names = [...this.#differing].map(([id, reports]) => {
       return `replica ${id} at slot ${[...reports.keys()].at(-1)}`;
     });

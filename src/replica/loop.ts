@@ -19,6 +19,7 @@ import type { Membership } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
 import type { Network } from '../transport/network.ts';
 import { ChosenFetcher } from './chosen-fetcher.ts';
+import type { Forks } from './forks.ts';
 import { GroupCommit, type LogAppender } from './group-commit.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
 import type { Clock, Meter, Scheduler } from './ports.ts';
@@ -59,6 +60,7 @@ export interface LoopOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
+  readonly forks: Pick<Forks, 'contradicts'>;
   readonly catchUpBytes: number;
   /** Fetches a peer's snapshot. Success stops this loop; otherwise `failed` is called once. */
   readonly fetchSnapshot: FetchSnapshot;
@@ -95,7 +97,7 @@ export class Loop {
       ...options,
       commit: this.commit,
       isStopped: () => this.#isStopped,
-      post: (input) => this.post(() => this.input(input)),
+      post: (input) => this.post(() => this.input(input())),
     });
   }
 

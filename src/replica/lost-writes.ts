@@ -13,6 +13,7 @@ import { DiskFullError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog, RecoveredLog } from '../storage/log/acceptor-log.ts';
 import type { PeerMessage } from '../transport/messages/messages.ts';
 import type { KnownWrites } from '../transport/network.ts';
+import type { Forks } from './forks.ts';
 import type { Loop } from './loop.ts';
 import type { ReplicaEvent } from './ports.ts';
 
@@ -49,6 +50,7 @@ export interface LostWriteDetectorOptions {
   readonly log: AcceptorLog;
   readonly directory: SuspicionStore & { readonly incarnation: Incarnation };
   readonly loop: Loop;
+  readonly forks: Pick<Forks, 'reportFor'>;
   readonly observe: (event: ReplicaEvent) => void;
 }
 
@@ -62,10 +64,10 @@ export class LostWriteDetector {
 
   /** The known lengths of our log and the peer's, sent with every message to detect lost writes. */
   knownWritesFor(peer: ReplicaId): KnownWrites {
-    const { log } = this.#options;
+    const { forks, log } = this.#options;
     const incarnation = this.#incarnationOf(peer);
     const witnessed = incarnation === undefined ? 0 : log.knownOf(peer, incarnation);
-    return { sequence: log.durableSequence, witnessed };
+    return { sequence: log.durableSequence, witnessed, history: forks.reportFor(peer) };
   }
 
   /** Identifies a sender. Call it on arrival: the membership may change before the handler runs. */

@@ -232,12 +232,15 @@ export class Peers {
     return this.#statuses.get(id)?.suspect === true;
   }
 
+  /** How long a peer may send nothing before it counts as unreachable. */
+  get silentMs(): number {
+    const { limits, adaptiveTimeout } = this.#options;
+    return REACHABLE_STATUSES * limits.statusMs + adaptiveTimeout.extraMs;
+  }
+
   #isSilent(id: ReplicaId): boolean {
-    const { clock, limits, adaptiveTimeout } = this.#options;
     const heardAtMs = this.#heardAtMs.get(id) ?? this.#beganAtMs;
-    return (
-      clock.nowMs() - heardAtMs >= REACHABLE_STATUSES * limits.statusMs + adaptiveTimeout.extraMs
-    );
+    return this.#options.clock.nowMs() - heardAtMs >= this.silentMs;
   }
 }
 

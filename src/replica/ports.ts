@@ -85,7 +85,7 @@ export type ReplicaEvent =
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
   | { readonly type: 'refused'; readonly reason: string }
   | { readonly type: 'disk' | 'memory' | 'responseMemory'; readonly level: CapacityLevel }
-  /** This replica's state has diverged from the majority's. */
+  /** This replica's state has diverged from the majority's. Reported again after its restart. */
   | { readonly type: 'diverged'; readonly reason: string }
   /** The replica may have forgotten votes. Reported again at each start. */
   | { readonly type: 'suspect'; readonly reason: string }

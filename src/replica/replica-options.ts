@@ -4,12 +4,12 @@ import type { Key } from '../kv/key.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { assert } from '../paxos/assert.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
-import type { Slot } from '../paxos/command.ts';
 import { startCore } from '../paxos/core.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect } from '../paxos/effects.ts';
 import type { EpochHistory } from '../paxos/epoch-history.ts';
 import type { Membership } from '../paxos/membership.ts';
+import type { DivergenceMark } from '../storage/directory/directory-files.ts';
 import type { Network } from '../transport/network.ts';
 import type { ReplicaLimits } from './limits.ts';
 import type { FetchSnapshot } from './loop.ts';
@@ -57,8 +57,8 @@ export interface ReplicaOptions extends OpenedStorage {
   /** Called on a bug or a disk failure. The process must then exit with a non-zero status. */
   readonly onFatal: (error: Error) => void;
   readonly fetchSnapshot: FetchSnapshot;
-  /** Called once if the state differs from the majority's. It must no longer be served. */
-  readonly onWrongState: (reason: string, slot: Slot) => void;
+  /** Called if the state or the log differs from the majority's. It must no longer be served. */
+  readonly onWrongState: (reason: string, mark: DivergenceMark) => void;
 }
 
 /** Creates the Paxos core from the log and state recovered from disk. */

@@ -22,6 +22,7 @@ import {
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
+import { lineageFor } from '../storage/state/lineage.ts';
 import type { State } from '../storage/state/state.ts';
 import type { PeerMessage } from '../transport/messages/messages.ts';
 import type { ChosenResponse, ChosenRequest, KnownWrites } from '../transport/network.ts';
@@ -35,6 +36,7 @@ import { DiskPressure } from './disk-pressure.ts';
 import { waitsForLeader } from './request-sweep.ts';
 import { DiskSpeed, DiskWaits } from './disk-stalls.ts';
 import { Expiry } from './writes/expiry.ts';
+import { Forks } from './forks.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { newestLevelOf } from './membership/level-versions.ts';
 import { LeadershipTransfer } from './membership/leadership-transfer.ts';
@@ -62,6 +64,7 @@ export class Replica {
   readonly peers: Peers;
   readonly announcements: Announcements;
   readonly divergence: Divergence;
+  readonly forks: Forks;
   readonly diskPressure: DiskPressure;
   readonly memoryPressure: MemoryPressure;
   readonly diskWaits = new DiskWaits();
@@ -92,20 +95,38 @@ export class Replica {
     const { clock, limits, network, store } = options;
     this.#options = options;
     this.store = store;
+    const forks = new Forks({
+      self: options.self,
+      start: {
+        lineage: store.lineage,
+        level: levelOf(store.epoch.membership ?? options.directory.genesis ?? {}),
+      },
+      membership: () => this.core.membership,
+      clock,
+      validMs: () => this.peers.silentMs,
+      observe: options.observe,
+      onLost: options.onWrongState,
+    });
+    this.forks = forks;
     this.divergence = new Divergence({
+      forks,
       self: options.self,
       membership: options.epoch.membership,
       start: { slot: store.appliedUpTo, hash: store.hash },
-      onDiverged: options.onWrongState,
+      onDiverged: (reason, slot) => options.onWrongState(reason, { slot }),
     });
     const { core, effects } = startCoreFromStorage(options);
     this.#useLevelOf(core.membership);
     this.#loop = new Loop({
       ...options,
       core,
+      forks,
       catchUpBytes: limits.catchUpBytes,
       handlers: {
-        onChosen: (slot, command) => this.#applier.push(slot, command),
+        onChosen: (slot, command) => {
+          forks.chosen(slot, command);
+          this.#applier.push(slot, command, forks.lineage);
+        },
         onRole: (change) => this.#onRole(change),
         onReadIndexed: (nonce, readIndex) => this.#reads.indexed(nonce, readIndex),
         onReadRefused: (nonce) => this.#reads.refused(nonce),
@@ -186,7 +207,7 @@ export class Replica {
       adaptiveTimeout: this.adaptiveTimeout,
     });
     this.diskPressure = new DiskPressure({ ...options, loop: this.#loop, peers: this.peers });
-    this.lostWrites = new LostWriteDetector({ ...options, loop: this.#loop });
+    this.lostWrites = new LostWriteDetector({ ...options, forks, loop: this.#loop });
     this.readLease = new ReadLease({ ...options, loop: this.#loop });
     this.leadershipTransfer = new LeadershipTransfer(this.#loop, network, clock);
     this.change = new MembershipChange(this.#loop, clock);
@@ -316,9 +337,10 @@ export class Replica {
     });
   }
 
-  /** Handles a peer message in the replica loop, after checking it for signs of lost writes. */
+  /** Handles a peer message in the replica loop, after checking it for a fork and for lost writes. */
   #receive(sender: Sender, message: PeerMessage, knownWrites: KnownWrites): void {
     const nowMs = this.#options.clock.nowMs();
+    if (!this.forks.admits(sender.id, knownWrites.history, message)) return;
     this.lostWrites.hear(sender, knownWrites, message);
     const from = sender.id;
     switch (message.type) {
@@ -346,6 +368,7 @@ export class Replica {
   onLinkClosed(peer: ReplicaId): void {
     this.#loop.post(() => {
       this.adaptiveTimeout.linkClosed(peer);
+      this.forks.linkClosed(peer);
       this.#loop.input({ type: 'linkClosed', peer });
     });
   }
@@ -360,7 +383,8 @@ export class Replica {
     const parts = { loop: this.#loop, log, diskWaits: this.diskWaits, trimmer: this.trimmer };
     const level = by === undefined ? NEWEST_LEVEL : this.#levelKnownBy(by);
     serveChosen({ ...parts, reads: this.#chosenReads, nowMs: clock.nowMs() }, request, (answer) => {
-      done(readableAt(level, answer));
+      const { lineage } = this.forks;
+      done(readableAt(level, answer, lineage && lineageFor(lineage, request.from - 1)));
     });
   }
 

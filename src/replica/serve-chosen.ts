@@ -7,9 +7,10 @@
  * the same response if the record of an applied slot is damaged. The log is then trimmed past it.
  */
 import { commandBytes, type EpochProposal, type Slot } from '../paxos/command.ts';
-import { type Level, levelOf } from '../paxos/cluster-level.ts';
+import { HISTORY_HASHES, type Level, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
+import type { Lineage } from '../storage/state/lineage.ts';
 import type { ChosenResponse, ChosenRequest } from '../transport/network.ts';
 import { DamagedRecordError } from '../storage/database/storage-error.ts';
 import type { DiskWaits } from './disk-stalls.ts';
@@ -79,17 +80,22 @@ export function serveChosen(
   });
 }
 
-/** Truncates a catch-up response before the first slot that raises the cluster above `level`. */
+/**
+ * Fits a catch-up response to a peer that supports `level`. It ends before the first slot that
+ * raises the cluster above that level, and has the lineage only if the peer can read it.
+ */
 export function readableAt(
   level: Level,
   answer: ChosenResponse | undefined,
+  lineage?: Lineage,
 ): ChosenResponse | undefined {
   if (answer?.type !== 'chosenSlots') return answer;
   const { proposals } = answer;
   const end = proposals.findIndex(
     ({ command }) => command.type === 'stop' && levelOf(command.membership) > level,
   );
-  return end === -1 ? answer : { ...answer, proposals: proposals.slice(0, end) };
+  const slots = end === -1 ? answer : { ...answer, proposals: proposals.slice(0, end) };
+  return lineage === undefined || level < HISTORY_HASHES ? slots : { ...slots, lineage };
 }
 
 function fromMemory(core: CoreState, request: ChosenRequest): EpochProposal[] {

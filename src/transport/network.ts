@@ -8,6 +8,7 @@
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../paxos/command.ts';
 import type { Epoch } from '../paxos/membership.ts';
+import type { Lineage } from '../storage/state/lineage.ts';
 import type { PeerMessage } from './messages/messages.ts';
 import type { MembershipOutcome, MembershipRequest, Probed } from './membership-request.ts';
 
@@ -24,6 +25,8 @@ export type ChosenResponse =
       readonly type: 'chosenSlots';
       readonly chosenUpTo: Slot;
       readonly proposals: readonly EpochProposal[];
+      /** The history that these slots belong to. Sent from cluster level 6 on. */
+      readonly lineage?: Lineage;
     }
   /** The log is trimmed up to `floor`, so slot `from` is no longer there. */
   | { readonly type: 'trimmed'; readonly floor: Slot };
@@ -73,6 +76,15 @@ export interface KnownWrites {
   readonly sequence: number;
   /** The highest durable write count that the sender has seen for the receiver's log, or 0. */
   readonly witnessed: number;
+  /** Sent between members from cluster level 6 on. */
+  readonly history?: HistoryReport | undefined;
+}
+
+/** Which history the sender's log holds (replica/forks.ts). */
+export interface HistoryReport {
+  readonly lineage: Lineage;
+  /** Whether the receiver has another history, and a majority of the voters has the sender's. */
+  readonly hasMajority: boolean;
 }
 
 export const NO_KNOWN_WRITES: KnownWrites = { sequence: 0, witnessed: 0 };

@@ -8,7 +8,13 @@
  */
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { BODY_MACS, FETCH_STREAMS, levelOf } from '../paxos/cluster-level.ts';
+import {
+  BODY_MACS,
+  FETCH_STREAMS,
+  HISTORY_HASHES,
+  type Level,
+  levelOf,
+} from '../paxos/cluster-level.ts';
 import { memberOf, type Incarnation, type Member, type Membership } from '../paxos/membership.ts';
 import type { Envelope, FrameHeader } from './signed-frame.ts';
 import { isBootstrapType, isForAnyIncarnation, PROBE_TYPE } from './messages/messages.ts';
@@ -85,25 +91,32 @@ export class PeerDirectory {
       fromIncarnation: this.self.incarnation,
       to,
       toIncarnation: this.#incarnationTo(to, type),
-      knownWrites: this.#knownWritesFor(to),
+      knownWrites: this.#knownWritesTo(to, !isEarly || type === 'introduce'),
     };
   }
 
-  /**
-   * Whether the receiver supports body MACs for this message type. From cluster level `BODY_MACS`
-   * on, every member does, even before it learns of that level. A replica that has left or is still
-   * being introduced may run an older version.
-   */
-  knowsBodyMacs(to: ReplicaId, type: string): boolean {
-    const membership = this.#membership;
-    if (membership === undefined || levelOf(membership) < BODY_MACS) return false;
-    return !isBootstrapType(type) && type !== PROBE_TYPE && memberOf(membership, to) !== undefined;
+  #knownWritesTo(to: ReplicaId, mayHaveHistory: boolean): KnownWrites {
+    const known = this.#knownWritesFor(to);
+    if (mayHaveHistory && this.#knowsLevel(to, HISTORY_HASHES)) return known;
+    return { sequence: known.sequence, witnessed: known.witnessed };
   }
 
-  /** Whether the peer serves fetch streams. A replica that has left may run an older version. */
+  /** Whether the receiver supports body MACs. One that is still being introduced may not. */
+  knowsBodyMacs(to: ReplicaId, type: string): boolean {
+    return !isBootstrapType(type) && type !== PROBE_TYPE && this.#knowsLevel(to, BODY_MACS);
+  }
+
   knowsFetchStreams(peer: ReplicaId): boolean {
+    return this.#knowsLevel(peer, FETCH_STREAMS);
+  }
+
+  /**
+   * Every member supports the cluster's level, even before it learns of that level. A replica that
+   * has left may run an older version.
+   */
+  #knowsLevel(peer: ReplicaId, level: Level): boolean {
     const membership = this.#membership;
-    if (membership === undefined || levelOf(membership) < FETCH_STREAMS) return false;
+    if (membership === undefined || levelOf(membership) < level) return false;
     return memberOf(membership, peer) !== undefined;
   }
 

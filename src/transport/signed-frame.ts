@@ -25,7 +25,7 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Incarnation } from '../paxos/membership.ts';
 import { BODY_MAC_CHARS, BodyMacs } from './body-macs.ts';
 import { MAX_REPLICA_ID } from './limits.ts';
-import type { KnownWrites } from './network.ts';
+import type { HistoryReport, KnownWrites } from './network.ts';
 import type { RefusalReason } from './refusal.ts';
 import {
   exactFields,
@@ -35,6 +35,7 @@ import {
   Malformed,
   refuse,
 } from './messages/json-checks.ts';
+import { lineageField, MAX_LINEAGE_BYTES, parseLineage } from './messages/lineage-json.ts';
 import { parseLongCommand } from './messages/long-command.ts';
 
 const WIRE_VERSION = 5;
@@ -125,16 +126,19 @@ export function signLongFrame(
 }
 
 function headOf(header: FrameHeader): string {
+  const { history } = header.knownWrites;
+  const majority = history?.hasMajority === true ? ',"majority":true' : '';
   return (
     `{"version":${WIRE_VERSION},"cluster":"${header.cluster}","from":${header.from},` +
     `"fromIncarnation":"${header.fromIncarnation}","to":${header.to},` +
     `"toIncarnation":"${header.toIncarnation}","sequence":${header.knownWrites.sequence},` +
-    `"witnessed":${header.knownWrites.witnessed}${BODY_START}`
+    `"witnessed":${header.knownWrites.witnessed}${lineageField(history?.lineage)}${majority}` +
+    BODY_START
   );
 }
 
 /** Maximum bytes that framing adds to a body, for any header. */
-export const MAX_FRAMING_BYTES = 512;
+export const MAX_FRAMING_BYTES = 512 + MAX_LINEAGE_BYTES;
 
 /** Verifies and parses a line, given without its line break. `bodyMacs` caches derived keys. */
 export function verifyFrame(
@@ -184,12 +188,13 @@ const ENVELOPE_FIELDS = [
   'witnessed',
   'body',
 ] as const;
+const HISTORY_FIELDS = ['lineage', 'majority'] as const;
 
 function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
   try {
     const value: unknown = parseLongCommand(frame) ?? JSON.parse(frame.toString());
     if (!hasOurVersion(value)) return 'badVersion';
-    const fields = exactFields(value, ENVELOPE_FIELDS);
+    const fields = exactFields(value, ENVELOPE_FIELDS, HISTORY_FIELDS);
     return {
       cluster: hex128OrEmpty(fields.cluster),
       from: integer(fields.from, 1, MAX_REPLICA_ID),
@@ -199,6 +204,7 @@ function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
       knownWrites: {
         sequence: integer(fields.sequence, 0),
         witnessed: integer(fields.witnessed, 0),
+        history: parseHistory(fields.lineage, fields.majority),
       },
       body: fields.body,
     };
@@ -206,6 +212,12 @@ function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
     if (error instanceof Malformed || error instanceof SyntaxError) return 'badFrame';
     throw error;
   }
+}
+
+function parseHistory(lineage: unknown, majority: unknown): HistoryReport | undefined {
+  if (lineage === undefined && majority === undefined) return undefined;
+  if (majority !== undefined && majority !== true) refuse('majority must be true or absent');
+  return { lineage: parseLineage(lineage), hasMajority: majority === true };
 }
 
 /** The version is checked first, because a frame of another version may have other fields. */

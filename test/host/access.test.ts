@@ -203,8 +203,7 @@ test('a revoked token stays revoked while a replica applies its log again', () =
   const slot = before?.store.appliedUpTo ?? 0;
   let wasKnown = false;
   host.access().onChange(() => (wasKnown ||= isKnown(world, id)));
-  world.ghost.lostState(id);
-  world.contradict(id);
+  world.damageState(id);
   const isBack = () => host.replica !== before && (host.replica?.store.appliedUpTo ?? 0) >= slot;
   world.until(isBack, 'a new state', 20_000);
   expect(wasKnown).toBe(false);

@@ -27,7 +27,6 @@ describe('a state that a majority contradicts', () => {
     world.runMs(2_000);
     const [wrong = 0] = world.followers;
     const before = world.host(wrong).replica;
-    world.ghost.lostState(wrong);
     world.contradict(wrong);
     world.until(() => world.host(wrong).replica === undefined, 'an end of the wrong state');
     expect(world.host(wrong).status().ready).toBe(false);
@@ -51,10 +50,7 @@ describe('a state that a majority contradicts', () => {
     const host = world.host(wrong);
     const { replica: before, store } = host;
     const { revision } = store;
-    world.ghost.damaged(wrong, 'state');
-    host.read({ consistency: 'local', deadlineMs: LIMIT_MS }, () => {
-      throw new DamagedStateError('an item', 'its checksum is wrong');
-    });
+    world.damageState(wrong);
     const granted: number[] = [];
     let refusedInReplay = 0;
     const isServed = (): boolean => {
@@ -75,7 +71,6 @@ describe('a state that a majority contradicts', () => {
     written(world, 5);
     const { leader } = world;
     const { ballot } = world.host(leader).status();
-    world.ghost.lostState(leader);
     world.contradict(leader);
     world.until(() => world.host(leader).replica === undefined, 'an end of the wrong state');
     const isWell = (): boolean => world.replicas.every(({ host }) => host?.status().ready === true);
@@ -87,11 +82,10 @@ describe('a state that a majority contradicts', () => {
   test('is reported once', () => {
     const world = new CalmWorld().start();
     const [wrong = 0] = world.followers;
-    world.ghost.lostState(wrong);
     world.contradict(wrong);
     world.contradict(wrong);
     world.runMs(5_000);
-    const told = world.ghost.recent.filter((line) => line.includes('"diverged"'));
+    const told = world.ghost.recent.filter((line) => line.includes('diverged: its state differs'));
     expect(told).toHaveLength(1);
   });
 });

@@ -11,13 +11,6 @@ function contradicted(by: 'the leader' | 'both peers') {
   if (divergence === undefined) throw new Error('no replica');
   const { hash, slot } = divergence.latest;
   const report = (digit: string) => ({ slot, hash: digit.repeat(hash.length) });
-  const { diverged } = world.replica(id).directory;
-  const setAside = diverged.setAside.bind(diverged);
-  diverged.setAside = (done) => {
-    world.ghost.damaged(id, 'state');
-    world.ghost.lostState(id);
-    setAside(done);
-  };
   divergence.hear(world.leader, report('f'));
   divergence.hear(other, report(by === 'both peers' ? 'f' : 'e'));
   return { world, id, peers: [world.replica(world.leader), world.replica(other)] };
@@ -30,7 +23,7 @@ test('a diverged replica restarts only from a snapshot, wherever it crashes', ()
     const replica = world.replica(id);
     for (const peer of peers) peer.crash('kill');
     for (let left = steps; left > 0; left -= 1) world.time.step();
-    wasMarked = replica.directory.diverged.slot !== undefined;
+    wasMarked = replica.directory.diverged.marked !== undefined;
     replica.crash();
     replica.start();
     expect(() => world.until(() => replica.host?.replica !== undefined, 'run')).toThrow('no run');

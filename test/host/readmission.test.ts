@@ -77,7 +77,7 @@ beforeEach(() => {
     leader: () => leader,
     isReached: () => isReached,
     observe: (event) => events.push(event),
-    onRejoined: () => {
+    restartServer: () => {
       begun += 1;
     },
   });

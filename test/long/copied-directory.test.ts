@@ -71,12 +71,17 @@ async function forked(end: 'stop' | 'kill', writes: { lost: number; later: numbe
   return cluster;
 }
 
-it.each(['stop', 'kill'] as const)(
-  'a replica with another history takes that of the majority, and keeps its own (%s)',
-  async (end) => {
-    const cluster = await forked(end, { lost: 1, later: 60 });
+it.each([
+  ['shorter', 'stop', { lost: 1, later: 60 }],
+  ['shorter', 'kill', { lost: 1, later: 60 }],
+  ['longer', 'stop', { lost: 20, later: 3 }],
+  ['longer', 'kill', { lost: 20, later: 3 }],
+] as const)(
+  'a replica with another, %s history takes that of the majority, and keeps its own (%s)',
+  async (_, end, writes) => {
+    const cluster = await forked(end, writes);
     const one = cluster.replica(1);
-    const reports = () => one.wholeLog().match(/its (state|log) differs/g)?.length;
+    const reports = () => one.wholeLog().match(/diverged: its (state|log) differs/g)?.length;
     one.start();
     await expect.poll(reports, WAIT).toBe(1);
     if (end === 'kill') await one.kill();
@@ -99,15 +104,17 @@ it.each(['stop', 'kill'] as const)(
   },
 );
 
-it('the replicas agree again if the history that returns is the longer one', async () => {
+it('the loser of a fork ends its open watches', async () => {
   const cluster = await forked('stop', { lost: 20, later: 3 });
-  cluster.replica(1).start();
-  await expect.poll(() => cluster.replica(2).wholeLog(), WAIT).toContain('rejoined in epoch');
-  const agree = async (): Promise<boolean> => {
-    const { members } = await statusOf(cluster.replica(3));
-    return new Set(members.map(({ role, stateHash }) => `${role} ${stateHash}`)).size === 1;
-  };
-  await expect.poll(agree, WAIT).toBe(true);
-  for (const replica of cluster.replicas) await put(replica, 'k', 'last');
-  for (const replica of cluster.replicas) expect(replica.wholeLog()).not.toContain('"level":60');
+  const one = cluster.replica(1);
+  await Promise.all([cluster.replica(2).stop(), cluster.replica(3).stop()]);
+  one.start();
+  await expect.poll(() => get(one, 'k?consistency=local'), WAIT).toBe('new');
+  const watch = await fetch(
+    `${one.clientUrl}/v1/watch?prefix=k&since=${(await statusOf(one)).revision}`,
+  );
+  expect(watch.status).toBe(200);
+  await cluster.start();
+  expect(await watch.text()).toContain('end');
+  expect(await get(one, 'k?consistency=local')).toBe('old');
 });

@@ -9,6 +9,7 @@ import type { ReadGrant, ReadOptions, WriteOutcome } from '../../src/replica/out
 import type { InitialMember } from '../../src/host/bootstrap.ts';
 import type { Host } from '../../src/host/host.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../src/replica/limits.ts';
+import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import { Choices } from '../harness/simulator/choices.ts';
 import { Ghost } from '../harness/simulator/ghost/ghost.ts';
 import { drawPlan } from '../harness/simulator/plan/draw-plan.ts';
@@ -146,6 +147,14 @@ export class CalmWorld {
     // A hash of another length belongs to the other kind of store, and is not compared.
     const other = { slot, hash: 'f'.repeat(hash.length) };
     for (const { id: peer } of this.replicas) if (peer !== id) replica.divergence.hear(peer, other);
+  }
+
+  /** A read finds this replica's state damaged, so the same host builds a new one. */
+  damageState(id: ReplicaId): void {
+    this.ghost.damaged(id, 'state');
+    this.host(id).read({ consistency: 'local', deadlineMs: 1_000 }, () => {
+      throw new DamagedStateError('an item', 'its checksum is wrong');
+    });
   }
 
   /** Waits in virtual time until all of these are answered. */

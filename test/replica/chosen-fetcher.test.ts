@@ -8,6 +8,7 @@ function fetcherOf(awaited: number[] = []) {
   const calls: Parameters<Network['fetchChosen']>[] = [];
   const network: Pick<Network, 'fetchChosen'> = { fetchChosen: (...call) => void calls.push(call) };
   const fetcher = new ChosenFetcher({
+    forks: { contradicts: () => false },
     network,
     commit: {
       hold(after, release) {

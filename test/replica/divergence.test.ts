@@ -11,6 +11,7 @@ function divergence(replicas: number, self = 1): Divergence {
   const { membership } = new Cores({ replicas });
   const start = { slot: 0, hash: 'start' };
   return new Divergence({
+    forks: { isInDoubt: false, warning: undefined },
     self,
     membership,
     start,

@@ -63,6 +63,7 @@ export class LoopBench {
       nowMs: 0,
     });
     this.loop = new Loop({
+      forks: { contradicts: () => false },
       core,
       log: this.log,
       network: {

@@ -49,7 +49,7 @@ function statusOf(known: readonly Known[]): PeerMessage {
   };
 }
 
-const OWN = { self: 3 };
+const OWN = { forks: { reportFor: () => undefined }, self: 3 };
 
 class Mark implements SuspicionStore {
   readonly incarnation = lifeOf(3);

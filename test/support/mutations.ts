@@ -57,8 +57,8 @@ export const REFUSAL_IGNORES_STAMP: Mutation = {
 
 export const APPLIES_OWN_TIME: Mutation = {
   file: 'replica/applier.ts',
-  find: 'slot, timeMs, wallMs',
-  replace: 'slot, timeMs: performance.now(), wallMs',
+  find: 'timeMs,\n      wallMs',
+  replace: 'timeMs: performance.now(), wallMs',
 };
 
 const IN_PUT = 'const lifetime = lifetimeOf(view, operation.lifetime, context);';

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { senderOf } from '../../src/dev/links/frame-lines.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
 import { BODY_MACS } from '../../src/paxos/cluster-level.ts';
+import { MAX_RUNS } from '../../src/storage/state/lineage.ts';
 import { BodyMacs } from '../../src/transport/body-macs.ts';
 import { DEFAULT_LIMITS, MAX_REPLICA_ID } from '../../src/transport/limits.ts';
 import { MessageSigner } from '../../src/transport/message-signer.ts';
@@ -121,17 +122,34 @@ describe('a long body', () => {
 
   it('fits into a line with the longest header', () => {
     const [key, most] = [macKey(SECRET), Number.MAX_SAFE_INTEGER];
+    const end = { slot: most, hash: most };
+    const lineage = { ...end, runs: Array.from({ length: MAX_RUNS }, () => end) };
     const header = {
       cluster: CLUSTER,
       from: MAX_REPLICA_ID,
       fromIncarnation: CLUSTER,
       to: MAX_REPLICA_ID,
       toIncarnation: CLUSTER,
-      knownWrites: { sequence: most, witnessed: most },
+      knownWrites: { sequence: most, witnessed: most, history: { lineage, hasMajority: true } },
     };
     const body = Buffer.alloc(0);
     const line = signLongFrame(key, header, { body, bodyMac: new BodyMacs().sign(key, body) });
     expect(Buffer.concat(line).length).toBeLessThanOrEqual(MAX_FRAMING_BYTES);
+  });
+
+  it.each([5, 6])('arrives with the lineage only from level 6 on (level %i)', (level) => {
+    const runs = Array.from({ length: MAX_RUNS }, (_, at) => ({ slot: at + 1, hash: 2 ** 51 }));
+    const history = { lineage: { slot: 99, hash: 7, runs }, hasMajority: false };
+    const known = { sequence: 1, witnessed: 0, history };
+    const directory = new PeerDirectory(
+      { replicaId: 1, incarnation: incarnationOf(1) },
+      () => known,
+    );
+    directory.setMembership({ ...MEMBERSHIP, level });
+    const signer = new MessageSigner(macKey(SECRET), directory, DEFAULT_LIMITS.lineBytes);
+    const line = signer.sign(2, accept(5, Buffer.alloc(200_000))).subarray(0, -1);
+    const knownWrites = { history: level === 6 ? history : undefined };
+    expect(replica(2, level).verify(line)).toMatchObject({ frame: { knownWrites } });
   });
 });
 

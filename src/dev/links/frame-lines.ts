@@ -3,13 +3,14 @@
  * or corrupts them.
  */
 import { Buffer } from 'node:buffer';
+import { MAX_FRAMING_BYTES } from '../../transport/signed-frame.ts';
 
 const NEWLINE = 0x0a;
 const NOTHING = Buffer.alloc(0);
 /** Maximum line length to treat as a message, slightly above what a replica accepts. */
 export const MAX_LINE_BYTES = 9 * 1024 * 1024;
 /** How much of a frame to scan: enough for its header and the body's first field. */
-const HEAD_BYTES = 1_024;
+const HEAD_BYTES = MAX_FRAMING_BYTES + 64;
 const FROM =
   /^\{"mac":"[^"]{64}",(?:"gmac":"[^"]{88}",)?"frame":\{"version":[0-9]+,"cluster":"[0-9a-f]*","from":([0-9]+),/;
 const TYPE = /"body":\{"type":"([A-Za-z]+)"/;

@@ -6,11 +6,11 @@
 import type { Clock, DiskSpace, ReceiverFact } from '../../replica/ports.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Database } from '../../storage/database/database.ts';
 import type { StagingOptions } from '../../storage/engine/staged-engine.ts';
 import { type Added, Staging } from '../../storage/state/snapshot-staging.ts';
+import type { StateMeta } from '../../storage/state/state-meta.ts';
 import { DamagedStateError, DiskFullError } from '../../storage/database/storage-error.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import type { Fetched, Network, SnapshotResponse, SnapshotPart } from '../../transport/network.ts';
@@ -38,8 +38,8 @@ export interface StagingArea {
   setAside(done: (error: Error | undefined) => void): void;
   /** Whether a damaged state was moved aside and still exists. */
   hasSetAside(): boolean;
-  /** Deletes the state that was moved aside. Throws if the disk fails. */
-  discardDamaged(): void;
+  /** Deletes a damaged state, and a former incarnation's data. Throws if the disk fails. */
+  discardSetAside(): void;
 }
 
 export interface SnapshotReceiverOptions extends StagingOptions {
@@ -60,7 +60,7 @@ export interface SnapshotReceiverOptions extends StagingOptions {
   readonly limits: SnapshotLimits;
   readonly onFact: (fact: ReceiverFact, slot: Slot) => void;
   /** Called once the complete snapshot is durable in the staging database, before its install. */
-  readonly onComplete: (slot: Slot, level: Level) => void;
+  readonly onComplete: (meta: StateMeta) => void;
   /** Called if the snapshot could not be fetched from this peer. */
   readonly onFailed: () => void;
   readonly onFatal: (error: Error) => void;
@@ -251,7 +251,7 @@ export class SnapshotReceiver {
       if (this.#isEnded) return;
       if (!isWhole) return this.#restart('damagedStaging');
       this.stop();
-      onComplete(staging.progress.slot, staging.level);
+      onComplete(staging.meta);
     });
   }
 

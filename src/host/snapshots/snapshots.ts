@@ -4,9 +4,10 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { FETCH_STREAMS, type Level, levelOf } from '../../paxos/cluster-level.ts';
+import { FETCH_STREAMS, levelOf } from '../../paxos/cluster-level.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
 import { StagingLock } from '../../storage/state/staged-state.ts';
+import type { StateMeta } from '../../storage/state/state-meta.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Network, SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
 import type { SnapshotTransfer } from '../api.ts';
@@ -42,10 +43,10 @@ export interface SnapshotsOptions {
   readonly onSending: (fact: SendingFact, to: ReplicaId, slot: Slot) => void;
   readonly onFatal: (error: Error) => void;
   /**
-   * Called when a snapshot is fully downloaded. Returns false if it is no longer needed. Otherwise
+   * Called when a snapshot is fully downloaded. Returns false if it is of no use. Otherwise
    * the snapshot replaces the replica's state, and `begin` is called again.
    */
-  readonly onComplete: (slot: Slot, level: Level) => boolean;
+  readonly onComplete: (meta: StateMeta) => boolean;
 }
 
 /** A search among the peers for a snapshot at a slot higher than `above`. */
@@ -151,8 +152,9 @@ export class Snapshots {
       clock,
       limits: limits.snapshots,
       onFact: (fact, slot) => observe({ type: 'snapshot', fact, from: receiver.from, slot }),
-      onComplete: (slot, level) => {
-        if (!onComplete(slot, level)) return end();
+      onComplete: (meta) => {
+        if (!onComplete(meta)) return end();
+        const slot = meta.appliedUpTo;
         this.#receiver = undefined;
         observe({ type: 'snapshot', fact: 'installed', from: receiver.from, slot });
       },

@@ -18,9 +18,10 @@
  *   state/          LevelDB: the key-value state, or `state-1` and so on (state-directories.ts)
  *   state.json      which of these it is, once a state was installed from a peer
  *   damaged-state/  a damaged state, kept until an intact one exists (damaged-state.ts)
+ *   former/         the last incarnation's data, kept until this one has a state (incarnation.ts)
  *   diverged.json, diverged/   a history that differs from the cluster's (diverged-data.ts)
  */
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Level, levelOf, LONG_ITEMS } from '../../paxos/cluster-level.ts';
@@ -55,6 +56,8 @@ import {
   beginIncarnation,
   drawIdentity,
   drawIncarnation,
+  keepFormerLog,
+  keepFormerState,
   writeNextIncarnation,
 } from './incarnation.ts';
 import {
@@ -195,8 +198,9 @@ async function startNewIncarnation(
 ): Promise<Database | undefined> {
   const { incarnation, membership } = readNext(root) ?? {};
   if (incarnation === undefined || !membership) return undefined;
+  await keepFormerState(root, states);
   await log.close();
-  rmSync(join(root, 'log'), { recursive: true, force: true });
+  keepFormerLog(root);
   await states.replaceByEmpty();
   // Create the log first, so that its directory entry is fsynced along with the other files.
   const next = await openLog(root, writeBufferBytes);

@@ -16,7 +16,7 @@ import { z } from 'zod';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { FIRST_LEVEL, type Level, levelOf, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
-import type { Incarnation, Membership } from '../../paxos/membership.ts';
+import type { Epoch, Incarnation, Membership } from '../../paxos/membership.ts';
 import { membershipSchema, orderedMembership } from './membership-record.ts';
 import { OtherFormatError, StorageError } from '../database/storage-error.ts';
 
@@ -52,6 +52,14 @@ export interface NextIncarnation {
   readonly membership: Membership | null;
 }
 
+/** The content of `diverged.json`. */
+export interface DivergenceMark {
+  /** The replica may run again only on a peer's state that includes this slot. */
+  readonly slot: Slot;
+  /** Present if the replica has lost a fork: the epoch of the majority's history after `slot`. */
+  readonly epoch?: Epoch;
+}
+
 const hexId = z.string().regex(/^[0-9a-f]{32}$/);
 const positive = z.int().positive();
 
@@ -59,7 +67,10 @@ const identitySchema = z.strictObject({ replicaId: positive, incarnation: hexId 
 
 const stateNumberSchema = z.strictObject({ number: positive });
 
-const divergedSchema = z.strictObject({ slot: z.int().nonnegative() });
+const divergedSchema = z.strictObject({
+  slot: z.int().nonnegative(),
+  epoch: positive.exactOptional(),
+});
 
 const suspicionSchema = z.strictObject({ reason: z.string() });
 
@@ -135,12 +146,12 @@ export function parseStateNumber(path: string, text: string): number {
   return unwrap(path, text, stateNumberSchema).number;
 }
 
-export function divergedSlotText(slot: Slot): string {
-  return wrap({ slot });
+export function divergenceText(mark: DivergenceMark): string {
+  return wrap(mark);
 }
 
-export function parseDivergedSlot(path: string, text: string): Slot {
-  return unwrap(path, text, divergedSchema).slot;
+export function parseDivergence(path: string, text: string): DivergenceMark {
+  return unwrap(path, text, divergedSchema);
 }
 
 function wrap(content: object, format: number = FIRST_FORMAT): string {

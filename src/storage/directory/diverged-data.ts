@@ -5,21 +5,21 @@
  *   diverged.json   marks the divergence until the log records that a peer's snapshot is needed
  *   diverged/       the state, a copy of the log and the identity: a directory for `synod recover`
  */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Slot } from '../../paxos/command.ts';
 import { type Database, type Entry, MAX_SCAN_ENTRIES } from '../database/database.ts';
 import { openLevelDatabase } from '../database/level-database.ts';
 import { bytesAfter } from '../database/scans.ts';
 import { isDiskFullError, isLogDamage } from '../database/storage-error.ts';
 import type { StateDirectories } from '../state/state-directories.ts';
-import { divergedSlotText, parseDivergedSlot } from './directory-files.ts';
+import { type DivergenceMark, divergenceText, parseDivergence } from './directory-files.ts';
 import {
   makeDurableDirectory,
   readFileIfThere,
   syncDirectory,
   writeDurableFile,
 } from './durable-file.ts';
+import { copyIdentity } from './incarnation.ts';
 
 const MARKER = 'diverged.json';
 
@@ -38,10 +38,10 @@ export class DivergedData {
     this.#isKept = existsSync(this.#folder);
   }
 
-  get slot(): Slot | undefined {
+  get marked(): DivergenceMark | undefined {
     const path = join(this.#root, MARKER);
     const text = readFileIfThere(path);
-    return text === undefined ? undefined : parseDivergedSlot(path, text);
+    return text === undefined ? undefined : parseDivergence(path, text);
   }
 
   get keptIn(): string | undefined {
@@ -49,8 +49,8 @@ export class DivergedData {
     return this.#isKept ? this.#folder : undefined;
   }
 
-  mark(slot: Slot): void {
-    writeDurableFile(join(this.#root, MARKER), divergedSlotText(slot));
+  mark(mark: DivergenceMark): void {
+    writeDurableFile(join(this.#root, MARKER), divergenceText(mark));
   }
 
   unmark(): void {
@@ -72,9 +72,7 @@ export class DivergedData {
     rmSync(this.#folder, { recursive: true, force: true });
     makeDurableDirectory(this.#folder);
     this.#isKept = true;
-    for (const name of ['identity.json', 'genesis.json']) {
-      writeDurableFile(join(this.#folder, name), readFileSync(join(this.#root, name), 'utf8'));
-    }
+    copyIdentity(this.#root, this.#folder);
     const path = join(this.#folder, 'log');
     try {
       await copyRecords(this.#log, path);

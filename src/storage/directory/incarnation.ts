@@ -1,7 +1,7 @@
 /** Assigns a data directory its id (incarnation): at creation, and on rejoining after data loss. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Incarnation, Membership } from '../../paxos/membership.ts';
 import type { Database } from '../database/database.ts';
@@ -11,9 +11,15 @@ import {
   identityText,
   nextIncarnationText,
 } from './directory-files.ts';
-import { syncDirectory, writeDurableFile } from './durable-file.ts';
+import {
+  makeDurableDirectory,
+  readFileIfThere,
+  syncDirectory,
+  writeDurableFile,
+} from './durable-file.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { levelOf } from '../../paxos/cluster-level.ts';
+import { FORMER_DATA, type StateDirectories } from '../state/state-directories.ts';
 
 const INCARNATION_BYTES = 16;
 /** An upper bound on all keys in the log and state databases. */
@@ -60,9 +66,9 @@ function isEmpty(database: Database): Promise<boolean> {
  * crash. Once it receives a membership that includes that incarnation, it stores the membership
  * (`null` until then) in the same file and restarts.
  *
- * The next startup finds both and deletes the old log and state. Each step can be repeated after a
- * crash. The file is deleted last, so all steps are complete before the new incarnation promises
- * anything. The state's lock is held throughout, which keeps other processes out.
+ * The next startup finds both and moves the old log and state aside. Each step can be repeated
+ * after a crash. The file is deleted last, so all steps are complete before the new incarnation
+ * promises anything. One of the two databases is locked throughout, which keeps other processes out.
  */
 export const NEXT_INCARNATION_FILE = 'next-incarnation.json';
 
@@ -76,6 +82,39 @@ export function writeNextIncarnation(
     join(root, NEXT_INCARNATION_FILE),
     nextIncarnationText({ incarnation, membership }),
   );
+}
+
+/**
+ * Moves the state of a readmitted replica into a folder that `synod recover` can read. If the peers
+ * fail before a new state has arrived, it may be the last copy. A state that is there already
+ * stays, since the replica has had none since.
+ */
+export async function keepFormerState(root: string, states: StateDirectories): Promise<void> {
+  const folder = join(root, FORMER_DATA);
+  if (existsSync(join(folder, 'state'))) return;
+  const prepare = async (): Promise<void> => {
+    makeDurableDirectory(folder);
+    copyIdentity(root, folder);
+  };
+  await new Promise<void>((resolve, reject) => {
+    states.moveTo(join(folder, 'state'), prepare, (error) => (error ? reject(error) : resolve()));
+  });
+}
+
+/** Moves the closed log to the state that `keepFormerState` has kept, unless that has its log. */
+export function keepFormerLog(root: string): void {
+  const folder = join(root, FORMER_DATA);
+  if (existsSync(join(folder, 'log'))) rmSync(join(root, 'log'), { recursive: true, force: true });
+  else renameSync(join(root, 'log'), join(folder, 'log'));
+  syncDirectory(folder);
+}
+
+/** Copies the files that tell `synod recover` whose log and state a folder holds. */
+export function copyIdentity(root: string, folder: string): void {
+  for (const name of ['identity.json', 'genesis.json', 'suspect.json']) {
+    const text = readFileIfThere(join(root, name));
+    if (text !== undefined) writeDurableFile(join(folder, name), text);
+  }
 }
 
 /** Durably gives the data directory a new identity. The log and the state must be empty. */

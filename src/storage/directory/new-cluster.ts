@@ -120,7 +120,7 @@ async function fillDirectory(
   compactAll(engine);
   forgetLastBackup(engine);
   const epochStart = { membership, ballot: ZERO_BALLOT, epochFrom: appliedUpTo + 1 };
-  continueWith(engine, { ...engine.meta, ...epochStart, base: appliedUpTo });
+  continueWith(engine, { ...engine.meta, ...epochStart, base: appliedUpTo, lineage: undefined });
   await flushState(engine);
   const stored = directory.storeGenesis(membership);
   if (stored.type === 'refused') throw new StorageError(stored.reason);

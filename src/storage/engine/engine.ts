@@ -140,6 +140,9 @@ export class Engine implements State, Importer {
     return this.#meta.timeMs;
   }
 
+  get lineage(): StateMeta['lineage'] {
+    return this.#meta.lineage;
+  }
   get ballot(): Ballot {
     return this.#meta.ballot;
   }

@@ -156,6 +156,10 @@ export class LegacyStore extends StateReader implements State {
     return this.#meta.timeMs;
   }
 
+  get lineage(): StateMeta['lineage'] {
+    return this.#meta.lineage;
+  }
+
   get ballot(): Ballot {
     return this.#meta.ballot;
   }

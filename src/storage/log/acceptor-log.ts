@@ -26,7 +26,7 @@ import {
   type KnownSequence,
   PROMISE_SLOT,
 } from './chain-record.ts';
-import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
+import type { Database, DatabaseWrite, Entry, WriteDone } from '../database/database.ts';
 import {
   baseKey,
   chainKey,
@@ -43,7 +43,8 @@ import {
 import { type EpochStart, EpochStarts } from './epoch-starts.ts';
 import type { TrimRequest, TrimFloorKeeper } from './trim-floor-keeper.ts';
 import { caught, DamagedRecordError, StorageError } from '../database/storage-error.ts';
-import type { FloorFound, TrimFloor } from './trim-floor.ts';
+import { scanRange } from '../database/scans.ts';
+import { encodeFloor, type FloorFound, floorKey, NO_FLOOR, type TrimFloor } from './trim-floor.ts';
 import type { Witness } from './witness.ts';
 
 export interface LogBatch {
@@ -52,6 +53,8 @@ export interface LogBatch {
   /** All slots up to this one are chosen. Stored with the batch, so it needs no extra write. */
   readonly chosenUpTo: Slot;
 }
+
+export type PromiseRecord = Extract<LogRecord, { type: 'promised' }>;
 
 export interface LogRange {
   readonly from: Slot;
@@ -110,7 +113,7 @@ export class AcceptorLog {
   #promised: Ballot;
   #totalBytes: number;
   #timeMs: number;
-  #state: 'ready' | 'writing' | 'failed' = 'ready';
+  #state: 'ready' | 'writing' | 'failed' | 'emptied' = 'ready';
 
   constructor(database: Database, parts: LogParts, position: LogPosition) {
     this.#database = database;
@@ -228,6 +231,29 @@ export class AcceptorLog {
     this.#database.write([{ key, value }], { sync: true }, done);
   }
 
+  /**
+   * Replaces the whole log by one promise, in one atomic write, and records that it needs a state
+   * at slot `base`. Only for a replica that has lost a fork. The numbering of batches continues, or
+   * peers would think that writes were lost. The log must be opened again afterwards.
+   */
+  dropVotes(promise: PromiseRecord, base: Slot, done: (error: Error | undefined) => void): void {
+    assert(this.#state === 'ready', `cannot drop the votes while the log is ${this.#state}`);
+    this.#state = 'emptied';
+    const floor = { ...NO_FLOOR, sequence: this.#sequence, totalBytes: this.#totalBytes };
+    const kept: DatabaseWrite[] = [
+      { key: floorKey(), value: encodeFloor(this.#seal, floorKey(), floor) },
+      { key: baseKey(), value: encodeBase(this.#seal, baseKey(), base) },
+    ];
+    const entries: ChainEntry[] = [];
+    this.#begin(promise.epoch);
+    this.#timeMs = 0;
+    // The lengths of the peers' logs belong to the abandoned history too.
+    this.#known.clear();
+    this.#addRecord(promise, 0, kept, entries);
+    this.#addChainRecord({ chosenUpTo: 0, floor: 0 }, kept, entries);
+    this.#floor.whenSwept(() => replaceAll(this.#database, kept, done));
+  }
+
   /** Marks a batch durable, before any message that depends on it is sent. Does not block. */
   #noteDurable(): void {
     this.#durableSequence = this.#sequence;
@@ -315,6 +341,16 @@ export class AcceptorLog {
     this.#sequence = sequence;
     this.#previous = value.subarray(0, CHECKSUM_BYTES);
   }
+}
+
+function replaceAll(database: Database, records: readonly DatabaseWrite[], done: WriteDone): void {
+  const deletes: DatabaseWrite[] = [];
+  const all = { gte: new Uint8Array(), lt: Buffer.of(0xff), keysOnly: true };
+  const take = ([key]: Entry): boolean => deletes.push({ key }) > 0;
+  scanRange(database, all, take, (error) => {
+    if (error === undefined) database.write([...deletes, ...records], { sync: true }, done);
+    else done(error);
+  });
 }
 
 function possiblyOutdated(slot: Slot): StorageError {

@@ -108,6 +108,11 @@ export class TrimFloorKeeper {
     });
   }
 
+  /** Calls `run` once no trimmed slots are being deleted. */
+  whenSwept(run: () => void): void {
+    this.#sweeper.whenIdle(run);
+  }
+
   raise(floor: TrimFloor): void {
     assert(floor.slot > this.#floor.slot, 'a trim floor only rises');
     this.#next = floor;
@@ -222,6 +227,7 @@ export class LogSweeper {
   #reclaimedUpTo = NOTHING;
   #floor = NOTHING;
   #isSweeping = false;
+  readonly #onIdle: (() => void)[] = [];
 
   constructor(options: SweeperOptions) {
     this.#options = options;
@@ -235,6 +241,11 @@ export class LogSweeper {
     if (floor.slot === 0) return;
     if (isBefore(this.#floor, floor)) this.#floor = floor;
     if (!this.#isSweeping) this.#next();
+  }
+
+  whenIdle(run: () => void): void {
+    if (this.#isSweeping) this.#onIdle.push(run);
+    else run();
   }
 
   #next(): void {
@@ -253,7 +264,10 @@ export class LogSweeper {
 
   /** Frees the disk space of everything that was deleted. */
   #reclaim(): void {
-    if (!isBefore(this.#reclaimedUpTo, this.#sweptUpTo)) return;
+    if (!isBefore(this.#reclaimedUpTo, this.#sweptUpTo)) {
+      for (const run of this.#onIdle.splice(0)) run();
+      return;
+    }
     const { database, onFailed } = this.#options;
     const range = { gte: keyAfter(this.#reclaimedUpTo), lt: keyAfter(this.#sweptUpTo) };
     this.#reclaimedUpTo = this.#sweptUpTo;

@@ -5,9 +5,9 @@
  * state records this replica as its owner, and the slot at which it was installed.
  */
 import { z } from 'zod';
+import { assert } from '../../paxos/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { asBuffer } from '../database/bytes.ts';
 import type { Database, Entry } from '../database/database.ts';
 import { StorageError } from '../database/storage-error.ts';
@@ -66,9 +66,10 @@ export class Staging {
     return this.#progress;
   }
 
-  /** The cluster level at the snapshot's slot. Valid only after the last chunk has arrived. */
-  get level(): Level {
-    return levelOf(this.#meta?.membership ?? {});
+  /** The sender's meta record. Call it only after the last chunk has arrived. */
+  get meta(): StateMeta {
+    assert(this.#meta !== undefined, 'a complete snapshot has a meta record');
+    return this.#meta;
   }
 
   /** Starts a transfer of the snapshot that the sender announced in its first response. */

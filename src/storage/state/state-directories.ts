@@ -26,6 +26,9 @@ import {
 } from '../database/level-database.ts';
 import { DamagedStateError, StorageError } from '../database/storage-error.ts';
 
+/** The folder with the log and state of this replica's previous incarnation. */
+export const FORMER_DATA = 'former';
+
 type StagingDone = (error: Error | undefined, database?: Database) => void;
 
 /**
@@ -133,11 +136,11 @@ export class StateDirectories {
     void this.#reportOpened(opening, done);
   }
 
-  /** Deletes the damaged state that was set aside. Call it once there is an intact one again. */
-  discardDamaged(): void {
-    const path = discardDamagedState(this.#root);
-    if (path === undefined) return;
-    void this.#next(() => rm(path, { recursive: true, force: true }));
+  /** Deletes a damaged state and a former incarnation's data, once there is an intact state. */
+  discardSetAside(): void {
+    for (const path of [discardDamagedState(this.#root), join(this.#root, FORMER_DATA)]) {
+      if (path !== undefined) void this.#next(() => rm(path, { recursive: true, force: true }));
+    }
   }
 
   /**

@@ -16,6 +16,7 @@ import { ContentSum } from './content-sum.ts';
 import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
 import type { DatabaseWrite } from '../database/database.ts';
 import { membershipSchema } from '../directory/membership-record.ts';
+import type { StoredLineage } from './lineage.ts';
 import type { Noted, StateChange } from './state.ts';
 import { DamagedStateError, ForeignStateError } from '../database/storage-error.ts';
 
@@ -54,6 +55,8 @@ export interface StateMeta {
   readonly base: Slot;
   /** Writes to system keys that are deferred until the next revision. Absent if there are none. */
   readonly waiting?: WaitingWrites;
+  /** The chained hash of the applied slots, from cluster level 6 on. */
+  readonly lineage?: StoredLineage | undefined;
 }
 
 /** The replica that the state belongs to. */
@@ -77,6 +80,7 @@ export const EMPTY_META: StateMeta = {
 };
 
 const count = z.int().nonnegative();
+const chainedHash = z.strictObject({ slot: count, hash: count });
 const schema = z.strictObject({
   clusterId: z.string(),
   replicaId: count,
@@ -91,6 +95,7 @@ const schema = z.strictObject({
   historyBytes: count,
   contentSum: z.string().regex(/^([0-9a-f]{16}){1,2}$/),
   base: count,
+  lineage: chainedHash.extend({ runs: z.array(chainedHash), origin: z.string() }).optional(),
   waiting: z
     .strictObject({
       answers: count,
@@ -114,6 +119,7 @@ export function metaAfter(last: StateMeta, change: StateChange): StateMeta {
   return {
     ...meta,
     ...(waiting === undefined ? {} : { waiting }),
+    lineage: change.lineage,
     appliedUpTo: slot,
     revision,
     timeMs: Math.max(timeMs, last.timeMs),

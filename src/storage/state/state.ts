@@ -17,6 +17,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Membership } from '../../paxos/membership.ts';
 import type { WatchScan } from '../database/scans.ts';
 import type { DamagedStateError } from '../database/storage-error.ts';
+import type { StoredLineage } from './lineage.ts';
 import type { SpaceReclaimer } from './space-reclaimer.ts';
 import type { StateView, ViewContent } from './state-view.ts';
 
@@ -60,6 +61,7 @@ export interface State {
   /** Cluster time: the highest timestamp of any applied slot, so it never decreases. */
   readonly timeMs: number;
   readonly ballot: Ballot;
+  readonly lineage: StoredLineage | undefined;
   /** Membership and first slot of the epoch that the next slot belongs to. */
   readonly epoch: { readonly membership: Membership | undefined; readonly epochFrom: Slot };
   /** System key writes deferred until the next revision. `item` does not include them. */
@@ -173,6 +175,8 @@ export interface StateChange {
   readonly wallMs?: number;
   /** The ballot below which later write batches are skipped (`StateMeta`). Absent if unchanged. */
   readonly ballot?: Ballot;
+  /** The chained hash up to this slot. Absent below cluster level 6, and in a restore. */
+  readonly lineage?: StoredLineage | undefined;
   /** The new membership, if the slot holds a stop (reconfiguration) command. */
   readonly membership?: Membership;
   /** The slot's revisions in order, one for each command that changed something. */

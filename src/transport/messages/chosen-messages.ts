@@ -5,6 +5,7 @@ import { MAX_PROPOSALS } from '../limits.ts';
 import type { ChosenResponse, ChosenRequest } from '../network.ts';
 import { CHOSEN_PATH, CHOSEN_STREAM_PATH } from '../routes.ts';
 import { refuse } from './json-checks.ts';
+import { lineageField, parseLineage } from './lineage-json.ts';
 import { asciiOf, lengthOf } from './message-encoder.ts';
 import { belongsTo, epochProposalPieces, type Piece, PROPOSAL } from './proposal-json.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
@@ -22,7 +23,11 @@ const REQUEST = z.strictObject({
 const EPOCH_PROPOSAL = z.strictObject({ epoch: POSITIVE, ...PROPOSAL.shape });
 const parseResponse = responseParser(
   z.discriminatedUnion('type', [
-    variant('chosenSlots', { chosenUpTo: COUNT, proposals: listOf(EPOCH_PROPOSAL, MAX_PROPOSALS) }),
+    variant('chosenSlots', {
+      chosenUpTo: COUNT,
+      proposals: listOf(EPOCH_PROPOSAL, MAX_PROPOSALS),
+      lineage: z.array(z.unknown()).transform(parseLineage).exactOptional(),
+    }),
     variant('trimmed', { floor: POSITIVE }),
   ]),
 );
@@ -36,7 +41,9 @@ export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: 
   if (response.type === 'trimmed') {
     return Buffer.from(`{"type":"trimmed","nonce":"${nonce}","floor":${response.floor}}`);
   }
-  const head = `{"type":"chosenSlots","nonce":"${nonce}","chosenUpTo":${response.chosenUpTo}`;
+  const head =
+    `{"type":"chosenSlots","nonce":"${nonce}","chosenUpTo":${response.chosenUpTo}` +
+    lineageField(response.lineage);
   let room = maxBytes - head.length;
   const pieces: Piece[] = [];
   for (const proposal of response.proposals) {

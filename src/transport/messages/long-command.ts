@@ -5,6 +5,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';
+import { MAX_LINEAGE_BYTES } from './lineage-json.ts';
 
 /** Minimum frame size at which this fast path pays off. */
 const MIN_FRAME_BYTES = 4_096;
@@ -21,7 +22,8 @@ const BALLOT = `"ballot":\\{"round":${NUMBER},"leader":${NUMBER}\\}`;
 /** Matches a frame's header. Its values are only numbers and hex, so a regex parses it safely. */
 const ENVELOPE = new RegExp(
   `^\\{"version":${NUMBER},"cluster":${DIGITS},"from":${NUMBER},"fromIncarnation":${DIGITS},` +
-    `"to":${NUMBER},"toIncarnation":${DIGITS},"sequence":${NUMBER},"witnessed":${NUMBER},"body":`,
+    `"to":${NUMBER},"toIncarnation":${DIGITS},"sequence":${NUMBER},"witnessed":${NUMBER},` +
+    `(?:"lineage":(\\[[\\d,]*\\]),)?"body":`,
 );
 
 interface Shape {
@@ -60,7 +62,7 @@ const CLOSING_BRACE = 0x7d;
 /** Parses a frame with a large command. Returns `undefined` for others, which may be valid too. */
 export function parseLongCommand(frame: Buffer): unknown {
   if (frame.length < MIN_FRAME_BYTES) return undefined;
-  const envelope = ENVELOPE.exec(frame.toString('latin1', 0, MAX_START_BYTES));
+  const envelope = ENVELOPE.exec(frame.toString('latin1', 0, MAX_START_BYTES + MAX_LINEAGE_BYTES));
   if (envelope === null) return undefined;
   const text = frame.subarray(envelope[0].length);
   const body = parseBody(text, ACCEPT) ?? parseBody(text, FORWARD) ?? parseCatchUp(text);
@@ -104,6 +106,7 @@ function parseCatchUp(text: Buffer): unknown {
 function frameOf(envelope: RegExpExecArray, body: unknown): object {
   const [, version, cluster, from, fromIncarnation, to, toIncarnation, sequence, witnessed] =
     envelope;
+  const lineage: unknown = envelope[9] && JSON.parse(envelope[9]);
   return {
     version: Number(version),
     cluster,
@@ -113,6 +116,7 @@ function frameOf(envelope: RegExpExecArray, body: unknown): object {
     toIncarnation,
     sequence: Number(sequence),
     witnessed: Number(witnessed),
+    ...(lineage === undefined ? {} : { lineage }),
     body,
   };
 }

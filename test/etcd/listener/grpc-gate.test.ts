@@ -9,7 +9,7 @@ import { PortTls } from '../../../src/certificates/port-tls.ts';
 import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { GrpcGate } from '../../../src/etcd/listener/grpc-gate.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
-import { CalmWorld, Pending } from '../../replica/calm-world.ts';
+import { CalmWorld, Pending, put } from '../../replica/calm-world.ts';
 import { TestCa } from '../../support/certificates.ts';
 import { eventually } from '../../support/until.ts';
 import { servePort } from '../served-port.ts';
@@ -66,15 +66,16 @@ test('the gate is closed from a restart until there is a quorum, and stays open 
 });
 
 test('the gate closes while a replica has given up its state, and opens when it has a new one', () => {
-  const cluster = new CalmWorld().start();
+  const logMargins = { slots: 1, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
+  const cluster = new CalmWorld(3, { trimMs: 10, flushMs: 1, logMargins }).start();
+  for (let at = 0; at < 20; at += 1) cluster.answered(cluster.write(cluster.leader, put('key')));
   const [id = 0] = cluster.followers;
   const { isOpenAfter, said } = gateOf(cluster, id);
   expect(isOpenAfter(1000)).toBe(true);
   const others = [1, 2, 3].filter((other) => other !== id);
   cluster.network.cut(others.flatMap((other) => [[id, other] as const, [other, id] as const]));
   cluster.runMs(20);
-  cluster.ghost.lostState(id);
-  cluster.contradict(id);
+  cluster.damageState(id);
   expect([isOpenAfter(1000), isOpenAfter(2000), said]).toEqual([true, false, ['closed']]);
   cluster.network.cut([]);
   expect(isOpenAfter(10_000)).toBe(true);

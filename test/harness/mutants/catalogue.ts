@@ -21,6 +21,7 @@ import { LEADERSHIP } from './catalogue/leadership.ts';
 import { CONSENSUS } from './catalogue/consensus.ts';
 import { DISKS } from './catalogue/disks.ts';
 import { FINITE_DISKS } from './catalogue/finite-disks.ts';
+import { FORKS } from './catalogue/forks.ts';
 import { IDENTITY } from './catalogue/identity.ts';
 import { REPLICA } from './catalogue/replica.ts';
 import { RESUBMISSION } from './catalogue/resubmission.ts';
@@ -49,6 +50,7 @@ const BUGS: readonly Mutant[] = [
   ...CONSENSUS,
   ...DISKS,
   ...FINITE_DISKS,
+  ...FORKS,
   ...IDENTITY,
   ...REPLICA,
   ...RESUBMISSION,

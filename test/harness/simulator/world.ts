@@ -8,6 +8,7 @@
  * - `time/`, `network/`, `disk/`, `replica/`: the simulated machines around the product's code
  * - `faults/`: what goes wrong; `choices.ts` numbers each fault, so that a run can leave some out
  * - `directed/`: worlds that a plan leads into one rare situation, step by step
+ * - `forks/`: worlds in which a disk is reset unnoticed, so that there are two histories
  * - `clients/`: what clients ask, and whether the answers are right
  * - `ghost/`: an observer that sees every replica and checks the safety invariants (I1, I2, ...)
  * - `liveness/`: what must happen after the world has healed (L1 to L5)
@@ -22,6 +23,8 @@ import { Choices, type KeptChoices } from './choices.ts';
 import { Clients } from './clients/clients.ts';
 import { direct, directedPlan } from './directed/directed-worlds.ts';
 import { Faults } from './faults/faults.ts';
+import { ForkGhost } from './forks/fork-ghost.ts';
+import { forkPlan, ForkWorld } from './forks/fork-world.ts';
 import { Ghost } from './ghost/ghost.ts';
 import { check, Unfinished, violationOf } from './ghost/invariant.ts';
 import { holdersOfMissingSlot } from './liveness/log-gap.ts';
@@ -54,6 +57,8 @@ import { VirtualTime } from './time/virtual-time.ts';
 const MAX_EVENTS = 2_000_000;
 /** One world in this many is large. */
 const LARGE_EVERY = 10;
+/** One world in this many forks, unless the options ask for a certain plan or size. */
+const FORKS_EVERY = 50;
 /** Share of the worlds that heal while the log has a gap, if one appears within `GAP_EVENTS`. */
 const HEALS_IN_GAP = 0.4;
 const GAP_EVENTS = 500;
@@ -118,9 +123,11 @@ export class World {
     const guarded = withTokens(streams.of('tokens'), upgrading);
     const extended = withExtended(streams.of('extended'), guarded);
     const drawn = withState(streams.of('state'), extended, options.plan?.keepsOldState);
-    const { directed } = options.plan ?? {};
+    const isPlain = options.plan === undefined && options.replicas === undefined;
+    const { directed, forks = isPlain && (options.seed + 1) % FORKS_EVERY === 0 } =
+      options.plan ?? {};
     const base = directed === undefined ? drawn : directedPlan(directed, usual);
-    const plan = { ...base, ...options.plan };
+    const plan = { ...(forks ? forkPlan(streams.of('forks'), usual) : base), ...options.plan };
     const choices = new Choices(options.kept);
     const isRecording = options.isRecording ?? false;
     const time = new VirtualTime((atMs, order) => trace.note(atMs * PARTS_OF_MS + order));
@@ -133,7 +140,9 @@ export class World {
     const engine = plan.keepsOldState ? undefined : plan.engine;
     const fastestMs = (): number =>
       replicas.reduce((ms, { clock }) => ms + clock.jumpedMs, time.nowMs() * (1 + plan.clockDrift));
-    const ghost = new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes, onApplied });
+    const ghost = forks
+      ? new ForkGhost()
+      : new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes, onApplied });
     const shared = { plan, streams, choices, trace, time, ghost, probes };
     const network = new SimulatedNetwork({ ...shared, watch: ghost });
     const all = Array.from({ length: plan.replicas + plan.strangers }, (_, at) => memberOf(at + 1));
@@ -177,6 +186,10 @@ export class World {
   }
 
   #run(): WorldResult {
+    if (this.ghost instanceof ForkGhost) {
+      new ForkWorld(this.#ending([]), this.ghost).run();
+      return this.#result(true);
+    }
     const { minEvents = this.#plan.events } = this.#options;
     const { directed } = this.#plan;
     this.#record('phase', 'faults begin');

@@ -41,7 +41,7 @@ function receiverOf(open: StagingArea['open']) {
       sendMembershipRequest: none,
       isLinked: () => world.isLinked,
     },
-    area: { open, adopt: none, setAside: none, hasSetAside: none, discardDamaged: none },
+    area: { open, adopt: none, setAside: none, hasSetAside: none, discardSetAside: none },
     diskSpace: world,
     clock: { nowMs: () => world.nowMs },
     limits: DEFAULT_REPLICA_LIMITS.snapshots,

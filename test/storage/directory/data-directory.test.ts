@@ -245,7 +245,7 @@ describe('a data directory', () => {
     });
 
     it.each(['once', 'again, after a crash in the middle'])(
-      'starts a new incarnation with empty databases, %s',
+      'starts a new incarnation with empty databases, and keeps the old ones until it has a state, %s',
       async (how) => {
         const directory = await suspect();
         const record = [{ key: Buffer.of(1), value: Buffer.of(2) }];
@@ -271,6 +271,14 @@ describe('a data directory', () => {
         expect(anew.openWitness(rethrow).found).toBeUndefined();
         expect(existsSync(join(path, 'next-incarnation.json'))).toBe(false);
         expect(anew.nextIncarnation()).not.toBe(next);
+        const former = await openDataDirectory(join(path, 'former'), { replicaId: anew.replicaId });
+        expect(former.incarnation).toBe(directory.incarnation);
+        for (const kept of [former.log, former.state])
+          expect(kept.get(Buffer.of(1))).toHaveLength(1);
+        await former.close();
+        anew.states.discardSetAside();
+        await anew.close();
+        expect(existsSync(join(path, 'former'))).toBe(false);
       },
     );
 

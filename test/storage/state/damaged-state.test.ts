@@ -92,7 +92,7 @@ it('a state that is found damaged while in use is kept until it is discarded', a
   await withIt(async ({ states: directories }) => {
     await install(directories, 'of a peer');
     expect(directories.hasSetAside()).toBe(true);
-    directories.discardDamaged();
+    directories.discardSetAside();
     expect(directories.hasSetAside()).toBe(false);
   });
   expect(await content()).toBe('of a peer');

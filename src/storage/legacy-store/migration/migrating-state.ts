@@ -93,6 +93,9 @@ export class MigratingState implements State {
     return this.#current.timeMs;
   }
 
+  get lineage(): State['lineage'] {
+    return this.#current.lineage;
+  }
   get ballot(): State['ballot'] {
     return this.#current.ballot;
   }

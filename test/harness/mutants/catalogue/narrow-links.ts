@@ -10,7 +10,7 @@ export const NARROW_LINKS: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/chosen-fetcher.ts',
-        find: "      this.#wanted = [request];\n      hasBegun = true;\n      post({ type: 'fetchProgress', from: to });",
+        find: "      this.#wanted = [request];\n      hasBegun = true;\n      post(() => ({ type: 'fetchProgress', from: to }));",
         replace: '      hasBegun = true;',
       },
     ],

@@ -71,8 +71,8 @@ ${FLUSH.replace('writes,', 'items,')}
     mutations: [
       {
         file: 'replica/applier.ts',
-        find: '{ slot, timeMs, wallMs',
-        replace: '{ slot, timeMs: performance.now(), wallMs',
+        find: 'timeMs,\n      wallMs',
+        replace: 'timeMs: performance.now(), wallMs',
       },
     ],
     hints: [1],

@@ -75,7 +75,7 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
 };
 
 /** The faulty phase ends before its first event, so no random fault strikes. */
-const UNEVENTFUL = {
+export const UNEVENTFUL = {
   events: 0,
   keepsOldState: false,
   replicas: 3,

@@ -21,7 +21,7 @@ export class SimulatedDirectory
   implements GenesisStore, SuspicionStore, ReadmissionStore, MembershipStore
 {
   readonly replicaId: ReplicaId;
-  readonly diverged: DivergenceStore & { slot: number | undefined };
+  readonly diverged: DivergenceStore & { marked: DivergenceStore['marked'] };
   readonly #drawIncarnation: () => Incarnation;
   readonly #onSuspicion: (reason: string) => void;
   #incarnation: Incarnation;
@@ -39,13 +39,13 @@ export class SimulatedDirectory
     readonly setStateAside: DivergenceStore['setAside'];
   }) {
     this.diverged = {
-      slot: undefined,
+      marked: undefined,
       keptIn: undefined,
-      mark: (slot) => {
-        this.diverged.slot = slot;
+      mark: (mark) => {
+        this.diverged.marked = mark;
       },
       unmark: () => {
-        this.diverged.slot = undefined;
+        this.diverged.marked = undefined;
       },
       setAside: options.setStateAside,
     };

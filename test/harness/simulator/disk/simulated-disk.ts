@@ -148,7 +148,7 @@ export class SimulatedDisk {
         });
       },
       hasSetAside: () => this.#hasSetAside,
-      discardDamaged: () => void (this.#hasSetAside = false),
+      discardSetAside: () => void (this.#hasSetAside = false),
     };
   }
 

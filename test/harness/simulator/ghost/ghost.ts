@@ -127,7 +127,7 @@ export class Ghost {
   }
 
   event(id: ReplicaId, event: ReplicaEvent): void {
-    const isFork = 'reason' in event && /^(its log differs|has another history)/.test(event.reason);
+    const isFork = 'reason' in event && /its log differs|has another history/.test(event.reason);
     check(!isFork, 'I1: no replica finds two commands for a slot', JSON.stringify(event));
     check(event.type !== 'alarm', 'I22: no replica raises an alarm', JSON.stringify(event));
     if (event.type === 'role' && event.role === 'leader') this.leaders += 1;

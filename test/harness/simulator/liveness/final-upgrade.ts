@@ -17,6 +17,7 @@ const PROBES = {
   '0.2.0': 'upgradeFromLevel2',
   '0.3.0': 'upgradeFromLevel3',
   '0.4.0': 'upgradeFromLevel4',
+  '0.5.0': 'upgradeFromLevel5',
 } as const;
 
 /** `withinMs`: for each step. */

@@ -200,6 +200,7 @@ export class SimulatedNetwork {
       }
       endpoint.directory.noteHeard(arrived.frame);
       this.#options.watch.arrived?.(to, arrived.message);
+      endpoint.released?.knows('knownWrites', arrived.frame.knownWrites);
       endpoint.released?.message(arrived.message);
       endpoint.handlers.onMessage(from, arrived.message, arrived.frame.knownWrites);
     };

@@ -107,6 +107,8 @@ export interface Plan
   readonly framed: boolean;
   /** Takes the place of the random faults (`directed/`). Never drawn. */
   readonly directed?: DirectedName;
+  /** Whether the world forks its history (forks/fork-world.ts), instead of drawing faults. */
+  readonly forks?: boolean;
 }
 
 export const DIRECTED_NAMES = [

@@ -254,6 +254,7 @@ export const PROBES = {
   upgradeFromLevel2: 'all replicas were upgraded from 0.2.0 at the end, and the level was raised',
   upgradeFromLevel3: 'all replicas were upgraded from 0.3.0 at the end, and the level was raised',
   upgradeFromLevel4: 'all replicas were upgraded from 0.4.0 at the end, and the level was raised',
+  upgradeFromLevel5: 'all replicas were upgraded from 0.5.0 at the end, and the level was raised',
   faultMisplacedRecord: 'a record of a log was written to the wrong place',
   removedAsked: 'a client sent a request to a replica that knew of its removal',
   // Compaction
@@ -334,6 +335,13 @@ export const PROBES = {
   cutChain: 'each replica only reached its neighbours',
   cutSwizzle: 'links were cut one after another, and restored in another order',
   cutFlapping: 'a link was cut and restored again and again',
+  // Forks
+  forkWithLongerLoser: 'the history of the minority was the longer one',
+  forkWithLongerWinner: 'the history of the majority was at least as long as the other',
+  forkWithEpochs: 'the members changed in a world with two histories',
+  forkWithoutMajority: 'two histories met while neither had a majority',
+  forkWithSuspect: 'a suspect decided which history had the majority',
+  forkLoserCrashed: 'the loser of a fork crashed before it had set its data aside',
 } as const;
 
 export type ProbeName = keyof typeof PROBES;

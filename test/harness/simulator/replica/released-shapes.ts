@@ -5,7 +5,7 @@
  * Each line is one shape: where it occurs (the name of the field that holds it), its `type` if it
  * has one, and its other members. Those with a question mark are optional.
  */
-export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const;
+export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;
 export type ReleasedVersion = (typeof RELEASED_VERSIONS)[number];
 
 /** Version 0.1.0. */
@@ -36,6 +36,7 @@ message genesis: membership
 message genesisStored: clusterId
 message genesisRefused: clusterId reason
 
+knownWrites: sequence witnessed
 ballot: round leader
 promised: round leader
 succeeds: round leader
@@ -250,6 +251,20 @@ password: recipe hash
 permission: allow key rangeEnd
 `;
 
+/** What version 0.5.0 knows besides. */
+const SHAPES_OF_LEVEL_5 = `
+message announce: epoch ballot chosenUpTo
+message readIndex: epoch nonce promised
+message readIndexed: epoch ballot nonce readIndex chosenUpTo
+message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk memory? responseMemory? slowDiskMs? subscribed? known
+answer snapshotChunk: id slot index records digest totals? expectedBytes
+
+operation expire: ballot leases keys responses
+operation lockAcquire: name ttlMs waitMs ticket
+ticket: position waiter
+operation recordBackup: wallMs everyMs
+`;
+
 /** The lowest and highest values of some fields. */
 type Bounds = ReadonlyMap<string, readonly [number, number]>;
 
@@ -282,6 +297,12 @@ const KNOWN: Readonly<Record<ReleasedVersion, { shapes: Shapes; bounds: Bounds }
   '0.4.0': {
     shapes: readShapes(SHAPES + SHAPES_OF_LEVEL_2 + SHAPES_OF_LEVEL_3 + SHAPES_OF_LEVEL_4),
     bounds: new Map([...BOUNDS_OF_LEVEL_3, ['level', [2, 4]]]),
+  },
+  '0.5.0': {
+    shapes: readShapes(
+      SHAPES + SHAPES_OF_LEVEL_2 + SHAPES_OF_LEVEL_3 + SHAPES_OF_LEVEL_4 + SHAPES_OF_LEVEL_5,
+    ),
+    bounds: new Map([...BOUNDS_OF_LEVEL_3, ['level', [2, 5]]]),
   },
 };
 

@@ -86,7 +86,11 @@ export class SimulatedReplica {
       replicaId: id,
       drawIncarnation: () => this.#random.integer(32).toString(16).padStart(32, '0'),
       onSuspicion: (reason) => this.#suspected(reason),
-      setStateAside: (done) => this.disk.staging.setAside(done),
+      setStateAside: (done) => {
+        options.ghost.damaged(id, 'state');
+        options.ghost.lostState(id);
+        this.disk.staging.setAside(done);
+      },
     });
     this.clock = new ReplicaClock(time, (what) => {
       this.#record('clock', what);
@@ -343,7 +347,7 @@ export class SimulatedReplica {
         if (event.type === 'snapshot' && event.fact === 'installed') this.onInstalled?.();
       },
       watcher: ghost.watcherOf(id, () => this.host?.replica, this.clock),
-      onRejoined: () => this.close(CLOSE_MS, () => this.start()),
+      restartServer: () => this.close(CLOSE_MS, () => this.start()),
       onFatal: (error) => this.#fail(error),
     };
   }

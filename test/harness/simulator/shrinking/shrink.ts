@@ -47,7 +47,7 @@ export function shrink(found: Case, ports: ShrinkPorts): Shrunk | undefined {
   const outcome = ports.run(found);
   if (outcome.failure === undefined) return undefined;
   const { minEvents = outcome.plan.events, ...rest } = found;
-  const plan = { ...found.plan, events: minEvents };
+  const plan = { ...found.plan, events: minEvents, ...(outcome.plan.forks ? { forks: true } : {}) };
   const shrinker = new Shrinker({ ...rest, plan, kept: outcome.kept }, outcome, ports);
   return { ...shrinker.run(), before: sizeOf(outcome) };
 }

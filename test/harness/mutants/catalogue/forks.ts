@@ -1,0 +1,106 @@
+/** Two histories, after a disk was reset unnoticed. */
+import type { Mutant } from '../mutant.ts';
+
+const COMMON = { priority: 'P0', plan: { forks: true } } as const;
+
+export const FORKS: readonly Mutant[] = [
+  {
+    ...COMMON,
+    id: 'O820',
+    title: 'a replica takes messages from another history',
+    expected: ['I31', 'L1', 'I1', 'I3'],
+    mutations: [
+      {
+        file: 'replica/replica.ts',
+        find: 'if (!this.forks.admits(sender.id, knownWrites.history, message)) return;',
+        replace: 'this.forks.admits(sender.id, knownWrites.history, message);',
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O821',
+    title: 'the longer history wins, whoever holds it',
+    expected: ['I31'],
+    mutations: [
+      {
+        file: 'replica/forks.ts',
+        find: 'return holders.length >= majorities(voters.length).phase1;',
+        replace:
+          'return [...this.#rivals.keys()].every((id) => (this.#heard.get(id)?.lineage?.slot ?? 0) < (this.#lineage?.slot ?? 0));',
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O822',
+    title: 'the loser of a fork keeps its votes',
+    expected: ['I31', 'L1'],
+    mutations: [
+      {
+        file: 'host/damaged-storage.ts',
+        find: 'if (epoch === undefined)',
+        replace: 'if (epoch === undefined || slot > 0)',
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O823',
+    title: 'the loser of a fork forgets its promise',
+    expected: ['I31'],
+    mutations: [
+      {
+        file: 'host/damaged-storage.ts',
+        find: "return { type: 'promised', epoch, ballot };",
+        replace: "return { type: 'promised', epoch, ballot: { ...ballot, round: 1 } };",
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O824',
+    title: 'the loser of a fork keeps its watches open',
+    expected: ['I31'],
+    mutations: [
+      {
+        file: 'host/damaged-storage.ts',
+        find: 'run.end(restartServer);',
+        replace: 'this.abandonHistory(mark);',
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O825',
+    title: 'the state of a suspect with a damaged log does not count',
+    expected: ['L1'],
+    mutations: [
+      {
+        file: 'host/host.ts',
+        find: 'history: lineage && { lineage, hasMajority: false }',
+        replace: 'history: undefined',
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O826',
+    title: 'the lineage is not stored with the state',
+    expected: ['I31', 'L1'],
+    mutations: [
+      {
+        file: 'storage/state/state-meta.ts',
+        find: 'lineage: change.lineage,',
+        replace: 'lineage: undefined,',
+      },
+    ],
+    hints: [1],
+  },
+];
