@@ -122,6 +122,17 @@ test('a replica without a leader refused at once, and now does so only if the cl
   write.mockRestore();
 });
 
+test('a watch that requires a leader stayed open at a replica that cannot serve', async () => {
+  const headers = { Prefer: 'require-leader' };
+  const watch = () => fetch(`http://127.0.0.1:${http.port}/v1/watch?key=a`, { headers });
+  const open = await watch();
+  http.replica.ready = false;
+  await open.text();
+  const { status } = await watch();
+  http.replica.ready = true;
+  expect([open.status, status]).toEqual([200, 503]);
+});
+
 test('a write whose own replica stopped was a `leader_lost` or `stepped_down`', async () => {
   http.replica.plannedWrites.push({ type: 'unknown', reason: 'interrupted' });
   const response = await new JsonCalls(http).ask('DELETE', '/v1/kv/a');

@@ -15,6 +15,8 @@ interface Check {
 
 /** Maximum healthy lag, in slots. Beyond it a replica is slow to serve reads or to take over. */
 const MAX_LAG = 1000;
+/** The versions that neither give nor relay reports. */
+const NO_REPORTS = /^0\.[1-3]\./;
 
 export async function health({ session }: Call<object>): Promise<number> {
   const { endpoints, out } = session;
@@ -67,9 +69,12 @@ async function findUnready(session: Session, { endpoint, own, view }: Views): Pr
     ({ id, reachable }) => reachable && !own.some(({ replica }) => replica === id),
   );
   const reports = unasked.length === 0 ? [] : await reportsFrom(session, endpoint);
-  const mute = reports
-    .filter(({ id, missing }) => missing === 'noAnswer' && unasked.some((one) => one.id === id))
-    .map(({ id }) => [id, `it does not report its state to replica ${view.replica}`] as const);
+  const canReport = view.members.every(({ version }) => !NO_REPORTS.test(version));
+  const mute = unasked
+    .filter(({ id }) => canReport && !reports.some((one) => one.id === id && one.report !== null))
+    .map(
+      ({ id }) => [id, `its report could not be fetched through replica ${view.replica}`] as const,
+    );
   return new Map([...mute, ...unreadyMembers(view, reports, own)]);
 }
 

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { unreadyMembers } from '../../../src/client/member-readiness.ts';
+import type { ReplicaReport } from '../../../src/client/routes/cluster.ts';
 import { healthOf } from '../../../src/ui/cluster/health.ts';
 import { memberWith, statusWith } from './status.ts';
 
@@ -41,4 +43,14 @@ test('the quorums of the cluster decide, where they are not majorities', () => {
   const health = healthOf(statusWith({ members }), { phase1: 4, phase2: 2 });
   // Two voters are enough to write, but no new leader can be elected.
   expect(health).toMatchObject({ spare: -1, state: 'worse' });
+});
+
+test.each<Partial<ReplicaReport>>([
+  { reasons: ['the disk has not answered for several seconds'] },
+  { catchingUp: true },
+  { transfers: [{ direction: 'from', peer: 1, slot: 9, records: 10, bytes: 100 }] },
+])('a replica that reports %j is named, and no other may fail', (report) => {
+  const status = statusWith();
+  const unready = unreadyMembers(status, [{ id: 3, report: report as ReplicaReport }]);
+  expect(healthOf(status, null, unready)).toMatchObject({ unready: [3], spare: 0, state: 'worse' });
 });
