@@ -1,7 +1,8 @@
 /**
  * Keeps idle watches resumable. A client resumes after the last revision that it received. If only
  * unwatched keys change, that revision eventually drops out of the history, although the client has
- * missed nothing. So both ports send it a newer revision before that happens.
+ * missed nothing. So the HTTP port sends it a newer revision before that happens. etcd's clients
+ * expect no such message, and rely on storage/engine/history-gap.ts instead.
  */
 import type { ReplicaApi } from '../host/api.ts';
 import type { Steps, Turns } from './turns.ts';

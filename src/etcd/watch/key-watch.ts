@@ -1,7 +1,7 @@
 /**
  * A single-key watch that may start before the oldest retained revision, provided that the key has
- * not changed since, so that no event is missed. Its client can thus resume from an old revision,
- * and needs no unsolicited progress notifications to stay ahead of history pruning.
+ * not changed since, so that no event is missed. The key's item alone proves that, so it works
+ * where storage/engine/history-gap.ts cannot tell: among many deleted keys, or in a legacy store.
  */
 import { RangeScan, type Walk } from '../../api/range-scan.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
@@ -18,22 +18,22 @@ type Start = Pick<WatchOptions, 'after' | 'withBefore'>;
  * history. The item may be at `after + 1`, because a Go client resumes at the last header's
  * revision rather than after it.
  */
-export function needsNoHistory(item: Item | undefined, { after, withBefore }: Start): item is Item {
+function needsNoHistory(item: Item | undefined, { after, withBefore }: Start): item is Item {
   return item !== undefined && item.revision <= (withBefore ? after : after + 1);
 }
 
 export class KeyWatch implements Watch {
   readonly #port: PortContext;
   readonly #key: Key;
-  readonly #withBefore: boolean;
+  readonly #options: WatchOptions;
   #source: Watch;
   #isClosed = false;
 
-  constructor(port: PortContext, key: Key, { after, withBefore }: Start) {
+  constructor(port: PortContext, key: Key, options: WatchOptions) {
     this.#port = port;
     this.#key = key;
-    this.#withBefore = withBefore;
-    this.#source = this.#open(after);
+    this.#options = options;
+    this.#source = this.#open(options.after);
   }
 
   get upTo(): number {
@@ -53,8 +53,7 @@ export class KeyWatch implements Watch {
   }
 
   #open(after: number): Watch {
-    const watched = { type: 'key', key: this.#key } as const;
-    return this.#port.replica.watch({ watched, after, withBefore: this.#withBefore });
+    return this.#port.replica.watch({ ...this.#options, after });
   }
 
   /** Advances the watch past pruned history. An explicit compaction still fails it, as in etcd. */
@@ -74,7 +73,7 @@ export class KeyWatch implements Watch {
       if (stop?.type === 'unreadable') return done(stop.error, compacted);
       // More history was pruned during the scan, so retry from the new oldest revision.
       if (stop !== undefined) return this.#bridge(compacted, done);
-      const start = { after, withBefore: this.#withBefore };
+      const start = { after, withBefore: this.#options.withBefore };
       if (!needsNoHistory(item, start)) return done(undefined, compacted);
       this.#source.close();
       this.#source = this.#open(revision);

@@ -74,7 +74,6 @@ export class WatchProgress {
     if (revision === undefined) return;
     while ((this.#requests[0] ?? Number.POSITIVE_INFINITY) <= revision) {
       this.#requests.shift();
-      for (const watch of this.#watches.values()) watch.notePromise(revision);
       this.#output.send(revision, { watch_id: NO_WATCH_ID });
     }
   }

@@ -4,14 +4,13 @@
  */
 import { mapInSteps } from '../../api/turns.ts';
 import { SMALL_BYTES } from '../../api/memory-budget.ts';
-import type { Resumable } from '../../api/resume-points.ts';
 import { memoryOfChanges } from '../../api/memory-estimates.ts';
 import type { Watch, WatchedChanges, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { FAILURES } from '../failures.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import { batchesOf, eventOf, fragmentsOf } from './events.ts';
-import { KeyWatch, needsNoHistory } from './key-watch.ts';
+import { KeyWatch } from './key-watch.ts';
 import type { WatchOutput } from './watch-output.ts';
 import type { WatchRequest } from './watch-request.ts';
 
@@ -20,10 +19,7 @@ interface StreamWatchOptions {
   readonly after: number;
   readonly request: WatchRequest;
   readonly output: WatchOutput;
-  /**
-   * Called when a progress notification is due: after `progressMs` without events, or to give the
-   * client a newer revision to resume from.
-   */
+  /** Called after `progressMs` without events, if the client asked for progress notifications. */
   readonly onSilent: (watch: StreamWatch) => void;
   /** Called when the watch is cancelled because its history has been compacted. */
   readonly onCompacted: (watch: StreamWatch) => void;
@@ -31,7 +27,7 @@ interface StreamWatchOptions {
 
 type Events = readonly Outgoing<'Event'>[];
 
-export class StreamWatch implements Resumable {
+export class StreamWatch {
   readonly id: number;
   /** The watch reports changes after this revision. */
   readonly after: number;
@@ -42,15 +38,6 @@ export class StreamWatch implements Resumable {
   #source: Watch;
   /** The revision just before the first unsent change. Set only while changes are queued. */
   #stoppedAt: number | undefined;
-  /** The revision of the last event or header that tells the client where to resume. */
-  #known: number;
-  /**
-   * The revision after which the client would resume. It can be one less than `#known`, because a
-   * Go client resumes at a header's revision, not after it.
-   */
-  #resumesAfter: number;
-  /** Up to this revision, the client can resume without any history (key-watch.ts). */
-  #unchangedUpTo = 0;
   #isClosed = false;
 
   constructor(options: StreamWatchOptions) {
@@ -58,9 +45,6 @@ export class StreamWatch implements Resumable {
     const { port, replica } = output.call;
     this.id = id;
     this.after = after;
-    this.#known = after;
-    this.#resumesAfter = request.after ?? after - 1;
-    port.api.resumePoints.add(this);
     this.#options = options;
     this.#compactedRevision = replica.store.compactedRevision;
     if (request.wantsProgress) {
@@ -75,51 +59,15 @@ export class StreamWatch implements Resumable {
     return this.#stoppedAt ?? this.#source.upTo;
   }
 
-  get resumePoint(): number {
-    return this.#isCompacted
-      ? this.#resumesAfter
-      : Math.max(this.#resumesAfter, this.#unchangedUpTo);
-  }
-
-  get #isCompacted(): boolean {
-    return this.#resumesAfter < this.#options.output.call.replica.store.compactedRevision - 1;
-  }
-
   /** Sends a progress notification. Call it only from a task that the send queue is running. */
   tellProgress(revision: number): void {
     this.#silence?.refresh();
-    this.notePromise(revision);
     this.#options.output.send(revision, { watch_id: this.id });
-  }
-
-  /** Records that the client was told it has every event up to this revision. */
-  notePromise(revision: number): void {
-    this.#known = revision;
-    this.#resumesAfter = revision - 1;
-  }
-
-  /**
-   * Advances the revision from which the client can resume. Sends a progress notification only if
-   * necessary, because etcdctl prints unsolicited ones.
-   */
-  renewResumePoint(): void {
-    const { onSilent, output, request } = this.#options;
-    const { store } = output.call.replica;
-    const { toldUpTo } = this;
-    if (toldUpTo <= this.#known || this.#stoppedAt !== undefined) return;
-    const { wantsPrev: withBefore, watched } = request;
-    const isOfKey = watched.type === 'key' && !this.#isCompacted;
-    // Only the item's revision is needed, which takes no disk read.
-    const item = isOfKey ? store.itemToReplace(watched.key) : undefined;
-    if (needsNoHistory(item, { after: this.#resumesAfter, withBefore }))
-      this.#unchangedUpTo = toldUpTo;
-    else onSilent(this);
   }
 
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#silence);
-    this.#options.output.call.port.api.resumePoints.delete(this);
     this.#source.close();
   }
 
@@ -127,8 +75,12 @@ export class StreamWatch implements Resumable {
     const { output, request } = this.#options;
     const { port, replica } = output.call;
     const { wantsPrev: withBefore, watched } = request;
-    if (watched.type === 'key') return new KeyWatch(port, watched.key, { after, withBefore });
-    return replica.watch({ watched, after, withBefore });
+    // A client resumes after its last event, however long ago that was.
+    const resumes = request.wantsPuts ? 'withAllChanges' : 'withAllDeletes';
+    const options = { watched, after, withBefore, resumes } as const;
+    return watched.type === 'key'
+      ? new KeyWatch(port, watched.key, options)
+      : replica.watch(options);
   }
 
   #pull(done: (result: WatchResult) => void): void {
@@ -268,8 +220,6 @@ export class StreamWatch implements Resumable {
     const parts = (request.wantsFragments ? fragmentsOf : batchesOf)(events, maxBytes);
     const { upTo } = this.#source;
     this.#silence?.refresh();
-    this.#known = events.at(-1)?.kv?.mod_revision ?? this.#known;
-    this.#resumesAfter = this.#known;
     for (const [at, part] of parts.entries()) {
       // A response without events would be taken for a progress notification.
       if (part.length === 0) continue;

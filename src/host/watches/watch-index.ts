@@ -1,7 +1,7 @@
 /** Finds the watches that match a changed key. */
 import { isInRange, keyAfter, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import type { ChangedItem } from '../../storage/state/state.ts';
+import type { ChangedItem, Resumption } from '../../storage/state/state.ts';
 
 /** One key, all keys with a prefix, or all keys of a range. */
 export type Watched =
@@ -30,6 +30,7 @@ export interface WatchOptions {
   readonly after: number;
   /** Whether each change should include the key's previous item. */
   readonly withBefore: boolean;
+  readonly resumes?: Resumption | undefined;
 }
 
 export interface Concerned<Watch> {

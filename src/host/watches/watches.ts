@@ -55,7 +55,7 @@ export interface WatchedChanges {
   readonly isPartial?: boolean;
 }
 
-type WatchQuery = Pick<ChangesQuery, 'after' | 'range' | 'withBefore' | 'cursor'>;
+type WatchQuery = Pick<ChangesQuery, 'after' | 'range' | 'withBefore' | 'cursor' | 'resumes'>;
 
 export type PullDone = (error: Error | undefined, result: WatchResult) => void;
 
@@ -402,8 +402,8 @@ class OpenWatch implements Watch {
   }
 
   get query(): WatchQuery {
-    const { withBefore } = this.options;
-    return { after: this.#upTo, range: this.#range, withBefore, cursor: this.#cursor };
+    const { resumes, withBefore } = this.options;
+    return { after: this.#upTo, range: this.#range, withBefore, resumes, cursor: this.#cursor };
   }
 
   /** Waits with the other watches, or reads the history until it has caught up with them. */

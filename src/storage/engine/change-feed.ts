@@ -6,6 +6,7 @@ import { isSystemKey } from '../../kv/system-records.ts';
 import type { ChangedItem, Changes, ChangesQuery } from '../state/state.ts';
 import type { ChangeFinder } from './change-finder.ts';
 import type { Contents } from './contents.ts';
+import { changesInGap } from './history-gap.ts';
 import type { RevisionSpan } from './history.ts';
 import {
   EXPIRED,
@@ -92,6 +93,21 @@ export function* readChanges(
   const page = new ChangePage(contents, query, pointers === undefined ? revision : upTo);
   const isRead = yield* pointers === undefined ? page.scan() : page.fetch(pointers);
   return isRead ? yield* page.finish() : 'compacted';
+}
+
+/** Like `readChanges`, from before the oldest revision. The caller pins the history. */
+export function* resumeChanges(
+  contents: Contents,
+  finder: ChangeFinder,
+  query: ChangesQuery,
+  revision: number,
+): Task<Changes | 'compacted'> {
+  const upTo = contents.history.oldestRevision;
+  const changes = yield* changesInGap(contents, query);
+  if (changes === undefined) return 'compacted';
+  if (changes.length > 0) return { type: 'changes', changes, upTo };
+  // Read on at once, or the history might have aged again by the time of the next read.
+  return yield* readChanges(contents, finder, { ...query, after: upTo }, revision);
 }
 
 /** Builds one page of changes. `scan` and `fetch` return false if the history was discarded. */

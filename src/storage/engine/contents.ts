@@ -13,6 +13,7 @@ import { xxh64 } from '../xxh64.ts';
 import type { History } from './history.ts';
 import type { IndexEntry, Jump } from './index/index-entry.ts';
 import type { KeyIndex } from './index/key-index.ts';
+import type { OldDeletions } from './old-deletions.ts';
 import {
   CHANGE,
   type Content,
@@ -48,6 +49,7 @@ export class Contents {
   readonly index: KeyIndex;
   readonly segments: Segments;
   readonly history: History;
+  readonly deletions: OldDeletions;
   readonly reader: RecordReader;
   readonly #cache: RecordCache;
   readonly #size: Size;
@@ -57,12 +59,15 @@ export class Contents {
   readonly appended = { bytes: 0, deletions: 0 };
 
   constructor(
-    parts: Pick<Contents, 'index' | 'segments' | 'history'> & { readonly cache: RecordCache },
+    parts: Pick<Contents, 'index' | 'segments' | 'history' | 'deletions'> & {
+      readonly cache: RecordCache;
+    },
     { contentSum, size }: Pick<Totals, 'contentSum' | 'size'>,
   ) {
     this.index = parts.index;
     this.segments = parts.segments;
     this.history = parts.history;
+    this.deletions = parts.deletions;
     this.#cache = parts.cache;
     this.reader = new RecordReader(parts.segments, parts.cache);
     this.#size = { ...size };
@@ -99,6 +104,7 @@ export class Contents {
       item === undefined || item.revision === revision,
       'an item has the revision that wrote it',
     );
+    if (found !== undefined && before === undefined) this.deletions.add(key, found.revision);
     const isReborn = before !== undefined && (before.isDeleted || before.isReborn);
     const role = CHANGE | (isExpired === true ? EXPIRED : 0) | (isReborn ? REBORN : 0);
     const links = before === undefined ? NO_LINKS : linksAfter(before, oldestRevision);

@@ -10,6 +10,7 @@ import { readFrame } from './checkpoint.ts';
 import type { Flusher } from './flusher.ts';
 import { MANIFEST_NAME, readManifest } from './manifest.ts';
 import { readRevisionSpans } from './history.ts';
+import { readDeletionsRecord } from './old-deletions.ts';
 import type { Readers } from './readers.ts';
 import { type Segment, segmentName, type Segments } from './segments.ts';
 import { resultOf, type Task } from './task.ts';
@@ -77,6 +78,7 @@ export class EngineScrub implements ScrubPass {
       return { bytes: this.#position - position, isLast: false };
     }
     yield* readRevisionSpans(database);
+    readDeletionsRecord(database);
     // Check the directory listing too, because a deleted file stays readable while it is open.
     checkFiles(manifest.segments, yield* resultOf((done) => database.files.list(done)));
     if (readManifest(database) === undefined)

@@ -5,10 +5,11 @@
  *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
  *   'c' offset (8)      digest, cluster time (8), role (1), [wall clock (8)], digest, content:
  *                       a later change
+ *   'd'                 digest, summary of old deletions (old-deletions.ts); from cluster level 6
  *   'm'                 the meta record
  *
  * The first digest of a change covers the rest of its entry. The offset only orders the changes. A
- * backup has no history: it holds the items at the current revision, and no changes.
+ * backup has no history: it holds the items at the current revision, and no changes or summary.
  */
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
@@ -20,8 +21,8 @@ import { asBuffer, readUint64, UINT64_BYTES, writeUint64 } from '../database/byt
 import type { Entry } from '../database/database.ts';
 import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
-import { META_KEY, writeMeta } from '../state/state-meta.ts';
-import type { PartDone, StatePart, StateView } from '../state/state-view.ts';
+import { META_KEY, type StateMeta, writeMeta } from '../state/state-meta.ts';
+import type { PartDone, StatePart, StateView, ViewContent } from '../state/state-view.ts';
 import { adjacentSpans, visitChanges } from './change-feed.ts';
 import type { Contents } from './contents.ts';
 import type { Manifest } from './manifest.ts';
@@ -44,6 +45,7 @@ import { NEXT_TURN, type Task } from './task.ts';
 const FIRST_TAG = 0x61;
 const ITEM_TAG = 0x62;
 const CHANGE_TAG = 0x63;
+const DELETIONS_TAG = 0x64;
 const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
 const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
 /** Flag in a change entry: it includes the leader's wall-clock time (from cluster level 5). */
@@ -54,6 +56,7 @@ const NOTHING: StatePart = { entries: [], more: false };
 export interface Importer {
   importItem(key: Key, item: Item): void;
   importChange(change: Write & { readonly revision: number }, timeMs: number, wallMs: number): void;
+  importDeletions?(summary: Uint8Array): void;
 }
 
 export function isEngineStream(firstKey: Uint8Array): boolean {
@@ -80,6 +83,9 @@ export function importEntry(importer: Importer, [entryKey, stored]: Entry): void
     const change = { key, item, isExpired: (role & EXPIRED) !== 0, revision };
     const wallMs = wallBytes === 0 ? 0 : value.readDoubleBE(CHANGE_PREFIX_BYTES);
     importer.importChange(change, value.readDoubleBE(DIGEST_BYTES), wallMs);
+  } else if (entryKey[0] === DELETIONS_TAG && entryKey.length === 1) {
+    checkDigest(value, DIGEST_BYTES);
+    importer.importDeletions?.(Buffer.from(value.subarray(DIGEST_BYTES)));
   } else {
     throw damaged('its key has an unknown format');
   }
@@ -87,9 +93,13 @@ export function importEntry(importer: Importer, [entryKey, stored]: Entry): void
 
 function contentIn(value: Buffer, digestAt: number): Content {
   const contentAt = digestAt + DIGEST_BYTES;
+  checkDigest(value, contentAt);
+  return readContent(value, contentAt, value.length);
+}
+
+function checkDigest(value: Buffer, contentAt: number): void {
   const isWhole = value.length > contentAt && hasDigest(value, 0, DIGEST_BYTES, value.length);
   if (!isWhole) throw damaged('its checksum is wrong');
-  return readContent(value, contentAt, value.length);
 }
 
 function damaged(problem: string): DamagedStateError {
@@ -147,6 +157,10 @@ export class EngineView implements StateView {
   readonly #watchRead: WatchScan | undefined;
   readonly #oldestRevision: number;
   readonly #meta: Entry;
+  /** The state's metadata, unless the view is without history. */
+  readonly #historyMeta: StateMeta | undefined;
+  /** The summary of old deletions, kept so that a part is the same when it is read again. */
+  #summary: Uint8Array | undefined;
   readonly #release: () => void;
   #reads = 0;
   #isClosed = false;
@@ -154,7 +168,7 @@ export class EngineView implements StateView {
   constructor(
     contents: Contents,
     readers: Readers,
-    manifest: Pick<Manifest, 'identity' | 'meta'>,
+    manifest: Pick<Manifest, 'identity' | 'meta'> & { readonly content: ViewContent },
     watchRead?: WatchScan,
   ) {
     const { appliedUpTo, membership, oldestRevision, revision } = manifest.meta;
@@ -167,6 +181,7 @@ export class EngineView implements StateView {
     this.#oldestRevision = oldestRevision;
     const { key, value = Buffer.of() } = writeMeta(manifest.identity, manifest.meta);
     this.#meta = [key, value];
+    this.#historyMeta = manifest.content === 'items' ? undefined : manifest.meta;
     this.#release = contents.history.keep(oldestRevision);
   }
 
@@ -202,13 +217,25 @@ export class EngineView implements StateView {
     const hasRoom = isInChanges
       ? yield* this.#addChanges(readUint64(after, 1) + 1, part)
       : (yield* this.#addItems(start, part)) && (yield* this.#addChanges(0, part));
-    if (hasRoom) part.entries.push(this.#meta);
-    return { entries: part.entries, more: !hasRoom };
+    const isLast = hasRoom && this.#addDeletions(part);
+    if (isLast) part.entries.push(this.#meta);
+    return { entries: part.entries, more: !isLast };
+  }
+
+  #addDeletions(part: Part): boolean {
+    this.#summary ??= this.#historyMeta && this.#contents.deletions.encode(this.#historyMeta);
+    if (this.#summary === undefined) return true;
+    const value = Buffer.concat([Buffer.alloc(DIGEST_BYTES), this.#summary]);
+    writeDigest(value);
+    return part.add([Buffer.of(DELETIONS_TAG), value]);
   }
 
   *#addItems(from: Key, part: Part): Task<boolean> {
+    // The receiver gets no tombstones from before the history, so the summary must have them all.
+    const { deletions } = this.#contents;
+    const onDeleted = this.#historyMeta && deletions.add.bind(deletions);
     for (let start = from; ; yield NEXT_TURN) {
-      const limits = { limit: BATCH_RECORDS, maxBytes: Math.max(0, part.left) };
+      const limits = { limit: BATCH_RECORDS, maxBytes: Math.max(0, part.left), onDeleted };
       const range = { start, end: undefined };
       const { next, records } = yield* itemsAt(this.#contents, range, this.#oldestRevision, limits);
       const add = (it: StoredRecord): boolean =>

@@ -38,7 +38,7 @@ import type {
   State,
   StateChange,
 } from '../state/state.ts';
-import { readChanges } from './change-feed.ts';
+import { readChanges, resumeChanges } from './change-feed.ts';
 import { ChangeFinder } from './change-finder.ts';
 import { type Contents, stateHash, type Totals } from './contents.ts';
 import { EngineScrub } from './engine-scrub.ts';
@@ -80,6 +80,7 @@ export class Engine implements State, Importer {
   #taken: number;
   #compactedRevision: number;
   #hasEndedImport = false;
+  #importedDeletions: Uint8Array | undefined;
   #state: 'ready' | 'flushing' | 'failed' = 'ready';
 
   /** Throws a `StorageError` if the record of the last compaction cannot be read. */
@@ -302,9 +303,17 @@ export class Engine implements State, Importer {
   }
 
   changes(query: ChangesQuery, done: ChangesDone): void {
-    const task = readChanges(this.#contents, this.#finder, query, this.revision);
+    const { history } = this.#contents;
+    const mayResume = query.resumes !== undefined && query.cursor === undefined;
+    const hasGap = mayResume && query.after < history.oldestRevision;
+    const release = hasGap ? history.keep(history.oldestRevision) : undefined;
+    const read = hasGap ? resumeChanges : readChanges;
+    const task = read(this.#contents, this.#finder, query, this.revision);
     this.#readers.read(task, 'compacted', (error, changes) => {
-      const { oldestRevision } = this.#contents.history;
+      release?.();
+      const agedMeanwhile = changes === 'compacted' && error === undefined && !hasGap;
+      if (mayResume && agedMeanwhile) return this.changes(query, done);
+      const { oldestRevision } = history;
       done(error, changes === 'compacted' ? { type: 'compacted', oldestRevision } : changes);
     });
   }
@@ -320,7 +329,7 @@ export class Engine implements State, Importer {
     const { history } = this.#contents;
     const oldestRevision = content === 'items' ? manifest.meta.revision : history.oldestRevision;
     const state = { identity: manifest.identity, meta: { ...manifest.meta, oldestRevision } };
-    return new EngineView(this.#contents, this.#readers, state, watchScan);
+    return new EngineView(this.#contents, this.#readers, { content, ...state }, watchScan);
   }
 
   openScrub(watchScan?: WatchScan): ScrubPass | undefined {
@@ -384,6 +393,11 @@ export class Engine implements State, Importer {
     this.#contents.change(change, change.revision, timeMs, wallMs);
   }
 
+  /** Import step 3, from cluster level 6: takes the source's summary of old deletions. */
+  importDeletions(summary: Uint8Array): void {
+    this.#importedDeletions = summary;
+  }
+
   /**
    * Ends an import, making the engine usable; the next flush makes that durable. Also used to set a
    * new cluster's starting slot and revision (directory/new-state.ts). Throws if a disk read fails.
@@ -393,6 +407,9 @@ export class Engine implements State, Importer {
     this.#hasEndedImport = true;
     this.#meta = meta;
     this.#contents.history.oldestRevision = meta.oldestRevision;
+    if (this.#importedDeletions === undefined) this.#contents.deletions.reset(meta.oldestRevision);
+    else this.#contents.deletions.decode(this.#importedDeletions);
+    this.#importedDeletions = undefined;
     this.#compactedRevision = this.#readCompaction();
   }
 }

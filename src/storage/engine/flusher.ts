@@ -158,7 +158,7 @@ export class Flusher {
     readonly manifest: Manifest;
     readonly writes: readonly DatabaseWrite[];
   } {
-    const { history } = this.#contents;
+    const { deletions, history } = this.#contents;
     const { contentSum, end, size } = totals;
     let { checkpoint } = this.#manifest;
     if (this.#complete !== undefined && this.#complete.end <= end) {
@@ -181,7 +181,8 @@ export class Flusher {
       size,
       progress,
     };
-    return { manifest, writes: [...merged, ...added, ...deleted] };
+    const summary = progress === undefined ? deletions.store(checkpoint.number, meta) : [];
+    return { manifest, writes: [...merged, ...added, ...deleted, ...summary] };
   }
 
   /** Whether a segment must stay in the manifest. `segment` may be a stale copy of its metadata. */

@@ -2,7 +2,7 @@
  * Removes tombstones from the index, and frees their pages.
  *
  * - A key's tombstone stays while its deletion is in the history, because reads at older revisions
- *   reach the key's earlier records through it.
+ *   reach the key's earlier records through it. Then it is added to a summary (old-deletions.ts).
  * - Responses stored for retries are never read at older revisions, so their tombstones go once the
  *   deletion is durable and no open snapshot is older. A later snapshot then contains the deletion
  *   without the item, which the receiver ignores.
@@ -24,12 +24,13 @@ export class IndexCleaner {
   readonly #sweeps: readonly Sweep[];
   #flushedRevision = 0;
 
-  constructor({ history, index }: Contents) {
+  constructor(contents: Contents) {
+    const { history } = contents;
     this.#sweeps = [
-      new Sweep(index, RESPONSE_RECORDS, () =>
+      new Sweep(contents, RESPONSE_RECORDS, () =>
         Math.min(this.#flushedRevision, history.pinnedRevision),
       ),
-      new Sweep(index, { start: '', end: undefined }, () => history.oldestRevision),
+      new Sweep(contents, { start: '', end: undefined }, () => history.oldestRevision),
     ];
   }
 
@@ -47,6 +48,7 @@ export class IndexCleaner {
 /** Sweeps the tombstones of one key range in repeated, incremental passes. */
 class Sweep {
   readonly #index: KeyIndex;
+  readonly #deletions: Contents['deletions'];
   readonly #range: KeyRange;
   /** Returns the revision up to which tombstones may be removed. */
   readonly #horizon: () => number;
@@ -55,8 +57,9 @@ class Sweep {
   /** Lower bound on the revisions of the range's tombstones. */
   #oldestTombstone = 0;
 
-  constructor(index: KeyIndex, range: KeyRange, horizon: () => number) {
+  constructor({ deletions, index }: Contents, range: KeyRange, horizon: () => number) {
     this.#index = index;
+    this.#deletions = deletions;
     this.#range = range;
     this.#horizon = horizon;
   }
@@ -88,8 +91,10 @@ class Sweep {
       pass.start = key;
       seen += 1;
       if (seen > limit) return false;
-      if (entry.revision <= horizon) old.push(key);
-      else pass.oldestLeft = Math.min(pass.oldestLeft, entry.revision);
+      if (entry.revision <= horizon) {
+        old.push(key);
+        this.#deletions.add(key, entry.revision);
+      } else pass.oldestLeft = Math.min(pass.oldestLeft, entry.revision);
       return true;
     });
     for (const key of old) this.#index.delete(key);

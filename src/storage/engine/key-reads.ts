@@ -31,6 +31,13 @@ interface Found {
   next: Key | undefined;
 }
 
+interface BatchOptions {
+  readonly limit: number;
+  readonly maxBytes: number;
+  /** Called for each key whose version at the revision is a tombstone. */
+  readonly onDeleted?: ((key: Key, revision: number) => void) | undefined;
+}
+
 /** Whether the key existed at the revision, or `undefined` if that requires reading its records. */
 function existedAt(entry: IndexEntry, revision: number): boolean | undefined {
   if (entry.revision <= revision) return !entry.isDeleted;
@@ -47,19 +54,19 @@ function candidates(
   { end, start }: KeyRange,
   revision: number,
   limit: number,
-  maxBytes = Number.POSITIVE_INFINITY,
+  { maxBytes = Number.POSITIVE_INFINITY, onDeleted }: Partial<BatchOptions> = {},
 ): Found {
   const found: Found = { keys: [], entries: [], next: undefined };
   let seen = 0;
   let bytes = 0;
-  index.scan(start, end, revision, (key, entry) => {
+  index.scan(start, end, onDeleted === undefined ? revision : 0, (key, entry) => {
     seen += 1;
     if (found.keys.length === limit || bytes > maxBytes || seen > TURN_ENTRIES) found.next = key;
     else if (existedAt(entry, revision) !== false) {
       found.keys.push(key);
       found.entries.push(entry);
       bytes += entry.valueBytes;
-    }
+    } else if (entry.revision <= revision) onDeleted?.(key, entry.revision);
     return found.next === undefined;
   });
   return found;
@@ -73,11 +80,14 @@ export function* itemsAt(
   contents: Contents,
   range: KeyRange,
   revision: number,
-  limits: { readonly limit: number; readonly maxBytes: number },
+  limits: BatchOptions,
 ): Task<{ readonly records: readonly StoredRecord[]; readonly next: Key | undefined }> {
   const limit = Math.min(limits.limit, BATCH_RECORDS);
-  const { entries, keys, next } = candidates(contents, range, revision, limit, limits.maxBytes);
+  const { entries, keys, next } = candidates(contents, range, revision, limit, limits);
   const versions = yield* contents.reader.versionsAt(entries, revision);
+  for (const version of versions)
+    if (version !== undefined && version.item === undefined)
+      limits.onDeleted?.(version.key, version.revision);
   const records = versions.filter((record): record is StoredRecord => record?.item !== undefined);
   return { records, next: keys[versions.length] ?? next };
 }

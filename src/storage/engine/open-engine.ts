@@ -1,4 +1,5 @@
 /** Opens the engine in a database: truncates torn writes and rebuilds the index. */
+import { FIRST_LEVEL, type Level } from '../../paxos/cluster-level.ts';
 import type { Database } from '../database/database.ts';
 import { scanRange } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
@@ -18,12 +19,13 @@ import {
 } from './manifest.ts';
 import { History, SPAN_KEYS, readRevisionSpans } from './history.ts';
 import { KeyIndex } from './index/key-index.ts';
+import { OldDeletions } from './old-deletions.ts';
 import { entryOf, type StoredRecord } from './record.ts';
 import { RecordCache } from './record-cache.ts';
 import { segmentName, Segments } from './segments.ts';
 import { errorOf, resultOf, run, type Task } from './task.ts';
 
-/** Size settings of the engine. Simulations and tests make them tiny. */
+/** Settings of the engine. Simulations and tests make the sizes tiny. */
 export interface EngineOptions {
   /** Maximum target size of a segment file. Small states use less, down to a sixteenth of this. */
   readonly segmentBytes?: number;
@@ -37,6 +39,10 @@ export interface EngineOptions {
   readonly workBytes?: number;
   /** Maximum entries per index page. */
   readonly pageEntries?: number;
+  /** Size limit of the summary of old deletions (old-deletions.ts). */
+  readonly deletionBytes?: number;
+  /** The cluster level that holds until the state has applied a membership change. */
+  readonly firstLevel?: Level | undefined;
 }
 
 /** Options for opening an engine. `source` is used only when a new state is created. */
@@ -49,6 +55,7 @@ const DEFAULTS = {
   spanBytes: 64 * 1024,
   recentSpans: 8192,
   workBytes: 4 * MIB,
+  deletionBytes: 256 * 1024,
 } as const;
 
 /** Reports whether the engine is absent, partly imported or complete. Throws `StorageError`. */
@@ -94,10 +101,12 @@ function* opening(database: Database, identity: StateIdentity, options: OpenOpti
     saltOf(manifest),
   );
   const index = new KeyIndex(options);
-  yield* rebuildIndex(index, segments, manifest);
+  const deletions = new OldDeletions(limits.deletionBytes, options.firstLevel ?? FIRST_LEVEL);
+  deletions.load(database, manifest.checkpoint.number, manifest.meta);
+  yield* rebuildIndex({ index, segments, deletions }, manifest);
   yield* cutTornEnds(database, manifest, files);
   const history = new History(limits, spans, manifest.meta.oldestRevision);
-  const parts = { index, segments, history, cache: new RecordCache(limits.cacheBytes) };
+  const parts = { index, segments, history, deletions, cache: new RecordCache(limits.cacheBytes) };
   const contents = new Contents(parts, {
     size: manifest.size,
     contentSum: manifest.meta.contentSum,
@@ -105,11 +114,20 @@ function* opening(database: Database, identity: StateIdentity, options: OpenOpti
   return new Engine(database, contents, limits, { manifest, isStored: stored !== undefined });
 }
 
-function* rebuildIndex(index: KeyIndex, segments: Segments, { checkpoint }: Manifest): Task<void> {
+function* rebuildIndex(
+  { deletions, index, segments }: Pick<Contents, 'index' | 'segments' | 'deletions'>,
+  { checkpoint }: Manifest,
+): Task<void> {
   for (let position = 0; position < checkpoint.bytes;) {
     position = yield* readFrame(checkpoint, position, (page) => index.appendPage(page));
   }
-  const replay = (record: StoredRecord): void => index.set(record.key, entryOf(record));
+  const replay = (record: StoredRecord): void => {
+    // A record that follows a tombstone links to it, unless that had left the history.
+    const dropped = record.links.length === 0 ? index.get(record.key) : undefined;
+    if (dropped?.isDeleted === true && dropped.revision < record.revision)
+      deletions.add(record.key, dropped.revision);
+    index.set(record.key, entryOf(record));
+  };
   for (const { length, offset } of segments.all) {
     const end = offset + length;
     for (let from = Math.max(offset, checkpoint.from); from < end;) {

@@ -27,9 +27,10 @@ export type StateOpened = (error: Error | undefined, store?: State) => void;
 export function openStateStore(
   database: Database,
   identity: StateIdentity,
-  { migration, ...options }: OpeningOptions,
+  { migration, ...given }: OpeningOptions,
   done: StateOpened,
 ): void {
+  const options = { ...given, firstLevel: migration?.firstLevel };
   const status = caught(() => engineStatus(database));
   if (status instanceof StorageError) return done(status);
   const parts = migration && { database, identity, options, migration };

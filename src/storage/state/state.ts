@@ -255,12 +255,19 @@ export function bytesOf(changes: readonly ChangedItem[]): number {
   return bytes;
 }
 
+/**
+ * Lets a read of changes begin before the oldest revision, if the state can prove that the result
+ * lacks no change, or no delete (engine/history-gap.ts). The legacy store never can.
+ */
+export type Resumption = 'withAllChanges' | 'withAllDeletes';
+
 export interface ChangesQuery {
   /** Only changes of higher revisions are returned. */
   readonly after: number;
   readonly range: KeyRange;
   /** Whether to include the items that the keys held before. */
   readonly withBefore: boolean;
+  readonly resumes?: Resumption | undefined;
   /**
    * The engine paginates within a revision that has more matching changes than this, or more than
    * `MAX_SUPERSEDED_BYTES` of previous items. The result then has a `cursor`.

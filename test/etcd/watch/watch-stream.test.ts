@@ -374,7 +374,7 @@ test.each([0, 7])(
     if (revision > 0) world.write({ type: 'compact', revision });
     const stream = watch(
       world,
-      [2, 7, 8].map((start) => create('a', 'b', { start_revision: start })),
+      [2, 7, 8].map((start) => create('a', 'b', { start_revision: start, prev_kv: true })),
     );
     const ended = stream.responses.filter(({ canceled }) => canceled);
     expect(ended.map(({ compact_revision }) => compact_revision)).toEqual([8, 8]);
@@ -467,15 +467,16 @@ describe('a quiet watch', () => {
 
   test.each([
     { what: 'a prefix', request: create('q', 'r'), limits: history },
+    { what: 'a range', request: create('c', 'x'), limits: history },
     { what: 'an absent key', request: create('q'), limits: history },
     { what: 'few revisions', request: create('q', 'r'), limits: { historyRevisions: 10 } },
     { what: 'few bytes', request: create('q', 'r'), limits: { historyBytes: 10_000 } },
-  ])('is told a revision to resume from: $what', ({ limits, request }) => {
+  ])('is told nothing, and resumes from before the history: $what', ({ limits, request }) => {
     const world = new ServiceWorld({ history: limits });
     const stream = watch(world, [request]);
     outlastHistory(world);
     expect(world.cluster.host(world.cluster.leader).store.oldestRevision).toBeGreaterThan(5);
-    expect(promisesOf(stream, 0).length).toBeLessThan(8);
+    expect(stream.responses).toHaveLength(1);
     const resumed = resume(world, stream, request);
     const revision = world.put('q');
     world.settle();
@@ -510,14 +511,33 @@ describe('a quiet watch', () => {
     expect([eventsOf(stream, 1), eventsOf(stream, 2)]).toEqual([['q@3'], []]);
   });
 
-  test('is told a revision after a compaction', () => {
+  test('is told nothing of a compaction, and cannot resume from before it', () => {
     const world = new ServiceWorld();
     world.put('q');
     const stream = watch(world, [create('q')]);
     world.put('busy');
     const { revision } = world.write({ type: 'compact', revision: world.put('busy') });
     world.runMs(500);
-    expect(promisesOf(stream, 0)).toEqual([revision]);
+    expect(stream.responses).toHaveLength(1);
+    const { responses } = resume(world, stream, create('q'));
+    expect(responses.at(-1)).toMatchObject({ canceled: true, compact_revision: revision });
+  });
+
+  test('of a prefix begins before the history only if no event is missing', () => {
+    const world = new ServiceWorld({ history });
+    for (const key of ['p/1', 'p/1', 'd/1']) world.put(key);
+    world.delete('d/1');
+    outlastHistory(world);
+    const revision = world.put('p/1');
+    const stream = watch(world, [
+      ...[2, 3, 4].map((start) => create('p/', 'p0', { start_revision: start })),
+      ...[4, 5, 6].map((start) => create('d/', 'd0', { start_revision: start })),
+      create('p/', 'p0', { start_revision: 2, filters: [0] }),
+    ]);
+    const ended = stream.responses.filter(({ canceled }) => canceled);
+    expect(new Set(ended.map(({ watch_id }) => watch_id))).toEqual(new Set([0, 3, 4]));
+    const last = `p/1@${revision}`;
+    expect([eventsOf(stream, 1), eventsOf(stream, 2)]).toEqual([['p/1@3', last], [last]]);
   });
 
   test('is told nothing while nothing changes, and resumes after that', () => {

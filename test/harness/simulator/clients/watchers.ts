@@ -2,7 +2,7 @@
  * Watching clients (I23). Each keeps its position and resumes at any replica, whatever happened to
  * the previous one. It must receive every change of the watched keys after that position exactly
  * once and in order, according to the model. Or it learns that the history is compacted, and starts
- * over.
+ * over. Like etcd's clients, some also resume from before the history if nothing is missing.
  */
 import { hasPrefix } from '../../../../src/kv/key-range.ts';
 import type { Host } from '../../../../src/host/host.ts';
@@ -54,6 +54,8 @@ export class Watcher {
   #isPatient = false;
   /** Whether the watch began with a change below a compaction that its replica had applied. */
   #isBelowCompaction = false;
+  /** The oldest revision of its replica when the watch began. */
+  #oldestRevision = 0;
 
   constructor(options: WatcherOptions) {
     const { keys, random } = options;
@@ -124,12 +126,19 @@ export class Watcher {
     if (host === undefined || store === undefined) return;
     const { oldestRevision, revision } = store;
     const past = startsOver ? revision : Math.floor(random.next() * PAST);
-    const tooEarly = isExtended && !this.#isPatient ? random.pick([0, 0, 1, 2]) : 0;
+    const tooEarly = isExtended && !this.#isPatient ? random.pick([0, 1, 2, PAST]) : 0;
     this.#upTo ??= Math.max(0, oldestRevision - tooEarly, revision - past);
     if (this.#upTo > revision) probes.reached('watchAhead');
     const after = this.#upTo;
     this.#isBelowCompaction = after + 1 < appliedCompaction(log, host);
-    this.#watch = host.watch({ watched: this.#watched, after, withBefore: this.#withBefore });
+    this.#oldestRevision = oldestRevision;
+    const resumes = isExtended || this.#options.number % 2 === 0 ? 'withAllChanges' : undefined;
+    this.#watch = host.watch({
+      watched: this.#watched,
+      after,
+      withBefore: this.#withBefore,
+      resumes,
+    });
     this.#pull(this.#watch);
   }
 
@@ -160,6 +169,7 @@ export class Watcher {
     const { upTo } = watch;
     this.#check(changes, upTo);
     probes.reached('watchTold');
+    if ((this.#upTo ?? 0) + 1 < this.#oldestRevision) probes.reached('watchBridged');
     if (this.#watched.type === 'range' && changes.length > 0) probes.reached('rangeWatchTold');
     this.#upTo = upTo;
     const ms = this.#isPatient ? 0 : random.next() * thinkMs;

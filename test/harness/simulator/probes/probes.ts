@@ -81,6 +81,7 @@ export const PROBES = {
   watchTold: 'a watch received changes',
   watchResumed: 'a watch was resumed, at the same or another replica',
   watchAhead: 'a watch was resumed at a replica that was behind it',
+  watchBridged: 'a watch resumed from before the kept history, and missed nothing',
   watchCompacted: 'a watch was too far behind the kept history',
   // Reads
   readRoundRetried: 'a read round without its confirmations was tried again',
