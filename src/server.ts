@@ -541,6 +541,7 @@ function httpLimits(config: Config): HttpLimits {
     unsentBytes,
     valueBytes: limits.valueBytes,
     listItems: limits.listItems,
+    watches: limits.watches,
     listItemsByDefault: Math.min(DEFAULT_HTTP_LIMITS.listItemsByDefault, limits.listItems),
     connections: Math.min(limits.clientConnections, maxConnectionsOf(config)),
     requestMs: timing.requestMs,

@@ -30,7 +30,7 @@ export interface ApiLimits {
 
 export const DEFAULT_API_LIMITS: ApiLimits = {
   valueBytes: 1_048_576,
-  watches: 16_384,
+  watches: 131_072,
   requestMs: 5000,
   headersMs: 10_000,
   receiveMs: 30_000,

@@ -11,6 +11,8 @@ const AMPLE_MEMORY_BYTES = 2048 * MIB;
 /** Memory that a busy replica needs besides keys: code, caches, buffers and in-flight requests. */
 const OTHER_BYTES = 384 * MIB;
 const MIN_KEY_SHARE = 1 / 8;
+/** By default, a port serves one watch for this much of the memory limit. An idle one takes less. */
+const MEMORY_PER_WATCH = 16 * 1024;
 
 /** The system's memory limit, cached so that every caller sees one value across config reloads. */
 let systemBytes: number | undefined;
@@ -59,9 +61,17 @@ export function bufferSizesOf({ memoryBytes }: Pick<Config['limits'], 'memoryByt
   };
 }
 
+function defaultWatchesOf({ memoryBytes }: Config['limits']): number {
+  const bytes = Math.min(
+    AMPLE_MEMORY_BYTES,
+    Math.max(MIN_MEMORY_BYTES, memoryLimitOf(memoryBytes)),
+  );
+  return Math.floor(bytes / MEMORY_PER_WATCH);
+}
+
 export const SIZED_SETTINGS = ['stateCacheBytes', 'pendingBytes', 'peerQueueBytes'] as const;
 
-/** Derives defaults from the memory limit for buffer settings that the operator left unset. */
+/** Derives defaults from the memory limit for the settings that the operator left unset. */
 export function withMemoryDefaults(
   config: Config,
   isGiven: (path: readonly string[]) => boolean,
@@ -69,5 +79,6 @@ export function withMemoryDefaults(
   const sizes = bufferSizesOf(config.limits);
   const limits = { ...config.limits };
   for (const name of SIZED_SETTINGS) if (!isGiven(['limits', name])) limits[name] = sizes[name];
+  if (!isGiven(['limits', 'watches'])) limits.watches = defaultWatchesOf(limits);
   return { ...config, limits };
 }

@@ -356,6 +356,13 @@ const limitsSchema = z.strictObject({
     .min(1)
     .default(10_000)
     .describe('maximum number of client connections; reduced if the open-file limit is low'),
+  watches: z
+    .int()
+    .min(1)
+    .default(131_072)
+    .describe(
+      'maximum number of open watches on each port; the default is lower with less than 2 GiB of memory',
+    ),
 });
 
 const logSchema = z.strictObject({

@@ -42,6 +42,12 @@ test('the cache grows with the limit, unless its size is given', () => {
   });
 });
 
+test('the watch limit grows with the memory limit, unless it is given', () => {
+  const watches = [4, 256, 512, 1024, 2048, 9999].map((limit) => limitsOf(limit).watches);
+  expect(watches).toEqual([16_384, 16_384, 32_768, 65_536, 131_072, 131_072]);
+  expect(limitsOf(256, { watches: 200_000 }).watches).toBe(200_000);
+});
+
 test('with ample memory, each buffer has the default size of its part', () => {
   const { writeBufferBytes: _, ...sizes } = bufferSizesOf({ memoryBytes: 2048 * MIB });
   const { core, unflushedBytes } = DEFAULT_REPLICA_LIMITS;

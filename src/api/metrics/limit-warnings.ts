@@ -27,7 +27,7 @@ const ADVICE = {
   sendMs: `a response was not read in time. ${SLOW_READERS}`,
   watchHeartbeatMs: `a stream was not read for two heartbeats. ${SLOW_READERS}`,
   untakenEvents: `a reader of /v1/events has fallen too far behind. ${SLOW_READERS}`,
-  watches: `too many watches are open. ${SPREAD}, or watch prefixes in place of single keys`,
+  watches: `too many watches are open. ${SPREAD}, watch prefixes in place of single keys, or raise limits.watches`,
   streams: `too many streams and waiting calls are open. ${SPREAD}`,
   http2Streams: 'a connection has too many calls in flight. Its client needs more connections',
   http2Frames: `a connection has sent too many frames, or too large ones, without a request. ${FLOOD}`,

@@ -126,7 +126,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     const { watches } = this.#call.port.limits;
     if (this.#totals.watches >= watches) {
       this.#call.port.api.onLimit('watches', 'etcd');
-      const full = `${FAILURES.tooManyRequests.text}: this member has ${watches} watches open, its limit`;
+      const full = `${FAILURES.tooManyRequests.text}: this member has ${watches} watches open, its limit (limits.watches)`;
       // Clients never retry a rejected watch. If the stream has no other watches, fail the whole
       // stream instead, so that the client can try another member.
       if (this.#watches.size > 0) return this.#refuse(full, revision);
