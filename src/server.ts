@@ -12,6 +12,7 @@ import { runningMetrics } from './api/metrics/replica-metrics.ts';
 import { PastEvents } from './api/reports/past-events.ts';
 import { tlsFailureLog } from './certificates/failure-log.ts';
 import { ignoredMembersWarning } from './host/ignored-members.ts';
+import { DEFAULT_API_LIMITS } from './api/limits.ts';
 import { MAX_TTL_MS } from './kv/lifetime.ts';
 import type { Config } from './config/config.ts';
 import { etcdAddressOf, etcdUrlOf } from './config/etcd-settings.ts';
@@ -229,6 +230,7 @@ async function openEtcdPort(
     replica: host,
     limits: {
       ...httpLimits(config),
+      headerBytes: DEFAULT_API_LIMITS.headerBytes,
       rangeBytes: bufferSizesOf(config.limits).rangeBytes,
       transactionOperations: config.limits.etcdTxnOperations,
       leaderlessMs: LEADERLESS_TIMEOUTS * config.timing.leaderTimeoutMs,

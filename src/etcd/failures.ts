@@ -8,7 +8,7 @@ import {
   type UsersRefusal,
 } from '../kv/access/users.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
-import { MAX_KEY_BYTES } from '../kv/key.ts';
+import { MAX_KEY_BYTES, SHORT_KEY_BYTES } from '../kv/key.ts';
 import { MEMORY_REFUSAL } from '../replica/memory-pressure.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
 
@@ -146,6 +146,10 @@ const NOT_DONE: Readonly<Record<NotDoneReason, Failure>> = {
   responsesFull: FAILURES.tooManyRequests,
   removed: FAILURES.removed,
   levelTooLow: FAILURES.levelTooLow,
+  longKey: ofServer(
+    'invalidArgument',
+    `key is too long: a key has at most ${SHORT_KEY_BYTES} bytes below cluster level 6: upgrade every replica, then run "synod upgrade finish"`,
+  ),
 };
 
 export function notDone(reason: NotDoneReason): Failure {

@@ -1,15 +1,12 @@
 /** Converts keys, ranges and items between etcd's messages and the store's types. */
 import type { Item } from '../kv/item.ts';
-import { keyAfter, type KeyRange, withShortBounds } from '../kv/key-range.ts';
+import { EMPTY_RANGE, keyAfter, type KeyRange, withShortBounds } from '../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../kv/key.ts';
 import { type Failure, FAILURES } from './failures.ts';
 import type { Outgoing } from './protocol/messages.ts';
 
 /** The content type of every value that is written through this port. */
 export const CONTENT_TYPE = 'application/octet-stream';
-
-/** A range that contains no key. */
-export const EMPTY_RANGE: KeyRange = { start: '\0', end: '\0' };
 
 /** Converts bytes to a key without checking its length. */
 export function keyOf(bytes: Uint8Array): Key {

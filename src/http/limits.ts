@@ -3,6 +3,7 @@
  * with the replica's limits. A limit named like a setting (`limits.listItems`) takes its value from
  * that setting.
  */
+import { MAX_KEY_BYTES } from '../kv/key.ts';
 import { type ApiLimits, DEFAULT_API_LIMITS } from '../api/limits.ts';
 import { MAX_CHANGED_KEYS, MAX_DELETED_KEYS } from '../kv/apply-context.ts';
 import {
@@ -96,7 +97,9 @@ export type OtherLimits = Readonly<Record<(typeof HISTORY_AND_LOG_LIMITS)[number
 
 export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   ...DEFAULT_API_LIMITS,
-  keyBytes: 1024,
+  keyBytes: MAX_KEY_BYTES,
+  // Room for a list's prefix, start, end and delimiter, all percent-encoded, and its cursor.
+  headerBytes: 16 * MAX_KEY_BYTES,
   contentTypeBytes: 256,
   conditionTags: 64,
   jsonBytes: 65_536,

@@ -7,6 +7,9 @@ export interface KeyRange {
   readonly end: Key | undefined;
 }
 
+/** A range that contains no key. */
+export const EMPTY_RANGE: KeyRange = { start: '\0', end: '\0' };
+
 const MAX_BYTE = 0xff;
 
 export function rangeOfPrefix(prefix: Key): KeyRange {
@@ -39,14 +42,17 @@ export function keyAfter(key: Key): Key {
  * can be longer because clients resume after a key by appending a byte. Returns `undefined` if the
  * range starts after the last possible key.
  */
-export function withShortBounds({ end, start }: KeyRange): KeyRange | undefined {
-  const from = shortBound(start);
+export function withShortBounds(
+  { end, start }: KeyRange,
+  maxBytes = MAX_KEY_BYTES,
+): KeyRange | undefined {
+  const from = shortBound(start, maxBytes);
   if (from === undefined) return undefined;
-  return { start: from, end: end === undefined ? undefined : shortBound(end) };
+  return { start: from, end: end === undefined ? undefined : shortBound(end, maxBytes) };
 }
 
-function shortBound(bound: Key): Key | undefined {
-  return bound.length <= MAX_KEY_BYTES ? bound : prefixEnd(bound.slice(0, MAX_KEY_BYTES));
+function shortBound(bound: Key, maxBytes: number): Key | undefined {
+  return bound.length <= maxBytes ? bound : prefixEnd(bound.slice(0, maxBytes));
 }
 
 export function hasPrefix(key: Key, prefix: Key): boolean {

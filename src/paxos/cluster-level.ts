@@ -22,6 +22,7 @@
  *      - batches carry the leader's wall clock, and the state records the last backup
  *   6  - replicas compare their histories by a chained hash
  *      - keys may be longer than 1,024 bytes
+ *      - the state has a summary of old deletions (storage/engine/old-deletions.ts)
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -99,6 +100,8 @@ export const HISTORY_HASHES: Level = 6;
 export const SHARED_ETCD_URLS: Level = 6;
 /** From this cluster level on, keys may be longer than 1,024 bytes. */
 export const LONG_KEYS: Level = 6;
+/** From this cluster level on, the state and its snapshots have a summary of old deletions. */
+export const OLD_DELETIONS: Level = 6;
 
 /** A membership's cluster level. Level 1 is implicit, as version 0.1.0 rejects unknown fields. */
 export function levelOf(membership: { readonly level?: Level }): Level {

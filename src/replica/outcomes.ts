@@ -25,6 +25,8 @@ export type NotDoneReason =
   | 'responsesFull'
   /** This replica is no longer a member of its cluster. */
   | 'removed'
+  /** A key is longer than the cluster's level allows (kv/long-keys.ts). */
+  | 'longKey'
   /** The cluster's level does not allow this operation yet (paxos/cluster-level.ts). */
   | 'levelTooLow';
 

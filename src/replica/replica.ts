@@ -5,6 +5,7 @@
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import type { AccessState } from '../kv/access/access-records.ts';
 import { isEtcdOperation } from '../kv/etcd-operations.ts';
+import { withoutLongKeys } from '../kv/long-keys.ts';
 import { grows, type Operation } from '../kv/operation.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
@@ -16,6 +17,7 @@ import {
   type Level,
   levelOf,
   LOCK_TICKETS,
+  LONG_KEYS,
   NEWEST_LEVEL,
   USERS_AND_ROLES,
 } from '../paxos/cluster-level.ts';
@@ -266,7 +268,10 @@ export class Replica {
       this.#capacityRefusal(operation, options) ??
       this.#levelRefusal(operation);
     if (reason !== undefined) return done({ type: 'notApplied', reason });
-    this.#proposer.add(operation, options, done);
+    const hasLongKeys = levelOf(this.core.membership) >= LONG_KEYS;
+    const allowed = hasLongKeys ? operation : withoutLongKeys(operation, options.fence);
+    if (allowed === undefined) return done({ type: 'notApplied', reason: 'longKey' });
+    this.#proposer.add(allowed, options, done);
     this.#loop.wake();
   }
 

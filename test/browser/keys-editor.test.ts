@@ -32,6 +32,16 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     expect((await store.get('plain'))?.text).toBe('two');
   });
 
+  test('saves a value under the longest key', async () => {
+    const [store, key] = [storeOf(page()), '键'.repeat(512)];
+    await store.put(key, 'one');
+    const view = await edit(key);
+    await view.fill('Value', 'two');
+    await view.press('Save');
+    await view.sees('was saved');
+    expect((await store.get(key))?.text).toBe('two');
+  });
+
   test('says where JSON is broken, and saves it only as text and on purpose', async () => {
     const store = storeOf(page());
     await store.put('broken', '{}', JSON_TYPE);

@@ -182,7 +182,7 @@ test.each(
     [third('"value":"1","contentType":"json"'), 'line 3: "contentType" must be a media type'],
     [third('"value":"a b","encoding":"base64"'), 'line 3: "value" must be base64'],
     [third(String.raw`"value":"\ud800"`), 'line 3: "value" must be a valid Unicode string'],
-    [`{"key":"${'k'.repeat(1025)}","value":""}`, 'line 1: the key has 1025 bytes'],
+    [`{"key":"${'k'.repeat(1537)}","value":""}`, 'line 1: the key has 1537 bytes'],
     [
       `\r\n${CONSUL.replace('"ODQ0Mw=="', '"8443!"').replaceAll('\n', '\r\n')}`,
       'line 11: "value" must be a string in base64',

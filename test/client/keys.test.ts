@@ -180,7 +180,7 @@ test('a transaction has a result for each action', async () => {
 test('any other request goes the same way', async () => {
   const { store } = await startStore();
   const answer = await store.request('GET', '/v1/limits');
-  expect(answer.json()).toMatchObject({ keyBytes: 1024 });
+  expect(answer.json()).toMatchObject({ keyBytes: 1536 });
   const wrong = store.request('PUT', '/v1/kv/a', { query: { tll: '3s' }, body: 'x' });
   await expect(wrong).rejects.toBeInstanceOf(SynodError);
   await expect(wrong).rejects.toMatchObject({

@@ -103,7 +103,7 @@ async function useMaintenance({ replica, store: { maintenance } }: StoreFixture)
   await maintenance.live();
   expect(await maintenance.health()).toEqual({ ready: true, reasons: [], warnings: [] });
   expect(await maintenance.metrics()).toContain('# TYPE synod_');
-  expect(await maintenance.limits()).toMatchObject({ keyBytes: 1024 });
+  expect(await maintenance.limits()).toMatchObject({ keyBytes: 1536 });
   expect((await maintenance.traffic()).writes.count).toBeGreaterThan(0);
   expect(await maintenance.setLogLevel('debug')).toEqual({ replica: 1, level: 'debug' });
   expect(await maintenance.logLevel()).toEqual({ replica: 1, level: 'debug' });

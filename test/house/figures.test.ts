@@ -98,7 +98,7 @@ test('no other page repeats a rate, a CPU time or a pause of the benchmarks', ()
 
 test.each([
   { what: 'the items in the cache', figure: /500,000 items/ },
-  { what: 'the longest key', figure: /1,024 bytes/ },
+  { what: 'the longest key', figure: /1,536 bytes/ },
   { what: 'the keys that a transaction scans', figure: /200,000 keys/ },
   { what: 'the keys that a transaction changes', figure: /100,000 changed/ },
   { what: 'the watches on a replica', figure: /16,384 watches/ },

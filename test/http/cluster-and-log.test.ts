@@ -248,7 +248,7 @@ test('lists all limits at the top level, by name', async () => {
     logItems: 1000,
     historyRevisions: 1000,
     historyBytes: 1_000_000,
-    keyBytes: 1024,
+    keyBytes: 1536,
     valueBytes: 1_048_576,
     requestMs: 5000,
     listItems: 10_000,
@@ -259,7 +259,7 @@ test('a limit with the name of a setting has its value', () => {
   const replica = { id: 1, peerUrl: 'http://127.0.0.1:1', clientUrl: 'http://127.0.0.1:2' };
   const { limits } = configSchema.parse({ replicaId: 1, dataDir: 'data', members: [replica] });
   const both = Object.keys(DEFAULT_HTTP_LIMITS).filter((name) => Object.hasOwn(limits, name));
-  expect(both.toSorted()).toEqual(['listItems', 'valueBytes']);
+  expect(both.toSorted()).toEqual(['listItems', 'valueBytes', 'watches']);
 });
 
 test('responds to probes', async () => {

@@ -87,9 +87,9 @@ test.each<[string, string, CallOptions, string]>([
   ],
   [
     'GET',
-    `/v1/kv/${'k'.repeat(1025)}`,
+    `/v1/kv/${'k'.repeat(1537)}`,
     {},
-    'the key has 1025 bytes; at most 1024 are allowed (`keyBytes`)',
+    'the key has 1537 bytes; at most 1536 are allowed (`keyBytes`)',
   ],
   ['PATCH', '/v1/kv/a', {}, 'this path supports GET, HEAD, PUT, DELETE, POST, not PATCH'],
   [

@@ -178,5 +178,5 @@ test('bounds that are not UTF-8 are given in base64url', async () => {
     JSON.parse((await call(port, 'GET', `/v1/kv?${query}`)).body);
   expect(await listed('count&prefix64=_w')).toMatchObject({ count: 3 });
   expect(await listed('keys&start64=_wE&end64=_wI')).toMatchObject({ items: [{ key64: '_wE' }] });
-  expect(await listed(`prefix64=${'A'.repeat(1400)}`)).toMatchObject({ code: 'key_too_long' });
+  expect(await listed(`prefix64=${'A'.repeat(2100)}`)).toMatchObject({ code: 'key_too_long' });
 });

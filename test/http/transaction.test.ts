@@ -284,7 +284,7 @@ describe('a transaction', () => {
     const refusals: readonly (readonly [object, number, string])[] = [
       [{ then: many(1001, (at) => ({ op: 'get', key: `${at}` })) }, 413, 'transactionParts'],
       [{ then: many(257, () => ({ op: 'list' })) }, 413, 'transactionRanges'],
-      [{ then: [{ op: 'get', key: 'k'.repeat(1025) }] }, 400, 'keyBytes'],
+      [{ then: [{ op: 'get', key: 'k'.repeat(1537) }] }, 400, 'keyBytes'],
       [{ then: [{ op: 'put', key: 'a', value: 'v'.repeat(1_048_577) }] }, 413, 'valueBytes'],
       [{ then: [{ op: 'put', key: 'a', value: 'v'.repeat(4_194_304) }] }, 413, 'transactionBytes'],
     ];

@@ -154,7 +154,7 @@ describe('a command', () => {
     ['revisions of an unknown kind', `01${id}1a016b`],
     ['an empty key', `01${id}0200`],
     ['a key longer than what follows', `01${id}02056b`],
-    ['a key over the limit', `01${id}028108${'6b'.repeat(1025)}`],
+    ['a key over the limit', `01${id}02810c${'6b'.repeat(1537)}`],
     ['a count that is longer than necessary', `01${id}0281006b`],
     ['a huge count of revisions', `01${id}12016bffffffffffffff0f`],
     ['a count over 2^53 - 1', `01${id}12016b01ffffffffffffff10`],
@@ -169,7 +169,7 @@ describe('a command', () => {
     ['a key with a character that is not a byte', id, put({ key: '\u0100' })],
     ['an empty key', id, put({ key: '' })],
     ['a key that is too long', id, put({ key: 'k'.repeat(MAX_KEY_BYTES + 1) })],
-    ['a prefix that is too long', id, { type: 'deleteRange' as const, prefix: 'k'.repeat(1025) }],
+    ['a prefix that is too long', id, { type: 'deleteRange' as const, prefix: 'k'.repeat(1537) }],
     [
       'a content type that is too long',
       id,

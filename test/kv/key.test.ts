@@ -15,8 +15,8 @@ describe('a key', () => {
     );
   });
 
-  it('has 1 to 1,024 bytes and contains only bytes, while a prefix may be empty', () => {
-    const texts = ['', 'a', '\xff', '\u0100', 'a'.repeat(1024), 'a'.repeat(1025)];
+  it('has 1 to 1,536 bytes and contains only bytes, while a prefix may be empty', () => {
+    const texts = ['', 'a', '\xff', '\u0100', 'a'.repeat(1536), 'a'.repeat(1537)];
     expect(texts.map(isKey)).toEqual([false, true, true, false, true, false]);
     expect(texts.map(isPrefix)).toEqual([true, true, true, false, true, false]);
   });

@@ -117,3 +117,31 @@ it('gives a client that has stopped reading every event afterwards, in fragments
   }
   expect(Math.max(...responses.map(({ events }) => events.length))).toBe(7);
 });
+
+it('serves as many watches as `limits.watches` allows, and cancels one more', async () => {
+  const watches = 20_000;
+  const cluster = await startCluster({
+    etcd: true,
+    replicas: 1,
+    settings: { limits: { watches } },
+  });
+  const client = new Etcd3({ hosts: cluster.replica(1).etcdUrl });
+  const stream = await client.watchClient.watch();
+  onTestFinished(() => {
+    closeSoon({ close: () => stream.cancel() });
+    closeSoon(client);
+  });
+  const ends: string[] = [];
+  const told = new Set<string>();
+  stream.on('error', ({ message }) => ends.push(message));
+  stream.on('data', ({ cancel_reason, canceled, events, watch_id }) => {
+    if (canceled) ends.push(cancel_reason);
+    if (events.length > 0) told.add(watch_id);
+  });
+  for (let at = 0; at <= watches; at += 1)
+    stream.write({ create_request: { key: Buffer.from('k') } });
+  await eventually(() => ends.length > 0, 'the refusal of the last watch');
+  await client.put('k').value('v');
+  await eventually(() => told.size === watches, 'an event for each watch');
+  expect(ends).toEqual([expect.stringContaining('limits.watches')]);
+});

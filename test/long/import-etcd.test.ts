@@ -48,7 +48,7 @@ test('copies many pages, any bytes, and leases with ids of 63 bits', async () =>
   const binary = Uint8Array.of(0, 255, 254, 10);
   await etcd.putMany('many/', 5000);
   await etcd.put(binary, binary);
-  await etcd.put(new Uint8Array(1024).fill(255), '');
+  await etcd.put(new Uint8Array(1536).fill(255), '');
   for (const ID of [LARGE_ID, '-5', '77']) await etcd.post('lease/grant', { ID, TTL: 600 });
   await etcd.put('held', 'x', LARGE_ID);
 
@@ -161,11 +161,11 @@ test('gives up if etcd compacts in every round', async () => {
 test('names keys and values that are too large, and writes nothing', async () => {
   const { copy, etcd, store } = await startBoth();
   await etcd.put('fits', '1');
-  await etcd.put('k'.repeat(1025), '1');
+  await etcd.put('k'.repeat(1537), '1');
   await etcd.put('large', Buffer.alloc(1_048_577));
   const { status, stderr } = await copy();
   expect(status).toBe(1);
-  expect(stderr).toContain('kkk...": the key has 1025 bytes, and 1024 are allowed');
+  expect(stderr).toContain('kkk...": the key has 1537 bytes, and 1536 are allowed');
   expect(stderr).toContain('"large": the value has 1048577 bytes');
   expect(await store.count()).toBe(0);
   expect(await copy('--skip-too-large')).toMatchObject({ status: 0 });

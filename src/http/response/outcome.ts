@@ -18,10 +18,13 @@ import {
   BACKUP_RECORD,
   ETCD_OPERATIONS,
   LOCK_TICKETS,
+  LONG_KEYS,
   type Level,
 } from '../../paxos/cluster-level.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/memory-pressure.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
+import { SHORT_KEY_BYTES } from '../../kv/key.ts';
+import { longestKeyOf } from '../../kv/long-keys.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 
 /** Error code and message for each reason why a request was definitely not applied. */
@@ -34,6 +37,10 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   deadline: ['deadline', 'the request timed out before it was started: try again'],
   removed: ['removed', 'this replica is no longer a member of its cluster: use another replica'],
   levelTooLow: ['level_too_low', needsLevel(ETCD_OPERATIONS)],
+  longKey: [
+    'key_too_long',
+    `a key, prefix or lock name has more than ${SHORT_KEY_BYTES} bytes; ${needsLevel(LONG_KEYS)}`,
+  ],
   notReady: [
     'not_ready',
     'this replica is starting or catching up: use another replica, or see /readyz?verbose',
@@ -145,6 +152,7 @@ export function replyOf(outcome: WriteOutcome, operation?: Operation): WriteRepl
 }
 
 function notApplied(reason: NotDoneReason, operation: Operation | undefined): Problem {
+  if (reason === 'longKey' && operation !== undefined) return longKeyProblem(operation);
   const isOfAccess = operation !== undefined && isAccessOperation(operation);
   if (reason === 'levelTooLow' && operation?.type === 'lockAcquire')
     return new Problem('level_too_low', needsLevel(LOCK_TICKETS));
@@ -152,6 +160,15 @@ function notApplied(reason: NotDoneReason, operation: Operation | undefined): Pr
     return new Problem('level_too_low', needsLevel(BACKUP_RECORD));
   if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
   return new Problem('access_refused', needsLevel(ACCESS_CONTROL));
+}
+
+/** Has the code that the same place of a request gets for a key that no cluster level allows. */
+function longKeyProblem(operation: Operation): Problem {
+  const [code, detail] = NOT_DONE.longKey;
+  const actual = longestKeyOf(operation);
+  if (actual <= SHORT_KEY_BYTES) return new Problem('invalid_header', `in \`Fence\`, ${detail}`);
+  if (isAccessOperation(operation)) return new Problem('invalid_json', detail);
+  return new Problem(code, detail, { extra: { limit: 'keyBytes', max: SHORT_KEY_BYTES, actual } });
 }
 
 function replyOfAnswer(answer: CommandAnswer): WriteReply {

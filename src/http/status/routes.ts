@@ -1,4 +1,6 @@
 /** Routes that describe this replica: health, metrics, limits, events and API documentation. */
+import { SHORT_KEY_BYTES } from '../../kv/key.ts';
+import { LONG_KEYS } from '../../paxos/cluster-level.ts';
 import type { FastifyInstance } from 'fastify';
 import { mayReadCluster } from '../../kv/access/rules.ts';
 import { withRight } from '../access/further-rights.ts';
@@ -220,6 +222,7 @@ function serveLimits(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   const limits = { ...context.otherLimits, ...context.limits };
+  if (context.replica.status().level < LONG_KEYS) limits.keyBytes = SHORT_KEY_BYTES;
   exchange.respondJson(200, context.replica.store.revision, JSON.stringify(limits));
 }
 

@@ -14,7 +14,7 @@ import { ByteReader, written } from '../../kv/bytes.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import { compareKeys, type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
-import { type Level, levelOf } from '../../paxos/cluster-level.ts';
+import { type Level, levelOf, OLD_DELETIONS } from '../../paxos/cluster-level.ts';
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import { openRecord, sealRecord, type StateMeta } from '../state/state-meta.ts';
@@ -27,7 +27,6 @@ interface DeletedRange {
   revision: number;
 }
 
-const OLD_DELETIONS: Level = 6;
 const DELETIONS_KEY: Buffer = Buffer.from('d');
 const NAME = "the state's summary of old deletions";
 /** Estimated memory of a range, without its keys. */

@@ -167,7 +167,7 @@ describe('Put and DeleteRange', () => {
     const key = bytes('x');
     const cases: readonly (readonly [Request<'Put'>, string])[] = [
       [{}, '3 etcdserver: key is not provided'],
-      [{ key: Buffer.alloc(1025) }, '3 etcdserver: key is too long'],
+      [{ key: Buffer.alloc(1537) }, '3 etcdserver: key is too long'],
       [{ key, ignore_value: true }, '3 etcdserver: key not found'],
       [{ key, ignore_value: true, value: key }, '3 etcdserver: value is provided'],
       [{ key, ignore_lease: true, lease: 1 }, '3 etcdserver: lease is provided'],

@@ -119,13 +119,13 @@ describe('a lock', () => {
     const requests = [
       { name, lease: 9 },
       { name, lease: -1 },
-      { name: bytes('n'.repeat(1_010)), lease: 0 },
+      { name: bytes('n'.repeat(1_522)), lease: 0 },
       { name: bytes('other'), lease: 0 },
     ];
     expect(requests.map((request) => world.ask('Lock', request, { token }))).toEqual([
       'etcdserver: requested lease not found',
       'etcdserver: requested lease not found',
-      'etcdserver: key is too long: a key has at most 1024 bytes',
+      'etcdserver: key is too long: a key has at most 1536 bytes',
       'etcdserver: permission denied',
     ]);
     expect(world.ask('Leader', { name: bytes('other') }, { token })).toContain('permission denied');

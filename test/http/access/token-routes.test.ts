@@ -103,7 +103,7 @@ describe('a token', () => {
     [
       'a prefix that is longer than any key',
       '/v1/access/tokens',
-      { name: 'ci', rules: [{ allow: 'read', keys: 'x'.repeat(1025) }] },
+      { name: 'ci', rules: [{ allow: 'read', keys: 'x'.repeat(1537) }] },
       'invalid_json',
     ],
   ])('is refused with %s', async (_, path, body, code) => {

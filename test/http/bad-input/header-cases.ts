@@ -286,7 +286,7 @@ export function headerCases(): readonly BadInputCase[] {
     },
     {
       name: 'a header of 17 KiB',
-      bytes: get('/livez', `a: ${'b'.repeat(17_000)}\r\n`),
+      bytes: get('/livez', `a: ${'b'.repeat(25_000)}\r\n`),
       status: 431,
       code: 'headers_too_large',
     },
@@ -298,7 +298,7 @@ export function headerCases(): readonly BadInputCase[] {
     },
     {
       name: 'a target of 20 KiB',
-      bytes: get(`/v1/kv/${'k'.repeat(20_000)}`),
+      bytes: get(`/v1/kv/${'k'.repeat(30_000)}`),
       status: 431,
       code: 'headers_too_large',
     },

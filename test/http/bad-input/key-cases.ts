@@ -15,7 +15,7 @@ import {
   type BadInputCase,
 } from './bad-input-case.ts';
 
-const KEY_LIMIT = 'k'.repeat(1024);
+const KEY_LIMIT = 'k'.repeat(1536);
 const NFC = '%C3%A9';
 const NFD = 'e%CC%81';
 
@@ -37,7 +37,7 @@ export function keyCases(start: string): readonly BadInputCase[] {
     },
     {
       name: 'key over the limit, percent-encoded',
-      bytes: put(`/v1/kv/${'%61'.repeat(1025)}`),
+      bytes: put(`/v1/kv/${'%61'.repeat(1537)}`),
       status: 400,
       code: 'key_too_long',
     },
@@ -105,6 +105,6 @@ export function keyCases(start: string): readonly BadInputCase[] {
     odd('length', '/length'),
     odd('$ref', '/$ref'),
     odd('with a plus', '+plus'),
-    odd('at the limit', `-${'k'.repeat(1023 - start.length)}`),
+    odd('at the limit', `-${'k'.repeat(1535 - start.length)}`),
   ];
 }

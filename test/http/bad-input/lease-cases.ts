@@ -108,7 +108,7 @@ function ofLocks(): readonly BadInputCase[] {
     },
     {
       name: 'lock: a name too long',
-      bytes: send(`POST /v1/locks/${'n'.repeat(1025)}`, '{"ttl":"1s"}'),
+      bytes: send(`POST /v1/locks/${'n'.repeat(1537)}`, '{"ttl":"1s"}'),
       status: 400,
       code: 'key_too_long',
     },
@@ -151,7 +151,7 @@ function ofFences(): readonly BadInputCase[] {
     fence('beyond numbers', 'l=99999999999999999'),
     fence('half a percent sign', 'a%2=1'),
     fence('a name that is not a UTF-8', '%ff=1'),
-    fence('a name too long', `${'n'.repeat(1025)}=1`),
+    fence('a name too long', `${'n'.repeat(1537)}=1`),
     fence('two in one header', 'l=1, m=2'),
     fence('with a space in its name', 'l m=1'),
     fence('with = in its name', 'l=m=1'),

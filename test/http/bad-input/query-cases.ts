@@ -46,7 +46,7 @@ export function queryCases(): readonly BadInputCase[] {
     list('prefix64 that is not base64url', 'prefix64=*', BAD_PARAMETER),
     list('start and start64', 'start=a&start64=_w', BAD_PARAMETER),
     list('prefix of no UTF-8', 'prefix=%FF', BAD_PARAMETER),
-    list('prefix over the limit', `prefix=${'p'.repeat(1025)}`, {
+    list('prefix over the limit', `prefix=${'p'.repeat(1537)}`, {
       status: 400,
       code: 'key_too_long',
     }),
@@ -98,7 +98,7 @@ export function queryCases(): readonly BadInputCase[] {
     { name: 'key64 twice', bytes: put('/v1/kv?key64=AA&key64=AA'), ...UNKNOWN_PARAMETER },
     {
       name: 'key64 that is too long',
-      bytes: get(`/v1/kv?key64=${'A'.repeat(1368)}`),
+      bytes: get(`/v1/kv?key64=${'A'.repeat(2052)}`),
       status: 400,
       code: 'key_too_long',
     },

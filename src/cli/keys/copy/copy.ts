@@ -79,7 +79,8 @@ class Copy {
     const { dryRun = false, overwrite: overwrites = false, prefix } = this.#options;
     const view = await this.#source.view(prefix);
     const comparison = { view, leases: this.#leases, limits, overwrites };
-    const compare = () => differences(comparison, targetKeys(this.#session, prefix));
+    const compare = () =>
+      differences(comparison, targetKeys(this.#session, prefix, limits.keyBytes));
     // Copy leases without keys too, since a client may attach its first key later.
     if (prefix === '') await this.#leases.learn(await this.#source.leases());
     const survey = await this.#survey(view, compare());

@@ -1,7 +1,7 @@
 /** Lists the keys already in Synod, in key order. */
 import type { ItemJson, KeyRange } from '../../../client/routes/kv.ts';
 import { prefixEnd } from '../../../kv/key-range.ts';
-import { type Key, MAX_KEY_BYTES } from '../../../kv/key.ts';
+import type { Key } from '../../../kv/key.ts';
 import type { Session } from '../../session.ts';
 import type { Content } from './origin-mark.ts';
 
@@ -15,7 +15,11 @@ export interface TargetKey extends Content {
  * Yields Synod's keys under a prefix, reading each page at the latest revision. A cursor's fixed
  * revision could be compacted during a long import, and every write is conditional anyway.
  */
-export async function* targetKeys(session: Session, prefix: Key): AsyncGenerator<TargetKey, void> {
+export async function* targetKeys(
+  session: Session,
+  prefix: Key,
+  keyBytes: number,
+): AsyncGenerator<TargetKey, void> {
   let start: Key | undefined = prefix;
   while (start?.startsWith(prefix) === true) {
     const range: KeyRange = { prefix: boundOf(prefix), start: boundOf(start) };
@@ -23,7 +27,7 @@ export async function* targetKeys(session: Session, prefix: Key): AsyncGenerator
     const keys = page.items.map(targetKeyOf);
     yield* keys;
     const last = keys.at(-1);
-    start = last === undefined || page.next === null ? undefined : keyAfter(last.key);
+    start = last === undefined || page.next === null ? undefined : keyAfter(last.key, keyBytes);
   }
 }
 
@@ -35,8 +39,8 @@ function boundOf(key: Key): Uint8Array | undefined {
   return key === '' ? undefined : new Uint8Array(Buffer.from(key, 'latin1'));
 }
 
-function keyAfter(key: Key): Key | undefined {
-  return key.length < MAX_KEY_BYTES ? `${key}\0` : prefixEnd(key);
+function keyAfter(key: Key, keyBytes: number): Key | undefined {
+  return key.length < keyBytes ? `${key}\0` : prefixEnd(key);
 }
 
 function targetKeyOf(item: ItemJson): TargetKey {

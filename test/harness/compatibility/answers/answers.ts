@@ -50,8 +50,8 @@ const UNIMPLEMENTED = 12;
 
 /** What etcd does and Synod refuses, with the code of the refusal. */
 const REFUSED: readonly (readonly [what: string, path: string, JsonObject, code: number])[] = [
-  ['a key above 1,024 bytes', 'kv/put', { key: 'k'.repeat(1025) }, INVALID_ARGUMENT],
-  ['a read of such a key', 'kv/range', { key: 'k'.repeat(1025) }, INVALID_ARGUMENT],
+  ['a key above 1,536 bytes', 'kv/put', { key: 'k'.repeat(1537) }, INVALID_ARGUMENT],
+  ['a read of such a key', 'kv/range', { key: 'k'.repeat(1537) }, INVALID_ARGUMENT],
   [
     'a put, and a delete without an end that holds its key',
     'kv/txn',

@@ -27,7 +27,7 @@ export async function puts(pair: Pair): Promise<void> {
     { key: 'p/a', value: '3', ignore_lease: true },
     { key: 'p/empty' },
     { key: 'p/\0\xFF\xFE', value: '\0\xFF' },
-    { key: 'p/'.padEnd(1024, 'k'), value: 'v'.repeat(100_000) },
+    { key: 'p/'.padEnd(1536, 'k'), value: 'v'.repeat(100_000) },
     { key: 'p/absent', ignore_value: true },
     { key: 'p/absent', ignore_lease: true },
     { key: 'p/a', value: '4', ignore_value: true },

@@ -23,6 +23,7 @@ const REFUSALS: { readonly [Reason in NotDoneReason]: ProbeName } = {
   memoryFull: 'refusedDiskFull',
   responsesFull: 'onceFull',
   levelTooLow: 'refusedLevel',
+  longKey: 'refusedLevel',
 };
 
 export function writeAnswered(probes: Probes, outcome: WriteOutcome): void {

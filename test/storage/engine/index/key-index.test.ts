@@ -6,14 +6,20 @@ import { waiterKey } from '../../../../src/kv/leases/lease-records.ts';
 import { END_OF_KEYS, systemKey } from '../../../../src/kv/system-records.ts';
 import { type IndexEntry, MAX_JUMPS } from '../../../../src/storage/engine/index/index-entry.ts';
 import { KeyIndex, type Visit } from '../../../../src/storage/engine/index/key-index.ts';
+import { MAX_TAGGED_BYTES } from '../../../../src/storage/engine/index/probe.ts';
 
 type Pair = readonly [Key, IndexEntry];
 
 /** Long stems make long prefixes and separators, and a key from another stem takes them away. */
-const STEMS = ['', '/registry/pods/', 'p'.repeat(130), 'p'.repeat(1_000), '\xff'.repeat(500)];
+const STEMS = ['', '/registry/pods/', 'p'.repeat(130), 'p'.repeat(1_500), '\xff'.repeat(500)];
 const tails = fc.string({ unit: fc.constantFrom('\0', 'a', 'p', '\x80', '\xff'), maxLength: 4 });
 const keys: fc.Arbitrary<Key> = fc
-  .tuple(fc.constantFrom(...STEMS), tails, fc.constantFrom(0, 0, 0, 127, 1_024), fc.nat(4))
+  .tuple(
+    fc.constantFrom(...STEMS),
+    tails,
+    fc.constantFrom(0, 0, 0, 127, 1_024, MAX_KEY_BYTES),
+    fc.nat(4),
+  )
   .map(([stem, tail, padded, kind]) => {
     const key = (stem + tail).padEnd(Math.max(1, padded), '\0');
     return kind === 0 ? systemKey(key) : key;
@@ -234,6 +240,43 @@ describe('the index of keys', () => {
 
   it('behaves like a sorted map in many more random runs', { tags: 'long' }, () => {
     expect(() => holdAgainstMap(600)).not.toThrow();
+  });
+
+  it.each([
+    ['ascending', (i: number) => i],
+    ['descending', (i: number) => 999 - i],
+    ['scattered', (i: number) => (i * 389) % 1_000],
+  ])('holds the longest keys with the largest entries and separators: %s', (_, numberOf) => {
+    const most = Number.MAX_SAFE_INTEGER;
+    const link = { offset: most, length: most, revision: most, level: most };
+    const largest: IndexEntry = {
+      ...entryOf(1),
+      offset: most,
+      length: most,
+      valueBytes: 2 ** 52,
+      revision: most,
+      createRevision: most,
+      version: most,
+      lifetime: { type: 'lease', lease: most },
+      jumps: Array.from({ length: MAX_JUMPS }, () => link),
+    };
+    // Three neighbours differ only in their last byte, and from the others in their first ones.
+    const all = Array.from({ length: 1_000 }, (__, i) => numberOf(i)).map((number) => {
+      const stem = `${100 + Math.floor(number / 3)}`.padEnd(MAX_TAGGED_BYTES - 2, '\xff');
+      return systemKey(`${stem}${number % 3}`);
+    });
+    const [index, copy] = [new KeyIndex(), new KeyIndex()];
+    for (const [i, key] of all.entries()) index.set(key, i % 2 === 0 ? largest : entryOf(1));
+    for (const key of all) index.set(key, largest);
+    expect(index.bytes / all.length).toBeLessThan(4 * MAX_KEY_BYTES);
+    for (let page = index.exportPage(undefined); page; page = index.exportPage(page.last))
+      copy.appendPage(page.bytes);
+    for (const key of all) {
+      expectSame(copy.get(key), largest);
+      index.delete(key);
+      index.compact(16);
+    }
+    expect(index.bytes).toBe(0);
   });
 
   it('holds the longest system key, and refuses what it cannot hold', () => {
