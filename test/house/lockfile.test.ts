@@ -1,4 +1,5 @@
 /** What `npm ci` needs of package-lock.json, so that a fresh clone installs on every platform. */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
@@ -38,3 +39,20 @@ test('is of this package.json, with a checksum for each package and the name of 
     expect({ file, resolved }).toEqual({ file, resolved: undefined });
   }
 });
+
+test('needs no overrides, with which npm 12 refuses to pack bundled packages', () => {
+  expect(JSON.parse(readFileSync('package.json', 'utf8'))).not.toHaveProperty('overrides');
+});
+
+// Only the lockfile holds light-my-request at 6.6: later versions need a package for Node 22.
+test('bundles only packages that support Node 20', () => {
+  expect(unsupportedOn('20.20.0')).toEqual([]);
+  expect(unsupportedOn('12.0.0')).toContain('undici');
+});
+
+function unsupportedOn(node: string): readonly string[] {
+  const range = ':attr(engines, [node])';
+  const query = ['query', '--package-lock-only', `.prod${range}:not(:semver(${node}, ${range}))`];
+  const found: { name: string }[] = JSON.parse(execFileSync('npm', query, { encoding: 'utf8' }));
+  return found.map(({ name }) => name);
+}

@@ -200,18 +200,62 @@ describe('installed in an empty folder, a cluster starts, takes a write and retu
     expect(sh(folder, 'node -v', variables)).toContain(`v${major}.`);
     await isUsable(folder, variables);
   });
-
-  test('from a git repository, which builds itself', async ({ skip }) => {
-    const source = repository();
-    const folder = emptyFolder();
-    const command = `npm install --prefer-offline --no-audit --no-fund git+file://${source}`;
-    const failed = failureOf(() => sh(folder, command));
-    skip(UNREACHABLE.test(failed), 'the packages to build with cannot be fetched');
-    expect(failed).toBe('');
-    expect(sh(folder, 'ls node_modules').trim()).toBe('synod');
-    await isUsable(folder);
-  });
 });
+
+const PROGRAM = `import { startCluster } from 'synod';
+const cluster = await startCluster();
+await cluster.client.put('greeting', 'hello');
+console.log((await cluster.client.get('greeting')).text);
+await cluster.close();`;
+
+test.for([
+  { npm: 10, node: 20 },
+  { npm: 11, node: 26 },
+  { npm: 12, node: 26 },
+])(
+  'npm $npm installs the same working package from a file and from git',
+  ({ node, npm }, { skip }) => {
+    const bin = folderOfNode(node);
+    skip(bin === undefined, `install micromamba, or name the folder of Node ${node} in TEST_NODES`);
+    const [tools, prefix, project] = [emptyFolder(), emptyFolder(), emptyFolder()];
+    const variables = {
+      PATH: `${prefix}/bin:${tools}/node_modules/.bin:${bin}:${process.env['PATH']}`,
+      npm_config_prefer_offline: 'true',
+      npm_config_audit: 'false',
+    };
+    const run = (cwd: string, command: string) => sh(cwd, command, variables);
+    const failure = failureOf(() => run(tools, `npm install --prefix . npm@${npm}`));
+    skip(UNREACHABLE.test(failure), 'the npm registry cannot be reached');
+    expect(failure).toBe('');
+    expect(run(tools, 'npm --version').split('.')[0]).toBe(`${npm}`);
+
+    // The installation from git fetches the packages and builds, so the file reuses this build.
+    const source = repository();
+    run(source, 'npm ci --dry-run --ignore-scripts');
+    run('.', `npm pack --loglevel=error --pack-destination ${prefix}`);
+    run(prefix, `${readmeCommand(/npm install --global \S+/)} --offline --prefix ${prefix}`);
+    expect(run(prefix, 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
+
+    run(project, 'npm init -y');
+    run(project, readmeCommand(/npm install [^`]*git\+URL/).replace('URL', `file://${source}`));
+    const files = 'find node_modules/synod -type f | sort';
+    expect(run(project, files)).toBe(run(`${prefix}/lib`, files));
+    for (const folder of [project, `${prefix}/lib`]) {
+      expect(run(folder, 'ls node_modules')).toBe('synod\n');
+      writeFileSync(path.join(folder, 'app.mjs'), PROGRAM);
+      expect(run(folder, 'node app.mjs')).toBe('hello\n');
+    }
+  },
+);
+
+function readmeCommand(pattern: RegExp): string {
+  const [english, chinese] = ['README.md', 'README.zh-CN.md'].map(
+    (page) => pattern.exec(readFileSync(page, 'utf8'))?.[0],
+  );
+  if (english === undefined || english !== chinese)
+    throw new Error(`the READMEs must have the same ${pattern}`);
+  return english;
+}
 
 test('a checkout accepts an installation without its development packages', () => {
   const folder = repository();

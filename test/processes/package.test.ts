@@ -37,9 +37,9 @@ function run(program: string, ...args: readonly string[]) {
 
 // The build is current: build.ts made it for all tests of this folder.
 const pack = ['pack', '--json', '--ignore-scripts', '--pack-destination', folder];
-const [packed]: readonly [Packed] = JSON.parse(
-  execFileSync('npm', pack, { encoding: 'utf8', maxBuffer: Infinity }),
-);
+const report = JSON.parse(execFileSync('npm', pack, { encoding: 'utf8', maxBuffer: Infinity }));
+// npm 12 reports by name, and earlier versions in a list.
+const packed: Packed = report.synod ?? report[0];
 const tarball = path.join(folder, packed.filename);
 const unpacked = path.join(folder, 'package');
 const files = packed.files.map((file) => file.path);
