@@ -6,6 +6,7 @@
  */
 import type { Slot } from '../paxos/command.ts';
 import { type Level, levelOf } from '../paxos/cluster-level.ts';
+import { leaderOf } from '../paxos/core-state.ts';
 import { BackupWriter } from '../storage/state/backup-file.ts';
 import { META_KEY } from '../storage/state/state-meta.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
@@ -44,7 +45,7 @@ function waitForDisk(
   const untilMs = clock.nowMs() + deadlineMs;
   replica.flusher.expedite(upTo);
   const look = (): BackupOutcome | undefined => {
-    if (replica.isStopped) return { type: 'notDone', reason: 'notReady' };
+    if (replica.isStopped || isInDoubt(replica)) return { type: 'notDone', reason: 'notReady' };
     if (replica.store.durablyApplied >= upTo) return begin(options);
     return clock.nowMs() >= untilMs ? { type: 'notDone', reason: 'deadline' } : undefined;
   };
@@ -58,12 +59,17 @@ function waitForDisk(
   });
 }
 
+/** Peers compare their hashes after a delay, so a doubt may concern a state that is being read. */
+function isInDoubt({ core, divergence }: Replica): boolean {
+  return divergence.isInDoubt(leaderOf(core));
+}
+
 function begin({ clock, replica }: BackupOptions): BackupOutcome {
   const view = viewOf(replica, () => replica.diskWaits.begin(clock.nowMs()));
   if (view === undefined) return { type: 'notDone', reason: 'notReady' };
   const { membership } = replica.core;
   const { clusterId } = membership;
-  const backup = new OpenBackup(replica.store, view, clusterId, levelOf(membership));
+  const backup = new OpenBackup(replica, view, clusterId, levelOf(membership));
   return { type: 'backup', backup };
 }
 
@@ -81,14 +87,14 @@ class OpenBackup implements Backup {
   readonly slot: Slot;
   readonly clusterId: string;
   readonly #level: Level;
-  readonly #store: Replica['store'];
+  readonly #replica: Replica;
   readonly #view: StateView;
   readonly #writer = new BackupWriter();
   #after: Uint8Array | undefined;
   #stage: 'head' | 'records' | 'end' = 'head';
 
-  constructor(store: Replica['store'], view: StateView, clusterId: string, level: Level) {
-    this.#store = store;
+  constructor(replica: Replica, view: StateView, clusterId: string, level: Level) {
+    this.#replica = replica;
     this.#view = view;
     this.slot = view.slot;
     this.clusterId = clusterId;
@@ -119,8 +125,13 @@ class OpenBackup implements Backup {
 
   #readRecords(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void {
     this.#view.read(this.#after, PIECE_BYTES, (error, { entries, more }) => {
-      if (error instanceof DamagedStateError) this.#store.onDamage(error);
+      if (error instanceof DamagedStateError) this.#replica.store.onDamage(error);
       if (error !== undefined) return done(error, undefined);
+      if (isInDoubt(this.#replica))
+        return done(
+          new Error('the state of this replica is in doubt: back up from another one'),
+          undefined,
+        );
       const [key] = entries.at(-1) ?? [];
       this.#after = key ?? this.#after;
       if (more) return done(undefined, this.#writer.frame(entries));
