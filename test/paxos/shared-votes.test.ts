@@ -115,6 +115,18 @@ describe('a forwarded write', () => {
     expect(cores.log(3)).toEqual(['NOOP', 'a']);
   });
 
+  test.each<[string, Partial<CoresOptions>]>([
+    ['has no vote', { nonVoting: [3] }],
+    ['is no quorum with the leader', { quorums: { phase1: 1, phase2: 3 } }],
+  ])("is not learned from the leader's vote by a member that %s", (_, options) => {
+    const cores = withOpenWrite(options);
+    expect(cores.core(3).acceptor.accepted.has(2)).toBe(true);
+    cores.inject(1, 3, { type: 'accepted', epoch: 1, ballot: BALLOT, slot: 2 });
+    cores.input(3, { type: 'read', nonce: 7 });
+    cores.deliver(exceptVotes);
+    expect(cores.log(3)).toEqual(['NOOP']);
+  });
+
   test('keeps later heartbeats from proving freshness until the leader knows it', () => {
     const cores = withOpenWrite();
     const asOf = () => [1, 3].map((id) => knownAsOf(cores.core(id), cores.nowMs)?.atMs ?? 0);

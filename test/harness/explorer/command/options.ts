@@ -69,6 +69,7 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
       'replicas without a vote in the first epoch, such as 4',
       listOf(count),
     )
+    .option('--phase2 <N>', 'size of a phase 2 quorum; phase 1 needs just enough to overlap', count)
     .option(
       '--next-voters <ids>',
       'replica 1 ends the first epoch instead of proposing a command. These replicas vote in the second epoch, such as 1,2',
@@ -101,6 +102,7 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
       usual.duplicates,
     )
     .option('--reader <id>', 'this replica makes one read, and followers learn from votes', count)
+    .option('--shared-votes', 'followers learn from votes, also without a reader')
     .option('--heartbeats', 'also deliver the heartbeats that a new leader sends at once')
     .option('--no-reductions', 'also visit states that are known to make no difference')
     .addOption(without.repeatable());
@@ -120,6 +122,8 @@ export function readRequest(args: readonly string[]): ExplorationRequest {
   const scope = { ...DEFAULT_CORE_SCOPE, ...sizes, reductions: reductions ? left : NO_REDUCTIONS };
   if (scope.reader > scope.replicas) command.error('--reader: must not exceed --replicas');
   if (scope.proposers > scope.replicas) command.error('--proposers: must not exceed --replicas');
+  if (scope.phase2 > scope.replicas - scope.nonVoting.length)
+    command.error('--phase2: must not exceed the number of voters');
   return {
     model,
     text: model === 'course' ? readFileSync(text, 'utf8') : '',

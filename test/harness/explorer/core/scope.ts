@@ -15,6 +15,11 @@ export interface CoreScope {
   /** Replicas without a vote in the first epoch. */
   readonly nonVoting: readonly ReplicaId[];
   /**
+   * Size of a phase 2 quorum in the first epoch, or 0 for majorities. A phase 1 quorum is then the
+   * smallest that overlaps every such quorum.
+   */
+  readonly phase2: number;
+  /**
    * Voters of the second epoch. If given, replica 1 ends the first epoch instead of proposing a
    * command.
    */
@@ -32,6 +37,8 @@ export interface CoreScope {
    * newest level, and leaders share their votes with all followers.
    */
   readonly reader: ReplicaId;
+  /** Whether leaders share their votes also without a reader, which takes far fewer states. */
+  readonly sharedVotes: boolean;
   readonly reductions: Reductions;
 }
 
@@ -80,12 +87,14 @@ export const DEFAULT_CORE_SCOPE: CoreScope = {
   campaigns: 1,
   slots: 2,
   nonVoting: [],
+  phase2: 0,
   nextVoters: [],
   crashes: 1,
   losses: 0,
   duplicates: 0,
   heartbeats: false,
   reader: 0,
+  sharedVotes: false,
   reductions: ALL_REDUCTIONS,
 };
 
@@ -94,11 +103,13 @@ export function limitsOf({ slots }: CoreScope): CoreLimits {
   return { ...DEFAULT_CORE_LIMITS, leaderTimeoutTicks: 0, openSlots: slots };
 }
 
-export function membershipOf({ replicas, nonVoting, reader }: CoreScope): Membership {
+export function membershipOf(scope: CoreScope): Membership {
+  const { replicas, nonVoting, phase2, reader, sharedVotes } = scope;
   const ids = Array.from({ length: replicas }, (_, index) => index + 1);
   const members = ids.map((id) => memberOf(id, nonVoting.includes(id) ? 'nonVoting' : 'voter'));
-  const quorums = majorities(replicas - nonVoting.length);
-  const level = reader === 0 ? {} : { level: NEWEST_LEVEL };
+  const voters = replicas - nonVoting.length;
+  const quorums = phase2 === 0 ? majorities(voters) : { phase1: voters - phase2 + 1, phase2 };
+  const level = reader === 0 && !sharedVotes ? {} : { level: NEWEST_LEVEL };
   return { clusterId: '0'.repeat(32), epoch: 1, members, quorums, ...level };
 }
 

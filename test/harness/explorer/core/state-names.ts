@@ -65,7 +65,7 @@ function nameLeadership({ commandsLeft, core, lastEpoch }: Machine): string {
   return mayStop && role.name === 'leader' ? `own from ${role.firstOwnSlot}` : '';
 }
 
-/** What decides how a read is served. Only scopes with a reader have a level. */
+/** What decides how a read is served. Only scopes with a reader or shared votes have a level. */
 function nameReads({ core, readsLeft }: Machine): string {
   const { election, membership, role } = core;
   if (membership.level === undefined) return '';

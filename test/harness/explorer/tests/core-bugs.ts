@@ -39,6 +39,32 @@ export const CORE_BUGS: readonly CoreBug[] = [
     ],
   },
   {
+    name: "a member without a vote learns from the leader's vote",
+    scope: { ...CALM, proposers: 1, reader: 3, nonVoting: [3] },
+    found: 'I11',
+    depth: 13,
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: ' || !isQuorumWith(core, ballot.leader)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: "a follower learns from the leader's vote where a quorum needs three",
+    scope: { ...CALM, proposers: 1, reader: 3, phase2: 3 },
+    found: 'I11',
+    depth: 8,
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: 'isPhase2Quorum(membership, new Set([self, peer]))',
+        replace: 'membership.members.length <= 3',
+      },
+    ],
+  },
+  {
     name: 'the read bound ignores shared votes',
     scope: { ...CALM, proposers: 1, reader: 3 },
     found: 'I15',

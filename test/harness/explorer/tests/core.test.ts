@@ -22,6 +22,7 @@ const CALM: CoreScope = { ...DEFAULT_CORE_SCOPE, crashes: 0 };
 const ONE_SLOT: CoreScope = { ...CALM, slots: 1 };
 const STOP: CoreScope = { ...CALM, slots: 3, nextVoters: [1, 2] };
 const ONE_LEADER: CoreScope = { ...DEFAULT_CORE_SCOPE, proposers: 1 };
+const READ: CoreScope = { ...CALM, proposers: 1, reader: 3 };
 const FOUR = { replicas: 4, nonVoting: [4], nextVoters: [1, 2, 3, 4] };
 const COMES_BACK: CoreScope = { ...ONE_SLOT, proposers: 1, campaigns: 2, crashes: 1 };
 
@@ -40,6 +41,18 @@ describe('the core at small scope', () => {
     ['a stop that removes a replica', { ...STOP, proposers: 1 }, 233],
     ['a stop that adds a replica', { ...STOP, ...FOUR, proposers: 1 }, 29_364],
     ['a read, and two proposers', { ...ONE_SLOT, reader: 3 }, 27_967],
+    ['a read at a member without a vote', { ...READ, nonVoting: [3] }, 3_169],
+    ['a read at a replica that a stop removes', { ...STOP, proposers: 1, reader: 3 }, 2_517],
+    ['a read at a replica that a stop keeps', { ...STOP, proposers: 1, reader: 2 }, 2_771],
+    [
+      'shared votes, and two replicas that both propose',
+      { ...CALM, replicas: 2, reader: 2 },
+      3_146,
+    ],
+    ['two proposers, where one vote chooses', { ...ONE_SLOT, phase2: 1 }, 252],
+    ['two proposers, where one promise elects', { ...ONE_SLOT, phase2: 3 }, 3_445],
+    ['a read, where one vote chooses', { ...READ, phase2: 1 }, 119],
+    ['a read, where only all votes choose', { ...READ, phase2: 3 }, 3_309],
     ['four slots, one proposer', { ...CALM, slots: 4, proposers: 1 }, 236],
   ])('%s', (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
@@ -49,6 +62,8 @@ describe('the core at small scope', () => {
     ['two slots', CALM, 89_910],
     ['shared votes, a crash, and a read at a follower', { ...ONE_LEADER, reader: 3 }, 136_633],
     ['shared votes, a crash, and a read at the leader', { ...ONE_LEADER, reader: 1 }, 167_424],
+    ['shared votes, where two of four choose', { ...READ, replicas: 4, phase2: 2 }, 100_261],
+    ['shared votes, and two proposers', { ...CALM, sharedVotes: true }, 130_112],
     ['a stop, and two proposers', STOP, 139_167],
   ])('%s', { tags: 'long' }, (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });

@@ -39,6 +39,7 @@ describe('npm run explore accepts', () => {
     [['--crashes', '-1']],
     [['--model', 'raft']],
     [['--proposers', '4']],
+    [['--phase2', '4']],
     [['--without', 'haste']],
     [['--speed']],
     [['more']],
