@@ -1,4 +1,5 @@
 /** What the engine frees under pressure and on request, and how much space it takes to do so. */
+import assert from 'node:assert/strict';
 import { describe, expect, it, vi } from 'vitest';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { Engine } from '../../../src/storage/engine/engine.ts';
@@ -7,8 +8,10 @@ import type {
   DiskShortage,
   HistoryCut,
 } from '../../../src/storage/state/space-reclaimer.ts';
+import type { Entry } from '../../../src/storage/database/database.ts';
+import type { StateView } from '../../../src/storage/state/state-view.ts';
 import { flush } from '../calls.ts';
-import { open, settle, write } from './engines.ts';
+import { called, open, readWhole, settle, write } from './engines.ts';
 
 const KEYS = 400;
 const TENANTS = 20;
@@ -78,6 +81,31 @@ class Volume {
     for (let ticks = 0; outcomes.length === 0 && ticks < 500; ticks += 1) await this.run(TICK_MS);
     return outcomes;
   }
+}
+
+describe('an open backup', () => {
+  it.each<[string, (volume: Volume) => Promise<unknown>]>([
+    ['a full disk', (volume) => volume.run(60_000, SEVERE)],
+    ['a defragmentation', (volume) => volume.defragment()],
+  ])('stays whole when %s cuts the history', async (_, cut) => {
+    // A defragmentation spares a small history.
+    const volume = await Volume.filled(50_000);
+    const { store } = volume;
+    const openView = () => store.openView(undefined, 'items') ?? assert.fail('no view');
+    const expected = await keysIn(openView());
+    const view = openView();
+    volume.deleteTenants(TENANTS);
+    await flush(store);
+    await cut(volume);
+    expect(await keysIn(view)).toEqual(expected);
+    await cut(volume);
+    expect(store.oldestRevision).toBe(KEYS + 1);
+  });
+});
+
+async function keysIn(view: StateView): Promise<readonly Uint8Array[]> {
+  const entries = await called<readonly Entry[]>((done) => readWhole(view, 1e6, done));
+  return entries.map(([key]) => key);
 }
 
 describe('on a full disk', () => {
