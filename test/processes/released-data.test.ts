@@ -1,5 +1,5 @@
 /** Data directories and backups of the releases can still be opened, and are complete. */
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type ReplicaPlan, writeConfig } from '../../src/dev/processes/cluster-layout.ts';
@@ -183,7 +183,9 @@ describe('the archive of release ed42f289', () => {
     const [folder, archive] = [makeFolder(), unpacked()];
     unpack(`test/released/${RELEASE}/closed.tar.br`, folder);
     const urls = (await startReplicas(folder, environment)).map(({ clientUrl }) => clientUrl);
-    const synod = new SynodCommand(urls, { SYNOD_TOKEN: ADMIN_TOKEN });
+    const tokenFile = join(folder, 'token');
+    writeFileSync(tokenFile, ADMIN_TOKEN, { mode: 0o600 });
+    const synod = new SynodCommand(urls, { SYNOD_TOKEN_FILE: tokenFile });
     const files = () => readdirSync(archive, { recursive: true, encoding: 'utf8' });
     const logFiles = () => files().filter((name) => name.endsWith('.log')).length;
     const released = logFiles();
