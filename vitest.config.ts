@@ -8,6 +8,17 @@ const UPGRADE = 'test/long/rolling-upgrade.test.ts';
 /** The layers that replicate and store data, below the APIs. */
 const CORE = 'test/{paxos,kv,storage,transport,replica,host}/**/*.test.ts';
 
+/** Tests of the core and of the simulator for which `npm test` has no time. */
+const HEAVY = [
+  'test/storage/legacy-store/**/*.test.ts',
+  'test/storage/engine/index/key-index.test.ts',
+  'test/replica/{adaptive-timeout,bulk-deletes,memory-shares}.test.ts',
+  'test/harness/simulator/tests/{isolation,planted-bugs}.test.ts',
+];
+
+/** Tests that read the source and the docs as text: quotations, imports and links. */
+const HOUSE = ['test/house/**/*.test.ts', 'test/scripts/entries.test.ts'];
+
 /** Real clusters that serve clients, and whose leader is killed or paused. */
 const CLUSTER = 'test/processes/{any-replica,crash,paused-leader}.test.ts';
 
@@ -66,7 +77,11 @@ export default defineConfig({
       reportOnFailure: true,
     },
     projects: [
-      { test: { ...common, name: 'core', include: [CORE] } },
+      {
+        test: { ...common, name: 'core', include: [CORE], exclude: [...common.exclude, ...HEAVY] },
+      },
+      { test: { ...common, name: 'heavy', include: HEAVY, testTimeout: 120_000 } },
+      { test: { ...common, name: 'house', include: HOUSE } },
       {
         test: {
           ...common,
@@ -75,6 +90,7 @@ export default defineConfig({
           exclude: [
             ...common.exclude,
             CORE,
+            ...HOUSE,
             'test/http/**',
             'test/processes/**',
             'test/harness/simulator/tests/**',
@@ -96,6 +112,7 @@ export default defineConfig({
           ...common,
           name: 'simulation',
           include: ['test/harness/simulator/tests/**/*.test.ts'],
+          exclude: [...common.exclude, ...HEAVY],
           testTimeout: 120_000,
         },
       },

@@ -12,8 +12,8 @@ import path from 'node:path';
 const HELP = `usage: node scripts/check.mjs [OPTION]
 
   (none)      npm run check      types, lint, format, and the unit tests
-  --quick     npm test           the replication core, simulated clusters, and real clusters that lose their leader
-  --rest      npm run test:rest  types, lint, format, and all other tests but the long ones
+  --quick     npm test           types, lint, format, quotations, the replication core, and simulated and real clusters
+  --rest      npm run test:rest  all other tests but the long ones
   --all                          --quick and --rest together
   --long      npm run test:long  slow tests that rarely find anything
   --coverage  npm run coverage   the in-process tests; writes runs/coverage/index.html
@@ -29,17 +29,17 @@ const CHECKS = {
   format: ['oxfmt', '--check'],
 };
 /** The projects of vitest.config.ts, except for the long ones. */
-const UNIT = ['core', 'unit', 'http'];
+const UNIT = ['house', 'core', 'heavy', 'unit', 'http'];
 const ALL = [...UNIT, 'simulation', 'cluster', 'processes'];
-const QUICK = ['core', 'simulation', 'cluster'];
+const QUICK = ['house', 'core', 'simulation', 'cluster'];
 const REST = ALL.filter((project) => !QUICK.includes(project));
 
 /** Instrumented code runs several times slower. */
 const COVERAGE = ['--coverage', '--testTimeout=600000'];
 
 const MODES = {
-  '--quick': () => countTests('tests', QUICK, false),
-  '--rest': () => countChecksAndTests(REST),
+  '--quick': () => countChecksAndTests(QUICK),
+  '--rest': () => countTests('tests', REST, false),
   '--all': () => countChecksAndTests(ALL),
   '--long': async () => {
     await countTests('tests with the tag long', ALL, true);

@@ -1,4 +1,4 @@
-/** The planted bugs that `npm test` has no time for. */
+/** The planted bugs that `npm run test:rest` has no time for. */
 import { expect, test } from 'vitest';
 import { describePlantedBugs, OTHER_BUGS } from '../harness/simulator/tests/planted-bugs.ts';
 

@@ -13,6 +13,8 @@ function mutant(mutation: Omit<Mutation, 'file'>): Promise<typeof rules> {
   return importMutant([{ file: FILE, ...mutation }], [FILE]);
 }
 
+const without = (find: string) => mutant({ find, replace: '' });
+
 describe('a mutant', () => {
   it('differs from the source only in the replaced text', async () => {
     const broken = await mutant(ACCEPTS_ALL);
@@ -22,7 +24,6 @@ describe('a mutant', () => {
   });
 
   it('is refused unless the text occurs exactly once', async () => {
-    const without = (find: string) => mutant({ find, replace: '' });
     await expect(without('no such text')).rejects.toThrow('has 0 occurrences');
     await expect(without('export')).rejects.toThrow(/has [1-9]\d* occurrences/);
   });

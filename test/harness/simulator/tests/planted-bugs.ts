@@ -19,7 +19,7 @@ const FIRST = CATALOGUE.filter(
 );
 
 /**
- * Bugs in different parts of the protocol that the first few seeds find. `npm test` plants these.
+ * Bugs in different parts of the protocol that the first few seeds find. `test:rest` plants these.
  */
 const QUICK = ['M01', 'M14', 'M23a', 'M49'];
 
