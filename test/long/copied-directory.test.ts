@@ -115,6 +115,6 @@ it('the loser of a fork ends its open watches', async () => {
   );
   expect(watch.status).toBe(200);
   await cluster.start();
-  expect(await watch.text()).toContain('end');
+  expect(await watch.text()).not.toContain('event:');
   expect(await get(one, 'k?consistency=local')).toBe('old');
 });
