@@ -13,7 +13,7 @@ import type { GroupCommit } from './group-commit.ts';
 export interface ChosenFetcherOptions {
   readonly network: Pick<Network, 'fetchChosen'>;
   readonly commit: Pick<GroupCommit, 'hold'>;
-  readonly forks: Pick<Forks, 'contradicts'>;
+  readonly forks: Pick<Forks, 'learnable'>;
   readonly catchUpBytes: number;
   readonly isStopped: () => boolean;
   /** Makes an input and passes it to the core, in the next turn of the replica loop. */
@@ -74,7 +74,7 @@ export class ChosenFetcher {
       for (const { command } of slots?.proposals ?? []) this.#batch.bytes += commandBytes(command);
       const floor = response?.type === 'trimmed' ? response.floor : undefined;
       post(() => {
-        const proposals = forks.contradicts(slots?.lineage) ? undefined : slots?.proposals;
+        const proposals = slots && forks.learnable(slots.proposals, slots.lineage);
         return { type: 'fetched', from: to, proposals, floor };
       });
     };

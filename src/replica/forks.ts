@@ -5,14 +5,16 @@
  *
  * - Every message, catch-up response and snapshot carries its sender's lineage. If that contradicts
  *   ours, the rest is ignored, so no vote or slot crosses from one history to the other.
+ * - A vote that contradicts a peer's chosen slot is evidence too, and then counts as history.
  * - A replica that sees a majority of the voters on its side of the fork says so to the other side.
  *   A suspect counts: it has forgotten votes, but it still holds a history.
  * - A replica without such a majority serves no clients, and gives way to a peer that has one.
  */
-import type { ReplicaId } from '../paxos/ballot.ts';
+import { isAtLeast, isSame, type ReplicaId } from '../paxos/ballot.ts';
 import { HISTORY_HASHES, type Level, levelOf } from '../paxos/cluster-level.ts';
-import type { Command, Slot } from '../paxos/command.ts';
-import { type Epoch, majorities, type Membership, votersOf } from '../paxos/membership.ts';
+import { type Command, type EpochProposal, isSameCommand, type Slot } from '../paxos/command.ts';
+import type { CoreState } from '../paxos/core-state.ts';
+import { type Epoch, majorities, votersOf } from '../paxos/membership.ts';
 import type { DivergenceMark } from '../storage/directory/directory-files.ts';
 import {
   compareLineages,
@@ -29,7 +31,7 @@ export interface ForksOptions {
   readonly self: ReplicaId;
   /** The lineage and the cluster level of the state at startup. */
   readonly start: { readonly lineage: StoredLineage | undefined; readonly level: Level };
-  readonly membership: () => Membership;
+  readonly core: () => CoreState;
   readonly clock: Clock;
   /** How long a peer's report counts. A silent peer may have been reset since. */
   readonly validMs: () => number;
@@ -57,12 +59,15 @@ export class Forks {
   readonly #heard = new Map<ReplicaId, Heard>();
   readonly #rivals = new Map<ReplicaId, Rival>();
   #lineage: StoredLineage | undefined;
+  /** What is compared: `#lineage`, plus the vote in the next slot if a peer contradicts that. */
+  #compared: Lineage | undefined;
   #level: Level;
   #hasLost = false;
 
   constructor(options: ForksOptions) {
     this.#options = options;
     this.#lineage = options.start.lineage;
+    this.#compared = this.#lineage;
     this.#level = options.start.level;
   }
 
@@ -75,6 +80,7 @@ export class Forks {
   chosen(slot: Slot, command: Command): void {
     if (command.type === 'stop') this.#level = levelOf(command.membership);
     if (this.#level >= HISTORY_HASHES) this.#lineage = lineageAfter(this.#lineage, slot, command);
+    this.#compared = this.#lineage;
   }
 
   /** Whether a peer has another history, and no majority is known to share ours. */
@@ -97,32 +103,47 @@ export class Forks {
     return compareLineages(this.#lineage, lineage).type === 'forked';
   }
 
+  /**
+   * The slots of a catch-up response that may be learned. By P2 (PMS 2.2), a vote in the same or a
+   * higher ballot has the chosen command, so one that has not belongs to another history.
+   */
+  learnable(proposals: readonly EpochProposal[], lineage?: Lineage): readonly EpochProposal[] {
+    if (this.contradicts(lineage)) return [];
+    if (lineage === undefined) return proposals;
+    const { learner } = this.#options.core();
+    for (const [at, proposal] of proposals.entries()) {
+      const vote = this.#otherVote(proposal);
+      if (vote === undefined || !isAtLeast(vote.ballot, proposal.ballot)) continue;
+      if (proposal.slot !== learner.chosenUpTo + 1) return proposals.slice(0, at);
+      this.#compared = lineageAfter(this.#lineage, proposal.slot, vote.command);
+      return compareLineages(this.#compared, lineage).type === 'forked' ? [] : proposals;
+    }
+    return proposals;
+  }
+
   /** What a message to this peer says about our history. A silent peer may be at any slot. */
   reportFor(peer: ReplicaId): HistoryReport | undefined {
-    if (this.#lineage === undefined) return undefined;
+    if (this.#compared === undefined) return undefined;
     const heard = this.#recent(peer);
     const upTo = heard === undefined ? 0 : (heard.lineage?.slot ?? Infinity);
     const rival = this.#rivals.get(peer);
     const hasMajority = rival !== undefined && this.#hasMajority(rival.slot);
-    return { lineage: lineageFor(this.#lineage, upTo), hasMajority };
+    return { lineage: lineageFor(this.#compared, upTo), hasMajority };
   }
 
   /** Compares histories with a message's sender. Returns false if the message must be ignored. */
   admits(from: ReplicaId, report: HistoryReport | undefined, message: PeerMessage): boolean {
-    const { clock, observe, validMs } = this.#options;
+    const { clock, validMs } = this.#options;
     const before = this.isRival(from) ? this.#rivals.get(from) : undefined;
     const atMs = clock.nowMs();
     this.#heard.set(from, { lineage: report?.lineage, atMs });
-    const comparison = compareLineages(this.#lineage, report?.lineage);
+    const comparison = compareLineages(this.#compared, report?.lineage);
     if (report === undefined || comparison.type !== 'forked') {
       this.#rivals.delete(from);
-      return true;
+      return report === undefined || message.type !== 'accept' || this.#mayVote(from, message);
     }
     const { slot } = comparison;
-    if (before === undefined) {
-      const reason = `has another history at slot ${slot}; was a disk reset to an old copy?`;
-      observe({ type: 'alarm', from, reason });
-    }
+    if (before === undefined) this.#raiseAlarm(from, slot);
     const claimedAtMs = report.hasMajority ? Math.min(before?.claimedAtMs ?? atMs, atMs) : Infinity;
     this.#rivals.set(from, { slot, claimedAtMs });
     // A claim may rest on what a peer said before it was reset. Such a claim ends within `validMs`.
@@ -138,6 +159,27 @@ export class Forks {
     this.#rivals.delete(peer);
   }
 
+  /** False if a reset leader reuses a ballot, or a chosen slot. Lineages differ once it succeeds. */
+  #mayVote(from: ReplicaId, proposal: EpochProposal): boolean {
+    const vote = this.#otherVote(proposal);
+    if (vote === undefined || !isAtLeast(proposal.ballot, vote.ballot)) return true;
+    const isOpen = proposal.slot > this.#options.core().learner.chosenUpTo;
+    if (isOpen && !isSame(vote.ballot, proposal.ballot)) return true;
+    this.#raiseAlarm(from, proposal.slot);
+    return false;
+  }
+
+  /** This replica's vote in a proposal's slot, if it is for another command. */
+  #otherVote({ command, epoch, slot }: EpochProposal): Omit<EpochProposal, 'slot'> | undefined {
+    const vote = this.#options.core().acceptor.accepted.get(slot);
+    return vote?.epoch === epoch && !isSameCommand(vote.command, command) ? vote : undefined;
+  }
+
+  #raiseAlarm(from: ReplicaId, slot: Slot): void {
+    const reason = `has another history at slot ${slot}; was a disk reset to an old copy?`;
+    this.#options.observe({ type: 'alarm', from, reason });
+  }
+
   #giveWay(difference: string, slot: Slot, epoch: Epoch): void {
     if (this.#hasLost) return;
     this.#hasLost = true;
@@ -146,12 +188,12 @@ export class Forks {
 
   /** Whether a majority of the voters has our history up to this slot. */
   #hasMajority(slot: Slot): boolean {
-    const { membership, self } = this.#options;
-    const voters = votersOf(membership());
+    const { core, self } = this.#options;
+    const voters = votersOf(core().membership);
     const holders = voters.filter(({ id }) => {
-      const lineage = id === self ? this.#lineage : this.#recent(id)?.lineage;
+      const lineage = id === self ? this.#compared : this.#recent(id)?.lineage;
       return (
-        (lineage?.slot ?? 0) >= slot && compareLineages(this.#lineage, lineage).type === 'same'
+        (lineage?.slot ?? 0) >= slot && compareLineages(this.#compared, lineage).type === 'same'
       );
     });
     return holders.length >= majorities(voters.length).phase1;

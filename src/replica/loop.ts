@@ -60,7 +60,7 @@ export interface LoopOptions {
   readonly network: Network;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly forks: Pick<Forks, 'contradicts'>;
+  readonly forks: Pick<Forks, 'learnable'>;
   readonly catchUpBytes: number;
   /** Fetches a peer's snapshot. Success stops this loop; otherwise `failed` is called once. */
   readonly fetchSnapshot: FetchSnapshot;

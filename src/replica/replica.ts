@@ -103,7 +103,7 @@ export class Replica {
         lineage: store.lineage,
         level: levelOf(store.epoch.membership ?? options.directory.genesis ?? {}),
       },
-      membership: () => this.core.membership,
+      core: () => this.core,
       clock,
       validMs: () => this.peers.silentMs,
       observe: options.observe,

@@ -8,7 +8,7 @@ function fetcherOf(awaited: number[] = []) {
   const calls: Parameters<Network['fetchChosen']>[] = [];
   const network: Pick<Network, 'fetchChosen'> = { fetchChosen: (...call) => void calls.push(call) };
   const fetcher = new ChosenFetcher({
-    forks: { contradicts: () => false },
+    forks: { learnable: (proposals) => proposals },
     network,
     commit: {
       hold(after, release) {

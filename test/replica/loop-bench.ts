@@ -63,7 +63,7 @@ export class LoopBench {
       nowMs: 0,
     });
     this.loop = new Loop({
-      forks: { contradicts: () => false },
+      forks: { learnable: (proposals) => proposals },
       core,
       log: this.log,
       network: {

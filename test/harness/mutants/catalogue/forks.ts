@@ -16,7 +16,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'this.forks.admits(sender.id, knownWrites.history, message);',
       },
     ],
-    hints: [1],
+    hints: [3],
   },
   {
     ...COMMON,
@@ -31,7 +31,7 @@ export const FORKS: readonly Mutant[] = [
           'return [...this.#rivals.keys()].every((id) => (this.#heard.get(id)?.lineage?.slot ?? 0) < (this.#lineage?.slot ?? 0));',
       },
     ],
-    hints: [1],
+    hints: [3],
   },
   {
     ...COMMON,
@@ -45,7 +45,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'if (epoch === undefined || slot > 0)',
       },
     ],
-    hints: [1],
+    hints: [3],
   },
   {
     ...COMMON,
@@ -102,5 +102,19 @@ export const FORKS: readonly Mutant[] = [
       },
     ],
     hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O827',
+    title: 'an open vote of another history is no evidence of a fork',
+    expected: ['L1'],
+    mutations: [
+      {
+        file: 'replica/forks.ts',
+        find: 'if (lineage === undefined) return proposals;',
+        replace: 'return proposals;',
+      },
+    ],
+    hints: [5, 24, 58, 60, 77],
   },
 ];

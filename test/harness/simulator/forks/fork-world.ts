@@ -62,13 +62,38 @@ export class ForkWorld {
     this.#writeHistory('common', replicas);
     this.#leave(winners);
     const copy = reset.copyDisk() ?? violate('a settled replica has a log', '');
-    const first = this.#writeHistory(FIRST, [reset, ...losers]);
+    const isBrief = this.#world.streams.of('brief fork').chance(0.25);
+    const first = isBrief
+      ? this.#voteBriefly(reset, losers)
+      : this.#writeHistory(FIRST, [reset, ...losers]);
     reset.rollBackDisk(copy, true);
     this.#leave(losers);
     const second = this.#writeHistory(SECOND, [reset, ...winners]);
     probes.reached(first > second ? 'forkWithLongerLoser' : 'forkWithLongerWinner');
     this.#meet(reset, losers);
     this.#checkRecovery(losers);
+    const isReported = isBrief || losers.every(({ id }) => this.#ghost.losers.has(id));
+    check(isReported, 'I31: the loser of a fork sets its data aside, and says so', '');
+  }
+
+  /**
+   * A first history that ends before its replicas know what is chosen. Their lineages may show no
+   * difference, and their votes may be inherited like any open ones. Returns its last known slot.
+   */
+  #voteBriefly(reset: SimulatedReplica, losers: Replicas): number {
+    const side = [reset, ...losers];
+    for (const replica of side) replica.crash();
+    for (const replica of side) replica.start();
+    const leader = this.#director.elect(side);
+    const slot = leader.host?.store.appliedUpTo ?? 0;
+    for (let left = this.#random.between(1, 4); left > 0; left -= 1) {
+      this.#write(leader, 'brief', () => undefined);
+      this.#director.wait(this.#random.between(1, 3));
+    }
+    for (const replica of side) replica.crash();
+    this.#ghost.mayLose = idsOf(losers);
+    this.#world.probes.reached('forkInOpenVotes');
+    return slot;
   }
 
   /** These replicas crash, or keep running where nobody reaches them. */
@@ -173,8 +198,6 @@ export class ForkWorld {
       const lost = this.#acknowledged.filter((key) => host?.store.item(key) === undefined);
       check(lost.length === 0, "I31: the majority's history continues", `${id}: ${lost.join()}`);
     }
-    const isReported = losers.every(({ id }) => this.#ghost.losers.has(id));
-    check(isReported, 'I31: the loser of a fork sets its data aside, and says so', '');
   }
 
   /** Waits until these replicas serve one state, and returns the one that leads. */

@@ -339,6 +339,7 @@ export const PROBES = {
   // Forks
   forkWithLongerLoser: 'the history of the minority was the longer one',
   forkWithLongerWinner: 'the history of the majority was at least as long as the other',
+  forkInOpenVotes: 'the first of two histories ended before it was known to be chosen',
   forkWithEpochs: 'the members changed in a world with two histories',
   forkWithoutMajority: 'two histories met while neither had a majority',
   forkWithSuspect: 'a suspect decided which history had the majority',
