@@ -1,6 +1,7 @@
-/** The resources that responses on both ports share: event loop time, memory and disk reads. */
+/** What requests on both ports share: the replica, event loop time, memory and disk reads. */
 import type { Clock } from './deadline.ts';
 import { MemoryBudget } from './memory-budget.ts';
+import { RequestQueues } from './request-queues.ts';
 import { Turns } from './turns.ts';
 
 /**
@@ -15,6 +16,7 @@ const BUDGET_BYTES_PER_PAGE = 8 * 1024 * 1024;
 export class Capacity {
   readonly turns = new Turns();
   readonly memory: MemoryBudget;
+  readonly queues: RequestQueues;
   /** How many backups are being read. */
   backups = 0;
   readonly #waiting = new Set<() => void>();
@@ -23,6 +25,7 @@ export class Capacity {
 
   constructor(limits: { readonly unsentBytes: number }, clock: Clock) {
     this.memory = new MemoryBudget(limits.unsentBytes, clock, this.turns);
+    this.queues = new RequestQueues(clock);
     const pages = Math.floor(limits.unsentBytes / BUDGET_BYTES_PER_PAGE);
     this.#pagesAtOnce = Math.max(MIN_PAGES, Math.min(MAX_PAGES, pages));
   }

@@ -8,11 +8,12 @@
  */
 import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
 import type { Share } from '../api/memory-budget.ts';
+import type { Requester } from '../api/request-queues.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import type { Operation } from '../kv/operation.ts';
 import { countParts } from '../kv/transactions/transaction.ts';
-import type { ReadOptions, WriteOutcome } from '../replica/outcomes.ts';
+import type { ReadGrant, ReadOptions, WriteOutcome } from '../replica/outcomes.ts';
 import { denied, Failure, FAILURES, notDone, refusalIn } from './failures.ts';
 import { PARTS_AT_ONCE } from './limits.ts';
 import type { EtcdReplica, PortContext } from './port-context.ts';
@@ -22,6 +23,9 @@ import type { MethodName } from './protocol/methods.ts';
 /** The transport underneath a call: gRPC or JSON. */
 export interface Wire<Response> {
   readonly share: Share;
+  readonly connection?: object;
+  /** The memory that the call's request takes. */
+  readonly heldBytes?: number;
   /** Returns false on backpressure. The transport calls `drained` once the client catches up. */
   send(response: Response): boolean;
   /** Sends the response of a unary call and ends the call. */
@@ -43,7 +47,10 @@ export interface CallHead {
   readonly needsLeader: boolean;
 }
 
-export class Call<Response = never> {
+/** How long a call may wait for its turn in a burst, unless its client's deadline is earlier. */
+const PATIENCE_MS = 60_000;
+
+export class Call<Response = never> implements Requester {
   readonly port: PortContext;
   readonly method: MethodName;
   readonly caller: Caller;
@@ -89,6 +96,19 @@ export class Call<Response = never> {
   /** Time left until the client's deadline; infinite if it set none. */
   get timeLeftMs(): number {
     return this.#untilMs - this.port.clock.nowMs();
+  }
+
+  get patienceMs(): number {
+    // Without a leader, waiting longer than usual would only keep the client from another replica.
+    return this.port.isLongLeaderless ? 0 : Math.min(PATIENCE_MS, this.timeLeftMs);
+  }
+
+  get connection(): object {
+    return this.#wire.connection ?? this;
+  }
+
+  get heldBytes(): number {
+    return this.#wire.heldBytes ?? 0;
   }
 
   /** Tracks this call's usage of the shared memory budget for responses. */
@@ -231,7 +251,8 @@ export class Call<Response = never> {
     if (this.#isLongLived) this.caller.needs(right);
     const { consistency, keys } = options;
     const { deadlineMs, needsLeader: requiresLeader } = this;
-    this.replica.read({ consistency, keys, deadlineMs, requiresLeader }, (grant) => {
+    const wanted = { consistency, keys, deadlineMs, requiresLeader };
+    const onGrant = (grant: ReadGrant): void => {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
       try {
         if (!this.#isOver && this.allows(right)) done(grant.revision);
@@ -240,7 +261,10 @@ export class Call<Response = never> {
         this.fail(FAILURES.unreadable);
         throw error;
       }
-    });
+    };
+    const isUrgent = consistency === 'local' || this.method === 'LeaseKeepAlive';
+    if (isUrgent) this.replica.read(wanted, onGrant);
+    else this.port.api.capacity.queues.read(this, wanted, onGrant);
   }
 
   /**
@@ -280,7 +304,7 @@ export class Call<Response = never> {
       this.record(isGranted ? [`${result.lease}`] : operation, result);
       done(result);
     };
-    const submit = (): void => this.replica.write(operation, options, onOutcome);
+    const submit = (): void => port.api.capacity.queues.write(this, operation, options, onOutcome);
     // Defer a large transaction: authorizing and encoding it together would stall the event loop.
     const isLarge = operation.type === 'transaction' && countParts(operation) > PARTS_AT_ONCE;
     if (isLarge) port.api.capacity.turns.later(submit);

@@ -21,6 +21,7 @@ import { metricsPage } from './etcd-metrics.ts';
 import { type Failure, FAILURES, ofServer } from './failures.ts';
 import { ETCD_LIMITS, type EtcdLimits } from './limits.ts';
 import { GrpcGate } from './listener/grpc-gate.ts';
+import { HeldConnections } from './listener/held-connections.ts';
 import { Listener } from './listener/listener.ts';
 import { Load } from './listener/load.ts';
 import { routesOf } from './listener/routes.ts';
@@ -79,8 +80,9 @@ export class EtcdPort {
       stateBytes,
       traffic: () => this.#listener.traffic,
     });
+    const held = new HeldConnections(port, load);
     this.#listener = new Listener(
-      { port, load, gate: this.#gate, routes: routesOf(handlers), metricsText },
+      { port, load, gate: this.#gate, held, routes: routesOf(handlers), metricsText },
       tls,
       options.onTlsFailure,
     );
@@ -127,6 +129,8 @@ export class EtcdPort {
     }
     if (this.#port.isLongLeaderless) {
       this.#endLongLived(FAILURES.noLeader, (call) => call.needsLeader);
+    } else if (this.#port.api.outage.isOn) {
+      this.#endLongLived(FAILURES.timedOut, (call) => call.needsLeader);
     }
     this.#gate.check();
     for (const look of this.#load.awaitingStart) look();

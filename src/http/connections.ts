@@ -49,6 +49,11 @@ export class Connection {
     return !this.isSilent && !this.isBusy && this.waiting.length === 0;
   }
 
+  /** Whether the next step is the server's, which can take long in a burst. */
+  get awaitsResponse(): boolean {
+    return this.isBusy && this.response?.headersSent === false && !this.isReadingBody;
+  }
+
   /** Whether the client is still sending the body of the current request. */
   get isReadingBody(): boolean {
     const { exchange } = this;

@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Caller, Subject } from '../api/caller.ts';
+import type { Requester } from '../api/request-queues.ts';
 import type { WriteTrace } from '../transport/write-trace.ts';
 import { isRefusedAccess, unauthorized } from './access/refusals.ts';
 import type { Caching, HttpContext } from './context.ts';
@@ -25,7 +26,7 @@ export type Admitted = Pick<
   'context' | 'request' | 'response' | 'headers' | 'route' | 'target' | 'caller'
 >;
 
-export class HttpExchange {
+export class HttpExchange implements Requester {
   readonly context: HttpContext;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -60,6 +61,23 @@ export class HttpExchange {
     this.#arrivedAtMs = context.clock.nowMs();
     this.#startMs = this.#arrivedAtMs;
     context.load.enter();
+  }
+
+  get replica(): Requester['replica'] {
+    return this.context.replica;
+  }
+
+  get connection(): object {
+    return this.request.socket;
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** Whether the client is gone. One that has only half-closed may still read the response. */
+  get isOver(): boolean {
+    return this.request.socket.destroyed;
   }
 
   get isDone(): boolean {

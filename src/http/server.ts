@@ -26,6 +26,7 @@ import {
 } from '../certificates/tls-failures.ts';
 import { speakTls } from '../certificates/tls-server.ts';
 import { admit, type Routing } from './admission.ts';
+import { BurstPacer } from './burst-pacer.ts';
 import { Connections, type RequestListener } from './connections.ts';
 import { HttpContext, type HttpOptions } from './context.ts';
 import type { HttpLimits } from './limits.ts';
@@ -161,11 +162,14 @@ function addAdmission(
       crash(error);
     }
   };
+  const pacer = new BurstPacer(context.load);
   app.decorateRequest('exchange');
   app.addHook('onRoute', (options) => {
     const route = table.add(options);
     options.onRequest = (request, reply, done) =>
-      admitTo(done, request, reply, { route, target: targetOf(request, route) });
+      pacer.run(request.raw, route.spec, () =>
+        admitTo(done, request, reply, { route, target: targetOf(request, route) }),
+      );
   });
   app.setNotFoundHandler((request, reply) => {
     admitTo(() => {}, request, reply, { route: undefined, problem: whyUnrouted(app, request) });
@@ -201,7 +205,7 @@ function buildNodeServer(
   // Handle socket timeouts, or Node would close silently even if the client awaits a response.
   server.on('timeout', (socket: Socket) => {
     const connection = connections.of(socket);
-    if (!connection.isResting) endIdle(context, connection, socket);
+    if (!connection.isResting && !connection.awaitsResponse) endIdle(context, connection, socket);
   });
   const sweep = setInterval(() => {
     context.unsent.sweep();

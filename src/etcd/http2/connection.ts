@@ -49,6 +49,8 @@ export interface ConnectionOptions {
   /** Calls `step` after a short delay, about the duration of a typical RPC. */
   readonly soon: (step: () => void) => unknown;
   readonly onStream: (stream: Stream) => void;
+  /** Asked when a busy connection opens a stream. If true, reading waits for `takeTurn`. */
+  readonly holds?: () => boolean;
   /** Called when a limit ends a stream or the connection. */
   readonly onLimit?: (limit: 'http2Streams' | 'http2Frames' | 'sendMs') => void;
   /** The header block of a response that tells the client why its request is refused. */
@@ -99,10 +101,12 @@ export class Connection {
   /** Bytes of the connection's receive window used since the last WINDOW_UPDATE. */
   #receivedBytes = 0;
   /**
-   * The state of input processing. `queued` means waiting for a time slice, and `blocked` means
-   * waiting for the socket to drain or for the next `sweep` call.
+   * The state of input processing. `queued` means waiting for a time slice, `held` for `takeTurn`,
+   * and `blocked` for the socket to drain or for the next `sweep` call.
    */
-  #input: 'read' | 'queued' | 'blocked' | 'ended' = 'read';
+  #input: 'read' | 'queued' | 'held' | 'blocked' | 'ended' = 'read';
+  /** After it was held, a connection may read all bytes that it has received. */
+  #hasTurn = false;
   #isPaused = false;
   /** Start times of two timeouts: for an incomplete preface or headers, and for a stalled write. */
   #incompleteSinceMs: number | undefined;
@@ -135,6 +139,24 @@ export class Connection {
     ]);
     this.#writer.frame(FRAME.settings, 0, 0, settings);
     this.#writer.number(FRAME.windowUpdate, 0, connectionWindowBytes - FIRST_WINDOW_BYTES);
+  }
+
+  get isBusy(): boolean {
+    return this.#streams.size - this.#longLived >= HTTP2_LIMITS.busyStreams;
+  }
+
+  get isHeld(): boolean {
+    return this.#input === 'held';
+  }
+
+  get isTakingTurn(): boolean {
+    return this.#hasTurn && this.#input === 'queued';
+  }
+
+  takeTurn(): void {
+    if (!this.isHeld) return;
+    this.#hasTurn = true;
+    this.#readSoon();
   }
 
   /** Accepts bytes from the socket. The chunk is not copied, so it must never be modified. */
@@ -231,10 +253,18 @@ export class Connection {
   #readFrames(): void {
     while (!this.#mustWait) {
       if (!this.#frame.next()) {
+        this.#hasTurn = false;
         this.#input = 'read';
         return this.#setPaused(false);
       }
+      const before = this.#lastStreamId;
       this.#onFrame(this.#frame);
+      // Only a new stream is a reason to hold: other frames help the open ones to end.
+      const mayHold = this.#lastStreamId > before && !this.#hasTurn && this.isBusy;
+      if (mayHold && this.#options.holds?.() === true) {
+        this.#input = 'held';
+        return this.#setPaused(true);
+      }
       if (!this.#options.intake.hasTime) return this.#readSoon();
     }
     this.#input = 'blocked';

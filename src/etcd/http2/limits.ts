@@ -2,6 +2,8 @@
 export const HTTP2_LIMITS = {
   /** Maximum concurrent streams, not counting long-lived ones. */
   streams: 512,
+  /** A connection with this many of them is busy, and is the first to wait under load. */
+  busyStreams: 8,
   /** Receive windows for flow control: per stream, and per connection. */
   streamWindowBytes: 256 * 1024,
   connectionWindowBytes: 4 * 1024 * 1024,

@@ -12,6 +12,7 @@ import {
 import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
 import { Call, type CallHead, type Wire } from '../call.ts';
 import { denied, type Failure, FAILURES, notDone, ofServer } from '../failures.ts';
+import { Connection } from '../http2/connection.ts';
 import type { PortContext } from '../port-context.ts';
 import { METHOD_NAMES, type MethodName, METHODS } from '../protocol/methods.ts';
 import type { Message } from './routes.ts';
@@ -142,7 +143,8 @@ export function admit(
   const denial = PUBLIC.has(method) ? undefined : caller.admit(NEEDS[method] ?? anyRules);
   // `etcdctl endpoint health` lists the alarms, and any trusted certificate may run it.
   const isProbe = method === 'Alarm' && denial?.type === 'unknownName';
-  if (denial === undefined || isProbe) return refusalOf(port, head) ?? new Call(port, wire, head);
+  if (denial === undefined || isProbe)
+    return refusalOf(port, head, allowanceOf(wire)) ?? new Call(port, wire, head);
   const failure = denied(denial);
   caller.recordRefusal([], failure.httpStatus);
   return failure;
@@ -154,10 +156,19 @@ export function requestBytesOf({ caller, method, port }: Call<Message>): number 
   return isSmall ? port.limits.smallRequestBytes : port.limits.requestBytes;
 }
 
-function refusalOf(port: PortContext, { method, needsLeader }: CallHead): Failure | undefined {
+/** The fraction of the port's limits that a call may fill. The rest is kept for quiet connections. */
+export function allowanceOf({ connection }: Wire<Message>): number {
+  return connection instanceof Connection && connection.isBusy ? 7 / 8 : 1;
+}
+
+function refusalOf(
+  port: PortContext,
+  { method, needsLeader }: CallHead,
+  allowance: number,
+): Failure | undefined {
   const { limits, replica } = port;
   if (port.isClosing) return FAILURES.stopped;
-  if (port.requests >= limits.inFlightRequests) {
+  if (port.requests >= allowance * limits.inFlightRequests) {
     port.api.onLimit('inFlightRequests', 'etcd');
     return FAILURES.tooManyRequests;
   }

@@ -7,11 +7,13 @@ import type { TrafficKind } from '../../api/metrics/traffic.ts';
 import type { Call, CallHead, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';
+import { Connection } from '../http2/connection.ts';
 import type { BodyReader } from '../http2/stream.ts';
 import type { PortContext } from '../port-context.ts';
 import { memoryOfMessage, PIECE_BYTES, type Pieces } from '../protocol/pieces.ts';
 import {
   admit,
+  allowanceOf,
   headOf,
   isInDoubt,
   makeFirstRevision,
@@ -64,7 +66,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   protected readonly arrived = new ArrivedBytes();
   readonly #load: Load;
   readonly #body: Body;
-  readonly #connection: object;
+  readonly connection: object;
   #head: CallHead | undefined;
   #call: Call<Message> | undefined;
   #listener: StreamListener<Message> | undefined;
@@ -97,10 +99,14 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     this.route = route;
     this.#load = load;
     this.#body = body;
-    this.#connection = connection;
+    this.connection = connection;
     this.share = port.api.capacity.memory.open(connection, () => this.cut());
     load.open.add(this);
     load.begun.set(route.name, (load.begun.get(route.name) ?? 0) + 1);
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes;
   }
 
   /**
@@ -241,6 +247,9 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   sweep(nowMs: number): void {
     const { receiveMs, sendMs } = this.port.limits;
     const isSent = this.share.unsentBytes === 0;
+    // A client is not slow while this port does not read its connection.
+    if (this.connection instanceof Connection && this.connection.isHeld)
+      this.#receivingSinceMs = Math.max(this.#receivingSinceMs, nowMs);
     if (nowMs - this.#unreadSinceMs > sendMs) this.share.cut('sendMs');
     else if (nowMs - this.#receivingSinceMs > receiveMs) this.#call?.fail(TOO_SLOW);
     else if (isSent && this.#input === 'open' && nowMs - this.#endedAtMs > LINGER_MS) this.cut();
@@ -261,7 +270,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   protected holdMore(bytes: number): Failure | undefined {
     // Calls whose admission is still pending may fill only a quarter of the memory budget.
     const isDoubted = this.#head !== undefined && this.#call === undefined;
-    const capacityBytes = this.port.limits.heldBodyBytes / (isDoubted ? 4 : 1);
+    const capacityBytes = this.port.limits.heldBodyBytes * (isDoubted ? 1 / 4 : allowanceOf(this));
     if (this.#load.heldBytes + bytes > capacityBytes) {
       this.port.api.onLimit('heldBodyBytes', 'etcd');
       return FAILURES.tooManyRequests;
@@ -312,7 +321,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     const call = this.#call;
     if (call === undefined || this.#isDelivering || this.#isWaiting) return;
     this.#isWaiting = true;
-    this.port.api.intake.run(this.#connection, () => this.#deliverNow(call));
+    this.port.api.intake.run(this.connection, () => this.#deliverNow(call));
   }
 
   #deliverNow(call: Call<Message>): void {

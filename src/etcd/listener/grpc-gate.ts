@@ -8,7 +8,7 @@
  */
 import type { Clock } from '../../api/deadline.ts';
 import type { ReplicaApi, ReplicaStatus } from '../../host/api.ts';
-import { CATCHING_UP } from '../../host/status.ts';
+import { hasOwnFault } from '../../host/status.ts';
 
 export interface GateOptions {
   readonly replica: Pick<ReplicaApi, 'isRemoved' | 'status'>;
@@ -20,8 +20,6 @@ export interface GateOptions {
 
 /** A fault that ends within this time, such as the install of a small snapshot, moves no client. */
 const GRACE_MS = 2000;
-/** The beginnings of those reasons for not being ready that leave an open gate open. */
-const TOLERATED = ['no leader', CATCHING_UP, 'suspect', 'shutting down'];
 
 export class GrpcGate {
   readonly #options: GateOptions;
@@ -43,10 +41,14 @@ export class GrpcGate {
     if (!this.isOpen) return;
     const { clock, onClosed, replica } = this.#options;
     const nowMs = clock.nowMs();
-    this.#faultySinceMs = hasOwnFault(replica.status())
-      ? (this.#faultySinceMs ?? nowMs)
-      : undefined;
-    if (!replica.isRemoved() && nowMs - (this.#faultySinceMs ?? nowMs) < GRACE_MS) return;
+    const status = replica.status();
+    this.#faultySinceMs = hasOwnFault(status) ? (this.#faultySinceMs ?? nowMs) : undefined;
+    if (
+      !replica.isRemoved() &&
+      !isUnheard(status) &&
+      nowMs - (this.#faultySinceMs ?? nowMs) < GRACE_MS
+    )
+      return;
     this.#isOpen = false;
     this.#hasWarned = false;
     this.#faultySinceMs = undefined;
@@ -63,10 +65,7 @@ export class GrpcGate {
   }
 }
 
-function hasOwnFault({ leader, reasons, replicaId }: ReplicaStatus): boolean {
-  // Unless another replica leads, the other disks may be no faster than this one.
-  const isFollowing = leader !== undefined && leader !== replicaId;
-  return reasons.some((reason) =>
-    reason.startsWith('the disk') ? isFollowing : !TOLERATED.some((one) => reason.startsWith(one)),
-  );
+/** This reason needs no grace, because it is given only after several seconds. */
+function isUnheard({ reasons }: ReplicaStatus): boolean {
+  return reasons.some((reason) => reason.startsWith('the leader does not hear'));
 }

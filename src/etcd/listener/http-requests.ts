@@ -9,6 +9,7 @@ import type { PortContext } from '../port-context.ts';
 import { tokenIn } from './admission.ts';
 import type { ExchangeContext } from './exchange.ts';
 import type { GrpcGate } from './grpc-gate.ts';
+import type { HeldConnections } from './held-connections.ts';
 import {
   errorJson,
   type HttpRequest,
@@ -22,6 +23,7 @@ import type { Routes } from './routes.ts';
 
 export interface ListenerContext extends ExchangeContext {
   readonly gate: GrpcGate;
+  readonly held: HeldConnections;
   readonly routes: Routes;
   readonly metricsText: () => Promise<string>;
 }

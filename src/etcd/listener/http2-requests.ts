@@ -22,6 +22,7 @@ export function serveHttp2(context: ListenerContext, socket: Socket | TLSSocket)
     later: setImmediate,
     soon: (step) => setTimeout(step, PONG_MS).unref(),
     explain,
+    holds: () => context.held.holds(connection),
     onLimit: (limit) => context.port.api.onLimit(limit, 'etcd'),
     onStream(body) {
       const { headers } = body;

@@ -4,6 +4,10 @@ import type { HttpContext } from '../context.ts';
 
 export function metricsOf(context: HttpContext): MetricTable {
   return {
+    synod_queued_requests: gauge(
+      'Reads and writes of both ports that wait for their turn.',
+      () => context.capacity.queues.waiting,
+    ),
     synod_http_requests: gauge('Client requests in flight.', () => context.load.requests),
     synod_http_body_bytes: gauge(
       'Bytes of request bodies held in memory.',

@@ -81,6 +81,15 @@ test('the gate closes while a replica has given up its state, and opens when it 
   expect(isOpenAfter(10_000)).toBe(true);
 });
 
+test('the gate closes at a replica that hears its peers but cannot reach them', () => {
+  const cluster = new CalmWorld().start();
+  const [id = 0, other = 0] = cluster.followers;
+  const { isOpenAfter } = gateOf(cluster, id);
+  expect(isOpenAfter(1000)).toBe(true);
+  cluster.network.cut([cluster.leader, other].map((to) => [id, to]));
+  expect(isOpenAfter(9000)).toBe(false);
+});
+
 test('a removed replica ends its streams and connections, takes no new ones, and answers probes', async () => {
   const port = await servePort();
   const session = connect(port.url);
