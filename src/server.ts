@@ -533,12 +533,16 @@ function hostNamesOf({ allowedHosts = [], listen, members }: Config): readonly s
   return [...allowedHosts, ...names.filter((name) => name !== undefined)];
 }
 
+/** A port takes one request in flight for this much of its memory for bodies. */
+const REQUEST_BYTES = 4096;
+
 function httpLimits(config: Config): HttpLimits {
   const { limits, timing } = config;
   const { heldBodyBytes, listBytes, unsentBytes } = bufferSizesOf(limits);
   return {
     ...DEFAULT_HTTP_LIMITS,
     heldBodyBytes,
+    inFlightRequests: heldBodyBytes / REQUEST_BYTES,
     listBytes,
     unsentBytes,
     valueBytes: limits.valueBytes,

@@ -70,13 +70,14 @@ export function write(
   const requiresLeader = prefersLeader(exchange);
   if (idempotencyKey === undefined) {
     const options = { deadlineMs, idempotency: undefined, fence, by, trace, requiresLeader };
-    context.replica.write(operation, options, respondFor(undefined));
+    context.capacity.queues.write(exchange, operation, options, respondFor(undefined));
     return;
   }
   const owner = by ?? caller.sentToken;
   const key = keyOfOwner(idempotencyKey, owner?.name);
   const [idempotency, previousForm] = idempotencyKeysOf(exchange, key, body);
-  context.replica.write(
+  context.capacity.queues.write(
+    exchange,
     operation,
     { deadlineMs, idempotency, fence, by, trace, requiresLeader },
     (outcome, steps) => {
@@ -90,7 +91,7 @@ export function write(
         trace,
         requiresLeader,
       };
-      context.replica.write(operation, options, respondFor(previousForm));
+      context.capacity.queues.write(exchange, operation, options, respondFor(previousForm));
     },
   );
 }
