@@ -3,7 +3,6 @@
  * Nothing fails for a client that only waits for changes, so the ports have to send it away.
  */
 import type { ReplicaApi } from '../host/api.ts';
-import { hasOwnFault } from '../host/status.ts';
 
 /** Counts checks rather than time, so that a process that was paused gets a chance to recover. */
 const FAILED_CHECKS = 3;
@@ -24,10 +23,5 @@ export class Outage {
   /** Whether the replica is not ready, and has not been for two seconds or more. */
   get isOn(): boolean {
     return this.#failedChecks >= FAILED_CHECKS && !this.#replica.status().ready;
-  }
-
-  /** Whether there is an outage whose cause is this replica's own state or disk. */
-  get isOwnFault(): boolean {
-    return this.#failedChecks >= FAILED_CHECKS && hasOwnFault(this.#replica.status());
   }
 }

@@ -35,7 +35,7 @@ class Bench {
       core: () => {
         const core = world.host(world.followers[0] ?? 0).replica?.core;
         if (core === undefined || !this.isFetchingSnapshot) return core;
-        const fetching = { from: 2, what: 'snapshot' } as typeof core.learner.fetching;
+        const fetching = { from: 2, what: 'snapshot', fromLeader: true, ticks: 0 } as const;
         return { ...core, learner: { ...core.learner, fetching } };
       },
     });

@@ -118,9 +118,8 @@ async function expectHealth(
   const [all, one] = [await ask(1, 2, 3), await ask(2)];
   expect(failuresIn(all.stdout)).toHaveProperty([sick.clientUrl]);
   expect(all.stdout).not.toContain('replica 1\tup to date');
-  expect(failuresIn(one.stdout)).toEqual(
-    isMember === false ? {} : { 'replica 1': expect.stringMatching(verdict) },
-  );
+  const named = { 'replica 1': expect.stringMatching(verdict) };
+  expect(failuresIn(one.stdout)).toEqual(isMember === false ? {} : named);
   expect(one.stdout).toContain('can lose no more');
   expect([all.status, one.status]).toEqual([8, isMember === false ? 0 : 8]);
 }

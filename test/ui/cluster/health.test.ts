@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { Traffic } from '../../../src/api/metrics/traffic.ts';
+import { NO_SOURCES } from '../../../src/api/reports/cluster-reports.ts';
 import { unreadyMembers } from '../../../src/client/member-readiness.ts';
 import type { ReplicaReport } from '../../../src/client/routes/cluster.ts';
 import { healthOf } from '../../../src/ui/cluster/health.ts';
@@ -49,8 +51,14 @@ test.each<Partial<ReplicaReport>>([
   { reasons: ['the disk has not answered for several seconds'] },
   { catchingUp: true },
   { transfers: [{ direction: 'from', peer: 1, slot: 9, records: 10, bytes: 100 }] },
-])('a replica that reports %j is named, and no other may fail', (report) => {
+])('a replica that reports %j is named, and no other may fail', (told) => {
+  const report = {
+    ...NO_SOURCES.figures(),
+    uptimeMs: 0,
+    traffic: new Traffic(0).report(0),
+    ...told,
+  };
   const status = statusWith();
-  const unready = unreadyMembers(status, [{ id: 3, report: report as ReplicaReport }]);
+  const unready = unreadyMembers(status, [{ id: 3, report }]);
   expect(healthOf(status, null, unready)).toMatchObject({ unready: [3], spare: 0, state: 'worse' });
 });
