@@ -228,7 +228,10 @@ export interface StatePlan {
    * they have the engine at level 4, and move an old state into it.
    */
   readonly keepsOldState: boolean;
-  readonly engine: Required<Omit<EngineOptions, 'recentSpans'> & Pick<StateOptions, 'cacheBytes'>>;
+  readonly engine: Required<
+    Omit<EngineOptions, 'recentSpans' | 'deletionBytes' | 'firstLevel'> &
+      Pick<StateOptions, 'cacheBytes'>
+  >;
   /** How much of an old state one flush moves into the engine. */
   readonly moveStepBytes: number;
   /**

@@ -272,7 +272,7 @@ describe('the index of keys', () => {
     for (let page = index.exportPage(undefined); page; page = index.exportPage(page.last))
       copy.appendPage(page.bytes);
     for (const key of all) {
-      expectSame(copy.get(key), largest);
+      expect(copy.get(key)).toEqual(largest);
       index.delete(key);
       index.compact(16);
     }
