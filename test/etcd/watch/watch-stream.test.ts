@@ -523,6 +523,23 @@ describe('a quiet watch', () => {
     expect(responses.at(-1)).toMatchObject({ canceled: true, compact_revision: revision });
   });
 
+  test('outlasts a snapshot whose history begins later, unless it missed a delete', () => {
+    const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
+    const replicaLimits = { trimMs: 10, flushMs: 10, logMargins };
+    const world = new ServiceWorld({ history, replicaLimits });
+    world.put('d/1');
+    const stream = watch(world, [create('q', 'r'), create('d', 'e')]);
+    world.isolate(world.follower);
+    world.delete('d/1');
+    outlastHistory(world);
+    const revision = world.put('q');
+    world.heal();
+    world.until(() => stream.responses.length === 4);
+    expect(world.cluster.host(world.follower).replica?.store.base).toBeGreaterThan(0);
+    expect(eventsOf(stream)).toEqual([`q@${revision}`]);
+    expect(stream.responses.filter(({ canceled }) => canceled)).toMatchObject([{ watch_id: 1 }]);
+  });
+
   test('of a prefix begins before the history only if no event is missing', () => {
     const world = new ServiceWorld({ history });
     for (const key of ['p/1', 'p/1', 'd/1']) world.put(key);

@@ -126,6 +126,18 @@ test('a lost change is found behind thousands of keys that changed later', async
   expect(await resumed(store, rangeOfPrefix('a/'), 3)).toHaveLength(2_000);
 });
 
+test('a restart remembers the old deletion of a key that exists again', async () => {
+  const database = new MemoryDatabase();
+  const store = await open(database, { historyRevisions: 1, firstLevel: 6 });
+  for (const texts of [{ a: 'v' }, { a: undefined }, { b: 'v' }, { a: 'v' }]) {
+    write(store, texts);
+    await settle(store);
+  }
+  const again = await open(database);
+  expect(await resumed(again, rangeOfPrefix('a'), 1)).toBe('compacted');
+  expect(await resumed(again, rangeOfPrefix('a'), 2)).toMatchObject([{ revision: 4 }]);
+});
+
 test('a snapshot covers old tombstones that are not swept yet', async () => {
   const store = await open(new MemoryDatabase(), {
     historyRevisions: 0,
