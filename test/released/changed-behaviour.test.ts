@@ -25,6 +25,10 @@
  *   not ready, and `init --renew` served removed machines (test/processes/command-init.test.ts).
  * - `synod backup` refused a folder, and `--every` kept running when it was too old for its cluster
  *   (test/processes/archive.test.ts). `synod history` had no time (test/processes/undo.test.ts).
+ *
+ * Up to 0.5.0, etcd watches got progress notifications that they had not asked for
+ * (test/etcd/watch/watch-stream.test.ts), and a key of 1,025 bytes was too long even to read
+ * (test/long/long-keys.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
