@@ -26,9 +26,16 @@
  * - `synod backup` refused a folder, and `--every` kept running when it was too old for its cluster
  *   (test/processes/archive.test.ts). `synod history` had no time (test/processes/undo.test.ts).
  *
- * Up to 0.5.0, etcd watches got progress notifications that they had not asked for
- * (test/etcd/watch/watch-stream.test.ts), and a key of 1,025 bytes was too long even to read
- * (test/long/long-keys.test.ts).
+ * Results of 0.5.0:
+ * - etcd watches got progress notifications that they had not asked for
+ *   (test/etcd/watch/watch-stream.test.ts).
+ * - A key of 1,025 bytes was too long even to read (test/long/long-keys.test.ts).
+ * - A replica that could not serve took gRPC calls (test/etcd/listener/grpc-gate.test.ts), kept
+ *   watches with `require-leader` (test/http/outage.test.ts), and passed `synod health` and
+ *   `etcdctl endpoint health --cluster` (test/long/sick-replica/synod.test.ts).
+ * - A burst was refused instead of queued (test/api/request-queues.test.ts).
+ * - A state that came into doubt was still sent as a backup (test/host/backup.test.ts).
+ * - A replica that had diverged kept its watches open (test/long/copied-directory.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
