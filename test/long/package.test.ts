@@ -32,7 +32,9 @@ function emptyFolder(): string {
 
 function sh(cwd: string, command: string, variables: NodeJS.ProcessEnv = {}): string {
   // What npm tells its own children would lead npm back to this project.
-  const own = Object.entries(process.env).filter(([name]) => !/^(npm_|NODE_|SYNOD_)/i.test(name));
+  const own = Object.entries(process.env).filter(
+    ([name]) => !/^(npm_|NODE_(?!EXTRA_CA_CERTS)|SYNOD_)/i.test(name),
+  );
   const env = { ...Object.fromEntries(own), ...variables };
   return execFileSync('sh', ['-euc', command], { cwd, env, encoding: 'utf8' });
 }
@@ -234,12 +236,12 @@ test.for([
     run(source, 'npm ci --dry-run --ignore-scripts');
     run('.', `npm pack --loglevel=error --pack-destination ${prefix}`);
     run(prefix, `${readmeCommand(/npm install --global \S+/)} --offline --prefix ${prefix}`);
-    expect(run(prefix, 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
 
     run(project, 'npm init -y');
     run(project, readmeCommand(/npm install [^`]*git\+URL/).replace('URL', `file://${source}`));
     const files = 'find node_modules/synod -type f | sort';
     expect(run(project, files)).toBe(run(`${prefix}/lib`, files));
+    expect(run(prefix, 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
     for (const folder of [project, `${prefix}/lib`]) {
       expect(run(folder, 'ls node_modules')).toBe('synod\n');
       writeFileSync(path.join(folder, 'app.mjs'), PROGRAM);
