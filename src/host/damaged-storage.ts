@@ -206,10 +206,10 @@ function keptPromise(log: RecoveredLog, latest: Epoch, self: ReplicaId): Promise
   return { type: 'promised', epoch, ballot };
 }
 
-export function divergedWarning({ keptIn }: DivergenceStore): string | undefined {
+export function divergedWarning(self: ReplicaId, { keptIn }: DivergenceStore): string | undefined {
   if (keptIn === undefined) return undefined;
   return (
-    `this replica had diverged from the cluster, which may lack acknowledged writes that ${keptIn} ` +
+    `replica ${self} had diverged from the cluster, which may lack acknowledged writes that ${keptIn} ` +
     'holds; read that folder with "synod recover --dir", then move it away or delete it'
   );
 }

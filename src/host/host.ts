@@ -239,7 +239,10 @@ export class Host implements ReplicaApi, NetworkHandlers {
   status(): ReplicaStatus {
     const replica = this.replica;
     const { transfers } = this.#lifecycle.snapshots;
-    const own = [this.#access.warning, divergedWarning(this.#options.directory.diverged)];
+    const own = [
+      this.#access.warning,
+      divergedWarning(this.replicaId, this.#options.directory.diverged),
+    ];
     const peerWarnings = this.#options.peerWarnings?.() ?? [];
     const warnings = [...peerWarnings, ...own.filter((warning) => warning !== undefined)];
     if (replica === undefined) {

@@ -90,8 +90,17 @@ export class Forks {
   }
 
   get warning(): string | undefined {
-    const rivals = this.#currentRivals().map(([id, { slot }]) => differenceText(id, slot));
-    return rivals.join('; ') || undefined;
+    const { rivals } = this;
+    if (rivals.length === 0) return undefined;
+    return (
+      `the log of replica ${this.#options.self} differs from that of replica ${rivals.join(', ')}; ` +
+      'each may hold acknowledged writes, so delete no data directory, and start all voters'
+    );
+  }
+
+  /** The peers that are heard, and have another history. They need not be members in ours. */
+  get rivals(): ReplicaId[] {
+    return this.#currentRivals().map(([id]) => id);
   }
 
   isRival(peer: ReplicaId): boolean {
@@ -148,7 +157,8 @@ export class Forks {
     this.#rivals.set(from, { slot, claimedAtMs });
     // A claim may rest on what a peer said before it was reset. Such a claim ends within `validMs`.
     if (message.type === 'status' && atMs - claimedAtMs > validMs() && !this.#hasMajority(slot)) {
-      this.#giveWay(differenceText(from, slot), report.lineage.slot, message.epoch);
+      const difference = `its log differs from that of replica ${from} at slot ${slot}`;
+      this.#giveWay(difference, report.lineage.slot, message.epoch);
     }
     return false;
   }
@@ -208,8 +218,4 @@ export class Forks {
     const heard = this.#heard.get(peer);
     return heard !== undefined && clock.nowMs() - heard.atMs < validMs() ? heard : undefined;
   }
-}
-
-function differenceText(peer: ReplicaId, slot: Slot): string {
-  return `its log differs from that of replica ${peer} at slot ${slot}`;
 }

@@ -43,6 +43,7 @@ export interface PeersOptions {
   readonly limits: { readonly statusMs: number; readonly tickMs: number };
   readonly version: string;
   readonly divergence: Divergence;
+  readonly forks: { readonly rivals: readonly ReplicaId[] };
   readonly announcements: { readonly isSubscribed: boolean };
   readonly adaptiveTimeout: { readonly extraMs: number };
 }
@@ -50,6 +51,7 @@ export interface PeersOptions {
 export class Peers {
   readonly #options: PeersOptions;
   readonly #statuses = new Map<ReplicaId, Status>();
+  readonly #versions = new Map<ReplicaId, string>();
   readonly #heardAtMs = new Map<ReplicaId, number>();
   readonly #readiness: ReadReadiness;
   readonly #beganAtMs: number;
@@ -170,7 +172,11 @@ export class Peers {
       return;
     }
     this.#sentStatus = text;
-    for (const { id } of membership.members) if (id !== self) network.send(id, status);
+    const peers = new Set([
+      ...membership.members.map(({ id }) => id),
+      ...this.#options.forks.rivals,
+    ]);
+    for (const id of peers) if (id !== self) network.send(id, status);
   }
 
   /** How full the peer's memory for stored responses is, as last reported. */
@@ -204,9 +210,14 @@ export class Peers {
     });
   }
 
+  /** Records a peer's version, even if its messages are ignored: it will need a snapshot. */
+  noteVersion(id: ReplicaId, version: string): void {
+    this.#versions.set(id, version);
+  }
+
   /** The version that a peer last reported; empty if it has reported none. */
   versionOf(id: ReplicaId): string {
-    return this.#statuses.get(id)?.version ?? '';
+    return this.#versions.get(id) ?? '';
   }
 
   /** The peer's recent peak disk latency; 0 if it is fast, `undefined` if it is unreachable. */

@@ -205,6 +205,7 @@ export class Replica {
       ...options,
       announcements: this.announcements,
       divergence: this.divergence,
+      forks,
       memory: this.memoryPressure,
       adaptiveTimeout: this.adaptiveTimeout,
     });
@@ -345,6 +346,7 @@ export class Replica {
   /** Handles a peer message in the replica loop, after checking it for a fork and for lost writes. */
   #receive(sender: Sender, message: PeerMessage, knownWrites: KnownWrites): void {
     const nowMs = this.#options.clock.nowMs();
+    if (message.type === 'status') this.peers.noteVersion(sender.id, message.version);
     if (!this.forks.admits(sender.id, knownWrites.history, message)) return;
     this.lostWrites.hear(sender, knownWrites, message);
     const from = sender.id;

@@ -97,7 +97,10 @@ export class PeerDirectory {
 
   #knownWritesTo(to: ReplicaId, mayHaveHistory: boolean): KnownWrites {
     const known = this.#knownWritesFor(to);
-    if (mayHaveHistory && this.#knowsLevel(to, HISTORY_HASHES)) return known;
+    // A majority is only claimed to a peer that has sent a lineage itself. It may have been removed.
+    const isUnderstood =
+      known.history?.hasMajority === true || this.#knowsLevel(to, HISTORY_HASHES);
+    if (mayHaveHistory && isUnderstood) return known;
     return { sequence: known.sequence, witnessed: known.witnessed };
   }
 

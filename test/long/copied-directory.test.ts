@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { freeBasePort } from '../processes/launcher.ts';
+import { SynodCommand } from '../processes/synod-command.ts';
 import { caughtUp, layOutCluster, startCluster, statusOf } from '../support/cluster.ts';
 import { folder, recover } from '../support/recover-command.ts';
 import { cutLog, incarnationOf } from '../support/suspect-replica.ts';
@@ -103,6 +104,25 @@ it.each([
     await expect.poll(warnings, WAIT).not.toContain(kept);
   },
 );
+
+it('the loser of a fork sets its data aside although it has been removed', async () => {
+  const cluster = await forked('stop', { lost: 3, later: 3 });
+  const one = cluster.replica(1);
+  const removal = await new SynodCommand([cluster.replica(2).clientUrl]).run([
+    'members',
+    'remove',
+    '1',
+    '--yes',
+  ]);
+  expect(removal).toMatchObject({ status: 0 });
+  one.start();
+  await expect
+    .poll(() => statusOf(one), WAIT)
+    .toMatchObject({
+      reasons: expect.arrayContaining([expect.stringMatching(/^removed/)]),
+      warnings: expect.arrayContaining([expect.stringContaining('replica 1 had diverged')]),
+    });
+});
 
 it('the loser of a fork ends its open watches', async () => {
   const cluster = await forked('stop', { lost: 20, later: 3 });
