@@ -11,7 +11,7 @@ const CORE = 'test/{paxos,kv,storage,transport,replica,host}/**/*.test.ts';
 /** Tests of the core and of the simulator for which `npm test` has no time. */
 const HEAVY = [
   'test/storage/legacy-store/**/*.test.ts',
-  'test/storage/engine/index/key-index.test.ts',
+  'test/storage/engine/{engine-model,index/key-index}.test.ts',
   'test/replica/{adaptive-timeout,bulk-deletes,memory-shares}.test.ts',
   'test/harness/simulator/tests/{isolation,planted-bugs}.test.ts',
 ];

@@ -2,7 +2,7 @@
  * Slots and snapshots come on connections of their own, perhaps from a peer that has been reset
  * since its last message. The simulator's forks cover the rest (harness/simulator/forks).
  */
-import { expect, test, vi } from 'vitest';
+import { assert, expect, test, vi } from 'vitest';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 
 const MARGINS = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
@@ -22,12 +22,15 @@ test.each([
     world.answered(world.write(leader, put('key')));
     world.runMs(20);
   }
-  const { forks, store } = world.host(id).replica ?? expect.unreachable();
+  const { replica } = world.host(id);
+  assert(replica);
+  const { forks, store } = replica;
   const { appliedUpTo } = store;
   // Its log gets one more slot, and the messages of both sides have nothing to compare.
   forks.chosen(appliedUpTo + 1, { type: 'noop', timeMs: 0, ballot: { round: 99, leader: id } });
   for (const { host } of world.replicas) {
-    vi.spyOn(host?.replica?.forks ?? expect.unreachable(), 'reportFor').mockReturnValue(undefined);
+    assert(host?.replica);
+    vi.spyOn(host.replica.forks, 'reportFor').mockReturnValue(undefined);
   }
   const contradicts = vi.spyOn(forks, 'contradicts');
   world.network.cut([]);

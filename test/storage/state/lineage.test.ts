@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeBatch } from '../../../src/kv/batch-codec.ts';
 import type { Command } from '../../../src/paxos/command.ts';

@@ -54,6 +54,7 @@ test.each<Partial<ReplicaReport>>([
 ])('a replica that reports %j is named, and no other may fail', (told) => {
   const report = {
     ...NO_SOURCES.figures(),
+    events: [],
     uptimeMs: 0,
     traffic: new Traffic(0).report(0),
     ...told,

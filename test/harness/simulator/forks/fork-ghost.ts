@@ -6,6 +6,7 @@ import type { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
 import type { ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
+import { asBuffer } from '../../../../src/storage/database/bytes.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
 import { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
@@ -59,7 +60,7 @@ export class ForkGhost extends Ghost {
     check(isKept, 'I31: the loser of a fork keeps its promise', `replica ${id}`);
     this.#promisedRounds.set(id, highestRound);
     const hasOldVote = proposals.some(
-      ({ command }) => command.type === 'batch' && Buffer.from(command.bytes).includes(FIRST),
+      ({ command }) => command.type === 'batch' && asBuffer(command.bytes).includes(FIRST),
     );
     const isMixed = hasOldVote && store.hasKeyInIndex(SECOND);
     check(!isMixed, 'I31: the loser of a fork drops its votes', `replica ${id}`);

@@ -38,6 +38,10 @@ export function forkPlan(random: Random, usual: Plan): Plan {
   };
 }
 
+function isMarked({ directory }: SimulatedReplica): boolean {
+  return directory.diverged.marked !== undefined;
+}
+
 export class ForkWorld {
   readonly #world: HealedWorld;
   readonly #ghost: ForkGhost;
@@ -169,8 +173,6 @@ export class ForkWorld {
     const { probes, runWhile, time } = this.#world;
     const random = this.#random;
     const crashShare = random.pick([0, 0.05]);
-    const isMarked = (one: SimulatedReplica): boolean =>
-      one.directory.diverged.marked !== undefined;
     for (const endMs = time.nowMs() + forMs; time.nowMs() < endMs;) {
       const untilMs = time.nowMs() + random.between(1, 200);
       runWhile(() => time.nowMs() < untilMs && !(replicas.some(isMarked) && random.chance(0.05)));
@@ -225,7 +227,13 @@ export class ForkWorld {
   }
 
   #write(at: SimulatedReplica, key: string, done: (isApplied: boolean) => unknown): void {
-    const put = { type: 'put', key, value: Buffer.of(1), contentType: 'a/b', prev: false } as const;
+    const put = {
+      type: 'put',
+      key,
+      value: Uint8Array.of(1),
+      contentType: 'a/b',
+      prev: false,
+    } as const;
     at.host?.write(put, { deadlineMs: 3_000 }, ({ type }) => done(type === 'applied'));
   }
 }
