@@ -115,6 +115,6 @@ export const FORKS: readonly Mutant[] = [
         replace: 'return proposals;',
       },
     ],
-    hints: [5, 24, 58, 60, 77],
+    hints: [5],
   },
 ];

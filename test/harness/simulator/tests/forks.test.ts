@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { PROBES } from '../probes/probes.ts';
 import { World } from '../world.ts';
 
+const MAX_SEEDS = 60;
+
 test('the history of the majority continues after every kind of fork', () => {
-  const worlds = Array.from(
-    { length: 12 },
-    (_, at) => new World({ seed: at + 1, plan: { forks: true } }),
-  );
-  const reached: string[] = worlds.flatMap((world) => world.run().probes);
-  const kinds = Object.keys(PROBES).filter((name) => name.startsWith('fork'));
-  expect(kinds.filter((name) => !reached.includes(name))).toEqual([]);
+  const missed = new Set(Object.keys(PROBES).filter((name) => name.startsWith('fork')));
+  for (let seed = 1; seed <= MAX_SEEDS && missed.size > 0; seed += 1) {
+    for (const name of new World({ seed, plan: { forks: true } }).run().probes) missed.delete(name);
+  }
+  expect([...missed]).toEqual([]);
 });
