@@ -59,7 +59,7 @@ export const COMPACTION: readonly Mutant[] = [
         find: "      if (added === 'more') return this.#ask(staging);\n",
         replace: `      if (added === 'more') {
         this.stop();
-        return this.#options.onComplete(answer.slot, staging.level);
+        return this.#options.onComplete({ appliedUpTo: answer.slot } as StateMeta);
       }
 `,
       },

@@ -112,7 +112,7 @@ export const FORKS: readonly Mutant[] = [
       {
         file: 'replica/forks.ts',
         find: 'if (lineage === undefined) return proposals;',
-        replace: 'return proposals;',
+        replace: 'if (proposals.length > 0) return proposals;',
       },
     ],
     hints: [5],
