@@ -129,7 +129,7 @@ export class EtcdPort {
     }
     if (this.#port.isLongLeaderless) {
       this.#endLongLived(FAILURES.noLeader, (call) => call.needsLeader);
-    } else if (this.#port.api.outage.isOn) {
+    } else if (this.#port.api.outage.isOn && replica.leader() !== undefined) {
       this.#endLongLived(FAILURES.timedOut, (call) => call.needsLeader);
     }
     this.#gate.check();

@@ -176,6 +176,7 @@ export async function servePort(options: Options = {}) {
     put: (key: string, value = 'v') => ask('Put', { key: bytes(key), value: bytes(value) }),
     post: (path: string, body: string, headers: Record<string, string> = {}) =>
       fetch(url + path, { method: 'POST', body, headers }),
+    outage: api.outage,
     /** Its secret is `secret-NAME`. */
     createToken: (token: Omit<Token, 'hash'>) =>
       write({

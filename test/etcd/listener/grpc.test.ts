@@ -9,7 +9,7 @@ import {
 import { connect as connectTcp } from 'node:net';
 import { text as readAll } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 import { grpcPathOf } from '../../../src/etcd/protocol/methods.ts';
@@ -189,6 +189,19 @@ test('a stream ends at its deadline, and without a leader only if it needs one',
   expect(await needy.status).toBe('14 etcdserver: no leader');
   expect(await timed.status).toBe('4 context deadline exceeded');
   expect(await port.metric('streams')).toBe(1);
+});
+
+test('a watch that needs a leader ends with "no leader", even if an outage is noticed first', async () => {
+  const port = await servePort();
+  const stream = open(sessionTo(port.url), grpcPathOf('Watch'), { hasleader: 'true' });
+  const status = statusOf(stream);
+  await once(stream.end(WATCH), 'data');
+  port.isolate();
+  while (!port.outage.isOn) port.outage.check();
+  const asked = vi.spyOn(port.outage, 'isOn', 'get');
+  await expect.poll(() => asked, { timeout: 30_000 }).toHaveBeenCalled();
+  port.time.ms += 1001;
+  expect(await status).toBe('14 etcdserver: no leader');
 });
 
 test('a watch that needs a leader can be opened during an election, but not later', async () => {
