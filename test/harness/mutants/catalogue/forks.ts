@@ -73,7 +73,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'this.abandonHistory(mark);',
       },
     ],
-    hints: [1],
+    hints: [2],
   },
   {
     ...COMMON,
@@ -87,7 +87,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'history: undefined',
       },
     ],
-    hints: [1],
+    hints: [46],
   },
   {
     ...COMMON,
