@@ -80,7 +80,7 @@ export default defineConfig({
       {
         test: { ...common, name: 'core', include: [CORE], exclude: [...common.exclude, ...HEAVY] },
       },
-      { test: { ...common, name: 'heavy', include: HEAVY, testTimeout: 120_000 } },
+      { test: { ...common, name: 'heavy', include: HEAVY } },
       { test: { ...common, name: 'house', include: HOUSE } },
       {
         test: {
