@@ -12,7 +12,7 @@ import { inputStream } from '../storage/directory/input-stream.ts';
 import { decodeLogFile, type LogFile } from '../storage/log/log-file.ts';
 import { parseJson } from '../storage/state/backup-file.ts';
 import { type ByteStream, type OpenedBackup, withBackup } from '../storage/state/backup-streams.ts';
-import { decrypted, type Identity, NAME_IDENTITY } from './encryption.ts';
+import { decrypted, type Identity } from './encryption.ts';
 import { readAhead } from './read-ahead.ts';
 import { collect, isMissing, type ObjectStore, StoreError } from './stores/object-store.ts';
 
@@ -132,7 +132,7 @@ export class Archive {
     const other = this.#identity === undefined ? '' : ', and --identity has another key';
     throw new UsageError(
       `the archive is encrypted to ${recipients.join(' and ')}${other}`,
-      NAME_IDENTITY,
+      'name the file with its private key:  --identity FILE',
     );
   }
 
@@ -147,12 +147,15 @@ export class Archive {
   /** Lists the base backups, oldest first. */
   async bases(): Promise<readonly Piece[]> {
     const names = await collect(this.store.list(`${this.clusterId}/bases/`));
-    return names.flatMap((name) => pieceOf(name) ?? []);
+    return names.flatMap(({ name }) => pieceOf(name) ?? []);
   }
 
   /** Lists the log files that end after `slot`, sorted by their last slot. */
   async *logAfter(slot: Slot): AsyncIterable<LogPiece> {
-    for await (const name of this.store.list(`${this.clusterId}/log/`, this.#logPrefix(slot + 1))) {
+    for await (const { name } of this.store.list(
+      `${this.clusterId}/log/`,
+      this.#logPrefix(slot + 1),
+    )) {
       const piece = pieceOf(name);
       if (piece !== undefined && piece.slot > slot) yield piece;
     }

@@ -57,7 +57,9 @@ export async function findSource({
   const store = await openStore(location);
   const archive = await openArchive(store, identity);
   if (archive !== undefined) return archive;
-  const newest = (await collect(store.list('synod-'))).findLast((name) => DATED.test(name));
+  const newest = (await collect(store.list('synod-'))).findLast(({ name }) =>
+    DATED.test(name),
+  )?.name;
   if (newest === undefined) {
     const isData = existsSync(path.join(location, 'identity.json'));
     const hint = isData

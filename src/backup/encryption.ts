@@ -1,11 +1,11 @@
 /** Encrypts and decrypts streams in the format of age (age-encryption.org/v1). */
 import type { Decrypter } from 'age-encryption';
 import { messageOf } from '../config/unknown-values.ts';
-import { UsageError } from '../process/exit-status.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 import { peek } from '../storage/directory/input-stream.ts';
 import type { ByteStream } from '../storage/state/backup-streams.ts';
+import { EncryptionError } from './encryption-error.ts';
 
 type Bytes = AsyncIterable<Buffer> | Iterable<Buffer>;
 
@@ -14,6 +14,8 @@ export interface Encryption {
   readonly recipients: readonly string[];
   /** The file name suffix: `.age`, or empty without encryption. */
   readonly suffix: string;
+  /** Why these recipients are unfit for backups, and what to do. `encrypt` works regardless. */
+  readonly problem: string | undefined;
   encrypt(bytes: Bytes): ByteStream;
 }
 
@@ -25,28 +27,38 @@ export interface Identity {
 
 const MAGIC = 'age-encryption.org/';
 const SECRET_KEY = /^AGE-SECRET-KEY-/i;
-export const NAME_IDENTITY = 'name the file with its private key:  --identity FILE';
+const POST_QUANTUM = /^age1(tag)?pq1/;
+/** The private keys of these recipients are in hardware, which only a plugin of age can use. */
+const IN_HARDWARE = /^age1tag(pq)?1/;
 
 export async function encryptionTo(given: readonly string[] = []): Promise<Encryption> {
   const recipients = [...new Set(given.map((one) => one.trim()))].toSorted();
-  if (recipients.length === 0) return { recipients, suffix: '', encrypt: streamOf };
+  if (recipients.length === 0)
+    return { recipients, suffix: '', problem: undefined, encrypt: streamOf };
   const encrypter = new (await import('age-encryption')).Encrypter();
   for (const recipient of recipients) {
     try {
       encrypter.addRecipient(recipient);
     } catch {
-      // Keep the argument out of the error message, because it may be a private key.
-      throw new UsageError(
-        '--encrypt-to needs a public key of age, which begins with age1',
-        'this prints it:  age-keygen -y FILE',
-      );
+      throw new EncryptionError('bad-recipient');
     }
   }
   return {
     recipients,
     suffix: '.age',
+    problem: problemOf(recipients),
     encrypt: (bytes) => through(bytes, (input) => encrypter.encrypt(input)),
   };
+}
+
+function problemOf(recipients: readonly string[]): string | undefined {
+  const postQuantum = recipients.filter((one) => POST_QUANTUM.test(one)).length;
+  if (postQuantum > 0 && postQuantum < recipients.length)
+    return 'post-quantum and classic recipients are mixed, so a quantum computer could still decrypt the files; use keys of one kind';
+  if (!recipients.every((one) => IN_HARDWARE.test(one))) return undefined;
+  const [start, command] =
+    postQuantum > 0 ? ['age1tagpq1', 'age-keygen -pq'] : ['age1tag1', 'age-keygen'];
+  return `Synod cannot decrypt files for a recipient ${start}..., which needs a plugin of age; add a recipient from "${command}"`;
 }
 
 /** Parses the text of an identity file, as `age-keygen` writes it. */
@@ -55,12 +67,8 @@ export async function identityIn(text: string): Promise<Identity> {
   const lines = text.split(/[\r\n]/).map((line) => line.trim());
   const keys = lines.filter((line) => line !== '' && !line.startsWith('#'));
   const decrypter = new age.Decrypter();
-  if (keys.length === 0 || !keys.every((key) => SECRET_KEY.test(key))) {
-    throw new UsageError(
-      '--identity needs a file from age-keygen, with a line that begins with AGE-SECRET-KEY-',
-      'if that file has a passphrase:  --identity <(age -d FILE)',
-    );
-  }
+  if (keys.length === 0 || !keys.every((key) => SECRET_KEY.test(key)))
+    throw new EncryptionError('bad-identity-file');
   try {
     for (const key of keys) decrypter.addIdentity(key);
     return {
@@ -69,7 +77,7 @@ export async function identityIn(text: string): Promise<Identity> {
     };
   } catch {
     // Discard the age library's error message, which may quote the private key.
-    throw new UsageError('--identity: a key in this file is incomplete or mistyped');
+    throw new EncryptionError('bad-private-key');
   }
 }
 
@@ -78,7 +86,7 @@ export async function* decrypted(source: ByteStream, identity: Identity | undefi
   try {
     const { all, start } = await peek(source, MAGIC.length);
     if (!start.toString('latin1', 0, MAGIC.length).startsWith(MAGIC)) yield* all;
-    else if (identity === undefined) throw new UsageError('the backup is encrypted', NAME_IDENTITY);
+    else if (identity === undefined) throw new EncryptionError('no-identity');
     else yield* through(all, (input) => identity.decrypter.decrypt(input));
   } finally {
     await source.return();

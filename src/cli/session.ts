@@ -19,6 +19,7 @@ import { onTerminal, printable } from '../process/terminal-text.ts';
 import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
+import { backupFailure } from './backup/failures.ts';
 import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
 import { shellCommand } from '../client/shell-words.ts';
@@ -378,7 +379,8 @@ export async function runReported(out: Output, run: () => Promise<number | void>
   try {
     return (await run()) ?? EXIT.done;
   } catch (error) {
-    const failure = error instanceof SynodError ? failureOf(error, 'not done') : error;
+    const failure =
+      error instanceof SynodError ? failureOf(error, 'not done') : backupFailure(error);
     const isExpected = failure instanceof CommandError;
     out.note(`synod: ${messageOf(failure)}`);
     if (isExpected) for (const hint of failure.hints) out.note(`  ${hint}`);

@@ -42,7 +42,7 @@ test('a missing key, a wrong key and a truncated file are refused', async () => 
 test('no error repeats a private key', async () => {
   for (const refused of [() => encryptionTo([key]), () => identityIn(key.slice(0, -1))]) {
     await expect(refused()).rejects.toMatchObject({
-      status: 2,
+      name: 'EncryptionError',
       message: expect.not.stringContaining(key.slice(20, 40)),
     });
   }

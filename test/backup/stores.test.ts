@@ -4,7 +4,11 @@ import path from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { FolderStore } from '../../src/backup/stores/folder-store.ts';
 import { isInS3 } from '../../src/backup/stores/locations.ts';
-import { collect, type ObjectStore } from '../../src/backup/stores/object-store.ts';
+import {
+  collect,
+  type ObjectStore,
+  type StoredObject,
+} from '../../src/backup/stores/object-store.ts';
 import { bucketUrl } from '../../src/backup/stores/s3-client.ts';
 import { S3Store } from '../../src/backup/stores/s3-store.ts';
 import { startS3, WITHOUT_S3 } from '../support/s3-server.ts';
@@ -29,13 +33,13 @@ test.for(['a folder', 'S3'])(
       kind === 'S3'
         ? new S3Store('backups', ODD_PATH, (await startS3()).env)
         : new FolderStore(path.join(temporaryFolder(), ODD_PATH));
-    expect(await collect(store.list('log/'))).toEqual([]);
+    expect(await namesOf(store.list('log/'))).toEqual([]);
     for (const name of ['log/2/b', 'log/1/b', 'log/1/a', 'other'])
       await store.write(name, Buffer.from(name));
     await expect(store.write('other', brokenAfter(9 * MIB))).rejects.toThrow('the source broke');
     expect(String(await read(store, 'other'))).toBe('other');
-    expect(await collect(store.list('log/'))).toEqual(['log/1/a', 'log/1/b', 'log/2/b']);
-    expect(await collect(store.list('log/', 'log/1/aa'))).toEqual(['log/1/b', 'log/2/b']);
+    expect(await namesOf(store.list('log/'))).toEqual(['log/1/a', 'log/1/b', 'log/2/b']);
+    expect(await namesOf(store.list('log/', 'log/1/aa'))).toEqual(['log/1/b', 'log/2/b']);
     await store.remove('log/2/b');
     await store.remove('log/2/b');
     expect([await store.has('log/1/a'), await store.has('log/2/b')]).toEqual([true, false]);
@@ -64,7 +68,7 @@ describe('S3', () => {
     const names = Array.from({ length: 2_100 }, (_, at) => `log/${10_000 + at}`);
     mkdirSync(path.join(s3.bucket, 'log'));
     for (const name of names) writeFileSync(path.join(s3.bucket, name), '.');
-    expect(await collect(new S3Store('backups', '', s3.env).list('log/'))).toEqual(names);
+    expect(await namesOf(new S3Store('backups', '', s3.env).list('log/'))).toEqual(names);
     expect(s3.requests).toHaveLength(3);
   });
 
@@ -92,3 +96,7 @@ test('locations and settings that are not understood are refused', () => {
   expect(bucketUrl('b', 'eu-west-1', '')).toBe('https://b.s3.eu-west-1.amazonaws.com');
   expect(bucketUrl('b.c', 'cn-north-1', '')).toBe('https://s3.cn-north-1.amazonaws.com.cn/b.c');
 });
+
+async function namesOf(objects: AsyncIterable<StoredObject>): Promise<string[]> {
+  return (await collect(objects)).map(({ name }) => name);
+}

@@ -5,7 +5,13 @@ import { link, mkdir, readdir, rename, rm, rmdir, stat, writeFile } from 'node:f
 import path from 'node:path';
 import { makeDurableDirectory, syncDirectory } from '../../storage/directory/durable-file.ts';
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
-import { type Content, listInOrder, type ObjectStore, StoreError } from './object-store.ts';
+import {
+  type Content,
+  listInOrder,
+  type ObjectStore,
+  type StoredObject,
+  StoreError,
+} from './object-store.ts';
 
 const PARTIAL = '.partial';
 /** A partial file that has not grown for this long was left by a crash. */
@@ -48,19 +54,25 @@ export class FolderStore implements ObjectStore {
     );
   }
 
-  list(prefix: string, after?: string): AsyncIterable<string> {
-    return listInOrder((start) => this.#namesIn(start), prefix, after);
+  list(prefix: string, after?: string): AsyncIterable<StoredObject> {
+    return listInOrder((start) => this.#entriesIn(start), prefix, after);
   }
 
-  async #namesIn(prefix: string): Promise<readonly string[]> {
+  async #entriesIn(prefix: string): Promise<readonly StoredObject[]> {
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     const entries = await this.#ifPresent(
       folder,
       readdir(this.locate(folder), { withFileTypes: true }),
     );
-    return (entries ?? []).map(
-      (entry) => `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`,
-    );
+    const found: StoredObject[] = [];
+    for (const entry of entries ?? []) {
+      const name = `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`;
+      if (!name.startsWith(prefix)) continue;
+      // Another process may have deleted the file meanwhile.
+      const stats = await this.#ifPresent(name, stat(this.locate(name)));
+      if (stats !== undefined) found.push({ name, bytes: stats.size });
+    }
+    return found;
   }
 
   async remove(name: string): Promise<void> {
@@ -94,7 +106,7 @@ export class FolderStore implements ObjectStore {
   }
 
   async #removeAbandoned(): Promise<void> {
-    for await (const name of this.list(`${PARTIAL}/`)) {
+    for await (const { name } of this.list(`${PARTIAL}/`)) {
       const found = await this.#ifPresent(name, stat(this.locate(name)));
       if (found && Date.now() - found.mtimeMs > ABANDONED_MS)
         await rm(this.locate(name), { force: true });
@@ -113,6 +125,7 @@ export class FolderStore implements ObjectStore {
     const code = codeOf(error);
     const message = `cannot ${verb} ${this.locate(name)}: ${error.message.split(',')[0]}`;
     if (code === 'ENOENT') return new StoreError('missing', message);
+    if (code === 'ENOSPC' || code === 'EDQUOT') return new StoreError('full', message);
     if (code === 'EIO' && verb === 'read') return new StoreError('unreadable', message);
     const hints =
       code === 'EROFS' ? ["under systemd, add the folder to the unit's ReadWritePaths="] : [];

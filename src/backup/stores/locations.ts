@@ -1,8 +1,7 @@
 /** Opens the store for a path or URL that a user has typed. */
 import { statSync } from 'node:fs';
-import { UsageError } from '../../process/exit-status.ts';
 import { FolderStore } from './folder-store.ts';
-import type { ObjectStore } from './object-store.ts';
+import { type ObjectStore, StoreError } from './object-store.ts';
 
 const S3 = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is;
 
@@ -10,7 +9,8 @@ const S3 = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is;
 export function isInS3(location: string): boolean {
   if (S3.test(location)) return true;
   if (!/^(s3:|[a-z\d+]+:\/\/)/i.test(location)) return false;
-  throw new UsageError(
+  throw new StoreError(
+    'misconfigured',
     `${location} is neither a local path nor s3://BUCKET/PATH`,
     "for a server other than Amazon's, set AWS_ENDPOINT_URL",
   );
@@ -28,7 +28,7 @@ export async function openStore(folder: string): Promise<ObjectStore> {
   const [, bucket = '', path = ''] = S3.exec(folder) ?? [];
   const parts = path.split('/').filter((part) => part !== '');
   if (parts.some((part) => /^\.\.?$/.test(part)))
-    throw new UsageError(`${folder}: write the path without . and ..`);
+    throw new StoreError('misconfigured', `${folder}: write the path without . and ..`);
   const { S3Store } = await import('./s3-store.ts');
   return new S3Store(bucket, parts.map((part) => `${part}/`).join(''), process.env);
 }

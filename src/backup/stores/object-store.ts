@@ -1,8 +1,12 @@
 /** Where backups and archives are kept: a folder, or a path in an S3 bucket. */
-import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
 
 export type Content = Buffer | AsyncIterable<Buffer>;
+
+export interface StoredObject {
+  readonly name: string;
+  readonly bytes: number;
+}
 
 /** Names are relative, with `/` between folders. A failure of the store is a `StoreError`. */
 export interface ObjectStore {
@@ -14,21 +18,26 @@ export interface ObjectStore {
   write(name: string, content: Content): Promise<void>;
   /** Writes an object unless it exists. */
   create(name: string, content: Buffer): Promise<void>;
-  /** Yields the names that begin with `prefix` and sort after `after`, in order. */
-  list(prefix: string, after?: string): AsyncIterable<string>;
+  /** Yields the objects whose names begin with `prefix` and sort after `after`, in order. */
+  list(prefix: string, after?: string): AsyncIterable<StoredObject>;
   remove(name: string): Promise<void>;
 }
 
-export class StoreError extends CommandError {
+export class StoreError extends Error {
+  override readonly name = 'StoreError';
   /**
    * The kind of failure. `missing` and `unreadable` concern one object. `refused` needs an
-   * operator's action, such as fixing credentials. `unavailable` may be transient.
+   * operator's action, such as fixing credentials. `unavailable` may be transient, and `full` lasts
+   * until something is deleted. `misconfigured` means that the location or a variable is invalid.
    */
-  readonly kind: 'missing' | 'unreadable' | 'refused' | 'unavailable';
+  readonly kind: 'missing' | 'unreadable' | 'refused' | 'unavailable' | 'full' | 'misconfigured';
+  /** What to do about it. */
+  readonly hints: readonly string[];
 
   constructor(kind: StoreError['kind'], message: string, ...hints: readonly string[]) {
-    super(kind === 'unavailable' ? EXIT.notDone : EXIT.failed, message, hints);
+    super(message);
     this.kind = kind;
+    this.hints = hints;
   }
 }
 
@@ -38,18 +47,19 @@ export function isMissing(error: unknown): boolean {
 
 /**
  * Implements `list` folder by folder, because neither a file system nor every S3 server lists in
- * order. `namesIn` gives the whole names in one folder; those of subfolders end with a slash.
+ * order. `entriesIn` lists one folder, with whole names; those of subfolders end with a slash.
  */
 export async function* listInOrder(
-  namesIn: (prefix: string) => Promise<readonly string[]>,
+  entriesIn: (prefix: string) => Promise<readonly StoredObject[]>,
   prefix: string,
   after = '',
-): AsyncIterable<string> {
-  const names = (await namesIn(prefix)).filter((name) => name > prefix && name.startsWith(prefix));
-  for (const name of [...new Set(names)].toSorted()) {
+): AsyncIterable<StoredObject> {
+  const entries = new Map((await entriesIn(prefix)).map(({ bytes, name }) => [name, bytes]));
+  for (const [name, bytes] of [...entries].toSorted(([one], [other]) => (one < other ? -1 : 1))) {
+    if (name === prefix || !name.startsWith(prefix)) continue;
     if (name.endsWith('/')) {
-      if (name > after || after.startsWith(name)) yield* listInOrder(namesIn, name, after);
-    } else if (name > after) yield name;
+      if (name > after || after.startsWith(name)) yield* listInOrder(entriesIn, name, after);
+    } else if (name > after) yield { name, bytes };
   }
 }
 

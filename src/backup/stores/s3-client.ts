@@ -8,7 +8,6 @@ import { AwsV4Signer } from 'aws4fetch';
 import { Agent, type Dispatcher, EnvHttpProxyAgent, request } from 'undici';
 import { isLoopback } from '../../config/loopback.ts';
 import { messageOf } from '../../config/unknown-values.ts';
-import { UsageError } from '../../process/exit-status.ts';
 import { StoreError } from './object-store.ts';
 
 export interface S3Request {
@@ -29,6 +28,7 @@ const BACKOFF_MS = 100;
 const SILENCE_MS = 30_000;
 const SLICE_BYTES = 64 * 1024;
 const TRANSIENT = /^(RequestTimeout|SlowDown|InternalError|ConditionalRequestConflict|BadDigest)$/;
+const FULL = /Quota|StorageFull|InsufficientStorage/;
 const OF_ONE_OBJECT = new Map<string, StoreError['kind']>([
   ['NoSuchKey', 'missing'],
   ['InvalidObjectState', 'unreadable'],
@@ -55,7 +55,8 @@ export class S3Client {
     const read = (name: string): string => environment[`AWS_${name}`]?.trim() ?? '';
     const [accessKeyId, secretAccessKey] = [read('ACCESS_KEY_ID'), read('SECRET_ACCESS_KEY')];
     if (accessKeyId === '' || secretAccessKey === '') {
-      throw new UsageError(
+      throw new StoreError(
+        'misconfigured',
         'S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment',
         'for one command with a profile or a role:  eval "$(aws configure export-credentials --format env)"',
       );
@@ -147,7 +148,10 @@ export class S3Client {
   #refusal({ key, method }: S3Request, status: number, xml: XmlElement | undefined): StoreError {
     const code = textOf(xml, 'Code');
     const isTransient = status >= 500 || status === 429 || TRANSIENT.test(code);
-    const kind = OF_ONE_OBJECT.get(code) ?? (isTransient ? 'unavailable' : 'refused');
+    const kind =
+      status === 507 || FULL.test(code)
+        ? 'full'
+        : (OF_ONE_OBJECT.get(code) ?? (isTransient ? 'unavailable' : 'refused'));
     const why = code === '' ? `from ${this.#url}` : `${code}: ${textOf(xml, 'Message')}`;
     const advice = code === '' && !isTransient ? ['check AWS_ENDPOINT_URL'] : adviceFor(code);
     return new StoreError(
@@ -163,9 +167,13 @@ export function bucketUrl(bucket: string, region: string, endpoint: string): str
   if (endpoint !== '') {
     if (/^https?:\/\/[^@?#]+$/i.test(endpoint) && URL.canParse(endpoint))
       return `${endpoint.replace(/\/+$/, '')}/${bucket}`;
-    throw new UsageError('AWS_ENDPOINT_URL must be a URL such as https://s3.example.com');
+    throw new StoreError(
+      'misconfigured',
+      'AWS_ENDPOINT_URL must be a URL such as https://s3.example.com',
+    );
   }
-  if (!/^[a-z\d-]+$/.test(region)) throw new UsageError(`AWS_REGION: "${region}" is not a region`);
+  if (!/^[a-z\d-]+$/.test(region))
+    throw new StoreError('misconfigured', `AWS_REGION: "${region}" is not a region`);
   const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
   // Amazon's wildcard certificate does not cover a bucket name with dots.
   return /^[a-z\d-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;

@@ -5,6 +5,7 @@ import {
   isMissing,
   listInOrder,
   type ObjectStore,
+  type StoredObject,
   StoreError,
 } from './object-store.ts';
 import { ATTEMPTS, childrenOf, S3Client, textOf } from './s3-client.ts';
@@ -135,12 +136,14 @@ export class S3Store implements ObjectStore {
     if (statusCode === NOT_IMPLEMENTED && !(await this.has(name))) await this.write(name, body);
   }
 
-  list(prefix: string, after?: string): AsyncIterable<string> {
-    return listInOrder((start) => this.#namesIn(start), prefix, after);
+  list(prefix: string, after?: string): AsyncIterable<StoredObject> {
+    return listInOrder((start) => this.#entriesIn(start), prefix, after);
   }
 
-  async #namesIn(prefix: string): Promise<readonly string[]> {
-    const keys: string[] = [];
+  async #entriesIn(prefix: string): Promise<readonly StoredObject[]> {
+    const entries: StoredObject[] = [];
+    const add = (key: string, bytes: number): void =>
+      void entries.push({ name: key.slice(this.#prefix.length), bytes });
     for (let position = {}; ;) {
       const query = {
         'list-type': '2',
@@ -155,12 +158,12 @@ export class S3Store implements ObjectStore {
           `the list of ${this.locate(prefix)} did not come from an S3 server`,
           'check AWS_ENDPOINT_URL',
         );
-      for (const object of childrenOf(xml, 'Contents')) keys.push(textOf(object, 'Key'));
+      for (const object of childrenOf(xml, 'Contents'))
+        add(textOf(object, 'Key'), Number(textOf(object, 'Size')));
       // Some servers omit the slash at the end of a folder.
       for (const folder of childrenOf(xml, 'CommonPrefixes'))
-        keys.push(textOf(folder, 'Prefix').replace(/\/?$/, '/'));
-      if (textOf(xml, 'IsTruncated') !== 'true')
-        return keys.map((key) => key.slice(this.#prefix.length));
+        add(textOf(folder, 'Prefix').replace(/\/?$/, '/'), 0);
+      if (textOf(xml, 'IsTruncated') !== 'true') return entries;
       position = { 'continuation-token': textOf(xml, 'NextContinuationToken') };
     }
   }

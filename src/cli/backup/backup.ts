@@ -124,7 +124,7 @@ async function openFolder(folder: string, user: string): Promise<ObjectStore> {
 
 /** Prunes old backups, and partial files older than `newest` left by SIGKILL or a power cut. */
 async function removeOldest(store: ObjectStore, keep: number, newest: string): Promise<void> {
-  const names = await collect(store.list('synod-'));
+  const names = (await collect(store.list('synod-'))).map(({ name }) => name);
   const old = names.filter((name) => DATED.test(name)).slice(0, -keep);
   const cut = names.filter(
     (name) => name < newest && name.endsWith(PARTIAL) && DATED.test(name.slice(0, -PARTIAL.length)),

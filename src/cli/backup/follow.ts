@@ -11,6 +11,7 @@ import { NewerFormatError } from '../../storage/database/storage-error.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { reporterOf } from '../progress.ts';
+import { backupFailure } from './failures.ts';
 
 interface FollowOptions {
   readonly every?: string;
@@ -66,7 +67,8 @@ async function keepWriting(options: WriterOptions, signal: AbortSignal): Promise
         if (warnedAtMs !== undefined) reporter.note('the archive is being written again');
         [hasWorked, warnedAtMs] = [true, undefined];
       } catch (error) {
-        const isFinal = error instanceof NewerFormatError || error instanceof UsageError;
+        const isFinal =
+          error instanceof NewerFormatError || backupFailure(error) instanceof UsageError;
         if (isLast || isFinal || (!hasWorked && isLasting(error))) throw error;
         if (startMs - (warnedAtMs ?? -Infinity) >= REMINDER_MS) {
           reporter.note(
@@ -88,5 +90,6 @@ async function keepWriting(options: WriterOptions, signal: AbortSignal): Promise
 /** Whether a failure needs an operator, as wrong credentials do. */
 export function isLasting(error: unknown): boolean {
   if (error instanceof SynodError) return !error.retryable && error.outcome !== 'unknown';
-  return !(error instanceof CommandError && error.status === EXIT.notDone);
+  const failure = backupFailure(error);
+  return !(failure instanceof CommandError && failure.status === EXIT.notDone);
 }

@@ -16,6 +16,7 @@ import {
 import { NEEDS_EMPTY, restoreBackup } from '../../storage/directory/restore-backup.ts';
 import { checkBackup, type CheckedBackup } from '../../storage/state/backup-streams.ts';
 import { Output } from '../output.ts';
+import { backupFailure } from './failures.ts';
 import { revisionText, type SourceFlags, sourceOptions, withProgress } from './source-options.ts';
 
 export interface RestoreOptions extends SourceFlags {
@@ -63,7 +64,8 @@ export async function restoreReplicas(
       const made = await restoreBackup({ ...first, others, clusterId, open });
       return { ...made, moment: revisionText(made.head.revision, source) };
     });
-  } catch (error) {
+  } catch (thrown) {
+    const error = backupFailure(thrown);
     const status = error instanceof UsageError ? EXIT.usage : EXIT.failed;
     throw new CommandError(
       status,

@@ -8,6 +8,7 @@ import { readNamed } from '../input.ts';
 import { parseMoment } from '../moment-argument.ts';
 import type { Output } from '../output.ts';
 import { Progress, reporterOf } from '../progress.ts';
+import { backupFailure } from './failures.ts';
 
 export interface SourceFlags {
   readonly to?: string | undefined;
@@ -26,7 +27,11 @@ export async function sourceOptions(
     location,
     target: agoMs === undefined ? target : { timeMs: Date.now() - agoMs },
     identity:
-      identity === undefined ? undefined : await identityIn(readNamed('--identity', identity)),
+      identity === undefined
+        ? undefined
+        : await identityIn(readNamed('--identity', identity)).catch((error: unknown) => {
+            throw backupFailure(error);
+          }),
     reporter: reporterOf(out),
   };
 }
