@@ -24,8 +24,6 @@ const CLUSTER = 'test/processes/{any-replica,crash,paused-leader}.test.ts';
 
 const common = {
   exclude: ['test/data/**', 'node_modules/**', 'dist/**'],
-  // The contexts of whoever runs the tests must not send a command to their cluster.
-  env: { XDG_CONFIG_HOME: '/nonexistent' },
   testTimeout: 60_000,
   hookTimeout: 60_000,
   pool: 'forks' as const,
@@ -68,6 +66,7 @@ const slow = {
  */
 export default defineConfig({
   test: {
+    globalSetup: ['test/support/environment.ts'],
     // The in-process projects share these workers: three for two cores, because tests often wait.
     maxWorkers: 3,
     coverage: {

@@ -73,7 +73,7 @@ export function addClusterCommands(program: StrictCommand): void {
       usage: 'backup DEST | --every TIME DEST | --follow DEST',
       summary: 'back up once, on a schedule, or continuously',
       description:
-        'DEST is a file, a folder or s3://BUCKET/PATH. S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and takes AWS_REGION and AWS_ENDPOINT_URL.',
+        'DEST is a file, a folder or s3://BUCKET/PATH. S3 takes the usual variables, such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_PROFILE, AWS_REGION and AWS_ENDPOINT_URL.',
       examples: [
         ['backup today.backup', ''],
         ['backup today.backup.gz', 'gzipped'],

@@ -66,7 +66,7 @@ export function runs<Options extends OptionValues>(
         session.out.note(`Warning: ${name} is not UTF-8, so ${program[0]} gets it with U+FFFD.`);
       }
       const call = async () => run({ session, args, program, options: command.opts<Options>() });
-      return call().catch((error: unknown) => command.throwWithUsage(error));
+      return call().catch((error: unknown) => rethrow(command, error));
     });
   });
 }
@@ -83,9 +83,15 @@ export function runsAlone(
     ]);
     const out = new Output(process.stdout, process.stderr, process.env);
     process.exitCode = await runReported(out, () =>
-      run(out).catch((error: unknown) => command.throwWithUsage(error)),
+      run(out).catch((error: unknown) => rethrow(command, error)),
     );
   });
+}
+
+/** Adds the usage line to usage errors, including those that stand for an error of `src/backup`. */
+async function rethrow(command: StrictCommand, error: unknown): Promise<never> {
+  const { backupFailure } = await import('./backup/failures.ts');
+  return command.throwWithUsage(backupFailure(error));
 }
 
 export function withIdentity(command: StrictCommand): StrictCommand {

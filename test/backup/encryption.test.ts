@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { generateIdentity } from 'age-encryption';
+import { generateHybridIdentity, generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { decrypted, encryptionTo, type Identity, identityIn } from '../../src/backup/encryption.ts';
 import { collect } from '../../src/backup/stores/object-store.ts';
@@ -46,4 +46,17 @@ test('no error repeats a private key', async () => {
       message: expect.not.stringContaining(key.slice(20, 40)),
     });
   }
+});
+
+test('recipients are unfit if Synod can decrypt for none, or if only some are post-quantum', async () => {
+  const hardware = 'age1tag1qd8y3m9aghhral923y4me05387zpd0qr48dhz40mf2u7ez38z0095ds8cwv';
+  const classic = await identityToRecipient(key);
+  const postQuantum = await identityToRecipient(await generateHybridIdentity());
+  for (const fit of [[], [classic], [postQuantum], [hardware, classic]])
+    expect((await encryptionTo(fit)).problem).toBeUndefined();
+  expect((await encryptionTo([hardware])).problem).toContain('cannot decrypt');
+  for (const other of [classic, hardware])
+    expect((await encryptionTo([postQuantum, other])).problem).toContain('mixed');
+  const forBoth = await collect((await encryptionTo([hardware, classic])).encrypt([PLAIN]));
+  expect((await open(Buffer.concat(forBoth), identity)).equals(PLAIN)).toBe(true);
 });

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { PassThrough } from 'node:stream';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { FolderStore } from '../../src/backup/stores/folder-store.ts';
 import { isInS3 } from '../../src/backup/stores/locations.ts';
 import {
@@ -9,12 +10,13 @@ import {
   type ObjectStore,
   type StoredObject,
 } from '../../src/backup/stores/object-store.ts';
-import { bucketUrl } from '../../src/backup/stores/s3-client.ts';
-import { S3Store } from '../../src/backup/stores/s3-store.ts';
 import { startS3, WITHOUT_S3 } from '../support/s3-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { eventually } from '../support/until.ts';
+import { openS3 } from './mock-s3.ts';
 
 const MIB = 1024 * 1024;
+const SMALL_PARTS = { AWS_S3_PART_MIB: '8' };
 const ODD_PATH = "a b+c&(备份)'/";
 
 const read = async (store: ObjectStore, name: string) =>
@@ -31,7 +33,7 @@ test.for(['a folder', 'S3'])(
     if (kind === 'S3') skip(...WITHOUT_S3);
     const store: ObjectStore =
       kind === 'S3'
-        ? new S3Store('backups', ODD_PATH, (await startS3()).env)
+        ? await openS3({ ...(await startS3()).env, ...SMALL_PARTS }, `backups/${ODD_PATH}`)
         : new FolderStore(path.join(temporaryFolder(), ODD_PATH));
     expect(await namesOf(store.list('log/'))).toEqual([]);
     for (const name of ['log/2/b', 'log/1/b', 'log/1/a', 'other'])
@@ -40,6 +42,7 @@ test.for(['a folder', 'S3'])(
     expect(String(await read(store, 'other'))).toBe('other');
     expect(await namesOf(store.list('log/'))).toEqual(['log/1/a', 'log/1/b', 'log/2/b']);
     expect(await namesOf(store.list('log/', 'log/1/aa'))).toEqual(['log/1/b', 'log/2/b']);
+    expect(await collect(store.list('o'))).toEqual([{ name: 'other', bytes: 5 }]);
     await store.remove('log/2/b');
     await store.remove('log/2/b');
     expect([await store.has('log/1/a'), await store.has('log/2/b')]).toEqual([true, false]);
@@ -52,7 +55,7 @@ describe('S3', () => {
 
   test('a multipart upload survives 503s, and a download a broken connection', async () => {
     const s3 = await startS3();
-    const store = new S3Store('backups', '', s3.env);
+    const store = await openS3({ ...s3.env, ...SMALL_PARTS });
     const content = randomBytes(17 * MIB);
     s3.fault = () => (s3.requests.length % 2 === 1 ? 'busy' : undefined);
     await store.write('large', content);
@@ -68,7 +71,7 @@ describe('S3', () => {
     const names = Array.from({ length: 2_100 }, (_, at) => `log/${10_000 + at}`);
     mkdirSync(path.join(s3.bucket, 'log'));
     for (const name of names) writeFileSync(path.join(s3.bucket, name), '.');
-    expect(await namesOf(new S3Store('backups', '', s3.env).list('log/'))).toEqual(names);
+    expect(await namesOf((await openS3(s3.env)).list('log/'))).toEqual(names);
     expect(s3.requests).toHaveLength(3);
   });
 
@@ -79,7 +82,7 @@ describe('S3', () => {
       ['backups', { AWS_ACCESS_KEY_ID: 'nobody' }, 'AWS_ACCESS_KEY_ID'],
       ['absent', {}, 'create the bucket'],
     ] as const) {
-      await expect(new S3Store(bucket, '', { ...s3.env, ...env }).has('a')).rejects.toMatchObject({
+      await expect((await openS3({ ...s3.env, ...env }, bucket)).has('a')).rejects.toMatchObject({
         kind: 'refused',
         hints: [expect.stringContaining(advice)],
       });
@@ -88,14 +91,44 @@ describe('S3', () => {
   });
 });
 
-test('locations and settings that are not understood are refused', () => {
+test('locations that are not understood are refused', () => {
   for (const location of ['gs://bucket/a', 's3:/bucket', 's3://', 'https://example.com/a'])
     expect(() => isInS3(location)).toThrow('neither a local path');
-  expect(() => new S3Store('backups', '', {})).toThrow('AWS_ACCESS_KEY_ID');
-  expect(() => bucketUrl('b', 'x', 'localhost:9000')).toThrow('AWS_ENDPOINT_URL');
-  expect(bucketUrl('b', 'eu-west-1', '')).toBe('https://b.s3.eu-west-1.amazonaws.com');
-  expect(bucketUrl('b.c', 'cn-north-1', '')).toBe('https://s3.cn-north-1.amazonaws.com.cn/b.c');
 });
+
+async function* fullDisk(): AsyncIterable<Buffer> {
+  yield Buffer.alloc(1);
+  throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC', syscall: 'write' });
+}
+
+test.for([-1, 1])(
+  'on a full disk with a clock %i year off, only abandoned partial files go',
+  async (years) => {
+    const root = temporaryFolder();
+    const partials = path.join(root, '.partial');
+    mkdirSync(partials);
+    vi.useFakeTimers({ toFake: ['Date', 'performance', 'setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const slow = new PassThrough();
+    const writing = new FolderStore(root).write('slow', slow);
+    await eventually(async () => readdirSync(partials).length === 1);
+    const [live = ''] = readdirSync(partials);
+    utimesSync(path.join(partials, live), 1, 1);
+    writeFileSync(path.join(partials, 'abandoned'), 'x');
+    vi.setSystemTime(Date.now() + years * 365 * 86_400_000);
+
+    const store = new FolderStore(root);
+    await expect(store.write('a', fullDisk())).rejects.toMatchObject({ kind: 'full' });
+    expect(readdirSync(partials)).toHaveLength(2);
+    vi.advanceTimersByTime(180_000);
+    await eventually(async () => statSync(path.join(partials, live)).mtimeMs > 1_000);
+    await expect(store.write('a', fullDisk())).rejects.toMatchObject({ kind: 'full' });
+    expect(readdirSync(partials)).toEqual([live]);
+    slow.end('done');
+    await writing;
+    expect(String(await read(store, 'slow'))).toBe('done');
+  },
+);
 
 async function namesOf(objects: AsyncIterable<StoredObject>): Promise<string[]> {
   return (await collect(objects)).map(({ name }) => name);

@@ -18,6 +18,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { startChild } from '../../src/dev/processes/child.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { freeBasePort } from '../processes/launcher.ts';
+import { installEnvironment } from '../support/environment.ts';
 
 const READY_MS = 60_000;
 /** What npm says when it cannot reach its registry. */
@@ -32,7 +33,7 @@ function emptyFolder(): string {
 
 function sh(cwd: string, command: string, variables: NodeJS.ProcessEnv = {}): string {
   // What npm tells its own children would lead npm back to this project.
-  const own = Object.entries(process.env).filter(
+  const own = Object.entries(installEnvironment()).filter(
     ([name]) => !/^(npm_|NODE_(?!EXTRA_CA_CERTS)|SYNOD_)/i.test(name),
   );
   const env = { ...Object.fromEntries(own), ...variables };
@@ -163,15 +164,11 @@ function folderOfNode(major: number): string | undefined {
   const find = () =>
     [...given, path.dirname(process.execPath), path.join(prefix, 'bin')].find(isIt);
   if (find() === undefined) {
-    spawnSync('micromamba', [
-      'create',
-      '-qy',
-      '-p',
-      prefix,
-      '-c',
-      'conda-forge',
-      `nodejs=${major}`,
-    ]);
+    spawnSync(
+      'micromamba',
+      ['create', '-qy', '-p', prefix, '-c', 'conda-forge', `nodejs=${major}`],
+      { env: installEnvironment() },
+    );
   }
   return find();
 }

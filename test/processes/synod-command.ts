@@ -35,9 +35,17 @@ export class SynodCommand {
   readonly #env: NodeJS.ProcessEnv;
 
   constructor(endpoints: readonly string[], env: NodeJS.ProcessEnv = {}) {
-    const { PATH, HOME, TMPDIR, XDG_CONFIG_HOME } = process.env;
+    const { PATH, HOME, TMPDIR, XDG_CONFIG_HOME, AWS_EC2_METADATA_DISABLED } = process.env;
     this.endpoints = endpoints.join(',');
-    this.#env = { PATH, HOME, TMPDIR, XDG_CONFIG_HOME, SYNOD_ENDPOINTS: this.endpoints, ...env };
+    this.#env = {
+      PATH,
+      HOME,
+      TMPDIR,
+      XDG_CONFIG_HOME,
+      AWS_EC2_METADATA_DISABLED,
+      SYNOD_ENDPOINTS: this.endpoints,
+      ...env,
+    };
   }
 
   /** Standard input is empty unless given. */

@@ -5,6 +5,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { installEnvironment } from './environment.ts';
 
 const KEPT = resolve('runs', 'released');
 const INSTALL_LIMIT_MS = 300_000;
@@ -32,7 +33,7 @@ export function buildRelease(commit: string): { readonly folder: string } | stri
     execFileSync('git', ['checkout-index', '--all', `--prefix=${making}/`], { env: index });
     const options = { cwd: making, encoding: 'utf8', timeout: INSTALL_LIMIT_MS } as const;
     const install = ['ci', '--ignore-scripts', '--no-audit', '--no-fund'];
-    const { status, stderr } = spawnSync('npm', install, options);
+    const { status, stderr } = spawnSync('npm', install, { env: installEnvironment(), ...options });
     if (status !== 0) return `npm ci failed for ${commit}: ${stderr.trim().slice(0, 500)}`;
     execFileSync('npm', ['run', '--silent', 'build'], { ...options, stdio: 'inherit' });
     renameSync(making, folder);

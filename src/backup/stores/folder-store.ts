@@ -1,7 +1,7 @@
 /** Objects as files. Each is written in `.partial/`, fsynced, and then moved into place. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { link, mkdir, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { link, mkdir, readdir, rename, rm, rmdir, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { makeDurableDirectory, syncDirectory } from '../../storage/directory/durable-file.ts';
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
@@ -14,12 +14,21 @@ import {
 } from './object-store.ts';
 
 const PARTIAL = '.partial';
-/** A partial file that has not grown for this long was left by a crash. */
-const ABANDONED_MS = 600_000;
+/** A writer touches its partial file this often, even while it waits for content. */
+const TOUCH_MS = 5_000;
+/** A partial file that was seen unchanged for this long was left by a crash. NFS caches for 60 s. */
+const ABANDONED_MS = 120_000;
 const REFUSALS = new Set(['EACCES', 'EEXIST', 'EISDIR', 'ENOTDIR', 'EPERM', 'EROFS']);
+
+interface Sighting {
+  readonly version: string;
+  /** On the monotonic clock. */
+  readonly sinceMs: number;
+}
 
 export class FolderStore implements ObjectStore {
   readonly #root: string;
+  #partials = new Map<string, Sighting>();
 
   constructor(root: string) {
     this.#root = root;
@@ -64,15 +73,15 @@ export class FolderStore implements ObjectStore {
       folder,
       readdir(this.locate(folder), { withFileTypes: true }),
     );
-    const found: StoredObject[] = [];
-    for (const entry of entries ?? []) {
-      const name = `${folder}${entry.name}${entry.isDirectory() ? '/' : ''}`;
-      if (!name.startsWith(prefix)) continue;
+    const found = (entries ?? []).map(async (entry) => {
+      const name = folder + entry.name;
+      if (entry.isDirectory()) return [{ name: `${name}/`, bytes: 0 }];
+      if (!name.startsWith(prefix)) return [];
       // Another process may have deleted the file meanwhile.
       const stats = await this.#ifPresent(name, stat(this.locate(name)));
-      if (stats !== undefined) found.push({ name, bytes: stats.size });
-    }
-    return found;
+      return stats === undefined ? [] : [{ name, bytes: stats.size }];
+    });
+    return (await Promise.all(found)).flat();
   }
 
   async remove(name: string): Promise<void> {
@@ -90,9 +99,12 @@ export class FolderStore implements ObjectStore {
     move: (from: string, to: string) => Promise<void>,
   ): Promise<void> {
     const [file, partial] = [this.locate(name), this.locate(`${PARTIAL}/${randomUUID()}`)];
+    const touching = setInterval(() => {
+      utimes(partial, new Date(), new Date()).catch(() => undefined);
+    }, TOUCH_MS).unref();
     try {
-      await mkdir(path.dirname(partial), { recursive: true, mode: 0o700 });
       await this.#removeAbandoned();
+      await mkdir(path.dirname(partial), { recursive: true, mode: 0o700 });
       await writeFile(partial, content, { mode: 0o600, flush: true });
       makeDurableDirectory(path.dirname(file));
       await move(partial, file);
@@ -100,17 +112,25 @@ export class FolderStore implements ObjectStore {
     } catch (error) {
       throw this.#failure('write', name, error);
     } finally {
+      clearInterval(touching);
       // If the partial file cannot be deleted now, `#removeAbandoned` cleans it up later.
       await rm(partial, { force: true }).catch(() => undefined);
     }
   }
 
+  /** Never compares a file's time with a clock, since either may be wrong. Needs no free space. */
   async #removeAbandoned(): Promise<void> {
+    const nowMs = performance.now();
+    const partials = new Map<string, Sighting>();
     for await (const { name } of this.list(`${PARTIAL}/`)) {
       const found = await this.#ifPresent(name, stat(this.locate(name)));
-      if (found && Date.now() - found.mtimeMs > ABANDONED_MS)
-        await rm(this.locate(name), { force: true });
+      const version = `${found?.size} ${found?.mtimeMs}`;
+      const known = this.#partials.get(name);
+      const sinceMs = known?.version === version ? known.sinceMs : performance.now();
+      if (nowMs - sinceMs > ABANDONED_MS) await rm(this.locate(name), { force: true });
+      else partials.set(name, { version, sinceMs });
     }
+    this.#partials = partials;
   }
 
   #ifPresent<Result>(name: string, read: Promise<Result>): Promise<Result | undefined> {
@@ -124,7 +144,9 @@ export class FolderStore implements ObjectStore {
     if (!(error instanceof Error && 'syscall' in error)) return error;
     const code = codeOf(error);
     const message = `cannot ${verb} ${this.locate(name)}: ${error.message.split(',')[0]}`;
-    if (code === 'ENOENT') return new StoreError('missing', message);
+    // A rename fails if another process has just cleaned up the partial file, or the empty folder.
+    if (code === 'ENOENT')
+      return new StoreError(error.syscall === 'rename' ? 'unavailable' : 'missing', message);
     if (code === 'ENOSPC' || code === 'EDQUOT') return new StoreError('full', message);
     if (code === 'EIO' && verb === 'read') return new StoreError('unreadable', message);
     const hints =

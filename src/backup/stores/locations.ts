@@ -30,7 +30,8 @@ export async function openStore(folder: string): Promise<ObjectStore> {
   if (parts.some((part) => /^\.\.?$/.test(part)))
     throw new StoreError('misconfigured', `${folder}: write the path without . and ..`);
   const { S3Store } = await import('./s3-store.ts');
-  return new S3Store(bucket, parts.map((part) => `${part}/`).join(''), process.env);
+  const { readS3Settings } = await import('./s3-settings.ts');
+  return new S3Store(await readS3Settings(bucket), parts.map((part) => `${part}/`).join(''));
 }
 
 /** Splits the URL of one object into its folder and its name. */

@@ -1,4 +1,5 @@
 /** Objects under a path of an S3 bucket. Large ones are streamed as multipart uploads. */
+import { createHash, type Hash } from 'node:crypto';
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
 import {
   type Content,
@@ -8,40 +9,39 @@ import {
   type StoredObject,
   StoreError,
 } from './object-store.ts';
-import { ATTEMPTS, childrenOf, S3Client, textOf } from './s3-client.ts';
+import { ATTEMPTS, S3Client, type S3Request, type S3Response } from './s3-client.ts';
+import { NOT_IMPLEMENTED, S3Error } from './s3-error.ts';
+import { listFolder } from './s3-listing.ts';
+import { MIB, type S3Settings } from './s3-settings.ts';
+import { textOf } from './s3-xml.ts';
 
-/** Initial part size. It doubles every `PARTS_OF_A_SIZE` parts, since S3 allows only 10,000. */
-const PART_BYTES = 8 * 1024 * 1024;
-const PARTS_OF_A_SIZE = 2_000;
+/** Every server takes this many parts. Most take 10,000. */
+const PORTABLE_PARTS = 1_000;
+const BAD_REQUEST = 400;
 const PRECONDITION_FAILED = 412;
 const RANGE_NOT_SATISFIABLE = 416;
-const NOT_IMPLEMENTED = 501;
 
 export class S3Store implements ObjectStore {
   readonly #client: S3Client;
-  readonly #bucket: string;
+  readonly #settings: S3Settings;
   readonly #prefix: string;
 
   /** `prefix` is empty, or ends with a slash. */
-  constructor(bucket: string, prefix: string, environment: NodeJS.ProcessEnv) {
-    this.#client = new S3Client(bucket, environment);
-    this.#bucket = bucket;
+  constructor(settings: S3Settings, prefix: string) {
+    this.#client = new S3Client(settings);
+    this.#settings = settings;
     this.#prefix = prefix;
   }
 
   locate(name: string): string {
-    return `s3://${this.#bucket}/${this.#prefix}${name}`;
+    return `s3://${this.#settings.bucket}/${this.#prefix}${name}`;
   }
 
   /** Whether a non-empty object exists. Uses GET, because a failed HEAD has no error details. */
   async has(name: string): Promise<boolean> {
     try {
       const wanted = { headers: { range: 'bytes=0-0' }, expected: [RANGE_NOT_SATISFIABLE] };
-      const { body, headers, statusCode } = await this.#client.open({
-        method: 'GET',
-        key: this.#prefix + name,
-        ...wanted,
-      });
+      const { body, headers, statusCode } = await this.#get(name, wanted);
       await body.dump();
       return statusCode !== RANGE_NOT_SATISFIABLE && headers['content-length'] !== '0';
     } catch (error) {
@@ -55,11 +55,7 @@ export class S3Store implements ObjectStore {
     let offset = 0;
     for (let failures = 1; ; failures += 1) {
       const headers = offset === 0 ? {} : { range: `bytes=${offset}-` };
-      const response = await this.#client.open({
-        method: 'GET',
-        key: this.#prefix + name,
-        headers,
-      });
+      const response = await this.#get(name, { headers });
       const isRepeated = offset > 0 && response.headers['content-range'] === undefined;
       const chunks: AsyncIterable<Buffer> = response.body;
       try {
@@ -76,31 +72,73 @@ export class S3Store implements ObjectStore {
     }
   }
 
+  /** Without the right to list the whole bucket, an absent key may give 403 instead of 404. */
+  async #get(name: string, options: Pick<S3Request, 'expected' | 'headers'>): Promise<S3Response> {
+    try {
+      return await this.#client.open({ method: 'GET', key: this.#prefix + name, ...options });
+    } catch (error) {
+      if (!(error instanceof S3Error && error.code === 'AccessDenied')) throw error;
+      // If the rights begin below the name, as with `prod/*` for `prod`, it is a folder.
+      const listed =
+        (await this.#entriesIn(name).catch(ignoreRefusal)) ??
+        (await this.#entriesIn(`${name}/`).catch(ignoreRefusal));
+      if (listed === undefined || listed.some((entry) => entry.name === name)) throw error;
+      throw new StoreError('missing', `${this.locate(name)} does not exist`);
+    }
+  }
+
   async write(name: string, content: Content): Promise<void> {
+    const { encryptionHeaders: headers, partBytes } = this.#settings;
     const key = this.#prefix + name;
+    const digest = createHash('sha256');
     const tags: string[] = [];
     let uploadId: string | undefined;
     try {
-      for await (const { body, isLast } of partsOf(content)) {
+      for await (const { body, isLast } of partsOf(content, partBytes)) {
+        digest.update(body);
         if (isLast && uploadId === undefined)
-          return void (await this.#client.send({ method: 'PUT', key, body }));
+          return await this.#commit(
+            name,
+            digest,
+            this.#client.send({ method: 'PUT', key, headers, body }),
+          );
         uploadId ??= textOf(
-          (await this.#client.send({ method: 'POST', key, query: { uploads: '' } })).xml,
+          (await this.#client.send({ method: 'POST', key, headers, query: { uploads: '' } })).xml,
           'UploadId',
         );
         const query = { partNumber: `${tags.length + 1}`, uploadId };
-        const { headers } = await this.#client.send({ method: 'PUT', key, query, body });
-        tags.push(String(headers['etag']));
-        if (isLast) await this.#complete(key, uploadId, tags);
+        const stored = await this.#client.send({ method: 'PUT', key, query, body });
+        tags.push(String(stored.headers['etag']));
+        if (isLast) await this.#commit(name, digest, this.#complete(key, uploadId, tags));
       }
     } catch (error) {
+      if (uploadId === undefined) throw error;
       // If the abort fails too, a lifecycle rule of the bucket has to remove the parts.
-      if (uploadId !== undefined)
-        await this.#client
-          .send({ method: 'DELETE', key, query: { uploadId } })
-          .catch(() => undefined);
-      throw error;
+      await this.#client
+        .send({ method: 'DELETE', key, query: { uploadId } })
+        .catch(() => undefined);
+      throw uploadFailure(error, tags.length, partBytes);
     }
+  }
+
+  /**
+   * Waits for the request that creates the object. If its response is lost, the server may refuse
+   * the retry: the upload is gone, the key is locked, or the quota is used up. The content decides.
+   */
+  async #commit(name: string, digest: Hash, request: Promise<unknown>): Promise<void> {
+    try {
+      await request;
+    } catch (error) {
+      if (!(error instanceof S3Error) || error.kind === 'unavailable') throw error;
+      const stored = await this.#digestOf(name).catch(ignoreRefusal);
+      if (stored !== digest.digest('hex')) throw error;
+    }
+  }
+
+  async #digestOf(name: string): Promise<string> {
+    const digest = createHash('sha256');
+    for await (const chunk of this.read(name)) digest.update(chunk);
+    return digest.digest('hex');
   }
 
   async #complete(key: string, uploadId: string, tags: readonly string[]): Promise<void> {
@@ -123,17 +161,23 @@ export class S3Store implements ObjectStore {
   }
 
   async create(name: string, body: Buffer): Promise<void> {
-    const condition = {
-      headers: { 'if-none-match': '*' },
-      expected: [PRECONDITION_FAILED, NOT_IMPLEMENTED],
-    };
-    const { statusCode } = await this.#client.send({
-      method: 'PUT',
-      key: this.#prefix + name,
-      body,
-      ...condition,
-    });
-    if (statusCode === NOT_IMPLEMENTED && !(await this.has(name))) await this.write(name, body);
+    const headers = { 'if-none-match': '*', ...this.#settings.encryptionHeaders };
+    const key = this.#prefix + name;
+    try {
+      await this.#client.send({
+        method: 'PUT',
+        key,
+        headers,
+        body,
+        expected: [PRECONDITION_FAILED],
+      });
+    } catch (error) {
+      if (!(error instanceof S3Error) || error.kind === 'unavailable') throw error;
+      if (await this.has(name)) return;
+      // Some servers have no conditional writes. OSS says so with status 400.
+      if (error.httpStatus !== NOT_IMPLEMENTED && error.httpStatus !== BAD_REQUEST) throw error;
+      await this.write(name, body);
+    }
   }
 
   list(prefix: string, after?: string): AsyncIterable<StoredObject> {
@@ -141,31 +185,8 @@ export class S3Store implements ObjectStore {
   }
 
   async #entriesIn(prefix: string): Promise<readonly StoredObject[]> {
-    const entries: StoredObject[] = [];
-    const add = (key: string, bytes: number): void =>
-      void entries.push({ name: key.slice(this.#prefix.length), bytes });
-    for (let position = {}; ;) {
-      const query = {
-        'list-type': '2',
-        delimiter: '/',
-        prefix: this.#prefix + prefix,
-        ...position,
-      };
-      const { xml } = await this.#client.send({ method: 'GET', key: '', query });
-      if (xml?.name !== 'ListBucketResult')
-        throw new StoreError(
-          'refused',
-          `the list of ${this.locate(prefix)} did not come from an S3 server`,
-          'check AWS_ENDPOINT_URL',
-        );
-      for (const object of childrenOf(xml, 'Contents'))
-        add(textOf(object, 'Key'), Number(textOf(object, 'Size')));
-      // Some servers omit the slash at the end of a folder.
-      for (const folder of childrenOf(xml, 'CommonPrefixes'))
-        add(textOf(folder, 'Prefix').replace(/\/?$/, '/'), 0);
-      if (textOf(xml, 'IsTruncated') !== 'true') return entries;
-      position = { 'continuation-token': textOf(xml, 'NextContinuationToken') };
-    }
+    const sizes = await listFolder(this.#client, this.#prefix + prefix, this.locate(prefix));
+    return [...sizes].map(([key, bytes]) => ({ name: key.slice(this.#prefix.length), bytes }));
   }
 
   async remove(name: string): Promise<void> {
@@ -173,20 +194,44 @@ export class S3Store implements ObjectStore {
   }
 }
 
-/** Cuts the content into parts of exactly equal size, which some servers require. */
-async function* partsOf(content: Content): AsyncIterable<{ body: Buffer; isLast: boolean }> {
-  let held: Buffer[] = [];
-  let heldBytes = 0;
-  let parts = 0;
-  const partBytes = (): number => PART_BYTES * 2 ** Math.floor(parts / PARTS_OF_A_SIZE);
+/** For a request that only clarifies an earlier error. After an outage, that remains unclear. */
+function ignoreRefusal(error: unknown): undefined {
+  if (error instanceof StoreError && error.kind !== 'unavailable') return undefined;
+  throw error;
+}
+
+function uploadFailure(error: unknown, parts: number, partBytes: number): unknown {
+  if (!(error instanceof S3Error) || error.kind !== 'refused') return error;
+  // The server has dropped the parts, so a new upload can succeed.
+  if (error.code === 'NoSuchUpload') return new StoreError('unavailable', error.message);
+  if (parts < PORTABLE_PARTS) return error;
+  const advice = `if the server takes no more parts, set AWS_S3_PART_MIB above ${partBytes / MIB}`;
+  return new StoreError(
+    'refused',
+    `${error.message} (after ${parts} parts; ${advice})`,
+    ...error.hints,
+  );
+}
+
+/** Cuts the content into equal parts. They share one buffer, so each is valid until the next. */
+async function* partsOf(
+  content: Content,
+  partBytes: number,
+): AsyncIterable<{ body: Buffer; isLast: boolean }> {
+  let part = Buffer.alloc(0);
+  let filled = 0;
   for await (const chunk of Buffer.isBuffer(content) ? [content] : content) {
-    held.push(chunk);
-    for (heldBytes += chunk.length; heldBytes > partBytes(); parts += 1) {
-      const all = Buffer.concat(held);
-      yield { body: all.subarray(0, partBytes()), isLast: false };
-      held = [all.subarray(partBytes())];
-      heldBytes -= partBytes();
+    const needed = Math.min(filled + chunk.length, partBytes);
+    if (needed > part.length) part = Buffer.concat([part], Math.min(4 * needed, partBytes));
+    for (let at = 0; at < chunk.length;) {
+      if (filled === partBytes) {
+        yield { body: part, isLast: false };
+        filled = 0;
+      }
+      const copied = chunk.copy(part, filled, at);
+      filled += copied;
+      at += copied;
     }
   }
-  yield { body: Buffer.concat(held), isLast: true };
+  yield { body: part.subarray(0, filled), isLast: true };
 }

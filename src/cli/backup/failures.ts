@@ -23,20 +23,15 @@ function storeFailure(error: StoreError): CommandError {
 }
 
 function encryptionFailure({ kind, message }: EncryptionError): UsageError {
-  switch (kind) {
-    case 'bad-recipient':
-      return new UsageError(
+  if (kind === 'no-identity') return new UsageError(message, NAME_IDENTITY);
+  if (kind === 'bad-private-key') return new UsageError(`--identity: ${message}`);
+  return kind === 'bad-recipient'
+    ? new UsageError(
         '--encrypt-to needs a public key of age, which begins with age1',
         'this prints it:  age-keygen -y FILE',
-      );
-    case 'bad-identity-file':
-      return new UsageError(
+      )
+    : new UsageError(
         '--identity needs a file from age-keygen, with a line that begins with AGE-SECRET-KEY-',
         'if that file has a passphrase:  --identity <(age -d FILE)',
       );
-    case 'bad-private-key':
-      return new UsageError(`--identity: ${message}`);
-    case 'no-identity':
-      return new UsageError(message, NAME_IDENTITY);
-  }
 }
