@@ -38,7 +38,7 @@ export class ClientCertificates {
       if (Date.now() - seenAtMs > DAY_MS) this.#expiring.delete(subject);
     }
     return Array.from(this.#expiring, ([subject, { untilMs }]) => {
-      const end = `${untilMs < Date.now() ? 'expired' : 'expires'} on ${dateText(untilMs)}`;
+      const end = `${untilMs <= Date.now() ? 'expired' : 'expires'} on ${dateText(untilMs)}`;
       return `the client certificate of ${subject} ${end}: renew it, and let the client load the new one`;
     });
   }
@@ -76,9 +76,9 @@ export class ClientCertificates {
     let timer: NodeJS.Timeout | undefined;
     const check = (): void => {
       const nowMs = Date.now();
-      if (nowMs >= untilMs) return void socket.destroy();
       const hasRoom = this.#expiring.has(subject) || this.#expiring.size < MAX_WARNINGS;
       if (nowMs >= warnAtMs && hasRoom) this.#expiring.set(subject, { untilMs, seenAtMs: nowMs });
+      if (nowMs >= untilMs) return void socket.destroy();
       const nextMs = nowMs < warnAtMs ? warnAtMs : untilMs;
       timer = setTimeout(check, Math.min(nextMs - nowMs, DAY_MS / 2)).unref();
     };
