@@ -12,6 +12,7 @@ import {
 } from '../../src/client/client.ts';
 import { withScheme } from '../../src/client/environment.ts';
 import { makeFolder } from '../support/pipe.ts';
+import { useSteppedClock } from '../support/fake-clock.ts';
 import { startStore } from './store.ts';
 
 const keysOf = (entries: readonly { key: string }[]) => entries.map(({ key }) => key);
@@ -53,6 +54,7 @@ describe('update', () => {
   });
 
   test('gives up when its time is over', async () => {
+    useSteppedClock();
     const { store } = await startStore();
     const change = async () => (await store.put('n', 'faster')).revision.toString();
     await expect(store.update('n', change, { timeoutMs: 500 })).rejects.toThrow(ConditionFailed);

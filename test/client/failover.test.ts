@@ -1,6 +1,7 @@
 /* oxlint-disable no-thenable -- the name is the API's */
 import { expect, test, vi } from 'vitest';
 import { connect, Unavailable, UnknownOutcome } from '../../src/client/client.ts';
+import { useSteppedClock } from '../support/fake-clock.ts';
 import {
   A,
   answer,
@@ -76,6 +77,7 @@ test('without a key, a write is only repeated if it certainly did nothing', asyn
 });
 
 test('an error tells apart what did not happen and what may have', async () => {
+  useSteppedClock();
   const short = { timeoutMs: 120 };
   const never = replicas(
     { [A]: down, [B]: problem(503, 'no_leader', { attempt: 'not_applied', outcome: 'unknown' }) },
@@ -99,6 +101,7 @@ test('an error tells apart what did not happen and what may have', async () => {
 });
 
 test('a read never has an unknown outcome', async () => {
+  useSteppedClock();
   const { store } = replicas({ [A]: broken }, { timeoutMs: 50 });
   await expect(store.get('a')).rejects.toMatchObject({
     name: 'Unavailable',
@@ -128,6 +131,7 @@ test('a replica that is silent costs two seconds, and then is avoided', async ()
 });
 
 test('the time limit and the signal end a call, and say what may have happened', async () => {
+  useSteppedClock();
   const { store } = replicas({ [A]: silent });
   const late = store.put('a', '1', { timeoutMs: 20 });
   await expect(late).rejects.toThrow('http://a:7600 did not respond within 20 ms');

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { connect, LeaseLost, LockHeld } from '../../src/client/client.ts';
 import { startHttp } from '../http/http-fixture.ts';
 import { until } from '../support/until.ts';
+import { useSteppedClock } from '../support/fake-clock.ts';
 import { startStore } from './store.ts';
 
 test('a lock has one holder, and its fence guards writes', async () => {
@@ -37,6 +38,7 @@ test('`withLock` waits for the lock, and gives it back, whatever the work does',
 });
 
 test('a lock is renewed for as long as it is held', async () => {
+  useSteppedClock();
   const { store } = await startStore();
   const lock = await store.lock('a', { ttlMs: 600 });
   const { lease } = lock;
@@ -48,15 +50,12 @@ test('a lock is renewed for as long as it is held', async () => {
 });
 
 test('the loss of a lock is told by its signal, and by the end of the work', async () => {
+  useSteppedClock();
   const { store, url } = await startStore();
   const work = store.withLock(
     'a',
     async (fence, signal) => {
-      const headers = { fence: `a=${fence.number}` };
-      await Promise.all([
-        once(signal, 'abort'),
-        fetch(`${url}/v1/locks/a`, { method: 'DELETE', headers }),
-      ]);
+      await Promise.all([once(signal, 'abort'), connect(url).locks.release(fence)]);
       expect(signal.reason).toBeInstanceOf(LeaseLost);
       return 'done in vain';
     },
@@ -66,6 +65,7 @@ test('the loss of a lock is told by its signal, and by the end of the work', asy
 });
 
 test('a lock is lost before its time is over if no replica answers', async () => {
+  useSteppedClock();
   const { server, store } = await startStore();
   const startedMs = performance.now();
   const lock = await store.lock('a', { ttlMs: 1_500 });
@@ -188,6 +188,7 @@ test('below level 5 a waiter gets no ticket, and a wrong ticket is refused', asy
 test.each(['resigns', 'disappears'])(
   'a leader whose key has lost its lease is not observed once it %s',
   async (end) => {
+    useSteppedClock();
     const { store, url } = await startStore();
     await using other = connect(url);
     const anna = await store.elect('leader', 'anna', { ttlMs: 1_500 });

@@ -7,6 +7,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { TestCa } from '../support/certificates.ts';
+import { useSteppedClock } from '../support/fake-clock.ts';
 import { A, answer, broken, down, inTurn, problem, type Reply, replicas } from './replicas.ts';
 
 const text = (file: string): string => readFileSync(file, 'utf8');
@@ -115,6 +116,7 @@ test.each([404, 409, 413])("a proxy's %i says nothing of an earlier attempt", as
 });
 
 test('what was granted is not called undone when its first renewal fails', async () => {
+  useSteppedClock();
   const { store } = replicas({ [A]: inTurn(replayed, down) }, { timeoutMs: 50 });
   await expect(store.lease({ id: '7' })).rejects.toMatchObject({ outcome: 'unknown' });
 });
@@ -138,6 +140,7 @@ test('a token that never comes does not hold up a call', async () => {
 });
 
 test('a token that was accepted before gets time to be replaced, and no other', async () => {
+  useSteppedClock();
   const refused = problem(401, 'unauthorized');
   const options = { token: () => 'any', tokenGraceMs: 300 };
   const { asked, store } = replicas(

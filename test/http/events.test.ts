@@ -6,15 +6,15 @@ import type { StreamedEvent } from '../../src/host/replica-events.ts';
 import type { happeningSchema as Documented } from '../../src/http/status/events.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
+import { hastenHeartbeats } from './quick-heartbeats.ts';
 import { call } from './raw-client.ts';
 
-const HEARTBEAT_MS = 40;
 const AT = '1970-01-01T00:00:01.000Z';
 
 let http: HttpFixture;
 
 beforeEach(async () => {
-  http = await startHttp({ eventReaders: 2, watchHeartbeatMs: HEARTBEAT_MS });
+  http = await startHttp({ eventReaders: 2 });
 });
 afterEach(() => http.server.close());
 
@@ -80,6 +80,7 @@ test('sends server-sent events, starting with the current state of the replica',
 });
 
 test('sends lines of JSON, with a line as the heartbeat', async () => {
+  hastenHeartbeats();
   const reading = await open(LINES);
   expect(reading.response.headers['content-type']).toBe('application/x-ndjson');
   const ballot = { round: 4, leader: 2 };
@@ -118,6 +119,7 @@ test('sends only the selected kinds', async () => {
 });
 
 test('sends a comment as the heartbeat while nothing happens', async () => {
+  hastenHeartbeats();
   const reading = await open();
   await until(() => reading.text.includes(':\n\n:\n\n'));
   expect(reading.text.split('event: ').length).toBe(2);
@@ -125,6 +127,7 @@ test('sends a comment as the heartbeat while nothing happens', async () => {
 });
 
 test('stops collecting events when the last reader leaves, and frees its place', async () => {
+  hastenHeartbeats();
   const readings = [await open(), await open()];
   expect(http.replica.stepWatchers.all.length).toBe(1);
   const refused = await call(http.port, 'GET', '/v1/events');
@@ -145,6 +148,8 @@ test('does not count as a request in flight, and ends when the server closes', a
 });
 
 test('disconnects a client that reads too slowly', async () => {
+  await http.server.close();
+  http = await startHttp({ watchHeartbeatMs: 40 });
   const reading = await open();
   reading.response.pause();
   const reason = 'x'.repeat(50_000);

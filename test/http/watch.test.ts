@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { NotDoneReason } from '../../src/replica/outcomes.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
+import { hastenHeartbeats } from './quick-heartbeats.ts';
 import { call, openSocket } from './raw-client.ts';
 
 const HEARTBEAT_MS = 40;
@@ -381,12 +382,8 @@ describe('a replica that is not ready', () => {
 });
 
 describe('a watch without events', () => {
-  beforeEach(async () => {
-    await http.server.close();
-    http = await startHttp({ watchHeartbeatMs: HEARTBEAT_MS });
-  });
-
   test('sends comments, and bookmarks if other keys have changed', async () => {
+    hastenHeartbeats();
     const watching = await open('prefix=a/');
     await until(() => watching.text.includes(':\n\n:\n\n'));
     expect(watching.events).toEqual([]);
@@ -411,6 +408,7 @@ describe('a watch without events', () => {
   });
 
   test('sends only bookmarks as lines of JSON', async () => {
+    hastenHeartbeats();
     await put('b');
     const watching = await open('prefix=a/', { Accept: 'application/x-ndjson' });
     await until(() => watching.text.split('\n').length > 2);

@@ -16,6 +16,7 @@ import { Malformed } from '../../src/transport/messages/json-checks.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import { type Cluster, heartbeat, openCluster, membershipOf, type Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
+import { afterSteps } from '../support/fake-clock.ts';
 import { chunk, signerOf, RawClient, RawServer } from './raw-peer.ts';
 
 const open: { close(): Promise<void> }[] = [];
@@ -185,7 +186,7 @@ describe('catch-up', () => {
 });
 
 it('closes the connection of a request that a peer does not answer in time', async () => {
-  const cluster = await openCluster(1, { limits: { fetchMs: 100 } });
+  const cluster = await openCluster(1, { limits: { fetchMs: 100 }, timers: { after: afterSteps } });
   open.push(cluster);
   const one = cluster.station(1);
   const closed: Promise<unknown>[] = [];

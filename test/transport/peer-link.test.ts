@@ -8,6 +8,7 @@ import { DEFAULT_LIMITS } from '../../src/transport/limits.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
+import { afterSteps } from '../support/fake-clock.ts';
 import { chunk, signerOf, RawClient, RawServer, WELCOME } from './raw-peer.ts';
 
 const open: { close(): Promise<void> }[] = [];
@@ -33,7 +34,7 @@ async function rawServer(onTaken: (socket: Socket) => void): Promise<[RawServer,
 async function withPeer3(url: string, limits = {}): Promise<[Station, Station]> {
   const [one, two] = [new Station(1), new Station(2)];
   for (const station of [one, two]) {
-    await station.open({ limits });
+    await station.open({ limits, timers: { after: afterSteps } });
     open.push(station.network);
   }
   const urls = new Map([
@@ -134,7 +135,7 @@ describe('a peer that goes silent without closing', () => {
     const [, url] = await rawServer(() => void (takes += 1));
     const [one] = await withPeer3(url, limits);
     await until(() => takes > 0 && one.network.isLinked(3));
-    await until(() => !one.network.isLinked(3), 1_000);
+    await until(() => !one.network.isLinked(3));
     await until(() => takes >= 2);
     expect(one.changes.map(({ why }) => why)).toContain('the peer is silent');
   });
@@ -154,7 +155,7 @@ describe('a peer that goes silent without closing', () => {
       ).sign(1, { type: 'hello' }),
     );
     await until(() => one.links.includes('+3'));
-    await until(() => one.links.includes('-3'), 1_000);
+    await until(() => one.links.includes('-3'));
     await client.closed;
     expect(client.status).toBe(200);
   });
@@ -162,7 +163,7 @@ describe('a peer that goes silent without closing', () => {
   it('is not confused with a peer that has nothing to send', async () => {
     const [one, two] = await withPeer3('http://127.0.0.1:9', limits);
     await until(() => two.network.isLinked(1) && one.links.includes('+2'));
-    await new Promise((resolve) => setTimeout(resolve, 10 * limits.keepAliveMs));
+    await new Promise<void>((resolve) => afterSteps(10 * limits.keepAliveMs, resolve));
     expect(one.changes.filter(({ peer, linked }) => peer === 2 && !linked)).toEqual([]);
     expect(one.network.isLinked(2)).toBe(true);
   });
@@ -259,7 +260,7 @@ describe('a peer that is down', () => {
     for (let round = 1; round <= 3; round += 1) {
       await until(() => link.isLinked);
       server.sockets.at(-1)?.destroy();
-      await until(() => !link.isLinked, 1_000);
+      await until(() => changes.length >= 2 * round);
     }
     expect(changes).toEqual([true, false, true, false, true, false]);
     await new Promise<void>((resolve) => link.close(resolve));

@@ -1,18 +1,18 @@
 /** What the peer port refuses, with which status, and that a refused request has no effect. */
 import { Buffer } from 'node:buffer';
 import { createHmac } from 'node:crypto';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { MessageSigner } from '../../src/transport/message-signer.ts';
 import { DEFAULT_LIMITS } from '../../src/transport/limits.ts';
 import type { StreamMessage } from '../../src/transport/messages/messages.ts';
 import type { RefusalReason } from '../../src/transport/refusal.ts';
 import { accept, heartbeat, incarnationOf, membershipOf, SECRET, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
+import { afterSteps } from '../support/fake-clock.ts';
 import { chunk, signerOf, RawClient, STREAM_HEAD } from './raw-peer.ts';
 
 const LIMITS = {
   handshakeMs: 150,
-  headersMs: 300,
   strangers: 8,
   connections: 40,
   lineBytes: 256 * 1024,
@@ -27,7 +27,7 @@ const station = new Station(2);
 const peer = signerOf(1, MEMBERSHIP);
 
 beforeAll(async () => {
-  await station.open({ limits: LIMITS });
+  await station.open({ limits: LIMITS, timers: { after: afterSteps } });
   station.network.setMembership(MEMBERSHIP);
 });
 afterAll(() => station.network.close());
@@ -409,8 +409,6 @@ describe('other HTTP requests', () => {
     ['headers of 9 KiB', post(`${HOST}X: ${'a'.repeat(9 * 1024)}\r\n`), 431],
     ['a line of 100 KiB', post(HOST, `/${'a'.repeat(100 * 1024)}`), 431],
     ['a bad chunk size', `${STREAM_HEAD}zz\r\nab\r\n`, 400],
-    ['half a request line', 'POST /paxos', 408],
-    ['nothing at all', '', 408],
   ])('%s is refused', async (_name, request, status) => {
     const client = new RawClient(station.network.port);
     client.write(Buffer.from(request, 'latin1'));
@@ -418,6 +416,18 @@ describe('other HTTP requests', () => {
     expect(client.status).toBe(status);
     expect(station.heard).toEqual([]);
     expect(station.links).toEqual([]);
+  });
+
+  // Node times the headers on the real clock, so only these requests get a short limit.
+  it.each(['POST /paxos', ''])('%j and then nothing is refused', async (request) => {
+    const hasty = new Station(2);
+    await hasty.open({ limits: { headersMs: 100 } });
+    onTestFinished(() => hasty.network.close());
+    hasty.network.setMembership(MEMBERSHIP);
+    const client = new RawClient(hasty.network.port);
+    client.write(Buffer.from(request));
+    await client.closed;
+    expect([client.status, hasty.heard, hasty.links]).toEqual([408, [], []]);
   });
 
   it('leave the port working', async () => {

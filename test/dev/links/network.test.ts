@@ -10,6 +10,7 @@ import {
   openCluster,
   type Station,
 } from '../../transport/network-kit.ts';
+import { afterSteps } from '../../support/fake-clock.ts';
 import { soon } from './link-kit.ts';
 
 const HOST = '127.0.0.1';
@@ -30,7 +31,7 @@ afterEach(async () => {
 });
 
 async function linkedCluster(): Promise<{ cluster: Cluster; links: Links }> {
-  const { stations } = await openCluster(3, { limits: QUICK });
+  const { stations } = await openCluster(3, { limits: QUICK, timers: { after: afterSteps } });
   const links = await Links.open({
     host: HOST,
     targets: stations.map(({ id, network }) => ({ id, host: HOST, port: network.port })),

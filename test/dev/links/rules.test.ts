@@ -2,6 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { afterEach, expect, it } from 'vitest';
 import type { LinkRules } from '../../../src/dev/links/link-rules.ts';
+import { useSteppedClock } from '../../support/fake-clock.ts';
 import { closeAll, FakePeer, frame, openSetting, type Setting, soon } from './link-kit.ts';
 
 afterEach(closeAll);
@@ -92,6 +93,7 @@ it('repeats messages, up to the given number of copies', async () => {
 });
 
 it('sends a late copy on a later stream', async () => {
+  useSteppedClock();
   const { links, replica, port, peer } = await speak({
     duplication: 1,
     copies: { most: 1, lateMs: 400 },
