@@ -69,7 +69,13 @@ fi
 command -v synod > /dev/null || fail 'Synod is not installed: give the file of npm pack as an argument'
 synod serve --config "$here/config.json" --check
 
-id synod > /dev/null 2>&1 || useradd --system --home-dir /var/lib/synod --shell /usr/sbin/nologin synod
+# The units need the group synod, which not every system's useradd creates by default.
+if getent group synod > /dev/null; then group=--gid=synod; else group=--user-group; fi
+if ! id synod > /dev/null 2>&1; then
+  useradd --system $group --home-dir /var/lib/synod --shell /usr/sbin/nologin synod
+elif [ $group = --user-group ]; then
+  groupadd --system synod
+fi
 node -e '
   const [, uid, gid] = process.argv.map(Number);
   process.exit(child_process.spawnSync("synod", ["version"], { uid, gid, cwd: "/" }).status ?? 1);
@@ -80,7 +86,7 @@ if [ $restore = yes ]; then
   install -d -m 700 -o synod -g synod /var/lib/synod
   rm -rf $data-new
   cp -R "$here/restored-$cluster" $data-new
-  chown -R synod: $data-new
+  chown -R synod:synod $data-new
   sync
   [ ! -e /etc/systemd/system/synod.service ] || systemctl stop synod
   if [ -e $data ]; then
@@ -123,9 +129,11 @@ else
 fi
 probe $goal 120 || fail "/$goal of the replica still fails after two minutes: see \"journalctl -u synod\""
 rm -f $pending
-# A backup process of the old version cannot read the backups of an upgraded cluster.
-if [ $# = 1 ] && systemctl is-enabled --quiet synod-backup 2> /dev/null; then
+# A backup process of the old version cannot read the backups of an upgraded cluster, and one
+# that met another cluster may have ended for good.
+if { [ $# = 1 ] || [ $restore = yes ]; } && systemctl is-enabled --quiet synod-backup 2> /dev/null; then
   echo 'Restarting the backup service.'
   systemctl restart synod-backup
+  [ $restore = no ] || echo 'If it keeps an archive, give it a new path in /etc/synod/client.env, and restart it again.'
 fi
 echo "The replica runs, and \"journalctl -u synod\" shows its log. You can delete $here."

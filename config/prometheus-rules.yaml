@@ -132,7 +132,24 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The backups of {{ $labels.job }} have stopped.'
-          description: Check that "synod backup" is running, and read its log.
+          description: Check that "synod backup" is running, and read its log. After a restore, an archive needs a new path.
+
+      # The clusters that ever had a backup. Like `synod:up`, the rule refers to itself.
+      - record: synod:backed_up
+        expr: >-
+          group by (job) (synod_backup_age_seconds)
+          or (last_over_time(synod:backed_up[1d]) and on (job) last_over_time(synod:up[1d]))
+
+      # The record of the last backup is part of the data, so it vanishes only with the data.
+      - alert: SynodBackupForgotten
+        expr: >-
+          synod:backed_up and on (job) (synod_ready == 1)
+          unless on (job) (synod_backup_age_seconds or synod_backup_overdue)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.job }} had backups, and now knows of none: it may have lost its data.'
+          description: If its keys are gone, restore it. If it is a new cluster on purpose, take a backup.
 
       - alert: SynodPeerRefused
         expr: sum by (job, instance, reason) (rate(synod_peer_refusals_total[5m])) > 0

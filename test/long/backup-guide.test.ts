@@ -41,6 +41,9 @@ const SCRIPT = `
   export AWS_ENDPOINT_URL=http://10.0.0.254:9000
   mkdir -p s3/backups
   rclone serve s3 --addr 10.0.0.254:9000 --auth-key ${Object.values(S3_KEYS).join()} s3 > s3.log 2>&1 &
+  ssh 10.0.0.1 'sed -i "s/^USERGROUPS_ENAB.*/USERGROUPS_ENAB no/" /etc/login.defs'
+  ssh 10.0.0.2 sudo groupadd --system synod
+  ssh 10.0.0.3 sudo useradd --system --no-user-group synod
   ${blocksOf('deployment', '').join('')}
   ${page('archive')}
   eventually grep -q 'new base' home/10.0.0.1/synod-backup.log
@@ -70,7 +73,8 @@ const SCRIPT = `
 
   kill -KILL $(cat home/*/*.pid)
   for id in 1 2 3; do ssh 10.0.0.$id 'rm -r *.pid /var/lib/synod/replica'; done
-  ${page('restore')}
+  { ${page('restore')} } > restore.log
+  grep 'Restarting the backup service' restore.log
   eventually synod health
   synod export > restored-latest.ndjson
   [ "$(synod get web/greeting --token-file late.token)" = hello ]

@@ -159,6 +159,31 @@ const STORIES: readonly Story[] = [
     firing: { '19m': [] },
   },
   {
+    name: 'a restored cluster has no backup for a while',
+    series: {
+      [`synod_ready{${A}}`]: '1x30',
+      [`synod_backup_age_seconds{${A}}`]: '10x9 stale _x9 10x10',
+      [`synod_backup_overdue{${A}}`]: '0x9 1x9 0x10',
+    },
+    firing: { '9m': [], '19m': ['SynodBackupIsOld'], '21m': [] },
+  },
+  {
+    name: 'a cluster comes back empty, and has no backup for days',
+    interval: '1h',
+    series: {
+      [`up{${A}}`]: '1x80',
+      [`synod_ready{${A}}`]: '1x80',
+      [`synod_backup_age_seconds{${A}}`]: '_x3 10x2 _x70 10x4',
+    },
+    firing: {
+      '2h': [],
+      '5h': [],
+      '7h': ['SynodBackupForgotten'],
+      '75h': ['SynodBackupForgotten'],
+      '77h': [],
+    },
+  },
+  {
     name: 'peers are refused, and log lines lost',
     series: {
       [`synod_peer_refusals_total{${A},reason="badMac"}`]: '7x9 7+1x10',

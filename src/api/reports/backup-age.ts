@@ -12,6 +12,8 @@ export interface BackupStatus {
 
 /** Grace period: a scheduled backup is overdue after two backup intervals plus this long. */
 const GRACE_MS = 120_000;
+/** A backup that is dated further ahead than this has an unknown age, and counts as overdue. */
+const MAX_AHEAD_MS = 120_000;
 
 export class BackupAge {
   readonly #replica: Pick<ReplicaApi, 'store'>;
@@ -27,8 +29,9 @@ export class BackupAge {
     this.#refresh();
     if (this.#last === undefined || this.#last.wallMs === 0) return undefined;
     const { everyMs, wallMs } = this.#last;
-    const ageMs = Math.max(0, Date.now() - wallMs);
-    const overdue = everyMs > 0 && ageMs > 2 * everyMs + GRACE_MS;
+    const sinceMs = Date.now() - wallMs;
+    const ageMs = Math.max(0, sinceMs);
+    const overdue = -sinceMs > MAX_AHEAD_MS || (everyMs > 0 && ageMs > 2 * everyMs + GRACE_MS);
     return { time: new Date(wallMs).toISOString(), ageMs, everyMs, overdue };
   }
 
@@ -37,24 +40,32 @@ export class BackupAge {
     if (this.#last?.wallMs === 0)
       return ['this cluster has had no backup since it was restored: run "synod backup"'];
     if (status?.overdue !== true) return [];
+    if (status.ageMs === 0) {
+      return [
+        `the last backup is dated in the future (${status.time}), so its age is unknown. Check the clocks of the replicas, and run "synod backup"`,
+      ];
+    }
     return [
       `backups have stopped: the last good one is from ${status.time}. Check that "synod backup" is running, and read its log`,
     ];
   }
 
   get metrics(): MetricTable {
-    const read = (value: (status: BackupStatus) => number | undefined) => () => {
-      const { status } = this;
-      return status && value(status);
-    };
     return {
       synod_backup_age_seconds: gauge(
         'Age of the last good backup. Absent until one has been taken.',
-        read(({ ageMs }) => ageMs / MS_PER_S),
+        () => {
+          const { status } = this;
+          return status && status.ageMs / MS_PER_S;
+        },
       ),
       synod_backup_overdue: gauge(
-        '1 if scheduled or continuous backups have stopped, else 0. Absent without a schedule.',
-        read(({ everyMs, overdue }) => (everyMs > 0 ? Number(overdue) : undefined)),
+        '1 if backups have stopped, the last is dated in the future, or a restored cluster has none. Otherwise 0, or absent without a schedule.',
+        () => {
+          const { status } = this;
+          if (this.#last?.wallMs === 0 || status?.overdue === true) return 1;
+          return status !== undefined && status.everyMs > 0 ? 0 : undefined;
+        },
       ),
     };
   }

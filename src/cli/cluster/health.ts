@@ -119,7 +119,8 @@ function warningsOf(
 function backupChecks({ backup }: ClusterStatus): readonly Check[] {
   if (backup === undefined) return [];
   const age = roundedDuration(`${Math.ceil(backup.ageMs / 1000)}s`);
-  return [{ check: 'backup', ok: !backup.overdue, detail: `the last good one is ${age} old` }];
+  const when = backup.overdue && backup.ageMs === 0 ? 'dated in the future' : `${age} old`;
+  return [{ check: 'backup', ok: !backup.overdue, detail: `the last good one is ${when}` }];
 }
 
 function leaderOf({ leader }: ClusterStatus): string {

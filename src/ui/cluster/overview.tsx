@@ -123,11 +123,16 @@ function Totals({ replicas, status }: TotalsProps): JSX.Element {
     { name: text.history, value: known(furthest?.historyBytes, sizeText) },
     { name: text.revision, value: isStarting ? undefined : countText(status.revision) },
     { name: text.changes, value: known(rate, (value) => valueText(value, '/s')) },
-    ...(status.backup ? [{ name: text.backup, value: agoText(status.backup.ageMs) }] : []),
+    ...(status.backup ? [{ name: text.backup, value: backupText(status.backup) }] : []),
   ];
   return (
     <div class="cluster-totals">
       <Figures figures={figures} />
     </div>
   );
+}
+
+/** A backup that is dated in the future has no age, so its date is shown. */
+function backupText({ ageMs, overdue, time }: NonNullable<ClusterStatus['backup']>): string {
+  return overdue && ageMs === 0 ? time : agoText(ageMs);
 }
