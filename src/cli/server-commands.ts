@@ -4,10 +4,10 @@ import type { ClusterFlags } from '../dev/local-cluster/options.ts';
 import { wholeNumber } from '../process/command-line/option-values.ts';
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import { refuseWindows, startServer } from '../process/server-loader.ts';
-import type { RecoveryOptions } from '../recovery/recover.ts';
 import type { RestoreOptions } from './backup/restore.ts';
 import type { SourceFlags } from './backup/source-options.ts';
 import { declare, withSourceOptions } from './command-tree.ts';
+import type { RecoveryOptions } from './recover/recover.ts';
 
 const MAX_REPLICAS = 9;
 const PORTS_OF_A_REPLICA = 10;
@@ -74,10 +74,7 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
       const restore: ClusterFlags['restore'] =
         source === undefined
           ? undefined
-          : async (replica) => {
-              const { restoreReplicas } = await import('./backup/restore.ts');
-              return (await restoreReplicas(source, options, replica)).moment;
-            };
+          : (await import('./backup/restore.ts')).rehearsal(source, options);
       await noteContext();
       const { runCluster } = await import('../dev/cluster.ts');
       await runCluster({ ...flags, restore }, dev.settingSources, calledAs);
@@ -194,6 +191,6 @@ function addRecover(program: StrictCommand): void {
     .addHelpText('after', SETTINGS_AND_STATUS);
   recover.action(async (options: RecoveryOptions) => {
     refuseWindows();
-    await (await import('../recovery/recover.ts')).recover(options, recover.settingSources);
+    await (await import('./recover/recover.ts')).recover(options, recover.settingSources);
   });
 }

@@ -1,5 +1,5 @@
 /** `synod dev`: runs replicas on this machine, restarts them, and prints their logs. */
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import { messageOf } from '../config/unknown-values.ts';
@@ -8,7 +8,7 @@ import { complain, LogOutput, openStandardOutput } from '../process/log-output.t
 import { type CalledAs, SYNOD } from './called-as.ts';
 import {
   addressesOf,
-  type ClusterShape,
+  adminTokenFileOf,
   deleteCluster,
   hasLinks,
   prepareFolder,
@@ -20,9 +20,9 @@ import { logView } from './local-cluster/log-view.ts';
 import { type ClusterFlags, clusterOptions, shapeFor } from './local-cluster/options.ts';
 import { endOrphans } from './local-cluster/orphans.ts';
 import { portsInUse } from './local-cluster/ports-in-use.ts';
-import { joinOthers, restoreInto } from './local-cluster/restored-cluster.ts';
+import { restoreInto } from './local-cluster/restored-cluster.ts';
 import { checkSettings } from './local-cluster/shared-settings.ts';
-import { useCredentials } from './processes/replica-requests.ts';
+import { type Credentials, useCredentials } from './processes/replica-requests.ts';
 import { needsToken } from './processes/replica-status.ts';
 
 const READY_MS = 60_000;
@@ -62,8 +62,7 @@ export async function runCluster(
   const { print, report, view } = screen;
   const existing = readShape(folder);
   const shape = shapeFor(options, fresh ? undefined : existing);
-  const founders = addressesOf(shape).slice(0, options.restore === undefined ? undefined : 1);
-  const credentials = checkSettings(options.settings, founders);
+  const credentials = checkSettings(options.settings, addressesOf(shape));
   useCredentials(credentials);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const events: LauncherEvents = {
@@ -74,6 +73,7 @@ export async function runCluster(
   const launcher = new Launcher(folder, shape, events, { ...options.settings, credentials });
   if (!(await launcher.lock())) throw new Error(`${folder} is in use by another launcher`);
   stopOnSignals(launcher, screen);
+  let tokenFile: string | undefined;
   try {
     const earlier = Array.from({ length: existing?.replicas ?? 0 }, (_, index) => index + 1);
     await endOrphans(folder, earlier, report);
@@ -82,8 +82,9 @@ export async function runCluster(
     if (taken.length > 0) {
       throw new Error(`in use: port ${taken.join(', port ')}; choose others with --port BASE`);
     }
-    if (options.restore === undefined) prepareFolder(folder, shape);
-    else report(await restore(options.restore, launcher, { folder, shape }));
+    if (options.restore !== undefined) report(await restoreInto(folder, shape, options.restore));
+    tokenFile = useOwnToken(folder, launcher, credentials);
+    prepareFolder(folder, shape, tokenFile);
     if (hasLinks(folder)) {
       await launcher.openLinks();
       report(`the replicas reach each other through links, until ${calledAs.fault} heal`);
@@ -94,32 +95,23 @@ export async function runCluster(
   }
   report(`${shape.replicas} ${shape.replicas === 1 ? 'replica' : 'replicas'}, data in ${folder}`);
   launcher.start();
-  if (options.restore !== undefined) await joinOthers(launcher.addresses);
   if (!(await launcher.becomeReady(READY_MS))) return report('not all replicas are ready yet');
-  const hasToken = credentials.token !== undefined;
+  const hasToken = (credentials.token ?? tokenFile) !== undefined;
   const isGuarded = (await needsToken(launcher.addresses[0]?.clientUrl ?? '')) ?? hasToken;
   if (hasToken && !isGuarded) {
     report(`access control was turned off in this cluster: turn it on with ${SYNOD} access on`);
   }
-  print(greetingOf(launcher.addresses, isGuarded, calledAs));
+  print(greetingOf(launcher.addresses, isGuarded, calledAs, tokenFile));
 }
 
-/** Restores a backup into a new cluster, and returns a summary for the user. */
-async function restore(
-  fill: NonNullable<ClusterFlags['restore']>,
-  { addresses }: Launcher,
-  { folder, shape }: { readonly folder: string; readonly shape: ClusterShape },
-): Promise<string> {
-  if (readShape(folder) !== undefined) {
-    throw new Error(`${folder} has a cluster: use another --data, or delete it with --fresh`);
-  }
-  prepareFolder(folder, shape, { founders: 1 });
-  try {
-    return await restoreInto(folder, fill, addresses);
-  } catch (error) {
-    deleteCluster(folder);
-    throw error;
-  }
+/** Uses the admin token that a restore has made, unless the user gave one. Returns its file. */
+function useOwnToken(folder: string, launcher: Launcher, given: Credentials): string | undefined {
+  const file = adminTokenFileOf(folder);
+  if (given.token !== undefined || !existsSync(file)) return undefined;
+  const token = readFileSync(file, 'utf8').trim();
+  useCredentials({ ...given, token });
+  launcher.shareToken(token);
+  return file;
 }
 
 /** The first signal stops the replicas gracefully, the second one kills them. */

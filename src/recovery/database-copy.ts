@@ -26,9 +26,9 @@ const LOCK = 'LOCK';
 const ROOM_FACTOR = 2;
 const BLOCK_BYTES = 4096;
 
-/**
- * Rejects with a `StorageError` if the scratch directory has too little space for these databases.
- */
+export class NoRoomError extends StorageError {}
+
+/** Rejects with a `NoRoomError` if the scratch directory is too small for these databases. */
 export async function checkRoom(
   root: string,
   databases: readonly string[],
@@ -39,9 +39,8 @@ export async function checkRoom(
     for (const file of filesOf(join(root, name))) bytes += statSync(join(root, name, file)).size;
   }
   if (bytes * ROOM_FACTOR <= (await freeSpaceOf(scratch)())) return;
-  throw new StorageError(
-    `${scratch} has too little space for a copy of ${root}, which needs ${bytes * ROOM_FACTOR} ` +
-      'bytes. Name a directory on a larger disk with --scratch.',
+  throw new NoRoomError(
+    `${scratch} has too little space for a copy of ${root}, which needs ${bytes * ROOM_FACTOR} bytes`,
   );
 }
 

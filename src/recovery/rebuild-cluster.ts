@@ -4,9 +4,8 @@
  * replica start in the new directory. After a crash midway, rerun the command with an empty
  * directory: fenced directories can still be read.
  */
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, rmSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
-import { messageOf } from '../config/unknown-values.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -38,6 +37,11 @@ export interface RebuildOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs
   readonly at: string;
 }
 
+interface BackupOptions extends Pick<NewClusterOptions, 'ifInterrupted'> {
+  readonly file: string;
+  readonly scratch: string;
+}
+
 export async function rebuildCluster(
   read: SurvivorsRead,
   plan: Plan,
@@ -47,25 +51,19 @@ export async function rebuildCluster(
   refuseNothing(read, plan);
   const { at, clusterId, dataDir } = options;
   prepare(dataDir);
-  try {
-    const place = { ...options, epoch: plan.highestEpoch + 1, nowMs: Date.parse(at) };
-    return await makeNewCluster(place, async (database, identity) => {
-      const engine = await recoverState(read, plan, database, identity);
-      for (const { directory } of survivors) writeFence(directory.root, { clusterId, at });
-      return engine;
-    });
-  } catch (cause) {
-    const detail = messageOf(cause);
-    throw new StorageError(`${detail}. Delete ${dataDir}, which is incomplete`, { cause });
-  }
+  const place = { ...options, epoch: plan.highestEpoch + 1, nowMs: Date.parse(at) };
+  return makeNewCluster(place, async (database, identity) => {
+    const engine = await recoverState(read, plan, database, identity);
+    for (const { directory } of survivors) writeFence(directory.root, { clusterId, at });
+    return engine;
+  });
 }
 
 /** Builds the recovered state in the directory `scratch`, and writes it to `file` as a backup. */
 export async function saveAsBackup(
   read: SurvivorsRead,
   plan: Plan,
-  file: string,
-  scratch: string,
+  { file, ifInterrupted, scratch }: BackupOptions,
 ): Promise<CheckedBackup> {
   refuseNothing(read, plan);
   const [clusterId = ''] = read.survivors.flatMap(
@@ -73,6 +71,7 @@ export async function saveAsBackup(
   );
   const database = await openLevelDatabase(scratch);
   const partial = `${file}.partial`;
+  ifInterrupted?.(() => rmSync(partial, { force: true }));
   try {
     const engine = await recoverState(read, plan, database, {
       clusterId,
@@ -84,6 +83,7 @@ export async function saveAsBackup(
       backupOf(engine, { clusterId, epoch: plan.highestEpoch }),
       async (bytes) => {
         await writeFile(partial, bytes, { mode: 0o600, flush: true });
+        ifInterrupted?.(() => rmSync(file, { force: true }));
         await rename(partial, file);
       },
     );

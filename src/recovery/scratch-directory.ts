@@ -3,7 +3,7 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { messageOf } from '../config/unknown-values.ts';
-import { EXIT } from '../process/exit-status.ts';
+import { onInterruption } from '../process/interruption.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 
 export interface Scratch {
@@ -11,26 +11,18 @@ export interface Scratch {
   remove(): void;
 }
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-
 /** Creates the scratch directory, which must be outside the surviving directories (`roots`). */
 export function openScratch(base: string | undefined, roots: readonly string[]): Scratch {
   const parent = realParent(base ?? tmpdir());
   refuseWithin(parent, roots);
   const path = mkdtempSync(join(parent, 'synod-recover-'));
+  const erase = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
+  const release = onInterruption(erase);
   const remove = (): void => {
-    process.off('exit', remove);
-    for (const signal of SIGNALS) process.off(signal, interrupt);
-    rmSync(path, { recursive: true, force: true, maxRetries: 3 });
+    erase();
+    release();
   };
-  process.on('exit', remove);
-  for (const signal of SIGNALS) process.on(signal, interrupt);
   return { path, remove };
-}
-
-function interrupt(): void {
-  process.stderr.write('synod: interrupted before it was done\n');
-  process.exit(EXIT.failed);
 }
 
 /** Throws a `StorageError` if the path is inside one of the `roots`. */

@@ -15,7 +15,7 @@ import type { LogRecord } from '../../src/paxos/effects.ts';
 import { rebuildCluster } from '../../src/recovery/rebuild-cluster.ts';
 import { planRecovery } from '../../src/recovery/plan.ts';
 import { Replay } from '../../src/recovery/replay.ts';
-import { slotLines, summaryLines, survivorLines } from '../../src/recovery/report.ts';
+import { slotLines, summaryLines, survivorLines } from '../../src/cli/recover/report.ts';
 import { REVISION_GAP } from '../../src/storage/directory/unused-numbers.ts';
 import { fillState } from '../../src/storage/directory/new-state.ts';
 import { META_KEY, parseMeta } from '../../src/storage/state/state-meta.ts';

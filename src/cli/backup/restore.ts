@@ -6,17 +6,19 @@ import { randomBytes } from 'node:crypto';
 import { withSource } from '../../backup/backup-source.ts';
 import type { ConfigSources } from '../../config/setting-sources.ts';
 import { messageOf } from '../../config/unknown-values.ts';
+import type { Restore } from '../../dev/local-cluster/restored-cluster.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
-import { loadNewMember, NEXT_STEP, warningsOn } from '../../recovery/new-member.ts';
+import { interruptibly } from '../../process/interruption.ts';
 import {
   type NewCluster,
   type NewReplica,
   refuseNonEmpty,
 } from '../../storage/directory/new-cluster.ts';
-import { NEEDS_EMPTY, restoreBackup } from '../../storage/directory/restore-backup.ts';
+import { restoreBackup } from '../../storage/directory/restore-backup.ts';
 import { checkBackup, type CheckedBackup } from '../../storage/state/backup-streams.ts';
 import { Output } from '../output.ts';
 import { backupFailure } from './failures.ts';
+import { dataWarnings, loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
 import { revisionText, type SourceFlags, sourceOptions, withProgress } from './source-options.ts';
 
 export interface RestoreOptions extends SourceFlags {
@@ -46,6 +48,15 @@ export async function restore(options: RestoreOptions, settings: ConfigSources):
   process.stderr.write(warningsOn(own, made));
 }
 
+/** The restore of `synod dev`. */
+export function rehearsal(location: string, flags: SourceFlags): Restore {
+  return async (...replicas) => {
+    const made = await restoreReplicas(location, flags, ...replicas);
+    for (const warning of dataWarnings(made)) process.stderr.write(`Warning: ${warning}\n`);
+    return made;
+  };
+}
+
 /** Restores a backup as a new cluster of the given replicas. Verifies a local file beforehand. */
 export async function restoreReplicas(
   location: string,
@@ -57,13 +68,15 @@ export async function restoreReplicas(
   const options = { ...(await sourceOptions(location, flags, out)), rereads: others.length > 0 };
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
   try {
-    refuseNonEmpty(first.dataDir, NEEDS_EMPTY);
-    return await withSource(options, async (source) => {
-      const open = () => withProgress(source.open(), out);
-      if (source.isFile === true) await checkBackup(open());
-      const made = await restoreBackup({ ...first, others, clusterId, open });
-      return { ...made, moment: revisionText(made.head.revision, source) };
-    });
+    refuseNonEmpty(first.dataDir, 'a backup can only be restored into an empty directory');
+    return await interruptibly((ifInterrupted) =>
+      withSource(options, async (source) => {
+        const open = () => withProgress(source.open(), out);
+        if (source.isFile === true) await checkBackup(open());
+        const made = await restoreBackup({ ...first, others, clusterId, open, ifInterrupted });
+        return { ...made, moment: revisionText(made.head.revision, source) };
+      }),
+    );
   } catch (thrown) {
     const error = backupFailure(thrown);
     const status = error instanceof UsageError ? EXIT.usage : EXIT.failed;

@@ -12,8 +12,8 @@ import { isLoopback } from '../../config/loopback.ts';
 import type { Config } from '../../config/settings-schema.ts';
 import { SYNOD } from '../../dev/called-as.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
-import { CLOCK_WARNING } from '../../recovery/new-member.ts';
 import { openScratch } from '../../recovery/scratch-directory.ts';
+import { dataWarnings } from '../backup/new-member.ts';
 import { restoreReplicas } from '../backup/restore.ts';
 import type { SourceFlags } from '../backup/source-options.ts';
 import { LOCAL, readContexts, withContext, writeContexts } from '../contexts.ts';
@@ -67,6 +67,9 @@ export async function restoreCluster(
     const { clusterId } = made.membership;
     for (const machine of machines) {
       await folder.addMachine(machine, settingsOf(machine, machines, old));
+    }
+    // Nothing is awaited from here on, so a signal cannot leave only some machines with new data.
+    for (const machine of machines) {
       placeData(folder.pathOf(machine), dataOf(machine), clusterId, isLoopback(machine.host));
     }
     for (const { place } of retired)
@@ -74,7 +77,7 @@ export async function restoreCluster(
     out.line(
       `Restored ${keyCount(made.keys)} as of ${made.moment}, as the new cluster ${clusterId}.`,
     );
-    if (made.isClockBehind) out.note(`Warning: ${CLOCK_WARNING}`);
+    for (const warning of dataWarnings(made)) out.note(`Warning: ${warning}`);
   } finally {
     scratch.remove();
   }

@@ -4,6 +4,7 @@
  *     cluster.json        how many replicas there are, their first port, whether they have etcd
  *                         ports and TLS, and whether they reach each other through link proxies
  *     secret              the cluster's secret (0600), generated once
+ *     dev-admin-token     the admin token (0600) of a restored cluster that needs tokens
  *     launcher.sock       the socket of the running launcher, which also serves as its lock
  *     links.sock          the control socket of the link proxies, while they run
  *     replica-N/          the data of a replica, written only by its process
@@ -150,13 +151,9 @@ function parseJson(text: string): unknown {
 
 /**
  * Creates the folder, `cluster.json` and the secret if they are missing, and writes the
- * configuration. `founders` is the number of initial members; other replicas wait to be added.
+ * configuration.
  */
-export function prepareFolder(
-  folder: string,
-  shape: ClusterShape,
-  { founders = shape.replicas }: { readonly founders?: number } = {},
-): void {
+export function prepareFolder(folder: string, shape: ClusterShape, adminTokenFile?: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const existing = readShape(folder);
   if (existing === undefined) {
@@ -172,10 +169,13 @@ export function prepareFolder(
   const addresses = addressesOf(shape);
   for (const address of addresses) {
     const plan = planOf(folder, address);
-    const members = addresses.filter(({ id }) => id <= founders || id === plan.id);
-    writeConfig(plan, members, { secretFile, settings: UNDO_HISTORY });
+    writeConfig(plan, addresses, { secretFile, settings: { ...UNDO_HISTORY, adminTokenFile } });
     rmSync(plan.logFile, { force: true });
   }
+}
+
+export function adminTokenFileOf(folder: string): string {
+  return path.join(folder, 'dev-admin-token');
 }
 
 export function planOf(folder: string, address: ReplicaAddress): ReplicaPlan {
@@ -197,7 +197,7 @@ export function deleteCluster(folder: string): void {
     throw new Error(`no launcher created the cluster in ${folder}: nothing was deleted`);
   }
   const ours =
-    /^replica-\d+(\.json|\.pid|\.log)?$|^shim-\d+$|^secret$|^links\.sock$|^cluster\.json\.tmp$/;
+    /^replica-\d+(\.json|\.pid|\.log)?$|^shim-\d+$|^secret$|^dev-admin-token$|^links\.sock$|^cluster\.json\.tmp$/;
   for (const name of readdirSync(folder)) {
     if (ours.test(name)) rmSync(path.join(folder, name), { recursive: true });
   }

@@ -1,4 +1,5 @@
 /** What the launcher prints when its cluster is ready: the addresses, and commands to try. */
+import { shellWord } from '../../client/shell-words.ts';
 import { type CalledAs, SYNOD } from '../called-as.ts';
 import type { ReplicaAddress } from './data-folder.ts';
 
@@ -6,6 +7,7 @@ export function greetingOf(
   addresses: readonly ReplicaAddress[],
   needsToken: boolean,
   { fault, isInstalled }: CalledAs,
+  tokenFile = 'FILE',
 ): string {
   const urls = addresses.map(({ clientUrl }) => clientUrl);
   const lines = addresses.map(({ id, clientUrl, etcdPort, peerPort }) => {
@@ -13,8 +15,9 @@ export function greetingOf(
     return `  replica ${id}   ${clientUrl}   peers on ${peerPort}${etcd}`;
   });
   const hasTls = urls.some((url) => url.startsWith('https:'));
+  const file = shellWord(tokenFile);
   const needs = [
-    ...(needsToken ? ['export SYNOD_TOKEN_FILE=FILE   # with the admin token, or another'] : []),
+    ...(needsToken ? [`export SYNOD_TOKEN_FILE=${file}   # with the admin token, or another`] : []),
     ...(hasTls ? ['export SYNOD_CACERT=FILE       # with the CA of the certificate'] : []),
   ];
   const curl = [

@@ -27,7 +27,7 @@ export interface LauncherSettings {
 export class Launcher {
   readonly addresses: readonly ReplicaAddress[];
   readonly #folder: string;
-  readonly #credentials: Credentials;
+  #credentials: Credentials;
   readonly #replicas: readonly LocalReplica[];
   readonly #harms: ReadonlyMap<number, ReplicaHarm>;
   readonly #links: LinksProcess;
@@ -71,6 +71,11 @@ export class Launcher {
   /** Starts the link proxies. Call it before `start` if peer traffic is routed through them. */
   openLinks(): Promise<void> {
     return this.#links.open();
+  }
+
+  /** Shares an admin token that was not known when the launcher was created. */
+  shareToken(token: string): void {
+    this.#credentials = { ...this.#credentials, token };
   }
 
   start(): void {

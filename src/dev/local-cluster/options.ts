@@ -4,8 +4,8 @@ import type { ConfigSources } from '../../config/setting-sources.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import type { CalledAs } from '../called-as.ts';
 import { type ClusterShape, dataFolder, hasLinks } from './data-folder.ts';
+import type { Restore } from './restored-cluster.ts';
 import { SETTINGS, type SharedSettings, sharedSettingsOf } from './shared-settings.ts';
-import type { NewReplica } from '../../storage/directory/new-cluster.ts';
 
 const DEFAULT_REPLICAS = 3;
 const DEFAULT_PORT = 7600;
@@ -15,8 +15,7 @@ export interface ClusterFlags {
   readonly data?: string;
   readonly fresh?: boolean;
   readonly etcd?: boolean;
-  /** Restores a backup into the first replica. Resolves to a description of the restore point. */
-  readonly restore?: ((replica: NewReplica) => Promise<string>) | undefined;
+  readonly restore?: Restore | undefined;
   readonly replicas?: number;
   readonly port?: number;
 }

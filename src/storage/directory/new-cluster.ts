@@ -4,8 +4,9 @@
  * ids start above any issued before (unused-numbers.ts). The history is dropped, so clients must
  * restart their watches.
  */
-import { existsSync, lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, lchownSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { readAccess } from '../../kv/access/access-records.ts';
 import { encodeLastBackup, LAST_BACKUP_KEY } from '../../kv/last-backup.ts';
 import { assert } from '../../paxos/assert.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
@@ -42,11 +43,17 @@ export interface NewClusterOptions extends NewReplica {
   readonly epoch: Epoch;
   /** Current wall-clock time, from which the first revision is derived. */
   readonly nowMs: number;
+  /** Receives a function that removes what has been written, for a process that must end early. */
+  readonly ifInterrupted?: (cleanUp: () => void) => void;
 }
 
 export interface NewCluster extends FirstRevision {
   readonly membership: Membership;
   readonly appliedUpTo: Slot;
+  /** Whether access control is on. */
+  readonly isGuarded: boolean;
+  /** Whether the state has tokens or users. */
+  readonly hasCredentials: boolean;
 }
 
 type Fill = (database: Database, identity: StateIdentity) => Promise<Engine>;
@@ -62,20 +69,42 @@ export function refuseNonEmpty(dataDir: string, what: string): void {
   throw new StorageError(`${dataDir} is not empty: ${what}. Name another with --data-dir`);
 }
 
-/** Cleans up after a failed `makeNewCluster`. Removes the `unfinished` marker last. */
-export function emptyAgain(dataDir: string): void {
+/** Cleans up an unfinished directory. Removes the `unfinished` marker last. */
+function emptyAgain(dataDir: string, existed: boolean): void {
+  if (!existsSync(dataDir)) return;
   const names = readdirSync(dataDir).filter((name) => name !== MADE_BY_FILE_SYSTEM);
   for (const name of [...names.filter((one) => one !== UNFINISHED), UNFINISHED]) {
-    rmSync(join(dataDir, name), { recursive: true, force: true });
+    rmSync(join(dataDir, name), { recursive: true, force: true, maxRetries: 3 });
   }
+  if (!existed) rmdirSync(dataDir);
 }
 
 /**
  * Creates a cluster whose state is built by `fill` (new-state.ts), once for each replica. If
- * interrupted, the directories stay marked as unfinished and no replica can use them
- * (directory-marks.ts).
+ * that fails, what was written is removed. After a crash, the directories stay marked as
+ * unfinished and no replica can use them (directory-marks.ts).
  */
 export async function makeNewCluster(options: NewClusterOptions, fill: Fill): Promise<NewCluster> {
+  const cleanUps = [options, ...(options.others ?? [])].map(({ dataDir }) => {
+    refuseNonEmpty(dataDir, 'a new cluster needs an empty directory');
+    const existed = existsSync(dataDir);
+    return () => emptyAgain(dataDir, existed);
+  });
+  for (const cleanUp of cleanUps) options.ifInterrupted?.(cleanUp);
+  let isLocked = false;
+  try {
+    return await fillDirectories(options, (database, identity) => {
+      isLocked = true;
+      return fill(database, identity);
+    });
+  } catch (error) {
+    // A directory that could not be locked may belong to another process.
+    if (isLocked) for (const cleanUp of cleanUps) cleanUp();
+    throw error;
+  }
+}
+
+async function fillDirectories(options: NewClusterOptions, fill: Fill): Promise<NewCluster> {
   const { clusterId, epoch, nowMs, others = [] } = options;
   const owner = serviceOwner(options.dataDir);
   const directories: DataDirectory[] = [];
@@ -124,12 +153,16 @@ async function fillDirectory(
   await flushState(engine);
   const stored = directory.storeGenesis(membership);
   if (stored.type === 'refused') throw new StorageError(stored.reason);
-  return { membership, appliedUpTo, revision, isClockBehind };
+  const { isOn, tokens, users } = readAccess(engine);
+  const access = { isGuarded: isOn === true, hasCredentials: tokens.size + users.size > 0 };
+  return { membership, appliedUpTo, revision, isClockBehind, ...access };
 }
 
-/** Resets the last-backup time, so that the new cluster reports that it has no backup yet. */
+/**
+ * Makes the new cluster report that it has no backup yet. A state without the record gets one too,
+ * because a cluster's first backup does not contain its own record.
+ */
 function forgetLastBackup(engine: Engine): void {
-  if (!engine.waiting.writes.has(LAST_BACKUP_KEY) && !engine.hasKeyInIndex(LAST_BACKUP_KEY)) return;
   replaceItem(engine, engine.meta, LAST_BACKUP_KEY, () =>
     encodeLastBackup({ wallMs: 0, everyMs: 0 }),
   );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { loadNewMember } from '../../src/recovery/new-member.ts';
+import { loadNewMember } from '../../src/cli/backup/new-member.ts';
 
 test('whoever names no configuration is told how to', () => {
   const settings = { argv: ['--replica-id=1'], env: {} };

@@ -9,25 +9,27 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { unknownFlag } from '../config/config.ts';
-import type { ConfigSources } from '../config/setting-sources.ts';
-import type { OwnMember } from '../config/sole-member.ts';
-import { messageOf } from '../config/unknown-values.ts';
-import { MAX_MEMBERS } from '../paxos/membership.ts';
-import { UsageError } from '../process/exit-status.ts';
-import { loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
-import { rebuildCluster, saveAsBackup } from './rebuild-cluster.ts';
-import { planRecovery } from './plan.ts';
+import { unknownFlag } from '../../config/config.ts';
+import type { ConfigSources } from '../../config/setting-sources.ts';
+import type { OwnMember } from '../../config/sole-member.ts';
+import { messageOf } from '../../config/unknown-values.ts';
+import { MAX_MEMBERS } from '../../paxos/membership.ts';
+import { UsageError } from '../../process/exit-status.ts';
+import { interruptibly } from '../../process/interruption.ts';
+import { NoRoomError } from '../../recovery/database-copy.ts';
+import { loadNewMember, NEXT_STEP, warningsOn } from '../backup/new-member.ts';
+import { rebuildCluster, saveAsBackup } from '../../recovery/rebuild-cluster.ts';
+import { planRecovery } from '../../recovery/plan.ts';
 import { slotLines, summaryLines, survivorLines } from './report.ts';
-import { openScratch, refuseWithin, type Scratch } from './scratch-directory.ts';
+import { openScratch, refuseWithin, type Scratch } from '../../recovery/scratch-directory.ts';
 import {
   type Closers,
   openSurvivor,
   rootOf,
   type SurvivingDirectory,
-} from './surviving-directory.ts';
-import { readSurvivors, refuseMixedDirectories } from './survivors.ts';
-import { refuseNonEmpty } from '../storage/directory/new-cluster.ts';
+} from '../../recovery/surviving-directory.ts';
+import { readSurvivors, refuseMixedDirectories } from '../../recovery/survivors.ts';
+import { refuseNonEmpty } from '../../storage/directory/new-cluster.ts';
 
 export interface RecoveryOptions {
   readonly dir?: readonly string[];
@@ -54,7 +56,9 @@ export async function recover(options: RecoveryOptions, settings: ConfigSources)
     await withCopies(options, own);
   } catch (error) {
     if (error instanceof UsageError) throw error;
-    throw new Error(`not recovered: ${messageOf(error)}`, { cause: error });
+    const advice =
+      error instanceof NoRoomError ? '. Name a directory on a larger disk with --scratch.' : '';
+    throw new Error(`not recovered: ${messageOf(error)}${advice}`, { cause: error });
   }
 }
 
@@ -122,11 +126,9 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
   for (const survivor of read.survivors) print(survivorLines(survivor, read));
   print([...slotLines(plan, options.slots === true), ...summaryLines(plan, read)]);
   if (options.backup !== undefined) {
-    const { head, keys } = await saveAsBackup(
-      read,
-      plan,
-      options.backup,
-      join(scratch.path, 'new'),
+    const paths = { file: options.backup, scratch: join(scratch.path, 'new') };
+    const { head, keys } = await interruptibly((ifInterrupted) =>
+      saveAsBackup(read, plan, { ...paths, ifInterrupted }),
     );
     print([
       '',
@@ -138,7 +140,9 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
   const { address, dataDir, replicaId } = own;
   const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
   const at = new Date().toISOString();
-  const made = await rebuildCluster(read, plan, { dataDir, replicaId, address, clusterId, at });
+  const made = await interruptibly((ifInterrupted) =>
+    rebuildCluster(read, plan, { dataDir, replicaId, address, clusterId, at, ifInterrupted }),
+  );
   print([
     '',
     `fenced: ${roots.join(', ')}`,

@@ -1,11 +1,11 @@
 /** Formats the recovery report that is printed for the operator. */
-import { formatBallot } from '../paxos/ballot.ts';
-import type { Slot } from '../paxos/command.ts';
-import { printable } from '../process/terminal-text.ts';
-import type { Held } from './evidence.ts';
-import type { Plan } from './plan.ts';
-import type { ReadSurvivor, SurvivorsRead } from './survivors.ts';
-import type { Reason, SlotVerdict, Verdict } from './verdicts.ts';
+import { formatBallot } from '../../paxos/ballot.ts';
+import type { Slot } from '../../paxos/command.ts';
+import { printable } from '../../process/terminal-text.ts';
+import type { Held } from '../../recovery/evidence.ts';
+import type { Plan } from '../../recovery/plan.ts';
+import type { ReadSurvivor, SurvivorsRead } from '../../recovery/survivors.ts';
+import type { Reason, SlotVerdict, Verdict } from '../../recovery/verdicts.ts';
 
 const VERDICTS: Readonly<Record<Verdict, string>> = {
   certain: 'certain',

@@ -1,13 +1,18 @@
-/** Loads the configuration of the new replica that a restore or a recovery creates. */
-import type { ConfigSources } from '../config/setting-sources.ts';
-import { loadOwnMember, type OwnMember } from '../config/sole-member.ts';
-import { UsageError } from '../process/exit-status.ts';
-import type { NewCluster } from '../storage/directory/new-cluster.ts';
+/** The new replica of a restore or a recovery: its configuration, and what its operator is told. */
+import type { ConfigSources } from '../../config/setting-sources.ts';
+import { loadOwnMember, type OwnMember } from '../../config/sole-member.ts';
+import { UsageError } from '../../process/exit-status.ts';
+import type { NewCluster } from '../../storage/directory/new-cluster.ts';
 
 /** The instruction printed for the operator once the new cluster exists. */
 export const NEXT_STEP = 'start this replica, then add others with "synod members add"';
 
-export const CLOCK_WARNING =
+const ACCESS_WARNING =
+  'tokens and etcd users are as they were in this data, so any that were revoked since then are ' +
+  'valid again, as are old passwords and rights. Before clients connect, check "synod access" and ' +
+  '"etcdctl user list", and repeat those changes, as with "synod access remove NAME" or "renew NAME"';
+
+const CLOCK_WARNING =
   "the revisions in this data are ahead of this machine's clock, so new revisions and lease " +
   'ids may repeat those of an earlier restore. If the clock is wrong, set it and start over';
 
@@ -32,6 +37,10 @@ export function warningsOn({ config, replicaId }: OwnMember, made: NewCluster): 
         'each would be a cluster of its own. Start them with empty data directories, and add them',
     );
   }
-  if (made.isClockBehind) warnings.push(CLOCK_WARNING);
-  return warnings.map((warning) => `warning: ${warning}\n`).join('');
+  return [...warnings, ...dataWarnings(made)].map((warning) => `warning: ${warning}\n`).join('');
+}
+
+/** The warnings that every kind of restore gives. */
+export function dataWarnings({ hasCredentials, isClockBehind }: NewCluster): readonly string[] {
+  return [...(hasCredentials ? [ACCESS_WARNING] : []), ...(isClockBehind ? [CLOCK_WARNING] : [])];
 }

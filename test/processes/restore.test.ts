@@ -1,0 +1,100 @@
+/** What every kind of restore does about signals, and about the tokens in the data. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { connect } from '../../src/client/client.ts';
+import { inputStream } from '../../src/storage/directory/input-stream.ts';
+import { restoreBackup } from '../../src/storage/directory/restore-backup.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { eventually } from '../support/until.ts';
+import { freeBasePort } from './launcher.ts';
+import { SynodCommand } from './synod-command.ts';
+
+/** It has tokens and etcd users. */
+const BACKUP = path.resolve('test/released/ed42f289/release.backup');
+const REVOKED = 'revoked since then are valid again';
+
+/** Sends the signal once a new data directory has its first files, or a new backup its content. */
+function signalledMidway(signal: NodeJS.Signals): NodeJS.ProcessEnv {
+  const code = `import fs from "node:fs";
+    import { syncBuiltinESMExports } from "node:module";
+    const { renameSync } = fs;
+    const send = () => process.kill(process.pid, "${signal}");
+    fs.renameSync = (from, to) => {
+      renameSync(from, to);
+      if (to.endsWith("identity.json")) send();
+    };
+    const { rename } = fs.promises;
+    fs.promises.rename = (from, to) =>
+      from.endsWith(".partial") ? new Promise(() => setInterval(send, 10)) : rename(from, to);
+    syncBuiltinESMExports();`;
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` };
+}
+
+async function openFolder() {
+  const [cwd, TMPDIR, port] = [temporaryFolder(), temporaryFolder(), await freeBasePort()];
+  const synod = new SynodCommand([], { TMPDIR, XDG_CONFIG_HOME: cwd, SYNOD_ENDPOINTS: undefined });
+  const files = (): string[] =>
+    [cwd, TMPDIR]
+      .flatMap((folder) => readdirSync(folder, { recursive: true, withFileTypes: true }))
+      .flatMap((entry) => (entry.isFile() ? path.join(entry.parentPath, entry.name) : []))
+      .filter((file) => !file.includes('compile-cache'))
+      .toSorted();
+  const interrupt = async (args: readonly string[], signal: NodeJS.Signals): Promise<void> => {
+    const before = files();
+    expect(await synod.run(args, { cwd, env: signalledMidway(signal) })).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('interrupted'),
+    });
+    expect(files()).toEqual(before);
+  };
+  return { cwd, interrupt, port, synod };
+}
+
+test.each([
+  ['restore BACKUP --config new.json', 'SIGINT'],
+  ['init --restore BACKUP', 'SIGTERM'],
+  ['recover --dir old --write --config new.json', 'SIGTERM'],
+  ['recover --dir old --backup new.backup', 'SIGINT'],
+] as const)('%s leaves nothing after %s, and can be run again', async (line, signal) => {
+  const { cwd, interrupt, port, synod } = await openFolder();
+  const address = {
+    clientUrl: `http://127.0.0.1:${port}`,
+    peerUrl: `http://127.0.0.1:${port + 1}`,
+  };
+  const config = { replicaId: 1, dataDir: 'new', members: [{ id: 1, ...address }] };
+  writeFileSync(path.join(cwd, 'new.json'), JSON.stringify(config));
+  const args = line.split(' ').map((word) => (word === 'BACKUP' ? BACKUP : word));
+  if (args[0] === 'init') await synod.run(['init', `127.0.0.1:${port}`], { cwd });
+  if (args[0] === 'recover') {
+    const old = { dataDir: path.join(cwd, 'old'), replicaId: 1, clusterId: 'c'.repeat(32) };
+    await restoreBackup({ ...old, address, open: () => inputStream(BACKUP) });
+  }
+  await interrupt(args, signal);
+  const { status, stderr } = await synod.run(args, { cwd });
+  expect({ status, stderr }).toMatchObject({ status: 0 });
+  // Of a backup, it is the restore that warns.
+  expect(stderr.includes(REVOKED)).toBe(!args.includes('--backup'));
+});
+
+test('dev --restore can be interrupted, and serves a cluster with tokens, also after a restart', async () => {
+  const { cwd, interrupt, port, synod } = await openFolder();
+  const restore = ['dev', '--replicas', '2', '--port', `${port}`, '--restore', BACKUP];
+  await interrupt(restore, 'SIGINT');
+  const url = `http://127.0.0.1:${port + 10}`;
+  for (const args of [restore, ['dev']]) {
+    const dev = synod.start(args, { cwd });
+    await dev.printed('Ctrl-C stops');
+    const tokenFile = path.join(cwd, 'data', 'dev-admin-token');
+    await using admin = connect(url, { token: readFileSync(tokenFile, 'utf8').trim() });
+    expect(await admin.count()).toBeGreaterThan(0);
+    expect((await fetch(`${url}/v1/kv/a`)).status).toBe(401);
+    await eventually(async () =>
+      /^synod_backup_overdue 1$/m.test(await admin.maintenance.metrics()),
+    );
+    dev.signal('SIGTERM');
+    const { stderr, stdout } = await dev.ended;
+    expect(stdout).toContain(`export SYNOD_TOKEN_FILE=${tokenFile}`);
+    expect(stderr.includes(REVOKED)).toBe(args === restore);
+  }
+});
