@@ -163,12 +163,17 @@ export function addKeyCommands(program: StrictCommand): void {
   const history = declare(
     program,
     {
-      usage: 'history KEY',
-      summary: 'earlier values of a key, the newest first',
-      examples: [['history greeting --limit 5', '']],
+      usage: 'history KEY | --prefix P',
+      summary: 'changes of a key or prefix, newest first',
+      examples: [
+        ['history greeting --limit 5', 'its earlier values'],
+        ['history --prefix config/', 'find the revision to undo'],
+      ],
     },
     '<key>',
-  ).option('--limit <N>', 'show at most this many');
+  )
+    .option('--prefix', 'show the revisions that changed keys that begin with KEY')
+    .option('--limit <N>', 'show at most this many');
   runs(withKey64(history), async () => (await import('./keys/history.ts')).history);
 
   addUndoCommands(program);
@@ -231,7 +236,7 @@ function addUndoCommands(program: StrictCommand): void {
       usage: 'undo REVISION[..REVISION]',
       summary: 'reverse the changes of a revision',
       description:
-        'It shows what it would write, and asks. Keys that have changed again are listed and left alone; the exit status is then 4.',
+        'It shows what it would write, and asks. Keys that have changed again or that a lease holds are listed and left alone; the exit status is then 4.',
       examples: [
         ['undo 42', ''],
         ['undo 42..57 --prefix config/ --dry-run', 'only show what it would change'],
@@ -243,7 +248,7 @@ function addUndoCommands(program: StrictCommand): void {
       new StrictOption('--prefix <prefix>', 'only the keys that begin with this').allowEmpty(),
     )
     .option('--deletes', 'only bring back deleted keys');
-  runs(withPreview(withEnds(undo)), async () => (await import('./keys/undo/undo.ts')).undo);
+  runs(withReversalOptions(withEnds(undo)), async () => (await import('./keys/undo/undo.ts')).undo);
 
   const rollback = declare(
     program,
@@ -251,7 +256,7 @@ function addUndoCommands(program: StrictCommand): void {
       usage: 'rollback PREFIX --to WHEN',
       summary: 'set a prefix back to a revision or time',
       description:
-        'It restores changed and deleted keys, and deletes newer ones. It shows the moment and the keys, and asks.',
+        'It restores changed and deleted keys, and deletes newer ones. It shows the moment and the keys, and asks. Keys that a lease holds are listed and left alone; the exit status is then 4.',
       examples: [
         ['rollback config/ --to 10m', 'as ten minutes ago'],
         ['rollback config/ --from today.backup', ''],
@@ -261,13 +266,14 @@ function addUndoCommands(program: StrictCommand): void {
     '<prefix>',
   ).option('--from <source>', 'take the keys from a backup or an archive');
   runs(
-    withPreview(withKey64(withSourceOptions(rollback, 'the moment'))),
+    withReversalOptions(withKey64(withSourceOptions(rollback, 'the moment'))),
     async () => (await import('./keys/undo/rollback.ts')).rollback,
   );
 }
 
-function withPreview(command: StrictCommand): StrictCommand {
+function withReversalOptions(command: StrictCommand): StrictCommand {
   return command
+    .option('--overwrite-leased', 'also change keys under a live lease; can break locks')
     .option('--dry-run', 'list every change, and write nothing')
     .option('-y, --yes', 'skip the confirmation prompt');
 }

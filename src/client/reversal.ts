@@ -16,31 +16,41 @@ export interface Step extends Reversal {
 }
 
 /**
- * The outcome of undoing one key. `conflict` means that the key has since been modified, and
- * `ended` that the old value's lease or TTL has expired.
+ * Why a key is not set back. `conflict` means that the key has since been modified, `ended` that
+ * the old value's lease or TTL has expired, and `tooLarge` that it exceeds the present limits.
  */
-export type Result = 'restored' | 'deleted' | 'same' | 'conflict' | 'ended';
+export type Skip = 'conflict' | 'ended' | 'tooLarge' | NonNullable<Reversal['reason']>;
+
+/** The outcome of undoing one key. */
+export type Result = 'restored' | 'deleted' | 'same' | Skip;
 
 /** Batch limits. A transaction allows 4 MiB and 1,000 guards and actions; each key needs two. */
 const ATOMIC_KEYS = 500;
 const ATOMIC_BYTES = 3 * 1024 * 1024;
 const PLAN_ATTEMPTS = 4;
 
-/** Streams the undo plan, one step per changed key. Requests it again if the stream breaks. */
+/**
+ * Streams the undo plan, one step per changed key. Requests it again if the stream breaks. Calls
+ * `onUnchecked` at the end if a replica was too old to check leases and rights.
+ */
 export async function* undoSteps(
   send: Send,
   from: number,
   options: UndoOptions,
+  onUnchecked?: () => void,
 ): AsyncIterable<Step> {
   const seen = new Set<string>();
+  let isChecked = true;
   let failure: unknown = new Error('the plan of the undo broke off: try again');
   for (let attempt = 0; attempt < PLAN_ATTEMPTS; attempt += 1) {
     const events = await send(KV.undoPlan(from, options));
     try {
       for await (const event of events) {
         if (event.event === 'bookmark') {
-          if (event.revision === (options.to ?? from)) return;
-          continue;
+          isChecked &&= event.checked === true;
+          if (event.revision !== (options.to ?? from)) continue;
+          if (!isChecked) onUnchecked?.();
+          return;
         }
         const name = JSON.stringify(event.key ?? [event.key64]);
         if (!seen.has(name)) yield { atMs: Date.now(), ...event };
@@ -56,13 +66,17 @@ export async function* undoSteps(
 
 /** Predicts an undo step's result, assuming its key and lease are unchanged since planning. */
 function expectedOf(step: Step): Result {
-  if (step.event !== 'revert') return step.event;
+  if (step.event !== 'revert') return step.reason ?? step.event;
   if (step.before === undefined) return 'deleted';
   return remainingMs(step) > 0 ? 'restored' : 'ended';
 }
 
 export function isWrite(result: Result): boolean {
   return result === 'restored' || result === 'deleted';
+}
+
+export function isSkip(result: Result): result is Skip {
+  return result !== 'same' && !isWrite(result);
 }
 
 function remainingMs({ atMs, before }: Step): number {
@@ -121,7 +135,9 @@ export async function writeBatch(
       } else if (error.code === 'lease_expired') {
         const lease = left[Number(error.problem['action'] ?? 0)]?.before?.lease ?? '';
         if (drop('ended', ({ before }) => before?.lease === lease)) continue;
-      } else if (error.status !== 413) throw error;
+      } else if (error.status === 413 || error.code === 'key_too_long') {
+        if (drop('tooLarge', () => left.length === 1)) continue;
+      } else throw error;
       if (left.length === 1) throw error;
       // Split the batch: it overwrites too much data, or the error did not say which key failed.
       const half = Math.ceil(left.length / 2);

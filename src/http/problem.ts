@@ -44,6 +44,7 @@ const KINDS = {
   too_many_tokens: [409, 'There are too many tokens'],
   lock_held: [409, 'Another client holds the lock'],
   not_a_number: [409, 'The value is not a number'],
+  ambiguous_time: [409, 'The time matches several revisions'],
   compacted: [410, 'This part of the history is no longer kept'],
   condition_failed: [412, 'The condition does not hold'],
   stale_fence: [412, 'The fencing token is not current'],

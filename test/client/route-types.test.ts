@@ -16,6 +16,7 @@ import type { traceSchema } from '../../src/http/response/trace-schema.ts';
 import type { happeningSchema } from '../../src/http/status/events.ts';
 import type * as status from '../../src/http/status/schemas.ts';
 import type * as transactions from '../../src/http/transactions/schemas.ts';
+import type * as undo from '../../src/http/undo/schemas.ts';
 
 /** As it is on the wire: without `readonly`, intersections and `undefined`. */
 type Wire<T> = T extends readonly (infer Entry)[]
@@ -107,6 +108,7 @@ test('kv', () => {
   expectTypeOf<Result<Kv['put']>>().toEqualTypeOf<Sends<typeof keys.putResponseSchema>>();
   expectTypeOf<Result<Kv['delete']>>().toEqualTypeOf<Sends<typeof keys.deleteResponseSchema>>();
   expectTypeOf<Result<Kv['history']>>().toEqualTypeOf<Sends<typeof keys.historyPageSchema>>();
+  expectTypeOf<Result<Kv['changes']>>().toEqualTypeOf<Sends<typeof undo.changesPageSchema>>();
   expectTypeOf<Result<Kv['count']>>().toEqualTypeOf<Sends<typeof lists.countSchema>>();
   expectTypeOf<Result<Kv['txn']>>().toEqualTypeOf<
     Sends<typeof transactions.transactionResponseSchema>

@@ -38,6 +38,9 @@ async function useKeys({ store: { kv }, store }: StoreFixture): Promise<void> {
   expect(await kv.txn({ then: [{ op: 'delete', key: 'app/a' }] })).toMatchObject({ revision: 4 });
   expect(await kv.txn('{"then":[{"op":"get","key":"app/a"}]}')).toMatchObject({ results: [null] });
   expect((await kv.history('app/a', { limit: 1 })).items).toEqual([{ revision: 4, deleted: true }]);
+  expect((await kv.changes({ prefix: 'app/' }, { limit: 1 })).items).toEqual([
+    { revision: 4, written: 0, deleted: 1, expired: 0, keys: ['app/a'] },
+  ]);
   expect(await kv.moment({ revision: 4 })).toMatchObject({ revision: 4 });
   expect(await collect(await kv.undoPlan(4))).toMatchObject([
     { event: 'revert', key: 'app/a', current: 0 },

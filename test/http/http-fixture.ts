@@ -26,6 +26,7 @@ export interface HttpFixture {
 export async function startHttp(
   limits: Partial<HttpLimits> = {},
   options: Partial<HttpOptions & ApiOptions> = {},
+  build: typeof buildHttpServer = buildHttpServer,
 ): Promise<HttpFixture> {
   const replica = new MemoryReplica();
   const clock = { nowMs: () => performance.now() };
@@ -33,7 +34,7 @@ export async function startHttp(
   const reached = new Set<string>();
   const api = createApiContext({ onLimit: (limit) => reached.add(limit), ...common });
   let level = 'info';
-  const server = buildHttpServer({
+  const server = build({
     logLevel: { get: () => level, set: (next) => void (level = next) },
     api,
     bootNonce: 'b007',

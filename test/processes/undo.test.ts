@@ -132,6 +132,9 @@ test('rollback sets a prefix back to the time that history shows', async () => {
   const revision = await put('app/changed');
   const [, time = ''] = /\told\t(.+)\n/.exec(await synod.output('history', 'app/changed')) ?? [];
   expect(Date.now() - Date.parse(time)).toBeLessThan(60_000);
+  expect(await synod.output('history', '--prefix', 'app/', '--limit', '1')).toContain(
+    `\n${revision}\t${time}\t1\t0\t0\tapp/changed\n`,
+  );
   await until(() => Date.now() > Date.parse(time) + 100);
   await store.kv.delete('app/deleted');
   for (const key of ['app/changed', 'app/created', 'other']) await put(key, 'new');
@@ -161,7 +164,14 @@ test('beyond the history, both point to a backup, from which rollback revives no
       stderr: expect.stringContaining('--from SOURCE'),
     });
   }
-  expect(await synod.output('rollback', '', '--from', file, '--yes')).toContain('skip\tended\t');
+  await put('lock', '', { lease: alive });
+  const rollback = ['rollback', '', '--from', file, '--yes'];
+  expect(await synod.run(rollback)).toMatchObject({
+    status: 4,
+    stdout: expect.stringMatching(/skip\tended\t.*skip\tlock\ta live lease.*\nincomplete/s),
+  });
+  expect(await values()).toHaveProperty('lock');
+  await synod.run([...rollback, '--overwrite-leased']);
   expect((await store.kv.range()).items).toMatchObject([
     { key: 'kept' },
     { key: 'leased', lease: alive },

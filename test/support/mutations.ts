@@ -61,6 +61,20 @@ export const APPLIES_OWN_TIME: Mutation = {
   replace: 'timeMs: performance.now(), wallMs',
 };
 
+/** A rollback deletes the key of a held etcd lock. */
+export const ROLLBACK_IGNORES_LEASE: Mutation = {
+  file: 'cli/keys/undo/rollback.ts',
+  find: "if (now?.lease !== undefined && !overwriteLeased) return 'leased';",
+  replace: '',
+};
+
+/** An undo reverses the half of a transaction that its token may read. */
+export const UNDO_IGNORES_RIGHTS: Mutation = {
+  file: 'http/undo/plan-route.ts',
+  find: 'await expectWithinRights(exchange, store, undo);',
+  replace: '',
+};
+
 const IN_PUT = 'const lifetime = lifetimeOf(view, operation.lifetime, context);';
 export const PUT_HANGS = before('kv/apply.ts', IN_PUT, 'for (;;) {}');
 export const PUT_THROWS = before('kv/apply.ts', IN_PUT, 'null.value;');

@@ -1,25 +1,32 @@
-/** `synod history`: prints a key's earlier values, newest first. */
-import type { HistoryJson } from '../../client/routes/kv.ts';
+/** `synod history`: prints a key's earlier values, or a prefix's revisions, newest first. */
+import { SynodError } from '../../client/errors.ts';
+import type { Key } from '../../client/names.ts';
+import type { HistoryJson, RevisionSummary } from '../../client/routes/kv.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import type { Output } from '../output.ts';
+import type { Session } from '../session.ts';
 import { shownValue } from './get.ts';
-import { type KeyOptions, keyArgument } from './key-argument.ts';
+import { type KeyOptions, keyArgument, shownKey } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
 
 export interface HistoryOptions extends KeyOptions {
   readonly limit?: string;
+  readonly prefix?: boolean;
 }
 
 /** The time comes last, because scripts select the other columns by position. */
 const HEAD = ['REVISION', 'VERSION', 'VALUE', 'TIME'];
+const PREFIX_HEAD = ['REVISION', 'TIME', 'WRITTEN', 'DELETED', 'EXPIRED', 'KEYS'];
 const PAGE_ITEMS = 100;
 
 export async function history({ args, options, session }: Call<HistoryOptions>): Promise<void> {
   const [key = ''] = args;
   const { out } = session;
-  const target = keyArgument(key, options);
+  const target = options.prefix === true && key === '' ? '' : keyArgument(key, options);
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
+  if (options.prefix === true) return prefixHistory(session, target, left).catch(explainOldReplica);
   const limit = Math.min(left, PAGE_ITEMS);
   let hasHead = true;
   await explained({ key }, async () => {
@@ -41,6 +48,39 @@ export async function history({ args, options, session }: Call<HistoryOptions>):
       if (left === 0) return;
     }
   });
+}
+
+async function prefixHistory(session: Session, prefix: Key, maxItems: number): Promise<void> {
+  const { out } = session;
+  const limit = Math.min(maxItems, PAGE_ITEMS);
+  let [shown, oldest] = [0, 0];
+  for await (const page of session.pages(({ kv }, call) =>
+    kv.changes({ prefix }, { limit, ...call }),
+  )) {
+    const items = page.items.slice(0, maxItems - shown);
+    if (session.isJson) for (const item of items) out.json(item);
+    else if (items.length > 0)
+      out.table(PREFIX_HEAD, items.map(summaryRowOf), { hasHead: shown === 0 });
+    shown += items.length;
+    oldest = page.oldestRevision;
+    if (shown === maxItems) return;
+  }
+  if (shown === 0) out.note('The history has no change of this prefix.');
+  if (oldest > 0) out.note(`Changes up to revision ${oldest} are no longer kept.`);
+}
+
+function explainOldReplica(error: unknown): never {
+  if (!(error instanceof SynodError) || error.code !== 'route_not_found') throw error;
+  throw new CommandError(EXIT.failed, '--prefix needs replicas of a version after 0.5.0');
+}
+
+function summaryRowOf(summary: RevisionSummary): readonly string[] {
+  const { deleted, expired, keys, revision, time = '-', truncated, written } = summary;
+  const counts = [written, deleted, expired].map(
+    (count) => `${count}${truncated && count > 0 ? '+' : ''}`,
+  );
+  const more = written + deleted + expired > keys.length ? ['...'] : [];
+  return [String(revision), time, ...counts, [...keys.map(shownKey), ...more].join(', ')];
 }
 
 function rowOf(entry: HistoryJson, out: Output): readonly string[] {

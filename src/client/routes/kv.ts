@@ -72,6 +72,26 @@ export interface HistoryPage extends Page<HistoryJson> {
   readonly times?: readonly (string | null)[];
 }
 
+/** What one revision did to a range: how many keys it changed, and the first few of them. */
+export interface RevisionSummary {
+  readonly revision: number;
+  /** When the revision was written, in ISO 8601, if that is known. */
+  readonly time?: string;
+  readonly written: number;
+  readonly deleted: number;
+  readonly expired: number;
+  /** Set if the revision changed more keys than were counted. */
+  readonly truncated?: true;
+  readonly keys: readonly KeyJson[];
+}
+
+export interface ChangesPage extends Page<RevisionSummary> {
+  /** The changes up to this revision are no longer kept. */
+  readonly oldestRevision: number;
+}
+
+export interface ChangesOptions extends CallOptions, Pick<PageOptions, 'limit' | 'cursor'> {}
+
 /** Selects a point in history by revision, timestamp or age (at most one). Defaults to now. */
 export interface MomentOptions extends CallOptions {
   readonly revision?: number | undefined;
@@ -94,19 +114,33 @@ export interface UndoOptions extends CallOptions, KeyRange {
   readonly to?: number | undefined;
   /** Restores deleted keys only, leaving other changes in place. */
   readonly deletes?: boolean | undefined;
+  /** Also reverts keys that a lease holds now, which can give an etcd lock a second holder. */
+  readonly overwriteLeased?: boolean | undefined;
 }
 
 /** An entry in an undo plan: how to restore one key to its earlier state. */
 export interface Reversal extends Pick<ItemJson, 'key' | 'key64'> {
-  /** Whether the key can be reverted, conflicts with a later write, or is already restored. */
+  /** Whether the key can be reverted, must be left alone, or is already restored. */
   readonly event: 'revert' | 'conflict' | 'same';
+  /**
+   * The cause of a `conflict` other than a later write: a lease holds the key now, or the token may
+   * not attach its earlier lease.
+   */
+  readonly reason?: 'leased' | 'forbidden' | undefined;
   /** The key's present revision; 0 if it does not exist. */
   readonly current: number;
   /** The item that a `revert` restores. If absent, reverting deletes the key. */
   readonly before?: ItemJson | undefined;
 }
 
-export type UndoEvent = Reversal | { readonly event: 'bookmark'; readonly revision: number };
+export type UndoEvent =
+  | Reversal
+  | {
+      readonly event: 'bookmark';
+      readonly revision: number;
+      /** Absent if the replica has version 0.5.0, which checks neither leases nor rights. */
+      readonly checked?: true;
+    };
 
 /** The response to a retried write whose original response was too large to store. */
 export interface Truncated {
@@ -194,6 +228,14 @@ export const KV = {
     const page = { ...query, limit: options.limit, cursor: options.cursor };
     return returning<HistoryPage>('items', read(path, options, page));
   }),
+  /** Returns a page of the revisions that changed a range, newest first. It may be empty. */
+  changes: route(
+    [options(RANGE, 'range option'), options({ limit: NUMBER, cursor: TEXT, ...CALL })],
+    (range: KeyRange = {}, options: ChangesOptions = {}) => {
+      const query = { ...rangeQuery(range), limit: options.limit, cursor: options.cursor };
+      return returning<ChangesPage>('items', get('/v1/changes', options, query));
+    },
+  ),
   /** Returns the time of a revision, or the last revision at or before a time. */
   moment: route(
     [options({ revision: NUMBER, timeMs: NUMBER, agoMs: NUMBER, ...CALL })],
@@ -207,12 +249,16 @@ export const KV = {
   ),
   /** Streams a per-key plan for undoing revisions `from` to `options.to`, without applying it. */
   undoPlan: route(
-    [argument('the revision', WHOLE), options({ to: NUMBER, deletes: FLAG, ...RANGE, ...CALL })],
+    [
+      argument('the revision', WHOLE),
+      options({ to: NUMBER, deletes: FLAG, overwriteLeased: FLAG, ...RANGE, ...CALL }),
+    ],
     (from: number, options: UndoOptions = {}) => ({
       ...get('/v1/undo', options, {
         from,
         to: options.to,
         deletes: options.deletes,
+        overwriteLeased: options.overwriteLeased,
         ...rangeQuery(options),
       }),
       follow: undoEventsIn,

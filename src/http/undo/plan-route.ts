@@ -4,11 +4,12 @@
  */
 import { loadLeases } from '../../api/item-leases.ts';
 import type { StoreReader } from '../../host/api.ts';
-import { mayReadKey } from '../../kv/access/rules.ts';
+import { deniedRanges, mayReadKey, mayUseLeases, type Rules } from '../../kv/access/rules.ts';
 import { type Item, valueLength } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { STATE_ENGINE } from '../../paxos/cluster-level.ts';
-import type { ChangedItem, Changes } from '../../storage/state/state.ts';
+import type { ChangedItem } from '../../storage/state/state.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { jsonItem } from '../keys/item-json.ts';
@@ -22,6 +23,7 @@ import { whenRoom } from '../response/backpressure.ts';
 import { eventText } from '../response/event-format.ts';
 import { compacted, futureRevision, needsLevel } from '../response/outcome.ts';
 import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
+import { changePages, failRead, settled } from './change-pages.ts';
 import { undoEventSchema } from './schemas.ts';
 
 const REVISION = { type: 'whole', min: 1, max: MAX_WHOLE } as const;
@@ -32,12 +34,15 @@ export const UNDO_PLAN = {
   summary: 'Plan an undo',
   description:
     'The keys that these revisions changed, each with what it was before. Changes nothing. If a ' +
-    'key appears twice, its first event counts. The plan ends with a `bookmark` at `to`.',
+    'key appears twice, its first event counts. The plan ends with a `bookmark` at `to`. It is ' +
+    'refused if the revisions also changed keys outside the rights of the token, unless the range ' +
+    'is narrowed to those rights.',
   access: 'readKeys',
   query: {
     from: { ...REVISION, description: 'The first revision to undo. Required.' },
     to: { ...REVISION, description: 'The last revision to undo; by default, `from`.' },
     deletes: { type: 'flag', description: 'Undoes only the deletes among these changes.' },
+    overwriteLeased: { type: 'flag', description: 'Also reverts keys that a lease holds now.' },
     ...RANGE_PARAMETERS,
   },
   headers: [],
@@ -55,6 +60,7 @@ export const UNDO_PLAN = {
     'compacted',
     'future_revision',
     'level_too_low',
+    'internal',
   ],
   example: { query: '?from=2' },
 } as const satisfies RouteSpec;
@@ -63,11 +69,9 @@ interface Undo {
   readonly from: number;
   readonly to: number;
   readonly onlyDeletes: boolean;
+  readonly overwritesLeased: boolean;
   readonly range: KeyRange;
 }
-
-/** Small pages keep each turn of the event loop short, whatever the size of the values. */
-const PAGE = { limit: 512, maxBytes: 512 * 1024, wholeChanges: 16, withBefore: true } as const;
 
 export function serveUndoPlan(exchange: HttpExchange): void {
   const { limits, replica } = exchange.context;
@@ -78,15 +82,7 @@ export function serveUndoPlan(exchange: HttpExchange): void {
     if (store.index === undefined) throw new Problem('level_too_low', needsLevel(STATE_ENGINE));
     if (undo.to > store.revision) throw futureRevision(store.revision);
     if (undo.from <= store.oldestRevision) throw compacted(store.oldestRevision);
-    exchange.beginStream(store.revision, ['Content-Type', 'text/event-stream']);
-    void sendPlan(exchange, store, undo)
-      .catch((err: unknown) =>
-        exchange.context.logger?.error({ err }, 'the plan of an undo broke off'),
-      )
-      .finally(() => {
-        if (!exchange.response.writableEnded) exchange.response.destroy();
-        exchange.endStream();
-      });
+    void sendPlan(exchange, store, undo).catch((error: unknown) => failRead(exchange, error));
   };
   const room = { bytes: limits.listBytes, deadlineMs: limits.requestMs };
   withRight(exchange, mayReadSome(undo.range), () =>
@@ -101,40 +97,85 @@ function parseUndo(exchange: HttpExchange): Undo {
   const to = query.whole('to') ?? from;
   if (to < from) throw invalid('to', 'must not be below `from`');
   const range = rangeWithin(parseBounds(query, exchange.context.limits.keyBytes));
-  return { from, to, onlyDeletes: query.flag('deletes'), range };
+  return {
+    from,
+    to,
+    onlyDeletes: query.flag('deletes'),
+    overwritesLeased: query.flag('overwriteLeased'),
+    range,
+  };
 }
 
-/** Streams the undo plan. If it cannot be completed, returns without ending the response. */
 async function sendPlan(exchange: HttpExchange, store: StoreReader, undo: Undo): Promise<void> {
   const { caller, context, response } = exchange;
-  const isOver = (): boolean => response.destroyed || store !== context.replica.store;
-  let cursor: number | undefined;
-  for (let after = undo.from - 1; after < undo.to;) {
-    if (isOver()) return;
-    const query = { after, cursor, range: undo.range, ...PAGE };
-    const page = await settled<Changes>((done) => store.changes(query, done));
-    if (page.type === 'compacted' || isOver()) return;
-    const changes = page.changes.filter((change) => isToUndo(change, undo));
-    const compared = changes.filter((change) => mayBeSame(change, store)).map(({ key }) => key);
-    const earlier = changes.map(({ before }) => ({ item: before }));
-    await settled<void>((done) => store.load(compared, done));
-    await settled<void>((done) => loadLeases(store, earlier, done));
-    if (isOver() || caller.hasLostAccess()) return;
-    const readable = changes.filter(({ key }) => caller.has((rules) => mayReadKey(rules, key)));
-    const events = readable.map((change) => eventOf(exchange, change, undo));
-    [after, cursor] = [Math.min(page.upTo, undo.to), page.cursor];
-    events.push(eventText('events', 'bookmark', `{"event":"bookmark","revision":${after}}`));
-    await send(exchange, events.join(''));
+  // A token that is narrowed meanwhile would get only part of the plan.
+  caller.needsReadable(undo.range);
+  await expectWithinRights(exchange, store, undo);
+  exchange.beginStream(store.revision, ['Content-Type', 'text/event-stream']);
+  try {
+    const window = { range: undo.range, after: undo.from - 1, upTo: undo.to, withBefore: true };
+    for await (const page of changePages(exchange, store, window)) {
+      const changes = page.changes.filter((change) => isToUndo(change, undo));
+      const compared = changes.filter((change) => mayBeSame(change, store)).map(({ key }) => key);
+      const earlier = changes.map(({ before }) => ({ item: before }));
+      await settled<void>((done) => store.load(compared, done));
+      await settled<void>((done) => loadLeases(store, earlier, done));
+      if (response.destroyed || store !== context.replica.store || caller.hasLostAccess())
+        return void response.destroy();
+      const readable = changes.filter(({ key }) => caller.has((rules) => mayReadKey(rules, key)));
+      const events = readable.map((change) => eventOf(exchange, change, undo));
+      const bookmark = `{"event":"bookmark","revision":${page.upTo},"checked":true}`;
+      await send(exchange, events.join('') + eventText('events', 'bookmark', bookmark));
+    }
+    response.end();
+  } finally {
+    exchange.endStream();
   }
-  response.end();
+}
+
+/** Refuses a plan of which the caller could apply only a part, such as half of a transaction. */
+async function expectWithinRights(
+  exchange: HttpExchange,
+  store: StoreReader,
+  undo: Undo,
+): Promise<void> {
+  const { rules } = exchange.caller;
+  if (rules === undefined) return;
+  for (const range of rangesOutside(rules, undo.range)) {
+    const window = { range, after: undo.from - 1, upTo: undo.to };
+    for await (const { changes } of changePages(exchange, store, window)) {
+      if (!changes.some((change) => isToUndo(change, undo))) continue;
+      throw new Problem(
+        'forbidden',
+        'these revisions changed keys outside the rights of this token: use a token with more ' +
+          'rights or, to set back only your part, name a prefix that this token may write',
+      );
+    }
+  }
+}
+
+/**
+ * The ranges that an undo touches, but that the token cannot set back. Unreadable ones are not cut
+ * to the undo's range, or a caller could find the name of a hidden key by bisection.
+ */
+function rangesOutside(rules: Rules, { end = END_OF_KEYS, start }: KeyRange): readonly KeyRange[] {
+  if (start >= end) return [];
+  const touched = (right: 'read' | 'write') =>
+    deniedRanges(rules, right).filter((one) => one.start < end && start < one.end);
+  const unwritable = touched('write').map((one) => ({
+    start: one.start > start ? one.start : start,
+    end: one.end < end ? one.end : end,
+  }));
+  // A token that can write none of the plan may still look at it.
+  const onlyLooks = unwritable.some((one) => one.start === start && one.end === end);
+  return [...touched('read'), ...(onlyLooks ? [] : unwritable)];
 }
 
 /**
  * Whether to undo this change. Skips it if the undone revisions are known to have changed the key
  * earlier. With `onlyDeletes`, selects the explicit deletes instead.
  */
-function isToUndo({ before, isExpired, item, revision }: ChangedItem, undo: Undo): boolean {
-  if (revision > undo.to) return false;
+function isToUndo({ before, isExpired, item }: ChangedItem, undo: Undo): boolean {
   return undo.onlyDeletes ? item === undefined && !isExpired : (before?.revision ?? 0) < undo.from;
 }
 
@@ -143,17 +184,26 @@ function mayBeSame({ before, key }: ChangedItem, store: StoreReader): boolean {
   return now !== undefined && before !== undefined && valueLength(now) === valueLength(before);
 }
 
-function eventOf({ context }: HttpExchange, change: ChangedItem, undo: Undo): string {
+function eventOf({ caller, context }: HttpExchange, change: ChangedItem, undo: Undo): string {
   const { before, key } = change;
   const { store } = context.replica;
   const now = store.itemToReplace(key);
   const latest = store.index?.get(key)?.revision ?? 0;
   const hasChanged = latest > undo.to || (undo.onlyDeletes && now !== undefined);
-  const event = isSame(before, now) ? 'same' : hasChanged ? 'conflict' : 'revert';
-  const earlier =
-    event === 'revert' && before ? `,"before":${jsonItem(key, before, context.ttlOf)}` : '';
-  const json = `{"event":"${event}",${jsonKeyField(key)},"current":${now?.revision ?? 0}${earlier}}`;
-  return eventText('events', event, json);
+  const text = (event: string, more = ''): string =>
+    eventText(
+      'events',
+      event,
+      `{"event":"${event}",${jsonKeyField(key)},"current":${now?.revision ?? 0}${more}}`,
+    );
+  if (isSame(before, now)) return text('same');
+  if (hasChanged) return text('conflict');
+  // These are sent as conflicts, so that clients of version 0.5.0 skip them too.
+  if (now?.lifetime?.type === 'lease' && !undo.overwritesLeased)
+    return text('conflict', ',"reason":"leased"');
+  if (before?.lifetime?.type === 'lease' && !caller.has(mayUseLeases))
+    return text('conflict', ',"reason":"forbidden"');
+  return text('revert', before && `,"before":${jsonItem(key, before, context.ttlOf)}`);
 }
 
 /** Compares two items, ignoring expiry times, which an undo can restore only approximately. */
@@ -171,24 +221,16 @@ function lifetimeOf({ lifetime }: Item): number | string | undefined {
   return lifetime?.type === 'lease' ? lifetime.lease : lifetime?.type;
 }
 
-/** Writes `text`, and resolves in a later event loop turn, once the response drains or closes. */
+/** Writes `text`, and resolves once the response drains or closes. */
 function send({ context, response }: HttpExchange, text: string): Promise<void> {
   return new Promise((resolve) => {
     const next = (): void => {
       response.off('drain', next).off('close', next);
       context.unsent.release(response);
-      context.capacity.turns.later(resolve);
+      resolve();
     };
     if (response.write(text)) return next();
     response.on('drain', next).on('close', next);
     context.unsent.hold(response, text.length);
-  });
-}
-
-function settled<Result>(
-  start: (done: (error: Error | undefined, result: Result) => void) => void,
-): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    start((error, result) => (error === undefined ? resolve(result) : reject(error)));
   });
 }

@@ -1,6 +1,7 @@
 /** Read-only routes for `synod undo` and `synod rollback`, which write via normal transactions. */
 import type { FastifyInstance } from 'fastify';
 import { WALL_CLOCK } from '../../paxos/cluster-level.ts';
+import type { DatedRevision } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
@@ -9,14 +10,17 @@ import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { compacted, futureRevision, needsLevel } from '../response/outcome.ts';
 import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
 import { route } from '../router.ts';
+import { CHANGES, serveChanges } from './changes-route.ts';
 import { serveUndoPlan, UNDO_PLAN } from './plan-route.ts';
 import { momentSchema } from './schemas.ts';
 
 export async function undoRoutes(app: FastifyInstance): Promise<void> {
+  app.get('/v1/changes', route(CHANGES, serveChanges));
   app.get('/v1/moment', route(MOMENT, serveMoment));
   app.get('/v1/undo', { ...route(UNDO_PLAN, serveUndoPlan), exposeHeadRoute: false });
 }
 
+const NAMED_REVISIONS = 5;
 const WHOLE = { type: 'whole', min: 0, max: MAX_WHOLE } as const;
 
 const MOMENT = {
@@ -25,7 +29,7 @@ const MOMENT = {
   summary: 'Convert between revisions and times',
   description:
     'The time of a revision, or the last revision at or before a time; by default, the newest ' +
-    "revision. Times come from the leader's wall clock.",
+    "revision. Times come from the leader's wall clock. Where that went back, a time is refused.",
   access: 'readKeys',
   query: {
     revision: { ...WHOLE, description: 'The revision.' },
@@ -43,6 +47,7 @@ const MOMENT = {
     ...COMMON_PROBLEMS,
     ...NO_BODY_PROBLEMS,
     ...NOT_DONE,
+    'ambiguous_time',
     'compacted',
     'future_revision',
     'level_too_low',
@@ -61,7 +66,8 @@ function serveMoment(exchange: HttpExchange): void {
   const wallMs = agoMs === undefined ? timeMs : Date.now() - agoMs;
   readLatest(exchange, () => {
     const { oldestRevision, revision: newest, timeline } = replica.store;
-    const found = wallMs === undefined ? undefined : revisionAt(exchange, wallMs);
+    const found =
+      wallMs === undefined ? undefined : revisionAt(exchange, wallMs, agoMs !== undefined);
     const revision = given ?? Math.min(found?.revision ?? newest, newest);
     if (revision > newest) throw futureRevision(newest);
     if (revision < oldestRevision) throw compacted(oldestRevision);
@@ -72,21 +78,42 @@ function serveMoment(exchange: HttpExchange): void {
   });
 }
 
-function revisionAt({ context: { replica } }: HttpExchange, wallMs: number) {
+function revisionAt(
+  { context: { replica } }: HttpExchange,
+  wallMs: number,
+  isByOwnClock: boolean,
+): DatedRevision {
   const { oldestRevision, timeline } = replica.store;
-  if (replica.status().level < WALL_CLOCK)
-    throw new Problem('level_too_low', needsLevel(WALL_CLOCK));
+  const { level, role } = replica.status();
+  if (level < WALL_CLOCK) throw new Problem('level_too_low', needsLevel(WALL_CLOCK));
   if (wallMs > Date.now()) {
     throw new Problem(
       'future_revision',
       `that time is in the future: it is ${isoTime(Date.now())}`,
     );
   }
-  const found = timeline?.revisionAt(wallMs);
+  // A follower's clock matters only if the time was computed from it.
+  const now = { wallMs: Date.now(), timeMs: replica.clusterTimeMs() };
+  const matches =
+    timeline?.revisionsAt(wallMs, isByOwnClock || role === 'leader' ? now : undefined) ?? [];
+  const found = matches.find((match) => match.wallMs > 0);
+  if (found !== undefined && matches.length > 1) throw ambiguous(wallMs, matches);
   if (found !== undefined) return found;
   const until = isoTime(timeline?.wallMsOf(oldestRevision + 1));
   const detail = `the history has no write from before that time: its oldest revision is ${oldestRevision}${until === undefined ? '' : `, which was current until ${until}`}`;
   throw new Problem('compacted', detail, { extra: { oldestRevision } });
+}
+
+function ambiguous(wallMs: number, matches: readonly DatedRevision[]): Problem {
+  const names = matches
+    .slice(-NAMED_REVISIONS)
+    .map(
+      (match) =>
+        `${match.revision} (${match.wallMs > 0 ? `written at ${isoTime(match.wallMs)}` : 'or an earlier one'})`,
+    );
+  if (matches.length > names.length) names.push('earlier ones');
+  const detail = `the time ${isoTime(wallMs)} is ambiguous, because a replica's clock went back or is behind: it can mean revision ${names.join(' or ')}. Name a revision instead`;
+  return new Problem('ambiguous_time', detail);
 }
 
 function isoTime(wallMs: number | undefined): string | undefined {

@@ -1,12 +1,36 @@
-/** Response schemas for `/v1/moment` (a revision and its time) and `/v1/undo` (an undo plan). */
+/** Response schemas for `/v1/changes`, `/v1/moment` and `/v1/undo`. */
 import { z } from 'zod';
-import { itemSchema, keyed } from '../keys/schemas.ts';
+import { itemSchema, keyed, keyNameSchema, next } from '../keys/schemas.ts';
 import { COMPONENTS, revision } from '../openapi/building-blocks.ts';
+import { COUNTED_KEYS, NAMED_KEYS } from './revision-search.ts';
+
+const time = z.string().optional().describe('when it was written, in ISO 8601, if that is known');
+const count = z.int().min(0);
+
+export const changesPageSchema = z
+  .object({
+    revision,
+    oldestRevision: revision.describe('the changes up to this revision are no longer kept'),
+    items: z.array(
+      z.object({
+        revision,
+        time,
+        written: count.describe('how many keys of the range it wrote'),
+        deleted: count.describe('how many it deleted'),
+        expired: count.describe('how many expired in it'),
+        truncated: z.literal(true).optional().describe(`counting stopped at ${COUNTED_KEYS} keys`),
+        keys: z.array(keyNameSchema).describe(`up to ${NAMED_KEYS} of these keys`),
+      }),
+    ),
+    next,
+  })
+  .describe('One page of the revisions that changed a range of keys, newest first.')
+  .register(COMPONENTS, { id: 'ChangesPage' });
 
 export const momentSchema = z
   .object({
     revision,
-    time: z.string().optional().describe('when it was written, in ISO 8601, if that is known'),
+    time,
     clusterId: z.string(),
     clusterTimeMs: z.int().min(0).describe('the present cluster time, by which keys expire'),
   })
@@ -18,13 +42,23 @@ export const undoEventSchema = z
     keyed({
       event: z
         .enum(['revert', 'conflict', 'same'])
-        .describe('the key can be set back, has changed again, or already is as it was'),
+        .describe('the key can be set back, must be left alone, or already is as it was'),
+      reason: z
+        .enum(['leased', 'forbidden'])
+        .optional()
+        .describe(
+          'with `conflict`, unless the key has changed again: a lease holds it now, or the token may not attach its earlier lease',
+        ),
       current: revision.describe('the present revision of the key; 0 if it does not exist'),
       before: itemSchema.optional().describe('with `revert`: the earlier item, if there was one'),
     }),
     z.object({
       event: z.literal('bookmark'),
       revision: revision.describe('the plan is complete up to this revision'),
+      checked: z
+        .literal(true)
+        .optional()
+        .describe('leases and rights were checked; absent in version 0.5.0'),
     }),
   ])
   .describe('One key that the revisions changed, or the progress of the plan.')

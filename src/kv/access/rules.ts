@@ -103,6 +103,14 @@ export function readableParts(
   });
 }
 
+/** The key ranges in which the token lacks this right, sorted and disjoint. */
+export function deniedRanges(rules: Rules, right: Right): Spans {
+  const spans = spansOf(rules)[right];
+  return ['', ...spans.map(({ end }) => end)]
+    .map((start, at) => ({ start, end: spans[at]?.start ?? END_OF_KEYS }))
+    .filter(({ end, start }) => start < end);
+}
+
 function isCovered(spans: Spans, { end = END_OF_KEYS, start }: KeyRange): boolean {
   return start >= end || end <= endOfSpanAt(spans, start);
 }

@@ -21,6 +21,7 @@ import { NEXT_TURN, type Task } from './task.ts';
 
 /** After scanning this many bytes, a read stops at the next revision even if it found nothing. */
 const MAX_SCANNED_BYTES = 8 * 1024 * 1024;
+const SHORT_BYTES = 1024 * 1024;
 const TURN_BYTES = BATCH_BYTES / 4;
 /** Target size of one disk read when a history scan coalesces small adjacent ranges. */
 const GROUPED_BYTES = 32 * 1024;
@@ -85,14 +86,21 @@ export function* readChanges(
   revision: number,
 ): Task<Changes | 'compacted'> {
   const { after, cursor, range } = query;
-  if (cursor !== undefined) {
-    const piece = new ChangePage(contents, query, after + 1);
+  if (cursor !== undefined || isShort(contents, query)) {
+    const piece = new ChangePage(contents, query, cursor === undefined ? revision : after + 1);
     return (yield* piece.scan()) ? yield* piece.finish() : 'compacted';
   }
   const { pointers, upTo } = yield* finder.find(range, after, revision);
   const page = new ChangePage(contents, query, pointers === undefined ? revision : upTo);
   const isRead = yield* pointers === undefined ? page.scan() : page.fetch(pointers);
   return isRead ? yield* page.finish() : 'compacted';
+}
+
+/** Whether the query ends so soon that a scan beats a search, which visits all later changes. */
+function isShort({ history }: Contents, { after, upTo }: ChangesQuery): boolean {
+  if (upTo === undefined) return false;
+  const [first, next] = [history.spanAfter(after, 0), history.spanAfter(upTo, 0)];
+  return first !== undefined && next !== undefined && next.offset - first.offset <= SHORT_BYTES;
 }
 
 /** Like `readChanges`, from before the oldest revision. The caller pins the history. */
@@ -130,7 +138,7 @@ class ChangePage {
   constructor(contents: Contents, query: ChangesQuery, upTo: number) {
     this.#contents = contents;
     this.#query = query;
-    this.#upTo = Math.max(query.after, upTo);
+    this.#upTo = Math.max(query.after, Math.min(upTo, query.upTo ?? upTo));
     this.#last = query.after;
     this.#offset = query.cursor ?? 0;
   }

@@ -12,7 +12,7 @@ import { scanRange } from '../database/scans.ts';
 import { HistoryAges } from '../state/history-ages.ts';
 import { openRecord, sealRecord, type StateMeta } from '../state/state-meta.ts';
 import { COMPACTED_MS, type HistoryLimits, SMALL_HISTORY_BYTES } from '../state/state-options.ts';
-import type { DatedRevision, Timeline } from '../state/state.ts';
+import type { ClockReading, DatedRevision, Timeline } from '../state/state.ts';
 import type { Segment, Segments } from './segments.ts';
 import type { StoredRecord } from './record.ts';
 import type { Task } from './task.ts';
@@ -23,7 +23,7 @@ export interface RevisionSpan {
   /** Revision of the last change in this span of history. A revision may cross spans. */
   revision: number;
   timeMs: number;
-  /** The leader's wall clock at the span's last change, or 0 if it was not recorded. */
+  /** The leader's latest wall clock among the span's changes, or 0 if it was not recorded. */
   wallMs: number;
   /** Total size of the records that the span's changes superseded. */
   superseded: number;
@@ -45,6 +45,8 @@ interface SpanLimits extends HistoryLimits {
 /** Precision of the history's wall-clock times: for recent changes, and for older ones. */
 const RECENT_MS = 100;
 const MERGED_MS = 1_000;
+/** A wall clock may lose this share of the elapsed cluster time without having been set back. */
+const DRIFT_SHARE = 0.001;
 
 const SPAN_TAG = 0x66;
 export const SPAN_KEYS = { gte: Buffer.of(SPAN_TAG), lt: Buffer.of(SPAN_TAG + 1) } as const;
@@ -58,7 +60,7 @@ export class History implements Timeline {
   /** Index of the history span at which the merging of adjacent spans resumes. */
   #merging = 0;
   /** Revision and time of the last discarded change, so the oldest revision has a timestamp. */
-  #expired: DatedRevision | undefined;
+  #expired: RevisionSpan | undefined;
   /** The newest run of changes, which the next change extends if its record is adjacent. */
   #open: RevisionSpan | undefined;
   readonly #kept = new Set<{ readonly revision: number }>();
@@ -130,7 +132,7 @@ export class History implements Timeline {
     span.length += length;
     span.revision = revision;
     span.timeMs = timeMs;
-    span.wallMs = wallMs;
+    span.wallMs = Math.max(span.wallMs, wallMs);
     span.superseded += superseded;
     this.#open = span.length < this.#limits.spanBytes ? span : undefined;
   }
@@ -159,11 +161,21 @@ export class History implements Timeline {
     return this.spanAfter(revision - 1, 0)?.wallMs || undefined;
   }
 
-  /** Finds the revision at a time. Searches newest first, as an old leader's clock may be wrong. */
-  revisionAt(wallMs: number): DatedRevision | undefined {
-    const span = this.#spans.findLast((one) => one.wallMs <= wallMs) ?? this.#expired;
-    if (span === undefined || span.wallMs === 0 || span.wallMs > wallMs) return undefined;
-    return { revision: span.revision, wallMs: span.wallMs };
+  revisionsAt(wallMs: number, now?: ClockReading): readonly DatedRevision[] {
+    const found: DatedRevision[] = [];
+    let last = this.#expired ?? { revision: this.oldestRevision, wallMs: 0, timeMs: 0 };
+    if (wallMs < last.wallMs) found.push({ revision: last.revision - 1, wallMs: 0 });
+    // A revision is current until the next write. The clock may have gone back at any point between.
+    const check = (untilMs: number, backMs: number): void => {
+      if (last.wallMs - backMs <= wallMs && wallMs < untilMs + backMs)
+        found.push({ revision: last.revision, wallMs: last.wallMs });
+    };
+    for (const span of this.#spans) {
+      check(span.wallMs, setBackMs(last, span));
+      last = span;
+    }
+    check(Infinity, setBackMs(last, now ?? last));
+    return found;
   }
 
   /**
@@ -185,7 +197,8 @@ export class History implements Timeline {
         this.#merging += 1;
         continue;
       }
-      const { revision, timeMs, wallMs } = next;
+      const { revision, timeMs } = next;
+      const wallMs = Math.max(first.wallMs, next.wallMs);
       const superseded = first.superseded + next.superseded;
       const merged = { offset, length, revision, timeMs, wallMs, superseded };
       this.#spans.splice(this.#merging, 2, merged);
@@ -249,6 +262,14 @@ export class History implements Timeline {
     }
     return due;
   }
+}
+
+/** How far the wall clock went back between two readings, judged by the cluster time. */
+function setBackMs(earlier: ClockReading, later: ClockReading): number {
+  if (earlier.wallMs === 0 || later.wallMs === 0) return 0;
+  const passedMs = later.timeMs - earlier.timeMs;
+  const lostMs = passedMs - (later.wallMs - earlier.wallMs);
+  return lostMs > MERGED_MS + passedMs * DRIFT_SHARE ? lostMs : 0;
 }
 
 function isSameInterval(oneMs: number, otherMs: number, intervalMs: number): boolean {

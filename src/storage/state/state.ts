@@ -36,11 +36,21 @@ export interface DatedRevision {
   readonly wallMs: number;
 }
 
+/** A wall clock and the cluster time, read together. */
+export interface ClockReading {
+  readonly wallMs: number;
+  readonly timeMs: number;
+}
+
 /** Converts between revisions and wall-clock time. Returns `undefined` if no timestamp is kept. */
 export interface Timeline {
   wallMsOf(revision: number): number | undefined;
-  /** The last revision that is known to have been written at or before `wallMs`. */
-  revisionAt(wallMs: number): DatedRevision | undefined;
+  /**
+   * The revisions that may have been current while a leader's clock showed `wallMs`, oldest first.
+   * There are several only if a clock went back. One that is undated or gone has a `wallMs` of 0.
+   * `now` reveals a clock that went back after the last write.
+   */
+  revisionsAt(wallMs: number, now?: ClockReading): readonly DatedRevision[];
 }
 
 export interface State {
@@ -264,6 +274,8 @@ export type Resumption = 'withAllChanges' | 'withAllDeletes';
 export interface ChangesQuery {
   /** Only changes of higher revisions are returned. */
   readonly after: number;
+  /** The last revision that the caller needs. The legacy store may return later ones too. */
+  readonly upTo?: number;
   readonly range: KeyRange;
   /** Whether to include the items that the keys held before. */
   readonly withBefore: boolean;

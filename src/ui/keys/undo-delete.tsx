@@ -2,7 +2,15 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { fromBase64 } from '../../client/bytes.ts';
-import { batchesOf, type Result, type Step, undoSteps, writeBatch } from '../../client/reversal.ts';
+import {
+  batchesOf,
+  isSkip,
+  type Result,
+  type Skip,
+  type Step,
+  undoSteps,
+  writeBatch,
+} from '../../client/reversal.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { useAction } from '../cluster/action.ts';
@@ -20,6 +28,9 @@ const TEXT = texts(
     skipped: (keys: string) => `Left ${keys} alone:`,
     conflict: 'has changed again',
     ended: 'its lease or TTL has ended',
+    leased: 'a live lease holds it',
+    forbidden: 'this token may not attach its lease',
+    tooLarge: 'exceeds the size limits',
     all: 'This command lists them all:',
   },
   {
@@ -29,6 +40,9 @@ const TEXT = texts(
     skipped: (keys: string) => `已跳过 ${keys}：`,
     conflict: '删除后又被修改',
     ended: '租约或 TTL 已到期',
+    leased: '正被有效租约持有',
+    forbidden: '当前令牌无权绑定其租约',
+    tooLarge: '超出大小限制',
     all: '可用以下命令查看完整列表：',
   },
 );
@@ -38,7 +52,7 @@ const SHOWN_KEYS = 20;
 interface Tally {
   restored: number;
   transactions: number;
-  readonly skipped: { readonly name: string; readonly why: 'conflict' | 'ended' }[];
+  readonly skipped: { readonly name: string; readonly why: Skip }[];
 }
 
 interface UndoDeleteProps {
@@ -55,8 +69,7 @@ export function UndoDelete({ onUndone, revision }: UndoDeleteProps): JSX.Element
   async function undo(): Promise<void> {
     const tally: Tally = { restored: 0, transactions: 0, skipped: [] };
     const count = ({ key, key64 = '' }: Step, why: Result): void => {
-      if (why === 'conflict' || why === 'ended')
-        tally.skipped.push({ name: keyText(key ?? fromBase64(key64)), why });
+      if (isSkip(why)) tally.skipped.push({ name: keyText(key ?? fromBase64(key64)), why });
       else tally.restored += 1;
     };
     for await (const batch of batchesOf(undoSteps(send, revision, {}), count)) {

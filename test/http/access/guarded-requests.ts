@@ -235,6 +235,10 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
     ...both(READS, { target: '/v1/watch?start=a/1&end=a/9' }),
     { target: '/v1/watch?prefix=', allows: READS },
   ],
+  'GET /v1/changes': [
+    ...both(READS, { target: '/v1/changes?prefix=a/' }),
+    { target: '/v1/changes', allows: READS },
+  ],
   'GET /v1/moment': [{ target: '/v1/moment', allows: READS }],
   'GET /v1/undo': [
     ...both(READS, { target: '/v1/undo?from=1&prefix=a/' }),

@@ -1,12 +1,14 @@
 /** What a token sees of the store, and what it can do to it. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { collect } from '../../../src/backup/stores/object-store.ts';
+import { connect, pagesOf } from '../../../src/client/client.ts';
 import type { Rules } from '../../../src/kv/access/rules.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { call, type CallOptions, type RawResponse } from '../raw-client.ts';
 import { JsonCalls } from '../json-calls.ts';
 import { ADMIN_TOKEN } from './guarded-requests.ts';
-import { addToken, bearer, order, turnOn } from './tokens.ts';
+import { addToken, bearer, order, textOf, turnOn } from './tokens.ts';
 
 let http: HttpFixture;
 
@@ -81,10 +83,14 @@ describe('a list', () => {
     expect(pages).toEqual([['b/1', 'b/2'], ['d/1']]);
   });
 
-  test('as the plan of an undo has only these keys too', async () => {
-    const target = `${http.url}/v1/undo?from=1&to=${http.replica.store.revision}`;
-    const plan = await (await fetch(target, { headers: bearer('some') })).text();
-    expect(plan.match(/(?<="key":")[^"]+/g)).toEqual(['b/1', 'b/2', 'd/1']);
+  test('of changes has only these keys too', async () => {
+    const { kv } = connect(http.url, { token: textOf('some') });
+    const pages = await collect(pagesOf((cursor) => kv.changes({}, { cursor })));
+    expect(pages.flatMap(({ items }) => items).flatMap(({ keys }) => keys)).toEqual([
+      'd/1',
+      'b/2',
+      'b/1',
+    ]);
   });
 
   test('as a stream has only these keys too', async () => {
@@ -95,6 +101,21 @@ describe('a list', () => {
     const limited = await fetch(`${http.url}/v1/kv?keys&limit=1`, { headers: headers });
     expect(await limited.text()).toBe('"b/1"\n');
   });
+});
+
+test.each([
+  ['a hidden key', 'from=5&to=6', 403],
+  ['a hidden key, with a prefix that narrows nothing', 'from=5&to=6&prefix=', 403],
+  ['a hidden key, with a range that probes for its name', 'from=5&to=6&start=c/2', 403],
+  ['a hidden key, narrowed to the own prefix', 'from=5&to=6&prefix=d/', 200],
+  ['a hidden key, narrowed by a start', 'from=5&to=6&start=d/', 200],
+  ['a key that the token may only read', 'from=3', 403],
+  ['a prefix that the token may only read', 'from=3&prefix=b/', 200],
+  ['an own key', 'from=6', 200],
+])('the plan to undo %s (%s) has status %i', async (_, query, status) => {
+  const response = await fetch(`${http.url}/v1/undo?${query}`, { headers: bearer('some') });
+  expect(await response.text()).not.toContain('c/1');
+  expect(response.status).toBe(status);
 });
 
 test('a watch has only the events that the token may read, and continues after others', async () => {

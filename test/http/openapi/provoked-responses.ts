@@ -108,6 +108,7 @@ const broken = (replica: MemoryReplica): void => {
   const error = new Error('the disk is gone');
   const page = { type: 'ahead', revision: 0 } as const;
   replica.store.page = (_, done) => done(error, page);
+  replica.store.changes = (_, done) => done(error, { type: 'changes', changes: [], upTo: 0 });
   replica.store.keyHistory = (_, done) => done(error, { entries: [], more: false });
   replica.logEntries = (_, done) => done({ type: 'failed', error: new Error('damaged') });
 };
@@ -330,7 +331,25 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     409: { prepare: (replica) => void (replica.level = 4), query: '?agoMs=1' },
     410: { prepare: compacted, query: '?revision=1' },
   },
+  listChanges: {
+    200: { prepare: twice },
+    500: {
+      prepare: (replica) => {
+        twice(replica);
+        broken(replica);
+      },
+    },
+  },
   undoPlan: {
+    500: {
+      headers: bearer('narrow'),
+      prepare: (replica) => {
+        twice(replica);
+        void addToken(replica, 'narrow', [{ allow: 'write', keys: 'a/' }]);
+        void turnOn(replica);
+        broken(replica);
+      },
+    },
     200: { prepare: twice },
     409: { prepare: (replica) => void (replica.store.index = undefined) },
     410: { prepare: compacted },

@@ -4,7 +4,7 @@ import { importEntry } from '../../../src/storage/engine/engine-stream.ts';
 import type { Entry } from '../../../src/storage/database/database.ts';
 import type { Engine } from '../../../src/storage/engine/engine.ts';
 import { readManifest } from '../../../src/storage/engine/manifest.ts';
-import type { Changes } from '../../../src/storage/state/state.ts';
+import type { Changes, ClockReading } from '../../../src/storage/state/state.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { flush } from '../calls.ts';
 import { bytes } from '../records.ts';
@@ -32,6 +32,15 @@ function writeAt(engine: Engine, wallMs: number, afterMs = 1): void {
   });
 }
 
+/** The revisions that match the time `ms` after noon. */
+function matches(
+  timeline: Engine['timeline'],
+  ms: number,
+  now?: ClockReading,
+): number[] | undefined {
+  return timeline?.revisionsAt(NOON + ms, now).map(({ revision }) => revision);
+}
+
 test('times survive a restart and a snapshot, and changes from before level 5 have none', async () => {
   const database = new MemoryDatabase();
   const engine = await open(database);
@@ -49,13 +58,17 @@ test('times survive a restart and a snapshot, and changes from before level 5 ha
       NOON + 250,
       NOON + 5_000,
     ]);
-    expect(
-      [-1, 0, 249, 250, DAY_MS].map((ms) => timeline?.revisionAt(NOON + ms)?.revision),
-    ).toEqual([undefined, 2, 2, 3, 4]);
+    expect([-1, 0, 249, 250, DAY_MS].map((ms) => matches(timeline, ms))).toEqual([
+      [1],
+      [2],
+      [2],
+      [3],
+      [4],
+    ]);
   }
 });
 
-test("a leader's wrong clock affects neither the state nor later times", async () => {
+test("a leader's wrong clock does not affect the state, but makes times ambiguous", async () => {
   const [right, wrong] = [await open(new MemoryDatabase()), await open(new MemoryDatabase())];
   for (const at of [0, 1, 2, 3, 4]) {
     writeAt(right, NOON + 1_000 * at);
@@ -63,7 +76,32 @@ test("a leader's wrong clock affects neither the state nor later times", async (
   }
   await settle(wrong);
   expect([wrong.hash, wrong.oldestRevision]).toEqual([right.hash, 0]);
-  expect(wrong.timeline?.revisionAt(NOON + 3_500)?.revision).toBe(4);
+  expect(matches(right.timeline, 3_500)).toEqual([4]);
+  expect(matches(wrong.timeline, 3_500)).toEqual([1, 2, 4]);
+});
+
+test('a clock that went back is noticed even if the writes have ascending times', async () => {
+  const engine = await open(new MemoryDatabase());
+  // One write a minute. Between the second and the third, the clock goes back by 20 s.
+  for (const s of [0, 60, 100, 160]) writeAt(engine, NOON + 1_000 * s, 60_000);
+  const { timeline, timeMs } = engine;
+  expect([39, 40, 80, 119, 120, 150].map((s) => matches(timeline, 1_000 * s))).toEqual([
+    [1],
+    [1, 2],
+    [2],
+    [2, 3],
+    [3],
+    [3],
+  ]);
+  const now = { wallMs: NOON + 200_000, timeMs: timeMs + 60_000 };
+  expect(matches(timeline, 150_000, now)).toEqual([3, 4]);
+});
+
+test('a clock that drifts or jumps ahead makes no time ambiguous', async () => {
+  const engine = await open(new MemoryDatabase());
+  const times = [0, 3_598_000, DAY_MS];
+  for (const ms of times) writeAt(engine, NOON + ms, 3_600_000);
+  expect(times.map((ms) => matches(engine.timeline, ms))).toEqual([[1], [2], [3]]);
 });
 
 test('a long history has one span a second, serves a watch, and is cleaned when it expires', async () => {
@@ -81,7 +119,9 @@ test('a long history has one span a second, serves a watch, and is cleaned when 
   }
   expect(readManifest(database)?.spans).toBeLessThan(120);
   engine = await open(database, options);
-  expect(engine.timeline?.revisionAt(NOON + 5_500)).toEqual({ revision: 50, wallMs: NOON + 5_000 });
+  expect(engine.timeline?.revisionsAt(NOON + 5_500)).toEqual([
+    { revision: 50, wallMs: NOON + 5_000 },
+  ]);
   const query = {
     after: 3,
     range: { start: '', end: undefined },
@@ -97,5 +137,5 @@ test('a long history has one span a second, serves a watch, and is cleaned when 
   writeAt(engine, NOON + 2 * DAY_MS, 2 * DAY_MS);
   await settle(engine);
   expect(readManifest(database)?.segments).toHaveLength(1);
-  expect(engine.timeline?.revisionAt(NOON + DAY_MS)?.revision).toBe(1_000);
+  expect(matches(engine.timeline, DAY_MS)).toEqual([1_000]);
 });

@@ -17,6 +17,7 @@ import { SavedPlan } from './saved-plan.ts';
 
 export interface ReversalOptions {
   readonly dryRun?: boolean;
+  readonly overwriteLeased?: boolean;
   readonly yes?: boolean;
 }
 
@@ -29,9 +30,12 @@ const LINES = {
   deleted: ['delete'],
   conflict: ['skip', 'it has changed again'],
   ended: ['skip', 'its lease or TTL has ended'],
+  leased: ['skip', 'a live lease holds it'],
+  forbidden: ['skip', 'this token may not attach its lease'],
+  tooLarge: ['skip', 'it exceeds the size limits'],
 } as const;
 
-/** Returns a request function for planning an undo. It adds advice to compacted-history errors. */
+/** Returns a request function for planning an undo. It adds advice to errors of the history. */
 export function readerOf(session: Session): Send {
   return (call) =>
     session
@@ -40,6 +44,11 @@ export function readerOf(session: Session): Send {
         if (!(error instanceof SynodError)) throw error;
         if (error.code === 'route_not_found')
           throw new CommandError(EXIT.failed, 'this needs replicas of version 0.5.0 or later');
+        if (error.code === 'ambiguous_time') {
+          throw new CommandError(EXIT.failed, `nothing was changed: ${error.detail}`, [
+            'to find the revision:  synod history --prefix PREFIX',
+          ]);
+        }
         if (error.code !== 'compacted') throw error;
         throw new CommandError(EXIT.failed, `nothing was changed: ${error.detail}`, [
           `rollback can go as far as:  --to ${Number(error.problem['oldestRevision'])}`,
@@ -65,6 +74,11 @@ export async function runReversal(
     out.note(`${title}${session.context ? `, in the context "${session.context.name}"` : ''}.`);
     const counts = await preview(session, steps, plan, dryRun ? Infinity : SHOWN_WRITES);
     const { batchCount } = plan;
+    if (counts.leased > 0) {
+      out.note(
+        'Keys under a live lease are left alone, because they may be held locks. --overwrite-leased sets them back too.',
+      );
+    }
     if (batchCount > 1) {
       out.note(
         `This is too large to be atomic: it takes ${amount(batchCount, 'transactions')}, and clients see each of them. If it is interrupted, run it again with the revision shown above.`,
@@ -79,13 +93,14 @@ export async function runReversal(
     if (session.isJson)
       out.json({
         dryRun,
+        incomplete: skippedIn(counts) > 0,
         ...counts,
         atomic,
         firstRevision: revisions[0],
         revision: revisions.at(-1),
       });
     else out.fields(...summaryOf(counts, revisions, dryRun));
-    return counts.conflict > 0 && !dryRun ? EXIT.conditionFailed : EXIT.done;
+    return skippedIn(counts) > 0 && !dryRun ? EXIT.conditionFailed : EXIT.done;
   } finally {
     plan.close();
   }
@@ -97,7 +112,16 @@ async function preview(
   plan: SavedPlan,
   maxShown: number,
 ): Promise<Counts> {
-  const counts = { restored: 0, deleted: 0, same: 0, conflict: 0, ended: 0 };
+  const counts = {
+    restored: 0,
+    deleted: 0,
+    same: 0,
+    conflict: 0,
+    ended: 0,
+    leased: 0,
+    forbidden: 0,
+    tooLarge: 0,
+  };
   const progress = new Progress(session.out, { unit: 'keys compared' });
   let seen = 0;
   const count = (step: Step, result: Result): void => {
@@ -114,7 +138,7 @@ async function preview(
   progress.end();
   const hidden = counts.restored + counts.deleted - maxShown;
   if (hidden > 0) session.out.note(`... and ${amount(hidden, 'more')}; --dry-run lists them all`);
-  if (seen === 0) session.out.note('No key is affected, as far as you may read them.');
+  if (seen === 0) session.out.note('No key is affected.');
   return counts;
 }
 
@@ -143,17 +167,27 @@ async function write(
     return revisions;
   } catch (error) {
     if (!(error instanceof SynodError)) throw error;
-    const { message, status } = failureOf(error, 'not written');
-    const hint =
-      'to continue, run it again with the revision shown above; finished keys are skipped';
-    throw new CommandError(
-      status,
-      `stopped after ${keyCount(counts.restored + counts.deleted)}: ${message}`,
-      [hint],
-    );
+    throw stoppedBy(error, counts.restored + counts.deleted);
   } finally {
     progress.end();
   }
+}
+
+function stoppedBy(error: SynodError, writtenKeys: number): CommandError {
+  const { message, status } = failureOf(error, 'not written');
+  const hint =
+    status === EXIT.notAllowed
+      ? 'this needs a token that may write these keys and use their leases'
+      : 'to continue, run it again with the revision shown above; finished keys are skipped';
+  const isUnknown = status === EXIT.unknown;
+  if (writtenKeys === 0 && !isUnknown)
+    return new CommandError(status, `nothing was changed: ${message}`, [hint]);
+  const text = `incomplete: stopped after ${keyCount(writtenKeys)}: ${message}`;
+  return new CommandError(isUnknown ? status : EXIT.conditionFailed, text, [hint]);
+}
+
+function skippedIn({ conflict, ended, forbidden, leased, tooLarge }: Counts): number {
+  return conflict + ended + forbidden + leased + tooLarge;
 }
 
 function show({ isJson, out }: Session, progress: Progress, step: Step, result: Result): void {
@@ -175,13 +209,14 @@ function summaryOf(
   revisions: readonly number[],
   isDryRun: boolean,
 ): readonly string[] {
-  const { conflict, deleted, ended, restored, same } = counts;
+  const { deleted, restored, same } = counts;
+  const skipped = skippedIn(counts);
   const range = [...new Set([revisions[0], revisions.at(-1)])].join('..');
   return [
-    isDryRun ? 'dry run' : conflict > 0 ? 'incomplete' : 'ok',
+    isDryRun ? 'dry run' : skipped > 0 ? 'incomplete' : 'ok',
     amount(restored, isDryRun ? 'to restore' : 'restored'),
     amount(deleted, isDryRun ? 'to delete' : 'deleted'),
-    ...(conflict + ended > 0 ? [amount(conflict + ended, 'skipped')] : []),
+    ...(skipped > 0 ? [amount(skipped, 'skipped')] : []),
     ...(same > 0 ? [amount(same, 'already as before')] : []),
     ...(revisions.length > 0 ? [`revision ${range}`] : []),
   ];

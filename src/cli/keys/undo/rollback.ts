@@ -4,13 +4,14 @@ import { apiDuration, durationMs } from '../../../client/item.ts';
 import type { Key } from '../../../client/names.ts';
 import type { Step } from '../../../client/reversal.ts';
 import { type ItemJson, KV, type Moment } from '../../../client/routes/kv.ts';
-import { UsageError } from '../../../process/exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../../process/exit-status.ts';
 import type { SavedKeys } from '../../backup/saved-keys.ts';
 import type { SourceFlags } from '../../backup/source-options.ts';
 import type { Call } from '../../command-tree.ts';
 import { parseMoment } from '../../moment-argument.ts';
 import type { Session } from '../../session.ts';
 import { keyArgument, type KeyOptions } from '../key-argument.ts';
+import { rightsOn } from './prefix-rights.ts';
 import { momentText, readerOf, type ReversalOptions, runReversal } from './reversal-run.ts';
 
 export interface RollbackOptions extends ReversalOptions, SourceFlags, KeyOptions {
@@ -19,31 +20,71 @@ export interface RollbackOptions extends ReversalOptions, SourceFlags, KeyOption
 
 type Items = AsyncGenerator<ItemJson, undefined, undefined>;
 
+/** What a rollback may do with keys that have a lease, or had one. */
+interface LeasePolicy {
+  readonly overwriteLeased: boolean;
+  readonly usesLeases: boolean;
+}
+
 export async function rollback({
   args: [text = ''],
   options,
   session,
 }: Call<RollbackOptions>): Promise<number> {
-  const { from, identity, to } = options;
+  const { dryRun = false, from, identity, overwriteLeased = false, to } = options;
   const prefix = text === '' ? '' : keyArgument(text, options);
   const read = readerOf(session);
-  const run = (moment: string, earlier: Items): Promise<number> => {
-    const title = `Setting ${text === '' ? 'ALL keys' : `"${text}"`} back to ${moment}`;
-    return runReversal(session, options, title, differences(earlier, itemsAt(session, prefix)));
+  if (from === undefined && to === undefined)
+    throw new UsageError('name the moment with --to, or a backup with --from');
+  if (from === undefined && identity !== undefined)
+    throw new UsageError('--identity requires --from');
+  // Contact the cluster first, so that a wrong endpoint fails before a slow archive replay.
+  const moment = await read(
+    KV.moment(from === undefined && to !== undefined ? parseMoment(to) : {}),
+  );
+  const askedMs = Date.now();
+  const { readsAll, usesLeases, writesAll } = await rightsOn(read, prefix);
+  const isAllowed = readsAll && (writesAll || dryRun);
+  const run = (when: string, earlier: Items, revision?: number): Promise<number> => {
+    const title = `Setting ${text === '' ? 'ALL keys' : `"${text}"`} back to ${when}`;
+    const steps = differences(earlier, itemsAt(session, prefix, revision), {
+      overwriteLeased,
+      usesLeases,
+    });
+    return runReversal(session, options, title, steps);
   };
   if (from === undefined) {
-    if (to === undefined)
-      throw new UsageError('name the moment with --to, or a backup with --from');
-    if (identity !== undefined) throw new UsageError('--identity requires --from');
-    const moment = await read(KV.moment(parseMoment(to)));
-    return run(momentText(moment), itemsAt(session, prefix, moment.revision));
+    const checked = isAllowed
+      ? undefined
+      : await expectOwnChanges(session, prefix, moment.revision);
+    return run(momentText(moment), itemsAt(session, prefix, moment.revision), checked);
   }
-  // Contact the cluster first, so that a wrong endpoint fails before a slow archive replay.
-  const now = await read(KV.moment());
-  const askedMs = Date.now();
+  if (!isAllowed) throw beyondRights();
   const { withSavedKeys } = await import('../../backup/saved-keys.ts');
   return withSavedKeys(session, from, options, (saved) =>
-    run(`${saved.moment} of ${from}`, savedItems(session, saved, prefix, { ...now, askedMs })),
+    run(`${saved.moment} of ${from}`, savedItems(session, saved, prefix, { ...moment, askedMs })),
+  );
+}
+
+/**
+ * Throws if keys of the prefix that are outside the token's rights have changed since a revision.
+ * Only a replica can tell: it then refuses to plan an undo. Returns the last revision checked.
+ */
+async function expectOwnChanges(session: Session, prefix: Key, since: number): Promise<number> {
+  const read = readerOf(session);
+  const { revision: to } = await read(KV.moment());
+  if (to === since) return to;
+  for await (const event of await read(KV.undoPlan(since + 1, { to, prefix }))) {
+    if (event.event === 'bookmark' && event.checked) return to;
+  }
+  throw beyondRights();
+}
+
+function beyondRights(): CommandError {
+  return new CommandError(
+    EXIT.notAllowed,
+    'not allowed: keys of this prefix are outside the rights of this token',
+    ['use a token with more rights, or name a prefix that this one may write:  synod access self'],
   );
 }
 
@@ -92,30 +133,50 @@ function mayBeAlive(session: Session, lease: string): Promise<boolean> {
 }
 
 /** Merges two lists that are sorted by key. */
-async function* differences(earlier: Items, present: Items): AsyncIterable<Step> {
+async function* differences(
+  earlier: Items,
+  present: Items,
+  policy: LeasePolicy,
+): AsyncIterable<Step> {
   let { value: before } = await earlier.next();
   let { value: now } = await present.next();
   while (before !== undefined || now !== undefined) {
     const order = before && now ? Buffer.compare(keyOf(before), keyOf(now)) : before ? -1 : 1;
-    yield stepOf(order <= 0 ? before : undefined, order >= 0 ? now : undefined);
+    yield stepOf(order <= 0 ? before : undefined, order >= 0 ? now : undefined, policy);
     if (order <= 0) ({ value: before } = await earlier.next());
     if (order >= 0) ({ value: now } = await present.next());
   }
 }
 
-function stepOf(before: ItemJson | undefined, now: ItemJson | undefined): Step {
+function stepOf(
+  before: ItemJson | undefined,
+  now: ItemJson | undefined,
+  policy: LeasePolicy,
+): Step {
   const { key, key64 = '' } = before ?? now ?? {};
   const fields = ['value', 'encoding', 'contentType', 'lease'] as const;
   const isSame =
     fields.every((field) => before?.[field] === now?.[field]) &&
     (before?.ttl === undefined) === (now?.ttl === undefined);
+  const reason = isSame ? undefined : obstacleOf(before, now, policy);
   return {
-    event: isSame ? 'same' : 'revert',
+    event: isSame ? 'same' : reason === undefined ? 'revert' : 'conflict',
+    reason,
     current: now?.revision ?? 0,
     before,
     atMs: Date.now(),
     ...(key === undefined ? { key64 } : { key }),
   };
+}
+
+/** A lease that is attached after this check changes the key's revision, which the write guards. */
+function obstacleOf(
+  before: ItemJson | undefined,
+  now: ItemJson | undefined,
+  { overwriteLeased, usesLeases }: LeasePolicy,
+): Step['reason'] {
+  if (now?.lease !== undefined && !overwriteLeased) return 'leased';
+  return before?.lease !== undefined && !usesLeases ? 'forbidden' : undefined;
 }
 
 function keyOf({ key, key64 = '' }: ItemJson): Buffer {

@@ -13,17 +13,20 @@ export interface UndoOptions extends ReversalOptions {
   readonly end?: string;
 }
 
+const UNCHECKED =
+  'Warning: this replica has version 0.5.0. Its plan may change keys that a lease holds, and leaves out keys that you may not read.';
+
 export async function undo({
   args: [text = ''],
   options,
   session,
 }: Call<UndoOptions>): Promise<number> {
-  const { deletes, end, prefix, start } = options;
+  const { deletes, end, overwriteLeased, prefix, start } = options;
   const [, first, last = first] = /^(\d+)(?:\.\.(\d+|now))?$/.exec(text) ?? [];
   if (first === undefined || last === undefined) {
     throw new UsageError(
       `"${text}" is not a revision; write it like 42, 42..45 or 42..now`,
-      '"synod history KEY" shows the revisions of a key, and "synod rollback" takes a time',
+      '"synod history --prefix P" shows the revisions of a prefix, and "synod rollback" takes a time',
     );
   }
   const from = parseWhole('REVISION', first, 1);
@@ -36,6 +39,8 @@ export async function undo({
     session,
     options,
     title,
-    undoSteps(read, from, { to, deletes, prefix, start, end }),
+    undoSteps(read, from, { to, deletes, overwriteLeased, prefix, start, end }, () =>
+      session.out.note(UNCHECKED),
+    ),
   );
 }

@@ -1,0 +1,130 @@
+/** `GET /v1/changes`: the revisions that changed a range of keys, newest first, page by page. */
+import { Deadline } from '../../api/deadline.ts';
+import type { StoreReader } from '../../host/api.ts';
+import type { KeyRange } from '../../kv/key-range.ts';
+import { mayReadSome, withRight } from '../access/further-rights.ts';
+import type { HttpExchange } from '../exchange.ts';
+import { Problem } from '../problem.ts';
+import { expectNoBody } from '../request/body.ts';
+import { readLatest } from '../request/consistency.ts';
+import {
+  type Cursor,
+  digestOf,
+  formatCursor,
+  parseCursor,
+  restoredSinceCursor,
+} from '../request/cursor.ts';
+import { jsonKey } from '../request/key-encoding.ts';
+import { parseWhole } from '../request/numbers-and-durations.ts';
+import { CURSOR, LIMIT, parseQuery } from '../request/query.ts';
+import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts';
+import { respondInPieces, whenRoom } from '../response/backpressure.ts';
+import { withCommas } from '../response/json-pieces.ts';
+import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
+import { failRead } from './change-pages.ts';
+import { revisionsDownFrom, type Summary } from './revision-search.ts';
+import { changesPageSchema } from './schemas.ts';
+
+export const CHANGES = {
+  id: 'listChanges',
+  tag: 'Keys',
+  summary: 'Get the history of a prefix or range',
+  description:
+    'The revisions that changed these keys and are still kept, newest first. A page may be short ' +
+    'or empty: continue until `next` is null.',
+  access: 'readKeys',
+  query: { ...RANGE_PARAMETERS, limit: LIMIT, cursor: CURSOR },
+  headers: [],
+  responses: {
+    200: {
+      description: 'One page.',
+      content: { 'application/json': { type: 'json', schema: changesPageSchema } },
+    },
+  },
+  problems: [
+    ...COMMON_PROBLEMS,
+    ...NO_BODY_PROBLEMS,
+    ...NOT_DONE,
+    'key_too_long',
+    'invalid_cursor',
+    'internal',
+  ],
+  example: { query: '?prefix=greet&limit=10' },
+} as const satisfies RouteSpec;
+
+interface ChangesRequest {
+  readonly range: KeyRange;
+  readonly limit: number;
+  readonly digest: string;
+  /** Its `next` is the highest revision that the page may have. */
+  readonly cursor: Cursor | undefined;
+}
+
+/** After this time, a page ends with what was found so far. */
+const SEARCH_MS = 250;
+
+export function serveChanges(exchange: HttpExchange): void {
+  const { limits, replica } = exchange.context;
+  const query = parseQuery(exchange, CHANGES.query);
+  const range = rangeWithin(parseBounds(query, limits.keyBytes));
+  const limit = query.whole('limit') ?? limits.listItemsByDefault;
+  const { clusterId } = replica.status();
+  const digest = digestOf([clusterId, 'changes', range.start, range.end, limit]);
+  const cursor = parseCursor(query.text('cursor'), digest, clusterId);
+  expectNoBody(exchange);
+  const begin = (): void =>
+    void sendPage(exchange, { range, limit, digest, cursor }).catch((error: unknown) =>
+      failRead(exchange, error),
+    );
+  const room = { bytes: limits.listBytes, deadlineMs: limits.requestMs };
+  withRight(exchange, mayReadSome(range), () =>
+    whenRoom(exchange, room, () => readLatest(exchange, begin)),
+  );
+}
+
+async function sendPage(exchange: HttpExchange, request: ChangesRequest): Promise<void> {
+  const { store } = exchange.context.replica;
+  const { cursor, digest } = request;
+  const { revision } = cursor ?? store;
+  if (revision > store.revision) throw restoredSinceCursor();
+  const newest = cursor === undefined ? revision : parseWhole(cursor.next);
+  if (newest === undefined || newest > revision)
+    throw new Problem('invalid_cursor', '`cursor` does not belong to the history of a range');
+  const { items, rest } = await readPage(exchange, store, request, newest);
+  const { oldestRevision } = store;
+  const next = rest > oldestRevision ? formatCursor({ revision, next: `${rest}` }, digest) : null;
+  respondInPieces(exchange, revision, [
+    `{"revision":${revision},"oldestRevision":${oldestRevision},"items":[`,
+    withCommas(items, (summary) => jsonSummary(summary, store)),
+    `],"next":${JSON.stringify(next)}}`,
+  ]);
+}
+
+async function readPage(
+  exchange: HttpExchange,
+  store: StoreReader,
+  { limit, range }: ChangesRequest,
+  newest: number,
+): Promise<{ readonly items: readonly Summary[]; readonly rest: number }> {
+  const { clock, limits } = exchange.context;
+  const deadline = new Deadline(clock, SEARCH_MS);
+  const items: Summary[] = [];
+  let bytes = 0;
+  for await (const { rest, summaries } of revisionsDownFrom(exchange, store, range, newest)) {
+    for (const summary of summaries) {
+      if (items.length === limit || bytes >= limits.listBytes)
+        return { items, rest: summary.revision };
+      items.push(summary);
+      for (const key of summary.keys) bytes += key.length;
+    }
+    if (deadline.isPast) return { items, rest };
+  }
+  return { items, rest: 0 };
+}
+
+function jsonSummary({ keys, revision, ...counts }: Summary, { timeline }: StoreReader): string {
+  const wallMs = timeline?.wallMsOf(revision);
+  const time = wallMs === undefined ? undefined : new Date(wallMs);
+  const fields = JSON.stringify({ revision, time, ...counts }).slice(1, -1);
+  return `{${fields},"keys":[${keys.map(jsonKey).join(',')}]}`;
+}
