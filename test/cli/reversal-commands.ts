@@ -32,7 +32,7 @@ export async function run<Options>(
   let said = '';
   const paper: Sink = { write: (text) => ((said += String(text)), true), once: () => undefined };
   const out = new Output(paper, paper, {});
-  const session = new code.Session(connection, out, {});
+  const session = new code.Session({ timeout: '1m', ...connection }, out, {});
   session.confirm = async () => void (await meanwhile?.());
   const status = await code.runReported(out, () =>
     command({ session, args: [argument], program: [], options }),

@@ -20,7 +20,7 @@ beforeEach(async () => {
   await put('web/a', 'short');
   await put('web/b', 'much too long');
   await put('web/c', 'short');
-  await order(http.replica, { type: 'deleteRange', prefix: 'web/', prev: false });
+  await order(http.replica, { type: 'deleteRange', prefix: 'web/' });
   await addToken(http.replica, 'web', [{ allow: 'write', keys: 'web/' }]);
   await turnOn(http.replica);
   user = { endpoints: http.url, tokenFile: tokenFileOf('web') };

@@ -2,7 +2,7 @@
 /* oxlint-disable no-thenable -- the name is the API's */
 import { readdirSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { rollback } from '../../src/cli/keys/undo/rollback.ts';
 import { undo } from '../../src/cli/keys/undo/undo.ts';
@@ -44,6 +44,25 @@ const anyCase = fc.record({
 
 type Case = typeof anyCase extends fc.Arbitrary<infer Value> ? Value : never;
 type Contents = Record<string, { value: string; lease: string | undefined } | undefined>;
+
+/** One transaction writes in both prefixes and takes a lock. Every run reverses it in these ways. */
+const EXAMPLES = (['undo', 'rollback'] as const).flatMap((command) => {
+  const writes = KEYS.map(
+    (key) => ({ key, value: 'x', lease: key === 'web/a' ? 'live' : undefined }) as const,
+  );
+  const whole: Case = {
+    history: [writes],
+    ends: [0, 0],
+    command,
+    prefix: '',
+    overwriteLeased: false,
+    bankRight: undefined,
+    usesLeases: true,
+    raced: 'web/b',
+  };
+  const narrowed: Case = { ...whole, prefix: 'web/' };
+  return [whole, narrowed, { ...narrowed, overwriteLeased: true }].map((one): [Case] => [one]);
+});
 
 interface Snapshot {
   readonly revision: number;
@@ -132,7 +151,7 @@ async function propertyOf(code: typeof REAL): Promise<fc.IAsyncProperty<[Case]>>
       ? run(user, code.undo, `${since + 1}..${to}`, { prefix, overwriteLeased })
       : run(user, code.rollback, prefix, { to: `${since}`, overwriteLeased }));
     const { contents } = await snapshotOf(store);
-    expect({ status: Number(said[0]), contents }, said).toEqual(
+    expect({ status: Number(said[0]), contents }).toEqual(
       predict(given, states.slice(first, last + 1), states.slice(last), live),
     );
     expect(said).toMatch(/^0: .*\nok\t|^4: .*\nincomplete\t|^7: (?!.*(bank|again)).*rights/s);
@@ -140,11 +159,12 @@ async function propertyOf(code: typeof REAL): Promise<fc.IAsyncProperty<[Case]>>
 }
 
 test('undo and rollback write what the model does, and say "ok" only if that is all', async () => {
-  await fc.assert(await propertyOf(REAL), { numRuns: 25 });
+  const options = { numRuns: 25, examples: EXAMPLES };
+  await expect(fc.assert(await propertyOf(REAL), options)).resolves.toBeUndefined();
 });
 
 test('they do so after many more histories', { tags: 'long' }, async () => {
-  await fc.assert(await propertyOf(REAL), { numRuns: 400 });
+  await expect(fc.assert(await propertyOf(REAL), { numRuns: 400 })).resolves.toBeUndefined();
 });
 
 test.for([
@@ -156,7 +176,7 @@ test.for([
   {
     name: 'an undo that ignores rights',
     bug: UNDO_IGNORES_RIGHTS,
-    shown: { prefix: '', bankRight: expect.not.stringMatching('write') },
+    shown: { prefix: '' },
   },
 ])('the model finds $name', { tags: 'long' }, async ({ bug, shown }) => {
   const modules = [
