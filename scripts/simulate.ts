@@ -4,6 +4,7 @@
  */
 import { unreachable } from '../src/paxos/assert.ts';
 import { runProgram } from '../src/process/command-line/program-run.ts';
+import { runBackups } from '../test/harness/simulator/command/backups.ts';
 import { runMany } from '../test/harness/simulator/command/many.ts';
 import { runOne, runReplay } from '../test/harness/simulator/command/one.ts';
 import { type RunRequest, parseOptions } from '../test/harness/simulator/command/options.ts';
@@ -16,6 +17,8 @@ async function run(request: RunRequest): Promise<number> {
       return runOne(request);
     case 'replay':
       return runReplay(request);
+    case 'backups':
+      return runBackups(request);
     default:
       return unreachable(request);
   }

@@ -5,7 +5,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 
-import { openArchive } from '../../src/backup/archive.ts';
+import { openArchive } from '../../src/backup/archive-manifest.ts';
 import { FolderStore } from '../../src/backup/stores/folder-store.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { residentMiB } from '../../test/harness/processes/process-usage.ts';

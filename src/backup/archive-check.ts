@@ -1,26 +1,31 @@
 /** Finds the periods that an archive can restore, and what is missing or damaged. */
-import { type Archive, momentText, type Piece, type Position } from './archive.ts';
+import { StorageError } from '../storage/database/storage-error.ts';
+import { areOtherRuns, runAt } from '../storage/state/lineage.ts';
+import { momentText, type Piece, type Position } from './archive-names.ts';
+import type { Archive } from './archive.ts';
 import { readAhead } from './read-ahead.ts';
 import { metered, type Reporter } from './reporter.ts';
 
 /** Every revision from `from` to `to` can be restored. */
 export interface Period {
-  readonly from: Position;
+  readonly from: Piece;
   to: Position;
 }
 
 export interface ArchiveCheck {
   readonly periods: readonly Period[];
   readonly problems: readonly string[];
+  /** Whether the last period reaches the end of the archive, so that any problem is in the past. */
+  readonly reachesEnd: boolean;
 }
 
 /** A range of consecutive slots covered by intact log files. */
-interface Run {
+interface Span {
   readonly first: number;
   readonly end: Position;
 }
 
-/** Checks an archive by reading every file or, with `namesOnly`, from the file names alone. */
+/** Checks an archive by reading every file or, with `namesOnly`, from their names and sizes. */
 export async function checkArchive(
   archive: Archive,
   reporter: Reporter,
@@ -35,32 +40,38 @@ export async function checkArchive(
         return false;
       },
     );
-  // Read latest.json before listing files: a running writer updates it after the files it covers.
+  // Read the end before listing files: a running writer updates it after the files it covers.
   const latest = await archive.latest();
   const bases: Piece[] = [];
   for (const base of await archive.bases()) {
-    if (namesOnly || (await isIntact(base, readBase(archive, base, reporter)))) bases.push(base);
+    const read = namesOnly ? checkSize(base) : readBase(archive, base, reporter);
+    if (await isIntact(base, read)) bases.push(base);
   }
-  const runs: Run[] = [];
+  const spans: Span[] = [];
   const pieces = metered(
     archive.logAfter(bases[0]?.slot ?? 0),
     reporter.meter('log files'),
     () => 1,
   );
-  const files = namesOnly ? readAhead(pieces, async () => undefined) : archive.readLogs(pieces);
+  const files = namesOnly ? readAhead(pieces, checkSize) : archive.readLogs(pieces);
   for await (const [piece, read] of files) {
     if (!(await isIntact(piece, read))) continue;
+    const before = spans.at(-1)?.end;
+    if (before && areOtherRuns(before.run, runAt((await read)?.head.runs, before.slot))) {
+      problems.push(otherHistoryText(archive, piece));
+      continue;
+    }
     let { first } = piece;
-    while (first <= (runs.at(-1)?.end.slot ?? -Infinity) + 1)
-      first = Math.min(first, runs.pop()?.first ?? first);
-    runs.push({ first, end: piece });
+    while (first <= (spans.at(-1)?.end.slot ?? -Infinity) + 1)
+      first = Math.min(first, spans.pop()?.first ?? first);
+    spans.push({ first, end: piece });
   }
-  const periods = periodsOf(bases, runs, latest);
-  const lastSlot = Math.max(latest?.slot ?? 0, runs.at(-1)?.end.slot ?? 0);
+  const periods = periodsOf(bases, spans, latest);
+  const lastSlot = Math.max(latest?.slot ?? 0, spans.at(-1)?.end.slot ?? 0);
   for (const [at, { to }] of periods.entries()) {
     // A new base backup can briefly be ahead of the archived log. Do not report that as a gap.
     const upTo = Math.min(periods[at + 1]?.from.slot ?? Infinity, lastSlot);
-    const resumes = runs.find(({ first }) => first > to.slot)?.first ?? Infinity;
+    const resumes = spans.find(({ first }) => first > to.slot)?.first ?? Infinity;
     if (to.slot < upTo)
       problems.push(
         `${missingText(to.slot + 1, Math.min(upTo, resumes - 1))}, after ${momentText(to)}`,
@@ -68,7 +79,17 @@ export async function checkArchive(
   }
   if (bases.length === 0) problems.push('there is no intact base, so nothing can be restored');
   if (latest === undefined) problems.push(unknownEndText(archive));
-  return { periods, problems };
+  const reachesEnd = latest !== undefined && (periods.at(-1)?.to.slot ?? -1) >= lastSlot;
+  return { periods, problems, reachesEnd };
+}
+
+async function checkSize({ bytes, writtenBytes = bytes }: Piece): Promise<undefined> {
+  if (bytes !== writtenBytes)
+    throw new StorageError(`it has ${bytes} bytes instead of ${writtenBytes}`);
+}
+
+export function otherHistoryText({ store }: Archive, { name }: Piece): string {
+  return `${store.locate(name)} does not continue the files before it: the cluster was rolled back`;
 }
 
 export function missingText(first: number, last: number): string {
@@ -88,14 +109,14 @@ function readBase(archive: Archive, base: Piece, reporter: Reporter): Promise<vo
 
 function periodsOf(
   bases: readonly Piece[],
-  runs: readonly Run[],
+  spans: readonly Span[],
   latest: Position | undefined,
 ): readonly Period[] {
   const periods: Period[] = [];
   for (const base of bases) {
-    const run = runs.find(({ end, first }) => first <= base.slot + 1 && end.slot > base.slot);
-    const end = run?.end ?? base;
-    // An idle cluster adds no log files, but the time in latest.json keeps advancing.
+    const span = spans.find(({ end, first }) => first <= base.slot + 1 && end.slot > base.slot);
+    const end = span?.end ?? base;
+    // An idle cluster adds no log files, but the time of its end keeps advancing.
     const to = latest?.slot === end.slot && latest.wallMs > end.wallMs ? latest : end;
     const last = periods.at(-1);
     if (last !== undefined && base.slot <= last.to.slot) last.to = to;

@@ -2,27 +2,23 @@
  * Point-in-time recovery: loads a base of an archive into a temporary engine, and applies the log
  * after it with the replicas' own applier. It reaches the target exactly, or fails.
  */
-import { rm } from 'node:fs/promises';
+import { assert } from '../paxos/assert.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
-import { CommandError, EXIT } from '../process/exit-status.ts';
 import { Replay } from '../recovery/replay.ts';
-import { wallMsOf } from '../replica/applier.ts';
-import { openLevelDatabase } from '../storage/database/level-database.ts';
+import { commandsToApply, wallMsOf } from '../replica/applier.ts';
 import { fillState, flushState } from '../storage/directory/new-state.ts';
 import type { Engine } from '../storage/engine/engine.ts';
 import type { LogFile, LogHead } from '../storage/log/log-file.ts';
 import { backupOf, type ByteStream } from '../storage/state/backup-streams.ts';
 import type { Database } from '../storage/database/database.ts';
-import { missingText, unknownEndText } from './archive-check.ts';
-import { type Archive, momentText, type Piece, type Position } from './archive.ts';
+import { areOtherRuns, runAt } from '../storage/state/lineage.ts';
+import { missingText, otherHistoryText, unknownEndText } from './archive-check.ts';
+import { momentText, type Piece, type Position } from './archive-names.ts';
+import type { Archive } from './archive.ts';
+import { BackupError } from './backup-error.ts';
 import { metered, type Reporter } from './reporter.ts';
-
-/** The revision or time to restore. If neither is set, the latest state is restored. */
-export interface Target {
-  readonly revision?: number | undefined;
-  readonly timeMs?: number | undefined;
-}
+import { ambiguous, type Goal } from './restore-goal.ts';
 
 export interface Replayed {
   /** When the restored revision was written, or the base backup's time if it had that revision. */
@@ -31,59 +27,39 @@ export interface Replayed {
   readonly open: () => ByteStream;
 }
 
+/** Lends an empty database, and deletes it afterwards. */
+export type WithDatabase = <Result>(
+  use: (database: Database) => Promise<Result>,
+) => Promise<Result>;
+
 interface Job {
   readonly archive: Archive;
-  readonly target: Target;
+  readonly goal: Goal;
+  readonly withDatabase: WithDatabase;
   readonly reporter: Reporter;
 }
 
 /** Replay keeps no key history, so that memory and disk use do not grow with the log's length. */
 const REPLAY_STATE = { historyRevisions: 1, cacheBytes: 16 * 1024 * 1024 };
 
-/** Rebuilds the target state in `directory` and passes it to `use`. Skips damaged base backups. */
+/** Rebuilds the goal's state and passes it to `use`. Skips damaged base backups. */
 export async function withReplay<Result>(
   job: Job,
-  directory: string,
   use: (replayed: Replayed) => Promise<Result>,
 ): Promise<Result> {
-  const { archive, reporter } = job;
-  archive.requireIdentity();
-  const bases = await basesBefore(job);
-  for (const base of bases.toReversed()) {
-    const database = await openLevelDatabase(directory);
-    try {
+  for (const base of job.goal.bases.toReversed()) {
+    const outcome = await job.withDatabase(async (database) => {
       const loaded = await loadBase(job, base, database);
-      if (typeof loaded === 'string') {
-        reporter.note(`Warning: ${loaded}`);
-        continue;
-      }
+      if (typeof loaded === 'string') return loaded;
       const { engine, head, level } = loaded;
-      const goal = await goalOf(job, base, bases.at(-1) ?? base);
-      const wallMs = await new LogReplay(job, goal, { engine, level, base }).run();
+      const wallMs = await new LogReplay(job, { engine, level, base }).run();
       await flushState(engine);
-      return await use({ wallMs, open: () => backupOf(engine, head) });
-    } finally {
-      await database.close();
-      await rm(directory, { recursive: true, force: true });
-    }
+      return { result: await use({ wallMs, open: () => backupOf(engine, head) }) };
+    });
+    if (typeof outcome === 'object') return outcome.result;
+    job.reporter.note(`Warning: ${outcome}`);
   }
-  throw failure('no base from before that moment is intact');
-}
-
-async function basesBefore({ archive, target }: Job): Promise<readonly Piece[]> {
-  const all = await archive.bases();
-  const [oldest] = all;
-  if (oldest === undefined) throw failure('the archive has no complete base');
-  const bases = all.filter((base) => isAtOrBefore(base, target));
-  if (bases.length === 0) throw failure(`the archive begins later, at ${momentText(oldest)}`);
-  return bases;
-}
-
-function isAtOrBefore(
-  position: Position,
-  { revision = Infinity, timeMs = Infinity }: Target,
-): boolean {
-  return position.revision <= revision && position.wallMs <= timeMs;
+  throw new BackupError('not-restorable', 'no base from before that moment is intact');
 }
 
 /** Loads a base backup into `database`. Returns an error message if the backup is damaged. */
@@ -120,26 +96,6 @@ async function loadBase({ archive, reporter }: Job, base: Piece, database: Datab
   }
 }
 
-/** How far to replay the log, as determined from the archive's file names and latest.json. */
-interface Goal {
-  /** The last slot of the newest archive file that is not past the restore target. */
-  readonly slot: Slot;
-  /** The latest position that the archive has recorded, even if its log file is now missing. */
-  readonly end: Position;
-  readonly isEndKnown: boolean;
-}
-
-async function goalOf({ archive, target }: Job, base: Piece, newest: Piece): Promise<Goal> {
-  const latest = await archive.latest();
-  let end: Position = latest !== undefined && latest.slot >= newest.slot ? latest : newest;
-  let { slot } = newest;
-  for await (const piece of archive.logAfter(base.slot)) {
-    if (isAtOrBefore(piece, target)) slot = Math.max(slot, piece.slot);
-    if (piece.slot > end.slot) end = piece;
-  }
-  return { slot, end, isEndKnown: latest !== undefined };
-}
-
 class LogReplay {
   readonly #job: Job;
   readonly #goal: Goal;
@@ -148,23 +104,21 @@ class LogReplay {
   /** What is wrong with each log file that could not be used, by its name. */
   readonly #damaged = new Map<string, string>();
   #wallMs: number;
-  /** The replayed state is known to reflect all of the cluster's writes up to this time. */
-  #currentUntilMs: number;
+  /** Whether the next slot was written after the goal's time. */
+  #isAtTime = false;
+  /** Identifies the history that has been replayed so far. */
+  #run: number | undefined;
   /** The last point at which the replayed state matched the state that a replica reported. */
   #confirmed: Omit<Position, 'slot'>;
   #differs = false;
 
-  constructor(
-    job: Job,
-    goal: Goal,
-    { base, engine, level }: { base: Piece; engine: Engine; level: Level },
-  ) {
+  constructor(job: Job, { base, engine, level }: { base: Piece; engine: Engine; level: Level }) {
     this.#job = job;
-    this.#goal = goal;
+    this.#goal = job.goal;
     this.#engine = engine;
-    this.#replay = new Replay(engine, level, job.target.revision);
+    this.#replay = new Replay(engine, level, job.goal.revision);
     this.#wallMs = base.wallMs;
-    this.#currentUntilMs = base.wallMs;
+    this.#run = base.run;
     this.#confirmed = base;
   }
 
@@ -193,51 +147,58 @@ class LogReplay {
   }
 
   get #hasArrived(): boolean {
-    const { revision, timeMs } = this.#job.target;
-    const { end, isEndKnown, slot } = this.#goal;
-    const { appliedUpTo } = this.#engine;
+    const { latest, revision, slot, timeMs } = this.#goal;
     if (revision !== undefined) return this.#engine.revision === revision;
-    if (timeMs === undefined) return isEndKnown && appliedUpTo >= end.slot;
-    const untilMs = Math.max(this.#currentUntilMs, appliedUpTo === end.slot ? end.wallMs : 0);
-    return appliedUpTo >= slot && untilMs >= timeMs;
+    if (this.#isAtTime) return true;
+    if (latest === undefined || this.#engine.appliedUpTo < Math.max(slot, latest.slot))
+      return false;
+    return timeMs === undefined || latest.wallMs >= timeMs;
   }
 
   /** Applies consecutive log files up to the target. Returns true if it hit a damaged file. */
   async #followChain(onProgress: (slot: Slot) => void): Promise<boolean> {
     const { archive } = this.#job;
-    const chain = archive.chainAfter(this.#engine.appliedUpTo, new Set(this.#damaged.keys()));
+    const chain = archive.chainAfter(
+      this.#engine.appliedUpTo,
+      ({ name }) => !this.#damaged.has(name),
+    );
     for await (const [piece, read] of archive.readLogs(chain)) {
       if (this.#hasArrived) break;
       const file = await read.catch((error: unknown) => archive.damageOf(piece, error));
-      if (typeof file === 'string') {
-        this.#damaged.set(piece.name, file);
+      const damage = typeof file === 'string' ? file : await this.#apply(piece, file);
+      if (damage !== undefined) {
+        this.#damaged.set(piece.name, damage);
         return true;
       }
-      await this.#apply(file);
       onProgress(piece.slot);
     }
     return false;
   }
 
-  async #apply({ commands, head }: LogFile): Promise<void> {
+  /** Returns why the file cannot be used, if so. */
+  async #apply(piece: Piece, { commands, head }: LogFile): Promise<string | undefined> {
     const engine = this.#engine;
-    const { revision, timeMs = Infinity } = this.#job.target;
+    const { revision, slot, timeMs = Infinity } = this.#goal;
+    assert(head.first <= engine.appliedUpTo + 1, 'a replay skips no slot');
+    if (areOtherRuns(this.#run, runAt(head.runs, engine.appliedUpTo)))
+      return otherHistoryText(this.#job.archive, piece);
     for (const command of commands.slice(engine.appliedUpTo + 1 - head.first)) {
       // Below cluster level 5, batches have no timestamp, so use the log file's.
-      const wallMs = command.type === 'batch' ? wallMsOf(command) || head.wallMs : 0;
-      // Stop at the first batch after the target time. Before `goal.slot`, such a timestamp can
-      // only come from a leader whose clock was wrong, so keep going.
-      if (wallMs > timeMs && engine.appliedUpTo >= this.#goal.slot) {
-        this.#currentUntilMs = wallMs;
-        return;
+      const wallMs = wallMsOf(command) || head.wallMs;
+      if (wallMs > timeMs && commandsToApply(command, engine.ballot).length > 0) {
+        if (engine.appliedUpTo < slot) throw ambiguous(timeMs, [this.#moment]);
+        this.#isAtTime = true;
+        return undefined;
       }
       const before = engine.revision;
       await this.#replay.apply(engine.appliedUpTo + 1, command);
+      assert(engine.revision <= (revision ?? Infinity), 'a replay stops at its revision');
       if (engine.revision > before) this.#wallMs = wallMs;
-      if (engine.revision === revision) return;
+      if (engine.revision === revision) return undefined;
     }
-    this.#currentUntilMs = head.wallMs;
+    this.#run = piece.run;
     this.#compare(head);
+    return undefined;
   }
 
   /**
@@ -255,10 +216,10 @@ class LogReplay {
 
   async #obstacle(): Promise<string> {
     const { archive } = this.#job;
-    const { end, isEndKnown } = this.#goal;
+    const { end, latest } = this.#goal;
     const { appliedUpTo } = this.#engine;
     if (appliedUpTo >= end.slot)
-      return isEndKnown
+      return latest !== undefined
         ? `the archive ends earlier, at ${new Date(end.wallMs).toISOString()}`
         : unknownEndText(archive);
     let last = end.slot;
@@ -271,16 +232,7 @@ class LogReplay {
   }
 }
 
-function stoppedAt(moment: Omit<Position, 'slot'>, why: string): CommandError {
-  return failure(
-    why,
-    `the last moment before that is ${momentText(moment)}:  --to ${moment.revision}`,
-  );
-}
-
-function failure(message: string, ...hints: readonly string[]): CommandError {
-  return new CommandError(EXIT.failed, message, [
-    ...hints,
-    '"synod backup verify" shows the periods that can be restored',
-  ]);
+function stoppedAt(moment: Omit<Position, 'slot'>, why: string): BackupError {
+  const text = `the last moment before that is ${momentText(moment)}`;
+  return new BackupError('not-restorable', why, { instead: [{ revision: moment.revision, text }] });
 }

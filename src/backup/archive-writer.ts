@@ -1,113 +1,144 @@
 /**
  * Keeps an archive up to date. Each round stores the log slots chosen since the previous round.
- * Base backups are taken in the background, so that a large one does not delay log archiving.
+ * Base backups, checks and pruning run in the background, so that they do not delay the log, and a
+ * destination that refuses the log does not stop them.
  *
  * The writer can recover all its state from the archive, so it may be killed at any moment.
  */
-import { hash } from 'node:crypto';
-import { pipeline } from 'node:stream';
-import { createGzip } from 'node:zlib';
 import { messageOf } from '../config/unknown-values.ts';
-import type { Command, Slot } from '../paxos/command.ts';
-import { UsageError } from '../process/exit-status.ts';
-import { contentOf } from '../storage/log/log-records.ts';
-import { type ByteStream, checkWhileStoring } from '../storage/state/backup-streams.ts';
-import { type Archive, claimArchive, momentText, type Piece, type Position } from './archive.ts';
-import type { ClusterFeed } from './cluster-feed.ts';
-import type { Encryption } from './encryption.ts';
-import { readAhead } from './read-ahead.ts';
-import { metered, type Reporter } from './reporter.ts';
-import type { ObjectStore } from './stores/object-store.ts';
+import { AssertionFailed } from '../paxos/assert.ts';
+import { NewerFormatError } from '../storage/database/storage-error.ts';
+import {
+  type ByteStream,
+  checkWhileStoring,
+  type OpenedBackup,
+} from '../storage/state/backup-streams.ts';
+import { areOtherRuns, runAt } from '../storage/state/lineage.ts';
+import { claimArchive } from './archive-manifest.ts';
+import { isComplete, type Label, momentText, type Position } from './archive-names.ts';
+import { pruneArchive } from './archive-retention.ts';
+import type { Archive } from './archive.ts';
+import { BackupError } from './backup-error.ts';
+import { type CopierOptions, LogCopier } from './log-copier.ts';
+import type { Machine } from './machine.ts';
+import { metered } from './reporter.ts';
+import { type ObjectStore, StoreError } from './stores/object-store.ts';
 
-export interface WriterOptions {
-  readonly feed: ClusterFeed;
+export interface WriterOptions extends CopierOptions {
   readonly store: ObjectStore;
-  readonly encryption: Encryption;
+  readonly machine: Machine;
   readonly baseEveryMs: number;
   readonly retainMs: number;
-  readonly reporter: Reporter;
 }
 
-/** How often the writer checks that the archive exists and reports a good backup to the cluster. */
+/** How often the writer checks the archive, and reports a good backup to the cluster. */
 const REPORT_MS = 30_000;
-/** How often the writer checks that no log file since the last base backup has disappeared. */
-const CHECK_MS = 3_600_000;
-/** After this long without contact, the cluster's disks may have been rolled back meanwhile. */
-const OUT_OF_TOUCH_MS = 5_000;
+/** A long log is listed less often: after this long for each file, but at least once an hour. */
+const LIST_MS_PER_FILE = 100;
+const MAX_LIST_MS = 3_600_000;
 /**
  * To bound restore time, a new base backup is taken after this many bytes of log, or after twice
  * the last base backup's size if that is larger.
  */
 const LOG_BYTES_PER_BASE = 1024 ** 3;
-/** Failed base backups are retried with exponential backoff, since each reads the whole state. */
+/** Failed jobs are retried with exponential backoff, since a base reads the whole state. */
 const MIN_BACKOFF_MS = 1_000;
 const MAX_BACKOFF_MS = 300_000;
+export const UNFINISHED = 'stopped before the last writes, or a new base, were stored';
+
+/** Work that runs in the background, one run at a time. */
+interface Job {
+  /** What a warning says if it fails. */
+  readonly failure: string;
+  readonly maxBackoffMs: number;
+  running?: Promise<void> | undefined;
+  backoffMs?: number;
+  notBeforeMs?: number;
+}
 
 /** Opens or creates the archive, and finds where its log continues. */
 export async function openWriter(options: WriterOptions): Promise<ArchiveWriter> {
   const { encryption, feed, reporter, store } = options;
-  const { clusterId } = await feed.position();
-  const archive = await claimArchive(store, { clusterId, recipients: encryption.recipients });
-  const base = (await archive.bases()).at(-1);
+  const archive = await claimArchive(store, (await feed.position()).clusterId, encryption);
+  if (encryption.problem !== undefined) reporter.note(`Warning: ${encryption.problem}`);
   // Resume at the end of the archived log even if a base backup is newer, to leave no gap.
-  const resumed = base && { base, end: (await archive.latest()) ?? base };
-  if (resumed) reporter.note(`continuing the archive after ${momentText(resumed.end)}`);
-  return new ArchiveWriter(options, archive, resumed);
+  const end = (await archive.latest()) ?? (await archive.bases()).at(-1);
+  if (end !== undefined) reporter.note(`continuing the archive after ${momentText(end)}`);
+  return new ArchiveWriter(options, archive, new LogCopier(options, archive, end));
+}
+
+/** Whether neither waiting nor a restart helps. */
+export function isFinal(error: unknown): boolean {
+  if (error instanceof StoreError) return error.kind === 'misconfigured';
+  if (!(error instanceof BackupError))
+    return error instanceof NewerFormatError || error instanceof AssertionFailed;
+  return ['other-cluster', 'other-history', 'other-recipients', 'unfit-recipients'].includes(
+    error.problem,
+  );
 }
 
 export class ArchiveWriter {
   readonly #options: WriterOptions;
   readonly #archive: Archive;
+  readonly #log: LogCopier;
   readonly #closing = new AbortController();
-  /** The newest base backup; `undefined` if there is none, or the log after it has a gap. */
-  #base: Piece | undefined;
-  /** The end of the archived log; `undefined` until a new base backup sets its starting slot. */
-  #end: Position | undefined;
-  #background: Promise<void> | undefined;
-  #backoffMs = 0;
-  #retryAtMs = 0;
-  #logBytesLeft = LOG_BYTES_PER_BASE;
-  #reportAtMs = 0;
-  #checkAtMs = performance.now() + CHECK_MS;
-  /** When the last log fetch ended; minus infinity if it failed. */
-  #fetchedAtMs = -Infinity;
+  readonly #jobs: Readonly<Record<'base' | 'report' | 'prune', Job>> = {
+    base: { failure: 'no base was taken', maxBackoffMs: MAX_BACKOFF_MS },
+    report: { failure: 'the archive was not reported as good', maxBackoffMs: REPORT_MS },
+    prune: { failure: 'old files were not deleted', maxBackoffMs: MAX_BACKOFF_MS },
+  };
+  /** The newest base, if it and the log after it were complete at the last check. */
+  #base: Label | 'unchecked' | 'needed' = 'unchecked';
+  #nextBaseAtBytes = LOG_BYTES_PER_BASE;
+  #listAtMs = 0;
+  #isPruneDue = false;
 
-  constructor(
-    options: WriterOptions,
-    archive: Archive,
-    resumed: { base: Piece; end: Position } | undefined,
-  ) {
+  constructor(options: WriterOptions, archive: Archive, log: LogCopier) {
     this.#options = options;
     this.#archive = archive;
-    this.#end = resumed?.end;
-    if (resumed) this.#inBackground(this.#adopt(resumed.base, resumed.end));
+    this.#log = log;
   }
 
-  /** Archives new slots, and starts a base backup if due. Resolves to true if more slots remain. */
+  /** Archives new slots, and starts the jobs that are due. Resolves to true if more slots remain. */
   async round(): Promise<boolean> {
-    const { feed } = this.#options;
-    const startMs = performance.now();
-    const isBehind = await this.#copyLog();
-    if (this.#isBaseDue) this.#inBackground(this.#takeBase());
+    const { feed, machine } = this.#options;
+    this.#closing.signal.throwIfAborted();
+    const [startMs, wasCopying] = [machine.nowMs(), this.#log.end !== undefined];
+    const isBehind = await this.#log.copy().catch((error: unknown) => {
+      if (!(error instanceof StoreError)) throw error;
+      // The destination may be full, and servers have many ways to say so.
+      this.#isPruneDue = true;
+      this.#maintain();
+      throw error;
+    });
+    const { end } = this.#log;
+    if (end === undefined) this.#base = 'needed';
+    this.#maintain();
     if (isBehind) return true;
-    if (startMs >= this.#checkAtMs && !this.#background && this.#base && this.#end) {
-      this.#checkAtMs = startMs + CHECK_MS;
-      this.#inBackground(this.#adopt(this.#base, this.#end));
-    }
+    if (wasCopying && end !== undefined && this.#base !== 'needed')
+      this.#start(this.#jobs.report, () => this.#report(end, startMs));
     await feed.learnMembers();
-    if (startMs >= this.#reportAtMs && this.#base !== undefined && this.#end !== undefined)
-      await this.#report(this.#base, startMs);
     return false;
   }
 
-  /** Whether the archive has a base backup with no gap in the log after it. */
-  get isRestorable(): boolean {
-    return this.#base !== undefined;
+  /** Stores the remaining writes. Throws unless the archive can then restore them. */
+  async finish(): Promise<void> {
+    const wasCopying = this.#log.end !== undefined;
+    while (await this.round());
+    await this.idle();
+    this.#closing.signal.throwIfAborted();
+    // A first base may have been opened before the last writes.
+    if (!wasCopying) while (await this.#log.copy());
+    if (typeof this.#base === 'string' || this.#log.end === undefined)
+      throw new BackupError('interrupted', UNFINISHED);
   }
 
-  /** Resolves when no base backup is being taken or checked. */
+  /** Resolves when no job is running. */
   async idle(): Promise<void> {
-    await this.#background;
+    const jobs = Object.values(this.#jobs);
+    while (jobs.some(({ running }) => running !== undefined)) {
+      for (const job of jobs) await job.running;
+    }
   }
 
   /** Aborts any base backup in progress. */
@@ -116,173 +147,135 @@ export class ArchiveWriter {
     return this.idle();
   }
 
-  #inBackground(work: Promise<void>): void {
-    this.#background = work.finally(() => (this.#background = undefined));
+  #maintain(): void {
+    if (this.#isBaseDue) this.#start(this.#jobs.base, () => this.#takeBase());
+    if (this.#isPruneDue) this.#start(this.#jobs.prune, () => this.#prune());
   }
 
-  /** Reuses an existing base backup, provided that the log from it to `end` has no gap. */
-  async #adopt(base: Piece, end: Position): Promise<void> {
-    let reached: Position = base;
-    try {
-      for await (reached of this.#archive.chainAfter(base.slot));
-      if (reached.slot < end.slot)
-        throw new Error(`the archive has a gap after ${momentText(reached)}`);
-      this.#base = base;
-    } catch (error) {
-      this.#base = undefined;
-      this.#options.reporter.note(`Warning: ${messageOf(error)}; taking a new base`);
-    }
-  }
-
-  async #copyLog(): Promise<boolean> {
-    const { encryption, feed, store } = this.#options;
-    const before = this.#end;
-    if (before === undefined) {
-      this.#archive.refuseOtherCluster((await feed.position()).clusterId);
-      return false;
-    }
-    if (performance.now() - this.#fetchedAtMs > OUT_OF_TOUCH_MS)
-      await this.#refuseOtherHistory(before);
-    this.#fetchedAtMs = -Infinity;
-    const log = await feed.log(before.slot + 1);
-    this.#fetchedAtMs = performance.now();
-    if (log === undefined) return this.#skipGap(before);
-    const { clusterId, first, last, state, wallMs } = log.head;
-    this.#archive.refuseOtherCluster(clusterId);
-    if (last < before.slot) throw rolledBack(before.slot);
-    const end = {
-      slot: last,
-      revision: state?.revision ?? before.revision,
-      wallMs,
-      digest: digestOf(log.commands.at(-1)) ?? before.digest,
+  #start(job: Job, work: () => Promise<void>): void {
+    const { machine, reporter } = this.#options;
+    const { signal } = this.#closing;
+    if (job.running || signal.aborted || machine.nowMs() < (job.notBeforeMs ?? 0)) return;
+    const failed = (error: unknown): void => {
+      if (isFinal(error)) this.#closing.abort(error);
+      if (!signal.aborted) reporter.note(`Warning: ${job.failure}: ${messageOf(error)}`);
+      job.backoffMs = Math.min(job.maxBackoffMs, 2 * (job.backoffMs ?? 0) || MIN_BACKOFF_MS);
+      job.notBeforeMs = machine.nowMs() + job.backoffMs;
     };
-    if (last >= first) {
-      await store.write(this.#archive.logName(first, end), encryption.encrypt([log.bytes]));
-      this.#logBytesLeft -= log.bytes.length;
-    }
-    this.#end = end;
-    await this.#archive.writeLatest(end);
-    return state === undefined;
-  }
-
-  /** Detects a cluster whose disks were rolled back: same id, but another command in `slot`. */
-  async #refuseOtherHistory({ digest, slot }: Position): Promise<void> {
-    const log = digest === undefined ? undefined : await this.#options.feed.log(slot);
-    if (log === undefined) return;
-    this.#archive.refuseOtherCluster(log.head.clusterId);
-    if (digestOf(log.commands[0]) !== digest) throw rolledBack(slot);
-  }
-
-  async #skipGap(end: Position): Promise<boolean> {
-    this.#archive.refuseOtherCluster((await this.#options.feed.position()).clusterId);
-    await this.idle();
-    this.#options.reporter.note(
-      `Warning: the archive has a gap: the cluster no longer has the log after ${momentText(end)}. It continues from a new base`,
-    );
-    if (this.#base !== undefined && this.#base.slot <= end.slot) this.#base = undefined;
-    this.#end = this.#base;
-    return this.#end !== undefined;
+    job.running = work()
+      .then(() => void (job.backoffMs = 0), failed)
+      .finally(() => (job.running = undefined));
   }
 
   get #isBaseDue(): boolean {
-    if (this.#background !== undefined || performance.now() < this.#retryAtMs) return false;
-    if (this.#base === undefined || this.#end === undefined || this.#logBytesLeft < 0) return true;
-    return Math.abs(this.#end.wallMs - this.#base.wallMs) >= this.#options.baseEveryMs;
+    const [base, { clock, storedBytes }] = [this.#base, this.#log];
+    if (typeof base === 'string') return base === 'needed';
+    const ageMs = Math.max(
+      Math.abs(clock.wallMs - base.wallMs),
+      clock.clusterMs - (base.clusterMs ?? 0),
+    );
+    return ageMs >= this.#options.baseEveryMs || storedBytes > this.#nextBaseAtBytes;
   }
 
   async #takeBase(): Promise<void> {
     const { feed, reporter } = this.#options;
-    const { signal } = this.#closing;
-    let step = 'no base was taken';
-    try {
-      let bytes = 0;
-      const snapshot = metered(feed.snapshot(signal), reporter.meter('bytes'), ({ length }) => {
+    const beforeMs = this.#log.clock.wallMs;
+    const wasCopying = this.#log.end !== undefined;
+    let bytes = 0;
+    const snapshot = metered(
+      feed.snapshot(this.#closing.signal),
+      reporter.meter('bytes'),
+      ({ length }) => {
         bytes += length;
         return length;
+      },
+    );
+    try {
+      const { head, keys } = await checkWhileStoring(snapshot, async (checked, opened) => {
+        const base = await this.#labelOf(opened);
+        // The log must not wait for the upload, or the cluster could trim it meanwhile.
+        if (!wasCopying) await this.#log.continueAfter({ ...base, wallMs: beforeMs });
+        await this.#storeBase(base, checked, opened);
       });
-      const { head, keys } = await checkWhileStoring(
-        snapshot,
-        async (checked, { clusterId, revision, slot }) => {
-          this.#archive.refuseOtherCluster(clusterId);
-          // Timestamp the base backup after its last write, so restores to earlier times skip it.
-          await this.#storeBase(
-            { slot, revision, wallMs: (await feed.position()).wallMs },
-            checked,
-          );
-        },
-      );
-      this.#logBytesLeft = Math.max(LOG_BYTES_PER_BASE, 2 * bytes);
-      this.#backoffMs = 0;
+      this.#nextBaseAtBytes = this.#log.storedBytes + Math.max(LOG_BYTES_PER_BASE, 2 * bytes);
       reporter.note(
         `new base: ${keys.toLocaleString('en')} ${keys === 1 ? 'key' : 'keys'}, revision ${head.revision}, verified`,
       );
-      step = 'old files were not deleted';
-      await this.#prune();
-    } catch (error) {
-      this.#backoffMs = Math.min(MAX_BACKOFF_MS, Math.max(MIN_BACKOFF_MS, 2 * this.#backoffMs));
-      this.#retryAtMs = performance.now() + this.#backoffMs;
-      if (!signal.aborted) reporter.note(`Warning: ${step}: ${messageOf(error)}`);
+    } finally {
+      this.#isPruneDue = true;
+      this.#maintain();
     }
   }
 
-  async #storeBase(position: Position, bytes: ByteStream): Promise<void> {
-    const { encryption, store } = this.#options;
-    if (this.#end === undefined) {
-      await this.#archive.writeLatest(position);
-      this.#end = position;
-    }
-    const name = this.#archive.baseName(position);
-    // The callback can ignore errors, because iterating over the gzip stream throws them too.
-    await store.write(
-      name,
-      encryption.encrypt(pipeline(bytes, createGzip({ level: 1 }), () => undefined)),
-    );
-    this.#base = { name, ...position };
+  /** Dates a base after its last write, so that restores to earlier times skip it. */
+  async #labelOf({ head: { clusterId, revision, slot } }: OpenedBackup): Promise<Label> {
+    this.#archive.refuseOtherCluster(clusterId);
+    const { clock = this.#log.clock, last, runs } = await this.#log.position();
+    if (last < slot) throw overtaken();
+    return { slot, revision, run: runAt(runs, slot), ...clock };
   }
 
-  /** Deletes all files older than the last base backup taken before the retention period. */
+  async #storeBase(base: Label, bytes: ByteStream, { content }: OpenedBackup): Promise<void> {
+    const { encryption, machine } = this.#options;
+    async function* ofThisHistory(): ByteStream {
+      yield* bytes;
+      if (areOtherRuns(base.run, runAt(content.meta.lineage?.runs, base.slot))) throw overtaken();
+    }
+    await this.#archive.writeBase(base, encryption.encrypt(machine.gzip(ofThisHistory())));
+    [this.#base, this.#listAtMs] = [base, 0];
+  }
+
   async #prune(): Promise<void> {
-    const { retainMs, store } = this.#options;
-    const bases = await this.#archive.bases();
-    // Use the earlier of our clock and the cluster's, so one fast clock cannot expire everything.
-    const sinceMs = Math.min(Date.now(), this.#base?.wallMs ?? 0) - retainMs;
-    const kept = Math.max(0, bases.findIndex(({ wallMs }) => wallMs > sinceMs) - 1);
-    for (const { name } of bases.slice(0, kept)) await store.remove(name);
-    for await (const [, removed] of readAhead(this.#logUpTo(bases[kept]?.slot ?? 0), (name) =>
-      store.remove(name),
-    ))
-      await removed;
+    this.#isPruneDue = false;
+    await pruneArchive(
+      this.#archive,
+      this.#log.clock,
+      this.#options.retainMs,
+      this.#closing.signal,
+    );
   }
 
-  async *#logUpTo(last: Slot): AsyncIterable<string> {
-    for await (const { name, slot } of this.#archive.logAfter(0)) {
-      if (slot > last || this.#closing.signal.aborted) return;
-      yield name;
+  /** Reports a good backup, if the archive can restore what the round at `startMs` has reached. */
+  async #report(end: Position, startMs: number): Promise<void> {
+    const { encryption, feed, machine, reporter, store } = this.#options;
+    const [{ clusterId }, before] = [this.#archive, this.#base];
+    await claimArchive(store, clusterId, encryption);
+    const found = await this.#check(end);
+    const isGood = typeof found === 'object';
+    // A base that was finished meanwhile has its own check.
+    if (this.#base === before) {
+      if (!isGood) reporter.note(`Warning: ${found}; taking a new base`);
+      this.#base = isGood ? found : 'needed';
+      this.#maintain();
     }
+    if (!isGood) return;
+    await feed.record({ clusterId, ageMs: machine.nowMs() - startMs, everyMs: REPORT_MS });
+    this.#jobs.report.notBeforeMs = startMs + REPORT_MS;
   }
 
-  /** Reports a good backup to the cluster, if the manifest and a base backup still exist. */
-  async #report(base: Piece, startMs: number): Promise<void> {
-    const { feed, reporter, store } = this.#options;
-    const { clusterId, recipients } = this.#archive;
-    await claimArchive(store, { clusterId, recipients });
-    if ((await this.#archive.bases()).some(({ slot }) => slot >= base.slot)) {
-      await feed.record(performance.now() - startMs, REPORT_MS);
-      this.#reportAtMs = startMs + REPORT_MS;
-    } else {
-      reporter.note(`Warning: ${store.locate(base.name)} has disappeared; taking a new base`);
-      this.#base = undefined;
-    }
+  /** Checks names and sizes. Returns the base from which `end` can be restored, or what is wrong. */
+  async #check(end: Position): Promise<Label | string> {
+    const { machine, store } = this.#options;
+    const known = this.#base;
+    const base = (await this.#archive.bases()).findLast((one) => one.writtenBytes !== undefined);
+    if (base === undefined) return 'the archive has no base that is known to be complete';
+    if (!isComplete(base))
+      return `${store.locate(base.name)} has ${base.bytes} bytes instead of ${base.writtenBytes}`;
+    if (typeof known === 'object' && known.slot === base.slot && machine.nowMs() < this.#listAtMs)
+      return base;
+    let reached: Position = base;
+    let files = 0;
+    for await (reached of this.#archive.chainAfter(base.slot, (one) => this.#log.isComplete(one)))
+      files += 1;
+    if (reached.slot < end.slot)
+      return `the archive has a gap after ${momentText(reached)}, or a file that may be incomplete`;
+    await this.#log.position(base.slot);
+    this.#log.forgetSizesUpTo(base.slot);
+    this.#listAtMs = machine.nowMs() + Math.min(MAX_LIST_MS, files * LIST_MS_PER_FILE);
+    return base;
   }
 }
 
-function digestOf(command: Command | undefined): string | undefined {
-  return command && hash('sha256', contentOf(command).bytes);
-}
-
-function rolledBack(slot: Slot): UsageError {
-  return new UsageError(
-    `the cluster no longer has what the archive has in slot ${slot}: were its disks rolled back?`,
-    'keep this archive, which has the lost writes, and begin a new one at another path',
-  );
+function overtaken(): BackupError {
+  return new BackupError('interrupted', 'the cluster was rolled back while it was being read');
 }

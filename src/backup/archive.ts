@@ -6,119 +6,62 @@
  */
 import { z } from 'zod';
 import type { Slot } from '../paxos/command.ts';
-import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
 import { NewerFormatError, StorageError } from '../storage/database/storage-error.ts';
 import { inputStream } from '../storage/directory/input-stream.ts';
 import { decodeLogFile, type LogFile } from '../storage/log/log-file.ts';
 import { parseJson } from '../storage/state/backup-file.ts';
 import { type ByteStream, type OpenedBackup, withBackup } from '../storage/state/backup-streams.ts';
+import { type Label, nameOf, padded, type Piece, pieceOf, type Position } from './archive-names.ts';
+import { BackupError } from './backup-error.ts';
 import { decrypted, type Identity } from './encryption.ts';
 import { readAhead } from './read-ahead.ts';
 import { collect, isMissing, type ObjectStore, StoreError } from './stores/object-store.ts';
 
-/** A moment that an archive has recorded. */
-export interface Position {
-  readonly slot: Slot;
-  /** The store's revision after `slot`. May be too low if the archive writer was catching up. */
-  readonly revision: number;
-  readonly wallMs: number;
-  /** The SHA-256 of the slot's command, if it is known. */
-  readonly digest?: string | undefined;
-}
-
-/** An archive file: a base backup taken at `slot`, or a log file that ends with `slot`. */
-export interface Piece extends Position {
-  readonly name: string;
-}
-
-export interface LogPiece extends Piece {
-  readonly first: Slot;
-}
-
-export const MANIFEST = 'archive.json';
-const FORMAT = 'synod-archive';
-const VERSION = 1;
 const LARGE_LOG_BYTES = 512 * 1024;
-const SLOT_DIGITS = 16;
 /** Log files are grouped by this many leading digits of their last slot: 10,000 slots a folder. */
 const FOLDER_DIGITS = 12;
-const PIECE =
-  /\/(\d{16})(?:-from-(\d+))?-r(\d+)-(\d{8}T\d{6}\.\d{3}Z)\.(?:log|backup\.gz)(?:\.age)?$/;
+/** The content of a file whose name says everything. Some S3 servers take an empty one for a folder. */
+const BLANK = Buffer.from('\n');
 
 const count = z.int().nonnegative();
-const formatSchema = z.object({ format: z.literal(FORMAT), version: count });
-const manifestSchema = z.object({
-  clusterId: z.string().regex(/^[0-9a-f]{32}$/),
-  recipients: z.array(z.string()).readonly(),
-});
 const positionSchema = z.object({
   slot: count,
   revision: count,
   wallMs: count,
+  run: count.optional(),
   digest: z.string().optional(),
 });
-
-type Manifest = z.infer<typeof manifestSchema>;
-
-/** Opens the archive in a store; `undefined` if there is none. */
-export async function openArchive(
-  store: ObjectStore,
-  identity?: Identity,
-): Promise<Archive | undefined> {
-  if (!(await store.has(MANIFEST))) return undefined;
-  const json = await readJson(store, MANIFEST);
-  const { data: format } = formatSchema.safeParse(json);
-  if (format !== undefined && format.version > VERSION) throw new NewerFormatError('the archive');
-  const { data: manifest } = manifestSchema.safeParse(json);
-  if (format !== undefined && manifest !== undefined) return new Archive(store, manifest, identity);
-  throw new CommandError(EXIT.failed, `${store.locate(MANIFEST)} is damaged, or not from Synod`, [
-    'docs/internals/archive-format.md says how to write it again',
-  ]);
-}
-
-/** Opens or creates an archive for writing. Throws if its cluster or encryption keys differ. */
-export async function claimArchive(store: ObjectStore, wanted: Manifest): Promise<Archive> {
-  let archive = await openArchive(store);
-  if (archive === undefined) {
-    await store.create(MANIFEST, jsonOf({ format: FORMAT, version: VERSION, ...wanted }));
-    archive = await openArchive(store);
-  }
-  if (archive === undefined)
-    throw new CommandError(EXIT.failed, `${store.locate(MANIFEST)} is empty, or was not kept`);
-  archive.refuseOtherCluster(wanted.clusterId);
-  if (archive.recipients.join() === wanted.recipients.join()) return archive;
-  const how =
-    archive.recipients.length === 0
-      ? 'is not encrypted'
-      : `is encrypted to ${archive.recipients.join(' and ')}`;
-  throw new UsageError(
-    `${store.locate('')} ${how}`,
-    'give the same --encrypt-to as before, or begin a new archive at another path',
-  );
-}
 
 export class Archive {
   readonly store: ObjectStore;
   readonly clusterId: string;
   readonly recipients: readonly string[];
-  /** The file that records the last archived slot, to detect the loss of the newest log files. */
-  readonly latestName: string;
   readonly #identity: Identity | undefined;
+  readonly #latestJson: string;
+  readonly #suffix: string;
+  /** The file in `ends/` that this process has written last. */
+  #ownEnd: string | undefined;
 
-  constructor(store: ObjectStore, { clusterId, recipients }: Manifest, identity?: Identity) {
+  constructor(
+    store: ObjectStore,
+    { clusterId, recipients }: Pick<Archive, 'clusterId' | 'recipients'>,
+    identity?: Identity,
+  ) {
     this.store = store;
     this.clusterId = clusterId;
     this.recipients = recipients;
-    this.latestName = `${clusterId}/latest.json`;
     this.#identity = identity;
+    this.#latestJson = `${clusterId}/latest.json`;
+    this.#suffix = recipients.length > 0 ? '.age' : '';
+  }
+
+  /** Where the last archived slot is recorded, to detect the loss of the newest log files. */
+  get latestName(): string {
+    return this.store.mayKeepVersions ? `${this.clusterId}/ends/` : this.#latestJson;
   }
 
   refuseOtherCluster(clusterId: string): void {
-    if (clusterId === this.clusterId) return;
-    throw new UsageError(
-      `${this.store.locate('')} is the archive of cluster ${this.clusterId}, not of ${clusterId}`,
-      'a new or restored cluster needs a new archive: name another path',
-    );
+    if (clusterId !== this.clusterId) throw otherCluster(this.store, this.clusterId, clusterId);
   }
 
   /** Throws unless the files can be decrypted, so that a wrong key is not mistaken for damage. */
@@ -129,56 +72,101 @@ export class Archive {
       recipients.some((one) => this.#identity?.recipients.includes(one))
     )
       return;
-    const other = this.#identity === undefined ? '' : ', and --identity has another key';
-    throw new UsageError(
+    const other = this.#identity === undefined ? '' : ', and the identity file has another key';
+    throw new BackupError(
+      'needs-identity',
       `the archive is encrypted to ${recipients.join(' and ')}${other}`,
-      'name the file with its private key:  --identity FILE',
     );
   }
 
-  baseName(position: Position): string {
-    return `${this.clusterId}/bases/${padded(position.slot)}${this.#ending(position, 'backup.gz')}`;
+  /** Stores a base, and then a receipt with its size, which is not known in time for its name. */
+  async writeBase({ clusterMs, ...base }: Label, content: ByteStream): Promise<void> {
+    let writtenBytes = 0;
+    async function* counted(): ByteStream {
+      for await (const chunk of content) {
+        writtenBytes += chunk.length;
+        yield chunk;
+      }
+    }
+    await this.store.write(
+      `${this.clusterId}/bases/${nameOf(base)}.backup.gz${this.#suffix}`,
+      counted(),
+    );
+    const receipt = nameOf({ writtenBytes, clusterMs, ...base });
+    await this.#add(`${this.clusterId}/receipts/${receipt}.receipt`, BLANK);
   }
 
-  logName(first: Slot, end: Position): string {
-    return `${this.#logPrefix(end.slot)}-from-${first}${this.#ending(end, 'log')}`;
+  /** Returns the file's name. */
+  async writeLog(label: Label, content: Buffer): Promise<string> {
+    const name = `${this.#logFolder(label.slot)}${nameOf(label)}.log${this.#suffix}`;
+    await this.#add(name, content);
+    return name;
   }
 
-  /** Lists the base backups, oldest first. */
+  /** Where versions may be capped or locked, each end gets a new name instead of replacing a file. */
+  async writeLatest({ digest, revision, run, slot, wallMs }: Position): Promise<void> {
+    const end = { slot, revision, wallMs, run, digest };
+    if (!this.store.mayKeepVersions) return this.store.write(this.#latestJson, jsonOf(end));
+    const [name, before = this.#latestJson] = [
+      `${this.latestName}${nameOf(end)}.end`,
+      this.#ownEnd,
+    ];
+    if (name === before) return;
+    await this.#add(name, BLANK);
+    this.#ownEnd = name;
+    // If it is locked, retention deletes it later, or reports why it cannot.
+    await this.store.remove(before).catch(() => undefined);
+  }
+
+  /** Reads the last archived position; `undefined` if its record is missing or damaged. */
+  async latest(): Promise<Position | undefined> {
+    const json =
+      (await this.store.has(this.#latestJson)) && (await readJson(this.store, this.#latestJson));
+    let latest: Position | undefined = positionSchema.safeParse(json).data;
+    for await (const end of this.#list('ends')) {
+      if (latest === undefined || (end.slot - latest.slot || end.wallMs - latest.wallMs) > 0)
+        latest = end;
+    }
+    return latest;
+  }
+
+  /** Lists the base backups with what their receipts say, oldest first. */
   async bases(): Promise<readonly Piece[]> {
-    const names = await collect(this.store.list(`${this.clusterId}/bases/`));
-    return names.flatMap(({ name }) => pieceOf(name) ?? []);
+    const receipts = new Map<string, Piece>();
+    for await (const one of this.#list('receipts')) receipts.set(`${one.slot} ${one.wallMs}`, one);
+    const bases: Piece[] = [];
+    for await (const base of this.#list('bases')) {
+      const receipt = receipts.get(`${base.slot} ${base.wallMs}`);
+      bases.push({ ...base, writtenBytes: receipt?.writtenBytes, clusterMs: receipt?.clusterMs });
+    }
+    return bases.toSorted((a, b) => a.slot - b.slot || (a.clusterMs ?? 0) - (b.clusterMs ?? 0));
   }
 
   /** Lists the log files that end after `slot`, sorted by their last slot. */
-  async *logAfter(slot: Slot): AsyncIterable<LogPiece> {
-    for await (const { name } of this.store.list(
-      `${this.clusterId}/log/`,
-      this.#logPrefix(slot + 1),
-    )) {
-      const piece = pieceOf(name);
-      if (piece !== undefined && piece.slot > slot) yield piece;
-    }
+  logAfter(slot: Slot): AsyncIterable<Piece> {
+    return this.#list('log', this.#logFolder(slot + 1) + padded(slot + 1));
   }
 
-  /** The log files that continue from a slot without a gap. They may overlap. */
-  async *chainAfter(slot: Slot, without: ReadonlySet<string> = new Set()): AsyncIterable<LogPiece> {
+  /** The usable log files that continue from a slot without a gap. They may overlap. */
+  async *chainAfter(slot: Slot, isUsable: (piece: Piece) => boolean): AsyncIterable<Piece> {
     let reached = slot;
     for await (const piece of this.logAfter(slot)) {
-      if (piece.first > reached + 1 || piece.slot === reached || without.has(piece.name)) continue;
+      if (piece.first > reached + 1 || piece.slot <= reached || !isUsable(piece)) continue;
       reached = piece.slot;
       yield piece;
     }
   }
 
-  /** Reads the last archived position; `undefined` if latest.json is missing or damaged. */
-  async latest(): Promise<Position | undefined> {
-    if (!(await this.store.has(this.latestName))) return undefined;
-    return positionSchema.safeParse(await readJson(this.store, this.latestName)).data;
-  }
-
-  writeLatest({ digest, revision, slot, wallMs }: Position): Promise<void> {
-    return this.store.write(this.latestName, jsonOf({ slot, revision, wallMs, digest }));
+  /** The log files, receipts and ends that a restore from this base or a later one does not need. */
+  async *filesBefore(base: Piece): AsyncIterable<Piece> {
+    const lastEnd = Math.min(base.slot, (await this.latest())?.slot ?? 0);
+    const limits = { log: base.slot + 1, receipts: base.slot, ends: lastEnd };
+    for (const [folder, limit] of Object.entries(limits)) {
+      for await (const piece of this.#list(folder)) {
+        if (piece.slot >= limit) break;
+        yield piece;
+      }
+    }
   }
 
   withBase<Result>(piece: Piece, use: (base: OpenedBackup) => Promise<Result>): Promise<Result> {
@@ -190,7 +178,7 @@ export class Archive {
   }
 
   /** Yields each log file with the promise of its content. */
-  readLogs(pieces: AsyncIterable<LogPiece>): AsyncIterable<readonly [LogPiece, Promise<LogFile>]> {
+  readLogs(pieces: AsyncIterable<Piece>): AsyncIterable<readonly [Piece, Promise<LogFile>]> {
     return readAhead(
       pieces,
       (piece) => this.#readLog(piece),
@@ -198,7 +186,7 @@ export class Archive {
     );
   }
 
-  async #readLog(piece: LogPiece): Promise<LogFile & { readonly bytes: number }> {
+  async #readLog(piece: Piece): Promise<LogFile & { readonly bytes: number }> {
     const content = Buffer.concat(await collect(this.#read(piece)));
     const file = { bytes: content.length, ...decodeLogFile(content) };
     const { clusterId, first, last } = file.head;
@@ -219,40 +207,42 @@ export class Archive {
     return decrypted(this.store.read(name), this.#identity);
   }
 
-  #logPrefix(slot: Slot): string {
-    return `${this.clusterId}/log/${padded(slot).slice(0, FOLDER_DIGITS)}/${padded(slot)}`;
+  /** A locked bucket refuses a name that another writer has used, for the same content. */
+  async #add(name: string, content: Buffer): Promise<void> {
+    await this.store.write(name, content).catch(async (error: unknown) => {
+      const isRefused = error instanceof StoreError && error.kind === 'refused';
+      if (!isRefused || !(await this.store.has(name))) throw error;
+    });
   }
 
-  #ending({ revision, wallMs }: Position, extension: string): string {
-    const time = new Date(wallMs).toISOString().replaceAll(/[-:]/g, '');
-    return `-r${revision}-${time}.${extension}${this.recipients.length > 0 ? '.age' : ''}`;
+  async *#list(folder: string, after?: string): AsyncIterable<Piece> {
+    for await (const object of this.store.list(`${this.clusterId}/${folder}/`, after)) {
+      const piece = pieceOf(object);
+      if (piece !== undefined) yield piece;
+    }
+  }
+
+  #logFolder(slot: Slot): string {
+    return `${this.clusterId}/log/${padded(slot).slice(0, FOLDER_DIGITS)}/`;
   }
 }
 
-export function momentText({ revision, wallMs }: Omit<Position, 'slot'>): string {
-  return `revision ${revision} (${new Date(wallMs).toISOString()})`;
-}
-
-function pieceOf(name: string): LogPiece | undefined {
-  const [, slot, first = slot, revision, time = ''] = PIECE.exec(name) ?? [];
-  const wallMs = Date.parse(time.replace(/(....)(..)(..T..)(..)/, '$1-$2-$3:$4:'));
-  if (Number.isNaN(wallMs)) return undefined;
-  return { name, first: Number(first), slot: Number(slot), revision: Number(revision), wallMs };
-}
-
-function padded(slot: Slot): string {
-  return String(slot).padStart(SLOT_DIGITS, '0');
+export function otherCluster(store: ObjectStore, owner: string, clusterId: string): BackupError {
+  return new BackupError(
+    'other-cluster',
+    `${store.locate('')} is the archive of cluster ${owner}, not of ${clusterId}`,
+  );
 }
 
 function misnamed(): StorageError {
   return new StorageError('it has other slots than its name says, or is from another cluster');
 }
 
-function jsonOf(value: object): Buffer {
+export function jsonOf(value: object): Buffer {
   return Buffer.from(`${JSON.stringify(value)}\n`);
 }
 
-async function readJson(store: ObjectStore, name: string): Promise<unknown> {
+export async function readJson(store: ObjectStore, name: string): Promise<unknown> {
   return parseJson(
     Buffer.concat(await collect(store.read(name)))
       .toString()

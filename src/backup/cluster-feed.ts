@@ -4,14 +4,19 @@ import type { StreamedResponse } from '../client/responses.ts';
 import { messageOf } from '../config/unknown-values.ts';
 import { BACKUP_RECORD } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
-import { CommandError, EXIT } from '../process/exit-status.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
-import { decodeLogFile, type LogFile, type LogHead } from '../storage/log/log-file.ts';
+import { type DecodedLog, decodeLogFile, type LogHead } from '../storage/log/log-file.ts';
 import type { ByteStream } from '../storage/state/backup-streams.ts';
+import { BackupError } from './backup-error.ts';
 import { collect } from './stores/object-store.ts';
 
-export interface FetchedLog extends LogFile {
-  readonly bytes: Buffer;
+/** What an archive's writer asks of its cluster. */
+export type Feed = Pick<ClusterFeed, keyof ClusterFeed>;
+
+export interface GoodBackup {
+  readonly clusterId: string;
+  readonly ageMs: number;
+  readonly everyMs: number;
 }
 
 /** A download is given up if the replica sends nothing for this long. */
@@ -37,7 +42,7 @@ export class ClusterFeed {
   }
 
   /** Fetches the log starting at slot `from`; `undefined` if no reachable replica still has it. */
-  async log(from: Slot): Promise<FetchedLog | undefined> {
+  async log(from: Slot): Promise<DecodedLog | undefined> {
     try {
       return await fetchLog(this.#client, from);
     } catch (error) {
@@ -67,8 +72,8 @@ export class ClusterFeed {
     if (urls.some((url) => !this.#endpoints.includes(url))) this.#use([...this.#given, ...urls]);
   }
 
-  record(ageMs: number, everyMs: number): Promise<void> {
-    return recordBackup(this.#client, ageMs, everyMs);
+  record(backup: GoodBackup): Promise<void> {
+    return recordBackup(this.#client, backup);
   }
 
   #use(endpoints: readonly string[]): void {
@@ -78,8 +83,11 @@ export class ClusterFeed {
 }
 
 /** Tells the cluster that a backup succeeded, unless its version or cluster level is too old. */
-export async function recordBackup(client: Client, ageMs: number, everyMs: number): Promise<void> {
-  const { level } = await client.cluster.status();
+export async function recordBackup(client: Client, backup: GoodBackup): Promise<void> {
+  const { ageMs, everyMs } = backup;
+  const { clusterId, level } = await client.cluster.status();
+  if (clusterId !== backup.clusterId)
+    throw new BackupError('interrupted', 'the replica that answered is not in that cluster');
   if (level >= BACKUP_RECORD)
     await client.maintenance.recordBackup({ ageMs: Math.ceil(ageMs), everyMs });
 }
@@ -88,21 +96,18 @@ export async function* download(response: StreamedResponse, silenceMs = SILENCE_
   try {
     for await (const piece of response.pieces(silenceMs)) yield asBuffer(piece);
   } catch (error) {
-    throw new CommandError(
-      EXIT.notDone,
+    throw new BackupError(
+      'interrupted',
       `the backup from ${response.endpoint} failed: ${messageOf(error)}`,
-      ['take another; if that fails too, see the log of the replica'],
+      { hints: ['take another; if that fails too, see the log of the replica'] },
     );
   }
 }
 
-async function fetchLog(client: Client, from: Slot | undefined): Promise<FetchedLog> {
+async function fetchLog(client: Client, from: Slot | undefined): Promise<DecodedLog> {
   const response = await client.maintenance.backupLog({ from }).catch((error: unknown) => {
     if (!(error instanceof SynodError && error.code === 'route_not_found')) throw error;
-    throw new CommandError(EXIT.failed, '--follow needs version 0.5.0 on every replica', [
-      'until they are upgraded, use --every',
-    ]);
+    throw new BackupError('cluster-too-old', 'an archive needs version 0.5.0 on every replica');
   });
-  const bytes = Buffer.concat(await collect(download(response, LOG_SILENCE_MS)));
-  return { ...decodeLogFile(bytes), bytes };
+  return decodeLogFile(Buffer.concat(await collect(download(response, LOG_SILENCE_MS))));
 }

@@ -108,7 +108,7 @@ export function addClusterCommands(program: StrictCommand): void {
       examples: [['backup verify today.backup', '']],
     },
     '<file>',
-  );
+  ).option('--replay', 'also rebuild the data in TMPDIR, as a restore would');
   runs(
     withoutCluster(withIdentity(verify)),
     async () => (await import('./backup/verify.ts')).verifyBackup,

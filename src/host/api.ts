@@ -62,7 +62,14 @@ export type StoreReader = Pick<
   | 'waiting'
   | 'appliedUpTo'
   | 'hash'
+  | 'lineage'
 >;
+
+export interface LeaderClock {
+  readonly wallMs: number;
+  /** Cluster time (paxos/cluster-time.ts). At a follower, that of the last heartbeat. */
+  readonly clusterMs: number;
+}
 
 /** Progress of a snapshot transfer between two replicas. */
 export interface SnapshotTransfer {
@@ -169,6 +176,11 @@ export interface ReplicaApi {
   ): void;
   /** Opens a backup that contains every write acknowledged so far. The caller must close it. */
   backup(options: { readonly deadlineMs: number }, done: (outcome: BackupOutcome) => void): void;
+  /**
+   * Reads the leader's clocks; `undefined` if the leader changes meanwhile. When `done` runs, the
+   * store has every write that was acknowledged before that time.
+   */
+  leaderClock(deadlineMs: number, done: (clock: LeaderClock | undefined) => void): void;
   logEntries(range: LogRange, done: (result: LogResult) => void): void;
   /** Opens a reader of this replica's events. The caller must close it. */
   events(): EventReader;

@@ -36,6 +36,7 @@ import {
 import type {
   BackupOutcome,
   Leader,
+  LeaderClock,
   LogRange,
   LogResult,
   ReplicaApi,
@@ -58,6 +59,7 @@ import { GracefulShutdown, handOver } from './graceful-shutdown.ts';
 import { drawHex, type HostOptions, runOrFail } from './host-options.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { type HeldLock, LockWaits } from './watches/lock-waits.ts';
+import { readLeaderClock } from './leader-clock.ts';
 import { logEntries } from './log-entries.ts';
 import { LOST_MS, MissedEpochs, runningReplica } from './missed-epochs.ts';
 import { startIfRoom } from './migration-capacity.ts';
@@ -326,6 +328,11 @@ export class Host implements ReplicaApi, NetworkHandlers {
     const { clock, limits, scheduler } = this.#options;
     if (replica === undefined) done({ type: 'notDone', reason: 'notReady' });
     else openBackup({ replica, clock, scheduler, tickMs: limits.tickMs, deadlineMs }, done);
+  }
+
+  leaderClock(deadlineMs: number, done: (clock: LeaderClock | undefined) => void): void {
+    if (this.#serving === undefined) done(undefined);
+    else readLeaderClock(this.#serving, this.#options, deadlineMs, done);
   }
 
   logEntries(range: LogRange, done: (result: LogResult) => void): void {

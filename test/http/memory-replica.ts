@@ -2,6 +2,7 @@
 import type {
   Leader,
   LogEntry,
+  LeaderClock,
   LogRange,
   LogResult,
   ReplicaApi,
@@ -452,6 +453,10 @@ export class MemoryReplica implements ReplicaApi {
 
   access(): Access {
     return this.#access;
+  }
+
+  leaderClock(_: number, done: (clock: LeaderClock) => void): void {
+    done({ wallMs: Date.now(), clusterMs: this.timeMs });
   }
 
   clusterTimeMs(): number {

@@ -1,18 +1,21 @@
 /** Archives of a real replica, written round by round, then damaged and replayed. */
 import { fail } from 'node:assert';
 import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { checkArchive } from '../../src/backup/archive-check.ts';
-import type { Target } from '../../src/backup/archive-replay.ts';
+import { claimArchive, openArchive } from '../../src/backup/archive-manifest.ts';
+import { pruneArchive } from '../../src/backup/archive-retention.ts';
 import {
   type ArchiveWriter,
   openWriter,
   type WriterOptions,
 } from '../../src/backup/archive-writer.ts';
-import { type Archive, claimArchive, openArchive } from '../../src/backup/archive.ts';
+import type { Archive } from '../../src/backup/archive.ts';
 import { withSource } from '../../src/backup/backup-source.ts';
 import { ClusterFeed } from '../../src/backup/cluster-feed.ts';
 import { encryptionTo } from '../../src/backup/encryption.ts';
+import { THIS_MACHINE } from '../../src/backup/machine.ts';
+import type { Target } from '../../src/backup/restore-goal.ts';
 import { FolderStore } from '../../src/backup/stores/folder-store.ts';
 import { collect } from '../../src/backup/stores/object-store.ts';
 import { type Client, connect } from '../../src/client/client.ts';
@@ -22,6 +25,7 @@ import { withBackup } from '../../src/storage/state/backup-streams.ts';
 import { sharedCluster, startCluster } from '../support/cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { eventually, until } from '../support/until.ts';
+import { SynodCommand } from './synod-command.ts';
 
 const DAY_MS = 86_400_000;
 const clusterOf = sharedCluster({ replicas: 1 });
@@ -45,12 +49,12 @@ async function newWriter(options: Partial<WriterOptions> = {}): Promise<ArchiveW
     feed,
     store,
     reporter,
+    machine: THIS_MACHINE,
     encryption: await encryptionTo(),
     baseEveryMs: DAY_MS,
     retainMs: DAY_MS,
     ...options,
   });
-  await writer.idle();
   await catchUp(writer);
   return writer;
 }
@@ -97,7 +101,7 @@ async function fileOf(revision: number): Promise<string> {
 function stoppedAt(revision: number, why: string): object {
   return {
     message: expect.stringContaining(why),
-    hints: expect.arrayContaining([expect.stringMatching(`--to ${revision}$`)]),
+    instead: [{ revision }],
   };
 }
 
@@ -162,6 +166,54 @@ test('a writer that starts on a log with a hole takes a new base', async () => {
   await newWriter();
   expect(notes.join()).toContain('the archive has a gap');
   expect(await valueAt()).toBe('kept');
+  expect(
+    await new SynodCommand([]).run(['backup', 'verify', '--replay', store.locate('')]),
+  ).toMatchObject({
+    status: 1,
+    stdout: expect.stringMatching(/replayed\n.*replayed\n/),
+    stderr: expect.stringContaining('this is in the past'),
+  });
+});
+
+test('a writer that starts on a truncated base takes a new one', async () => {
+  await put('kept', await newWriter());
+  truncateSync(store.locate((await (await archive()).bases())[0]?.name ?? ''), 100);
+  await newWriter();
+  expect(notes.join()).toContain('has 100 bytes instead of');
+  expect(await valueAt()).toBe('kept');
+});
+
+test('a lost archive.json is named with its content, and no other cluster takes its place', async () => {
+  await put('kept', await newWriter());
+  const manifest = readFileSync(store.locate('archive.json'), 'utf8').trim();
+  rmSync(store.locate('archive.json'));
+  await expect(valueAt()).rejects.toMatchObject({
+    message: expect.stringContaining('archive.json is missing'),
+    hints: expect.arrayContaining([expect.stringContaining(manifest)]),
+  });
+  await expect(claimArchive(store, 'f'.repeat(32), await encryptionTo())).rejects.toThrow(
+    'is the archive of cluster',
+  );
+});
+
+test('a folder with an archive and a newer backup is refused, and either can be named', async () => {
+  const synod = new SynodCommand([url]);
+  await put('archived', await newWriter());
+  await put('newer');
+  const [backup = ''] = (await synod.output('backup', store.locate(''))).split('\t');
+  const refused = await synod.run(['get', 'k', '--from', store.locate('')]);
+  expect(refused).toMatchObject({ status: 2, stderr: expect.stringContaining(backup) });
+  expect(await synod.output('get', 'k', '--from', backup)).toBe('newer');
+  expect(await synod.output('get', 'k', '--from', store.locate('archive.json'))).toBe('archived');
+});
+
+test('unfit recipients are refused for a new archive, and get a warning for an existing one', async () => {
+  const encryption = { ...(await encryptionTo()), problem: 'nobody can decrypt it' };
+  await expect(newWriter({ encryption })).rejects.toMatchObject({ problem: 'unfit-recipients' });
+  expect(await collect(store.list(''))).toEqual([]);
+  await newWriter();
+  await newWriter({ encryption });
+  expect(notes).toContain('Warning: nobody can decrypt it');
 });
 
 test('without latest.json, the latest moment is not guessed', async () => {
@@ -179,6 +231,12 @@ test('a log that leads to another state than the cluster had is refused', async 
   bytes.write('wrong', bytes.indexOf('right'));
   writeFileSync(file, encodeLogFile(log, NEWEST_LEVEL));
   await expect(valueAt()).rejects.toMatchObject(stoppedAt(good, 'does not lead to the state'));
+  const verify = ['backup', 'verify', store.locate('')];
+  expect(await new SynodCommand([]).output(...verify)).toContain('verified');
+  expect(await new SynodCommand([]).run([...verify, '--replay'])).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/does not lead to the state[^]*newest writes cannot be restored/),
+  });
 });
 
 test('a damaged base is replaced by the one before it, and retention keeps a whole period', async () => {
@@ -186,7 +244,10 @@ test('a damaged base is replaced by the one before it, and retention keeps a who
   const second = await put('second');
   await newWriter({ baseEveryMs: 0 });
   await put('third');
-  await newWriter({ baseEveryMs: 0, retainMs: 1 });
+  await newWriter({ baseEveryMs: 0 });
+  const { clusterMs = 0, wallMs } = (await (await archive()).bases())[1] ?? fail('no second base');
+  const dayLater = { clusterMs: clusterMs + DAY_MS, wallMs: wallMs + DAY_MS };
+  await pruneArchive(await archive(), dayLater, DAY_MS, new AbortController().signal);
   expect((await check()).problems).toEqual([]);
   await newWriter();
   expect(await check()).toMatchObject({
@@ -215,12 +276,12 @@ test('the files of two writers overlap, and stand in for each other', async () =
 test('another cluster, or other keys, cannot write to an archive', async () => {
   await newWriter();
   const { clusterId } = await archive();
-  await expect(claimArchive(store, { clusterId: 'f'.repeat(32), recipients: [] })).rejects.toThrow(
+  await expect(claimArchive(store, 'f'.repeat(32), await encryptionTo())).rejects.toThrow(
     `archive of cluster ${clusterId}`,
   );
-  await expect(claimArchive(store, { clusterId, recipients: ['age1other'] })).rejects.toThrow(
-    'is not encrypted',
-  );
+  await expect(
+    claimArchive(store, clusterId, { recipients: ['age1other'], problem: undefined }),
+  ).rejects.toThrow('is not encrypted');
 });
 
 test('a cluster whose disks were rolled back cannot add its new history', async () => {
@@ -239,10 +300,7 @@ test('a cluster whose disks were rolled back cannot add its new history', async 
   await copy(image, replica.plan.directory);
   for (const value of 'abc') await put(value);
   await expect(newWriter()).rejects.toThrow('rolled back');
-  // This writer saw no request fail, as if it had waited a minute for an upload.
-  const now = performance.now.bind(performance);
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + 60_000);
-  await expect(stalled.round().finally(() => clock.mockRestore())).rejects.toThrow('rolled back');
+  await expect(stalled.round()).rejects.toThrow('rolled back');
   expect(await valueAt()).toBe('lost');
 });
 

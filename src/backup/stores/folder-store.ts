@@ -7,6 +7,7 @@ import { makeDurableDirectory, syncDirectory } from '../../storage/directory/dur
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
 import {
   type Content,
+  foldersAmong,
   listInOrder,
   type ObjectStore,
   type StoredObject,
@@ -27,6 +28,7 @@ interface Sighting {
 }
 
 export class FolderStore implements ObjectStore {
+  readonly mayKeepVersions = false;
   readonly #root: string;
   #partials = new Map<string, Sighting>();
 
@@ -65,6 +67,10 @@ export class FolderStore implements ObjectStore {
 
   list(prefix: string, after?: string): AsyncIterable<StoredObject> {
     return listInOrder((start) => this.#entriesIn(start), prefix, after);
+  }
+
+  async folders(): Promise<readonly string[]> {
+    return foldersAmong(await this.#entriesIn(''));
   }
 
   async #entriesIn(prefix: string): Promise<readonly StoredObject[]> {

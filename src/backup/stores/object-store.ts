@@ -10,6 +10,8 @@ export interface StoredObject {
 
 /** Names are relative, with `/` between folders. A failure of the store is a `StoreError`. */
 export interface ObjectStore {
+  /** Whether a replaced object may be kept as a version. A server can cap or forbid that. */
+  readonly mayKeepVersions: boolean;
   /** The path or URL of an object, for messages. */
   locate(name: string): string;
   has(name: string): Promise<boolean>;
@@ -20,6 +22,8 @@ export interface ObjectStore {
   create(name: string, content: Buffer): Promise<void>;
   /** Yields the objects whose names begin with `prefix` and sort after `after`, in order. */
   list(prefix: string, after?: string): AsyncIterable<StoredObject>;
+  /** The names of the folders at the top. */
+  folders(): Promise<readonly string[]>;
   remove(name: string): Promise<void>;
 }
 
@@ -61,6 +65,10 @@ export async function* listInOrder(
       if (name > after || after.startsWith(name)) yield* listInOrder(entriesIn, name, after);
     } else if (name > after) yield { name, bytes };
   }
+}
+
+export function foldersAmong(entries: readonly StoredObject[]): readonly string[] {
+  return entries.flatMap(({ name }) => (name.endsWith('/') ? name.slice(0, -1) : []));
 }
 
 export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {

@@ -4,6 +4,7 @@ import type { ByteStream } from '../../storage/state/backup-streams.ts';
 import {
   type Content,
   isMissing,
+  foldersAmong,
   listInOrder,
   type ObjectStore,
   type StoredObject,
@@ -22,6 +23,7 @@ const PRECONDITION_FAILED = 412;
 const RANGE_NOT_SATISFIABLE = 416;
 
 export class S3Store implements ObjectStore {
+  readonly mayKeepVersions = true;
   readonly #client: S3Client;
   readonly #settings: S3Settings;
   readonly #prefix: string;
@@ -182,6 +184,10 @@ export class S3Store implements ObjectStore {
 
   list(prefix: string, after?: string): AsyncIterable<StoredObject> {
     return listInOrder((start) => this.#entriesIn(start), prefix, after);
+  }
+
+  async folders(): Promise<readonly string[]> {
+    return foldersAmong(await this.#entriesIn(''));
   }
 
   async #entriesIn(prefix: string): Promise<readonly StoredObject[]> {

@@ -22,6 +22,7 @@ import { pipeline } from 'node:stream/promises';
 import { isatty } from 'node:tty';
 import { createGzip } from 'node:zlib';
 import type { Encryption } from '../../backup/encryption.ts';
+import { PARTIAL } from '../../backup/single-backups.ts';
 import { isInS3, openObject } from '../../backup/stores/locations.ts';
 import { needWholeOutput, writeProblem } from '../../process/lost-output.ts';
 import { NewerFormatError, StorageError } from '../../storage/database/storage-error.ts';
@@ -41,7 +42,6 @@ export interface Target {
   readonly name: string;
 }
 
-export const PARTIAL = '.partial';
 const GZIPPED = /\.gz(\.age)?$/;
 const STDOUT = 1;
 /** Matches file descriptor paths such as `/dev/fd/3`, which are always written as streams. */

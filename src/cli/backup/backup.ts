@@ -1,11 +1,13 @@
 /** `synod backup`: takes a backup, once or on a schedule. */
 import { mkdir } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { DATED, datedName } from '../../backup/backup-source.ts';
+import { isLasting } from '../../backup/archive-loop.ts';
+import { addBackup, type FolderOptions, keepTakingBackups } from '../../backup/backup-schedule.ts';
 import { download, recordBackup } from '../../backup/cluster-feed.ts';
 import { type Encryption, encryptionTo } from '../../backup/encryption.ts';
+import { THIS_MACHINE } from '../../backup/machine.ts';
+import { listBackups } from '../../backup/single-backups.ts';
 import { isFolder, isInS3, openStore } from '../../backup/stores/locations.ts';
-import { collect, type ObjectStore } from '../../backup/stores/object-store.ts';
+import type { ObjectStore } from '../../backup/stores/object-store.ts';
 import { messageOf } from '../../config/unknown-values.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { NewerFormatError } from '../../storage/database/storage-error.ts';
@@ -13,9 +15,10 @@ import type { ByteStream } from '../../storage/state/backup-streams.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration, parseWhole } from '../durations.ts';
 import { refuseBeside } from '../option-pairs.ts';
+import { reporterOf } from '../progress.ts';
 import { runReported, type Session } from '../session.ts';
-import { PARTIAL, type Target, targetOf, writeBackup } from './backup-target.ts';
-import { follow, isLasting } from './follow.ts';
+import { type Target, targetOf, writeBackup } from './backup-target.ts';
+import { follow } from './follow.ts';
 import { reportBackup } from './verify.ts';
 
 export interface BackupOptions {
@@ -27,9 +30,14 @@ export interface BackupOptions {
   readonly encryptTo?: readonly string[];
 }
 
+interface Job {
+  readonly session: Session;
+  readonly encryption: Encryption;
+  /** 0 without a schedule. */
+  readonly everyMs: number;
+}
+
 const DEFAULT_KEPT = '24';
-/** Maximum length of one sleep. A timer of more than 24 days overflows and fires immediately. */
-const LONGEST_SLEEP_MS = 86_400_000;
 
 export async function backup(call: Call<BackupOptions>): Promise<void> {
   const { options } = call;
@@ -46,7 +54,10 @@ export async function backup(call: Call<BackupOptions>): Promise<void> {
     );
   }
   try {
-    await run(call, await encryptionTo(options.encryptTo));
+    const encryption = await encryptionTo(options.encryptTo);
+    if (run !== follow && encryption.problem)
+      call.session.out.note(`Warning: ${encryption.problem}`);
+    await run(call, encryption);
   } catch (error) {
     if (!(error instanceof NewerFormatError)) throw error;
     throw new CommandError(
@@ -68,11 +79,16 @@ async function backupOnce(
   if (place.endsWith('.age') && encryption.suffix === '')
     throw new UsageError(`${place} would not be encrypted: add --encrypt-to`);
   if (session.isCurl) return void (await openSnapshot(session));
-  const name =
-    place !== '-' && isFolder(place)
-      ? (await openFolder(place, 'a backup')).locate(datedName() + encryption.suffix)
-      : place;
-  await takeBackup(session, await targetOf(name, options.force === true), encryption, 0);
+  const job = { session, encryption, everyMs: 0 };
+  if (place !== '-' && isFolder(place))
+    await addBackup(inFolder(job, await openFolder(place, 'a backup')));
+  else
+    await save(
+      job,
+      await targetOf(place, options.force === true),
+      snapshot(session),
+      performance.now(),
+    );
 }
 
 /** Takes backups until a signal arrives. A failure is reported, and the schedule continues. */
@@ -91,27 +107,24 @@ async function backupBySchedule(
     session.out.note('Warning: --force has no effect with --every: each backup has a new name.');
   }
   const store = await openFolder(folder, '--every');
-  for (let dueMs = Date.now(); ; dueMs += everyMs) {
-    while (Date.now() < dueMs) await sleep(Math.min(dueMs - Date.now(), LONGEST_SLEEP_MS));
-    const name = datedName() + encryption.suffix;
-    try {
-      await takeBackup(session, await targetOf(store.locate(name), true), encryption, everyMs);
-      await runReported(session.out, () => removeOldest(store, keep, name));
-    } catch (error) {
-      if (error instanceof NewerFormatError) throw error;
+  await keepTakingBackups({
+    ...inFolder({ session, encryption, everyMs }, store),
+    everyMs,
+    keep,
+    reporter: reporterOf(session.out),
+    onFailure: async (error, step) => {
       await runReported(session.out, () => Promise.reject(error));
-      session.out.note(`no backup was taken; the next one is due in ${options.every}`);
-    }
-    // If the machine was suspended, make up for the missed backups with just one.
-    dueMs = Math.max(dueMs, Date.now() - everyMs);
-  }
+      if (step === 'pruning') session.out.note('old backups were not deleted');
+      else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
+    },
+  });
 }
 
 /** Opens the backup folder. Throws on wrong credentials or a wrong path, but not on an outage. */
 async function openFolder(folder: string, user: string): Promise<ObjectStore> {
   const store = await openStore(folder);
   if (isInS3(folder)) {
-    await store.has(datedName()).catch((error: unknown) => {
+    await listBackups(store).catch((error: unknown) => {
       if (isLasting(error)) throw error;
     });
   } else {
@@ -122,33 +135,31 @@ async function openFolder(folder: string, user: string): Promise<ObjectStore> {
   return store;
 }
 
-/** Prunes old backups, and partial files older than `newest` left by SIGKILL or a power cut. */
-async function removeOldest(store: ObjectStore, keep: number, newest: string): Promise<void> {
-  const names = (await collect(store.list('synod-'))).map(({ name }) => name);
-  const old = names.filter((name) => DATED.test(name)).slice(0, -keep);
-  const cut = names.filter(
-    (name) => name < newest && name.endsWith(PARTIAL) && DATED.test(name.slice(0, -PARTIAL.length)),
-  );
-  for (const name of [...old, ...cut]) await store.remove(name);
+function inFolder(job: Job, store: ObjectStore): FolderOptions {
+  return {
+    store,
+    machine: THIS_MACHINE,
+    suffix: job.encryption.suffix,
+    snapshot: () => snapshot(job.session),
+    save: async (name, bytes, startMs) =>
+      save(job, await targetOf(store.locate(name), true), bytes, startMs),
+  };
 }
 
-async function takeBackup(
-  session: Session,
-  target: Target,
-  encryption: Encryption,
-  everyMs: number,
-): Promise<void> {
-  const startMs = performance.now();
-  await reportBackup(session, target, snapshot(session), (bytes) =>
+async function save(job: Job, target: Target, source: ByteStream, startMs: number): Promise<void> {
+  const { encryption, everyMs, session } = job;
+  const { clusterId } = await reportBackup(session, target, source, (bytes) =>
     writeBackup(target, bytes, encryption),
   );
-  await recordBackup(session.client, performance.now() - startMs, everyMs).catch(
-    (error: unknown) => {
-      session.out.note(
-        `Warning: the backup is good, but the cluster was not told: ${messageOf(error)}`,
-      );
-    },
-  );
+  await recordBackup(session.client, {
+    clusterId,
+    ageMs: performance.now() - startMs,
+    everyMs,
+  }).catch((error: unknown) => {
+    session.out.note(
+      `Warning: the backup is good, but the cluster was not told: ${messageOf(error)}`,
+    );
+  });
 }
 
 function openSnapshot(session: Session) {

@@ -1,13 +1,24 @@
 /** `synod backup verify`: checks a backup, or shows what an archive can restore. */
-import { checkArchive } from '../../backup/archive-check.ts';
-import { type Archive, momentText, type Position } from '../../backup/archive.ts';
-import { findSource, plainBackup, type SourceOptions } from '../../backup/backup-source.ts';
-import { metered } from '../../backup/reporter.ts';
+import { checkArchive, type Period } from '../../backup/archive-check.ts';
+import { momentText, type Position } from '../../backup/archive-names.ts';
+import { withReplay } from '../../backup/archive-replay.ts';
+import type { Archive } from '../../backup/archive.ts';
+import { BackupError } from '../../backup/backup-error.ts';
+import {
+  findSource,
+  plainBackup,
+  type SourceOptions,
+  withDatabase,
+} from '../../backup/backup-source.ts';
+import { metered, type Reporter } from '../../backup/reporter.ts';
 import { EXIT } from '../../process/exit-status.ts';
+import { fillState } from '../../storage/directory/new-state.ts';
+import type { BackupHead } from '../../storage/state/backup-file.ts';
 import {
   type ByteStream,
   checkBackup,
   type CheckedBackup,
+  withBackup,
 } from '../../storage/state/backup-streams.ts';
 import type { Call } from '../command-tree.ts';
 import { amount, keyCount, Progress } from '../progress.ts';
@@ -15,49 +26,83 @@ import type { Session } from '../session.ts';
 import type { Target } from './backup-target.ts';
 import { type SourceFlags, sourceOptions } from './source-options.ts';
 
+const OLD_PROBLEM =
+  '  this is in the past: the last period reaches the end of the archive, and retention will delete the rest';
+const PRESENT_PROBLEM =
+  '  the newest writes cannot be restored: move damaged files away, and restart "backup --follow"';
+
 export async function verifyBackup({
   args,
   options,
   session,
-}: Call<SourceFlags>): Promise<number | void> {
+}: Call<SourceFlags & { readonly replay?: boolean }>): Promise<number | void> {
   const source = await sourceOptions(args[0] ?? '', options, session.out);
   const found = await findSource(source);
-  if ('store' in found) return verifyArchive(session, found, source);
+  if ('store' in found) return verifyArchive(session, found, source, options.replay === true);
   await reportBackup(
     session,
     { type: 'file', name: found.name },
     plainBackup(found, source.identity),
-    checkBackup,
+    options.replay === true ? loadBackup : checkBackup,
   );
+}
+
+/** Loads a single backup into a temporary engine, as a restore would. */
+function loadBackup(stream: ByteStream): Promise<CheckedBackup> {
+  return withBackup(stream, async ({ content, head }) => {
+    const owner = { clusterId: head.clusterId, replicaId: 0, incarnation: '' };
+    await withDatabase((database) => fillState(database, owner, content));
+    return { head, keys: content.keys };
+  });
 }
 
 async function verifyArchive(
   { isJson, out }: Session,
   archive: Archive,
   { identity, reporter }: SourceOptions,
+  replays: boolean,
 ): Promise<number> {
-  const namesOnly = archive.recipients.length > 0 && identity === undefined;
+  const namesOnly = archive.recipients.length > 0 && identity === undefined && !replays;
   if (!namesOnly) archive.requireIdentity();
-  const { periods, problems } = await checkArchive(archive, reporter, namesOnly);
+  const checked = await checkArchive(archive, reporter, namesOnly);
+  const { periods } = checked;
+  const failures: (string | undefined)[] = [];
+  if (replays) for (const period of periods) failures.push(await replay(archive, period, reporter));
+  const problems = [...checked.problems, ...failures.filter((one) => one !== undefined)];
+  const reachesEnd = checked.reachesEnd && failures.at(-1) === undefined;
   const verified = !namesOnly && problems.length === 0;
   if (isJson) {
     const spans = periods.map(({ from, to }) => ({ from: jsonOf(from), to: jsonOf(to) }));
-    out.json({ clusterId: archive.clusterId, periods: spans, problems, verified });
+    out.json({ clusterId: archive.clusterId, periods: spans, problems, verified, reachesEnd });
   } else {
-    for (const { from, to } of periods)
+    const verdict = namesOnly ? 'not read' : replays ? 'replayed' : 'verified';
+    for (const [at, { from, to }] of periods.entries())
       out.fields(
         `from ${momentText(from)}`,
         `to ${momentText(to)}`,
-        namesOnly ? 'not read' : 'verified',
+        failures[at] ? 'failed' : verdict,
       );
     for (const problem of problems) out.note(`synod: ${problem}`);
-    if (problems.length > 0)
-      out.note(
-        '  if the last period does not reach the present, move damaged files away and restart "backup --follow"',
-      );
+    if (problems.length > 0) out.note(reachesEnd ? OLD_PROBLEM : PRESENT_PROBLEM);
   }
   archive.requireIdentity();
   return verified ? EXIT.done : EXIT.failed;
+}
+
+/** Replays a period from its first base to its end. Returns what went wrong, if anything. */
+async function replay(
+  archive: Archive,
+  { from, to }: Period,
+  reporter: Reporter,
+): Promise<string | undefined> {
+  const goal = { bases: [from], slot: to.slot, end: to, latest: to };
+  try {
+    await withReplay({ archive, goal, reporter, withDatabase }, ({ open }) => checkBackup(open()));
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof BackupError && error.problem === 'not-restorable')) throw error;
+    return [error.message, ...error.instead.map(({ text }) => text)].join('; ');
+  }
 }
 
 function jsonOf({ revision, wallMs }: Position): object {
@@ -70,7 +115,7 @@ export async function reportBackup(
   { name, type }: Target,
   stream: ByteStream,
   check: (stream: ByteStream) => Promise<CheckedBackup>,
-): Promise<void> {
+): Promise<BackupHead> {
   let bytes = 0;
   const counted = metered(stream, new Progress(out, { unit: 'bytes' }), ({ length }) => {
     bytes += length;
@@ -82,4 +127,5 @@ export async function reportBackup(
   if (type === 'output') out.note(isJson ? JSON.stringify(json) : fields.join(', '));
   else if (isJson) out.json(json);
   else out.fields(name, ...fields);
+  return head;
 }

@@ -2,9 +2,8 @@
  * `GET /v1/backup/log`: returns chosen log slots as a file for a backup archive. The replica does
  * not retain slots for the caller, so a slow or dead archiver cannot block log trimming.
  */
-import { type Command, commandBytes, type Slot } from '../../paxos/command.ts';
-import { wallMsOf } from '../../replica/applier.ts';
-import { encodeLogFile } from '../../storage/log/log-file.ts';
+import { readBackupLog } from '../../api/backup-log.ts';
+import type { LeaderClock } from '../../host/api.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { readLog } from '../log/routes.ts';
 import { expectNoBody } from '../request/body.ts';
@@ -43,52 +42,23 @@ export const BACKUP_LOG = {
 } as const satisfies RouteSpec;
 
 export function serveBackupLog(exchange: HttpExchange): void {
-  const { replica } = exchange.context;
+  const { limits, replica } = exchange.context;
   const from = parseQuery(exchange, BACKUP_LOG.query).whole('from') ?? Infinity;
   expectNoBody(exchange);
-  // Read linearizably, or a partitioned replica would wrongly report that there are no new writes.
-  readLatest(exchange, () => {
-    const { appliedUpTo, hash, revision, timeline } = replica.store;
-    const { clusterId = '', level } = replica.status();
-    // The file's timestamp must not precede its writes, even if the leader's clock runs ahead.
-    const nowMs = Math.max(Date.now(), timeline?.wallMsOf(revision) ?? 0);
-    const first = Math.min(from, appliedUpTo + 1);
-    readCommands(exchange, first, appliedUpTo, (commands) => {
-      const last = first + commands.length - 1;
-      const end =
-        last === appliedUpTo
-          ? { wallMs: nowMs, state: { revision, hash } }
-          : { wallMs: commands.map(wallMsOf).findLast((ms) => ms > 0) ?? nowMs };
-      const file = encodeLogFile({ head: { clusterId, first, last, ...end }, commands }, level);
-      exchange.respond(200, revision, ['Content-Type', TYPE], file);
-    });
-  });
-}
-
-/** Memory overhead per log slot. Counting it bounds the number of tiny commands in a response. */
-const SLOT_BYTES = 256;
-
-function readCommands(
-  exchange: HttpExchange,
-  first: Slot,
-  to: Slot,
-  done: (commands: readonly Command[]) => void,
-): void {
-  const commands: Command[] = [];
-  let maxBytes = exchange.context.limits.listBytes;
-  const readMore = (): void => {
-    const from = first + commands.length;
-    if (from > to || maxBytes <= 0) return done(commands);
-    readLog(exchange, { from, to, maxBytes }, (entries) => {
-      for (const { command, slot, state } of entries) {
-        if (slot !== first + commands.length || state === 'accepted') break;
-        commands.push(command);
-        maxBytes -= SLOT_BYTES + commandBytes(command);
-      }
-      if (first + commands.length > from) readMore();
-      else if (commands.length > 0) done(commands);
-      else exchange.refuse(notDone('notReady'));
-    });
+  const serve = (clock: LeaderClock | undefined): void => {
+    if (clock === undefined) return exchange.refuse(notDone('noLeader'));
+    const { revision } = replica.store;
+    const request = { replica, clock, from, maxBytes: limits.listBytes };
+    readBackupLog(
+      { ...request, readLog: (range, done) => readLog(exchange, range, done) },
+      (file) => {
+        if (file === undefined) exchange.refuse(notDone('notReady'));
+        else exchange.respond(200, revision, ['Content-Type', TYPE], file);
+      },
+    );
   };
-  readMore();
+  // The read waits out an election, so that a dead leader is not asked for its clock.
+  readLatest(exchange, () => {
+    replica.leaderClock(limits.requestMs, (clock) => exchange.attempt(() => serve(clock)));
+  });
 }

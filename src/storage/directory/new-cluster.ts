@@ -134,8 +134,11 @@ async function fillDirectories(options: NewClusterOptions, fill: Fill): Promise<
   return made;
 }
 
-async function fillDirectory(
-  directory: DataDirectory,
+/** Gives one replica of the new cluster its state and its genesis. */
+export async function fillDirectory(
+  directory: Pick<DataDirectory, 'incarnation' | 'replicaId' | 'noteLevel' | 'storeGenesis'> & {
+    readonly state: Database;
+  },
   membership: Membership,
   nowMs: number,
   fill: Fill,

@@ -26,13 +26,20 @@ const headSchema = z.object({
   /** The file's slot range, inclusive. In an empty file, `last` is the cluster's newest slot. */
   first: count,
   last: count,
-  /** A wall-clock time at which the file's last slot was the newest one applied. */
+  /** A time on the leader's clock. What was acknowledged before it is not in a later slot. */
   wallMs: count,
   /**
    * Revision and state hash after the file's last slot, for verifying a replay. Present only if
    * that was the replica's last applied slot.
    */
   state: z.object({ revision: count, hash: z.string() }).optional(),
+  /** The leader's wall clock and the cluster time at the request. Archives do not store them. */
+  clock: z.object({ wallMs: count, clusterMs: count }).optional(),
+  /** The history that the slots belong to (lineage.ts), from cluster level 6 on. */
+  runs: z
+    .array(z.object({ slot: count, hash: count }))
+    .readonly()
+    .optional(),
 });
 
 export type LogHead = z.infer<typeof headSchema>;
@@ -40,6 +47,10 @@ export type LogHead = z.infer<typeof headSchema>;
 export interface LogFile {
   readonly head: LogHead;
   readonly commands: readonly Command[];
+}
+
+export interface DecodedLog extends LogFile {
+  readonly level: Level;
 }
 
 export function encodeLogFile({ commands, head }: LogFile, level: Level): Buffer {
@@ -60,7 +71,7 @@ export function encodeLogFile({ commands, head }: LogFile, level: Level): Buffer
 }
 
 /** Verifies and decodes a log file, without copying its commands. Throws a `StorageError`. */
-export function decodeLogFile(file: Buffer): LogFile {
+export function decodeLogFile(file: Buffer): DecodedLog {
   if (!digestOf(file).equals(file.subarray(-DIGEST_BYTES))) {
     throw new StorageError('its checksum is wrong');
   }
@@ -78,7 +89,7 @@ export function decodeLogFile(file: Buffer): LogFile {
     at = end;
   }
   if (commands.length !== head.last - head.first + 1) throw new StorageError('it lacks slots');
-  return { head, commands };
+  return { head, commands, level: format.level };
 }
 
 function digestOf(file: Buffer): Buffer {

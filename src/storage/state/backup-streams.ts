@@ -35,6 +35,22 @@ export async function withBackup<Result>(
   }
 }
 
+/** Reads a backup's header. The returned stream still includes it. */
+export async function peekHead(source: ByteStream): Promise<{ head: BackupHead; all: ByteStream }> {
+  const read: Buffer[] = [];
+  async function* tapped(): ByteStream {
+    for (let next = await source.next(); next.done !== true; next = await source.next()) {
+      read.push(next.value);
+      yield next.value;
+    }
+  }
+  async function* all(): ByteStream {
+    yield* read;
+    yield* source;
+  }
+  return { head: (await readBackup(tapped())).head, all: all() };
+}
+
 /** Verifies a whole backup. Rejects with a `StorageError` if it is damaged or incomplete. */
 export function checkBackup(stream: ByteStream): Promise<CheckedBackup> {
   return withBackup(stream, async ({ content, head }) => {
@@ -49,7 +65,7 @@ export function checkBackup(stream: ByteStream): Promise<CheckedBackup> {
  */
 export function checkWhileStoring(
   stream: ByteStream,
-  store: (bytes: ByteStream, head: BackupHead) => Promise<void>,
+  store: (bytes: ByteStream, opened: OpenedBackup) => Promise<void>,
 ): Promise<CheckedBackup> {
   const read: Buffer[] = [];
   async function* tapped(): ByteStream {
@@ -62,9 +78,9 @@ export function checkWhileStoring(
     while ((await items.next()).done !== true) yield* read.splice(0);
     yield* read.splice(0);
   }
-  return withBackup(tapped(), async ({ content, head }) => {
-    await store(checked(content), head);
-    return { head, keys: content.keys };
+  return withBackup(tapped(), async (opened) => {
+    await store(checked(opened.content), opened);
+    return { head: opened.head, keys: opened.content.keys };
   });
 }
 

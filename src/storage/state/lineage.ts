@@ -79,6 +79,16 @@ export function lineageFor({ hash, runs, slot }: Lineage, upTo: Slot): Lineage {
   return { slot, hash, runs: runs.slice(Math.max(0, first)) };
 }
 
+/** The hash of the run that has this slot. Histories that agree on it agree up to the slot. */
+export function runAt(runs: Lineage['runs'] | undefined, slot: Slot): number | undefined {
+  return runs?.findLast((run) => run.slot <= slot)?.hash;
+}
+
+/** Whether two results of `runAt` for one slot prove that their histories differ. */
+export function areOtherRuns(one: number | undefined, other: number | undefined): boolean {
+  return one !== undefined && other !== undefined && one !== other;
+}
+
 /** Compares two histories at the lower of their slots. Unknown if one does not reach back there. */
 export function compareLineages(a: Lineage | undefined, b: Lineage | undefined): Comparison {
   if (a === undefined || b === undefined) return UNKNOWN;

@@ -5,6 +5,7 @@
 import { ON_ENGINE, ON_OLD_STATE } from '../simulator/plan/state-worlds.ts';
 import { World } from '../simulator/world.ts';
 import { ACCESS } from './catalogue/access.ts';
+import { BACKUPS } from './catalogue/backups.ts';
 import { BALLOTS } from './catalogue/ballots.ts';
 import { COMPACTION } from './catalogue/compaction.ts';
 import { DISK_AND_PROCESS } from './catalogue/disk-and-process.ts';
@@ -51,6 +52,7 @@ const BUGS: readonly Mutant[] = [
   ...DISKS,
   ...FINITE_DISKS,
   ...FORKS,
+  ...BACKUPS,
   ...IDENTITY,
   ...REPLICA,
   ...RESUBMISSION,

@@ -12,14 +12,16 @@ const changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMEN
 const workerData = { changes, seedMs: Number(process.argv[2]) };
 new Worker(new URL('./watchdog.js', import.meta.url), { workerData }).unref();
 const { World } = await import('../simulator/world.ts');
-process.on('message', (seed) => process.send?.(run(Number(seed))));
+const backups = plan.backups && (await import('../simulator/backups/backup-world.ts'));
+process.on('message', (seed) => void run(Number(seed)).then((report) => process.send?.(report)));
 process.on('disconnect', () => process.exit());
 process.send?.('ready');
 
-function run(seed: number): SeedReport {
+async function run(seed: number): Promise<SeedReport> {
   Atomics.add(changes, 0, 1);
   try {
-    new World({ seed, plan }).run();
+    if (backups) await new backups.BackupWorld(seed).run();
+    else new World({ seed, plan }).run();
     return { seed, failure: undefined };
   } catch (error) {
     return { seed, failure: failureOf(error) };

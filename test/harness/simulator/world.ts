@@ -9,6 +9,7 @@
  * - `faults/`: what goes wrong; `choices.ts` numbers each fault, so that a run can leave some out
  * - `directed/`: worlds that a plan leads into one rare situation, step by step
  * - `forks/`: worlds in which a disk is reset unnoticed, so that there are two histories
+ * - `backups/`: worlds of their own, in which `synod backup` runs beside a cluster
  * - `clients/`: what clients ask, and whether the answers are right
  * - `ghost/`: an observer that sees every replica and checks the safety invariants (I1, I2, ...)
  * - `liveness/`: what must happen after the world has healed (L1 to L5)

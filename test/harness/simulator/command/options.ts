@@ -56,6 +56,12 @@ export type RunRequest =
       readonly save: string | undefined;
       readonly shrinks: boolean;
     }
+  | {
+      readonly type: 'backups';
+      readonly from: number;
+      readonly seeds: number;
+      readonly isShown: boolean;
+    }
   | { readonly type: 'replay'; readonly file: string; readonly view: TraceView };
 
 const MAX_SEED = 2 ** 31 - 1;
@@ -67,7 +73,7 @@ type Flags = Readonly<
     Record<'seeds' | 'from' | 'minutes' | 'jobs' | 'seed' | 'replicas' | 'events', number> &
       Record<'state', StateKind> &
       Record<'save' | 'replay', string> &
-      Record<'trace' | 'traceAll' | 'shrink', boolean>
+      Record<'trace' | 'traceAll' | 'shrink' | 'backups', boolean>
   >
 >;
 
@@ -119,6 +125,7 @@ export function simulateCommand(): StrictCommand {
       'engine: as in production; old: the state of level 3 (default: chosen by the seed)',
       oneOf(STATE_KINDS),
     )
+    .option('--backups', 'run worlds with archives, single backups and restores instead')
     .option('--no-shrink', 'do not look for a smaller version of a failure');
 }
 
@@ -133,6 +140,14 @@ export function parseOptions(args: readonly string[]): RunRequest {
   const change = { replicas, minEvents: events, state };
   const allowOnly = (names: readonly string[], when: string) =>
     command.refuseUnused((name) => !names.includes(name), when);
+  if (flags.backups === true) {
+    allowOnly(
+      ['backups', ...(seed === undefined ? ['seeds', 'from'] : ['seed', 'trace'])],
+      'with --backups',
+    );
+    const seeds = seed === undefined ? (flags.seeds ?? DEFAULT_SEEDS) : 1;
+    return { type: 'backups', from: seed ?? from, seeds, isShown: trace };
+  }
   if (replay !== undefined) {
     allowOnly(UNDERSTOOD.replay, 'with --replay');
     return { type: 'replay', file: replay, view };

@@ -8,7 +8,7 @@ import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
 import type { ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
 import { asBuffer } from '../../../../src/storage/database/bytes.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
-import { Ghost } from '../ghost/ghost.ts';
+import { BlindGhost } from '../ghost/blind-ghost.ts';
 import { check } from '../ghost/invariant.ts';
 
 /** Only the first history writes one of these keys, and only the second writes the other. */
@@ -17,7 +17,7 @@ export const SECOND = 'second';
 
 const ignore = (): void => undefined;
 
-export class ForkGhost extends Ghost {
+export class ForkGhost extends BlindGhost {
   /** The replicas that may give way now, because a majority against them is running. */
   mayLose: readonly ReplicaId[] = [];
   readonly losers = new Set<ReplicaId>();
@@ -25,14 +25,6 @@ export class ForkGhost extends Ghost {
   readonly #promisedRounds = new Map<ReplicaId, number>();
   /** The hosts that have held the first history, and so may have watches on it. */
   readonly #hostsOfFirst = new Set<Host | undefined>();
-
-  override membership = ignore;
-  override silence = ignore;
-  override watchFiles = ignore;
-  override inspect = ignore;
-  override served = ignore;
-  override arrived = ignore;
-  override sent = ignore;
 
   override startsOver(id: ReplicaId): void {
     this.#promisedRounds.delete(id);

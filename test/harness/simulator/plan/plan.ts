@@ -109,6 +109,8 @@ export interface Plan
   readonly directed?: DirectedName;
   /** Whether the world forks its history (forks/fork-world.ts), instead of drawing faults. */
   readonly forks?: boolean;
+  /** Whether it is a world with backups (backups/backup-world.ts). Never drawn. */
+  readonly backups?: boolean;
 }
 
 export const DIRECTED_NAMES = [

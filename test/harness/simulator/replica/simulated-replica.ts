@@ -340,7 +340,7 @@ export class SimulatedReplica {
       limits: { ...limitsOf(plan, id), snapshots: this.#snapshotLimits, scrub: this.#scrubLimits },
       drawInteger: (bits) => this.#random.integer(bits),
       version: this.version,
-      wallMs: () => (plan.limits.core.leaseGrantMs > 0 ? this.clock.wallMs() : 0),
+      wallMs: () => (plan.backups || plan.limits.core.leaseGrantMs > 0 ? this.clock.wallMs() : 0),
       observe: (event) => {
         trace.note(id * 256 + event.type.length);
         ghost.event(id, event);

@@ -1,0 +1,65 @@
+/**
+ * The single backups in a folder: `synod-TIME-nNUMBER-rREVISION-CLUSTER.backup`. The number orders
+ * them, because a clock may be wrong. Names from before version 0.6.0 have only the time.
+ */
+import { StorageError } from '../storage/database/storage-error.ts';
+import { inputStream } from '../storage/directory/input-stream.ts';
+import type { BackupHead } from '../storage/state/backup-file.ts';
+import { type ByteStream, withBackup } from '../storage/state/backup-streams.ts';
+import { EncryptionError } from './encryption-error.ts';
+import { decrypted, type Identity } from './encryption.ts';
+import { collect, type ObjectStore, StoreError } from './stores/object-store.ts';
+
+export interface NumberedBackup {
+  readonly name: string;
+  /** 0 if the name has none. */
+  readonly number: number;
+  /** Unknown if the name does not say it, and the file cannot be read. */
+  readonly head: Pick<BackupHead, 'clusterId' | 'revision'> | undefined;
+}
+
+/** The suffix of a backup that is still being written, or was left by SIGKILL or a power cut. */
+export const PARTIAL = '.partial';
+const PREFIX = 'synod-';
+const NAME = /^synod-\d{8}T\d{6}Z(?:-n(\d+)-r(\d+)-([\da-f]{32}))?\.backup(?:\.age)?$/;
+
+export function backupName(wallMs: number, number: number, head: BackupHead): string {
+  const time = new Date(wallMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
+  return `${PREFIX}${time}-n${number}-r${head.revision}-${head.clusterId}.backup`;
+}
+
+/** Lists the backups by their names alone, oldest first. `suffix` lists the partial ones instead. */
+export async function listBackups(store: ObjectStore, suffix = ''): Promise<NumberedBackup[]> {
+  const backups = (await collect(store.list(PREFIX))).flatMap(({ name }) => {
+    const match = name.endsWith(suffix) && NAME.exec(name.slice(0, name.length - suffix.length));
+    if (!match) return [];
+    const [, number = 0, revision, clusterId] = match;
+    const head = clusterId === undefined ? undefined : { clusterId, revision: Number(revision) };
+    return { name, number: Number(number), head };
+  });
+  return backups.toSorted((one, other) => one.number - other.number);
+}
+
+/** Like `listBackups`, but looks into the files whose names do not say their cluster. */
+export async function identifyBackups(
+  store: ObjectStore,
+  identity?: Identity,
+): Promise<readonly NumberedBackup[]> {
+  const backups: NumberedBackup[] = [];
+  for (const { head, name, number } of await listBackups(store)) {
+    const read = () => withBackup(readBackupIn(store, name, identity), async (one) => one.head);
+    backups.push({ name, number, head: head ?? (await read().catch(unlessUnreadable)) });
+  }
+  return backups;
+}
+
+export function readBackupIn(store: ObjectStore, name: string, identity?: Identity): ByteStream {
+  return inputStream(name, decrypted(store.read(name), identity));
+}
+
+/** Rethrows an error unless it concerns only one file. */
+export function unlessUnreadable(error: unknown): undefined {
+  if (error instanceof StorageError || error instanceof EncryptionError) return undefined;
+  if (error instanceof StoreError && error.kind !== 'unavailable') return undefined;
+  throw error;
+}

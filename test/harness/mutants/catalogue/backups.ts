@@ -1,0 +1,174 @@
+/** Archives, single backups and their retention. */
+import type { Mutant } from '../mutant.ts';
+
+const COMMON = { priority: 'P0', plan: { backups: true } } as const;
+
+export const BACKUPS: readonly Mutant[] = [
+  {
+    ...COMMON,
+    id: 'O830',
+    title: 'a follower dates the archive by its own clock',
+    expected: ['B1'],
+    mutations: [
+      {
+        file: 'host/leader-clock.ts',
+        find: 'confirm(probed?.wallMs)',
+        replace: 'confirm(probed && options.wallMs())',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O831',
+    title: 'a restore to a time ends with the log file that has that time',
+    expected: ['B1'],
+    mutations: [
+      {
+        file: 'backup/archive-replay.ts',
+        find: 'wallMsOf(command) || head.wallMs',
+        replace: 'head.wallMs || wallMsOf(command)',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O832',
+    title: 'a restore ignores that the clock went back',
+    expected: ['B1'],
+    mutations: [
+      {
+        file: 'backup/restore-goal.ts',
+        find: 'if (passes.firstLaterSlot < slot)',
+        replace: 'if (passes.firstLaterSlot < 0)',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O833',
+    title: 'retention trusts the wall clock',
+    expected: ['B2'],
+    mutations: [
+      {
+        file: 'backup/archive-retention.ts',
+        find: 'Math.min(now.clusterMs - clusterMs,',
+        replace: 'Math.min(Infinity + clusterMs,',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O834',
+    title: 'retention keeps a truncated base in place of a good one',
+    expected: ['B2'],
+    mutations: [
+      {
+        file: 'backup/archive-retention.ts',
+        find: 'isComplete(base) && ageOf',
+        replace: '(isComplete(base) || base.bytes > 0) && ageOf',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O835',
+    title: 'backups of an empty cluster replace those of the lost one',
+    expected: ['B2'],
+    mutations: [
+      {
+        file: 'backup/backup-schedule.ts',
+        find: 'if (kind === undefined) older',
+        replace: "if (kind === undefined || kind.includes('another')) older",
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O836',
+    title: 'single backups are ordered by their dates',
+    expected: ['B2'],
+    mutations: [
+      {
+        file: 'backup/single-backups.ts',
+        find: 'one.number - other.number',
+        replace: 'one.name.localeCompare(other.name)',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O837',
+    title: 'a truncated base is reported as good',
+    expected: ['B3'],
+    mutations: [
+      {
+        file: 'backup/archive-writer.ts',
+        find: 'if (!isComplete(base))',
+        replace: 'if (!isComplete(base) && base.bytes === 0)',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O838',
+    title: 'a truncated log file is reported as good',
+    expected: ['B3'],
+    mutations: [
+      {
+        file: 'backup/log-copier.ts',
+        find: 'return isComplete(piece) ||',
+        replace: 'return isComplete(piece) || piece.bytes > 0 ||',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O839',
+    title: 'a rollback is noticed only by a shorter log',
+    expected: ['B4'],
+    mutations: [
+      {
+        file: 'backup/log-copier.ts',
+        find: 'areOtherRuns(run, runAt(head.runs, slot))',
+        replace: 'areOtherRuns(run && undefined, runAt(head.runs, slot))',
+      },
+      {
+        file: 'backup/log-copier.ts',
+        find: 'if (digestOf(again) !== end.digest) throw rolledBack(end.slot);',
+        replace: '',
+      },
+    ],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O840',
+    title: 'a writer does not compare the files of another writer with the cluster',
+    expected: ['B4'],
+    mutations: [{ file: 'backup/log-copier.ts', find: '[end, ...files]', replace: '[end]' }],
+    hints: [],
+  },
+  {
+    ...COMMON,
+    id: 'O841',
+    title: 'a full destination is not pruned',
+    expected: ['B5'],
+    mutations: [
+      {
+        file: 'backup/archive-writer.ts',
+        find: 'if (!(error instanceof StoreError)) throw error;',
+        replace: "if (!(error instanceof StoreError) || error.kind === 'full') throw error;",
+      },
+    ],
+    hints: [],
+  },
+];
