@@ -93,7 +93,7 @@ export class LogCopier {
     const fresh = commands.slice(before.slot + 1 - head.first);
     let end = before;
     // Slots without a batch change no key, and have no time. They are stored with the next batch.
-    if (isBehind || fresh.some(({ type }) => type === 'batch')) {
+    if (isBehind || hasBatch(fresh)) {
       for (const part of datedParts(this.#dating, fresh)) end = await this.#store(log, part, end);
     }
     if (!isBehind) {
@@ -141,7 +141,7 @@ export class LogCopier {
     assert(first >= log.head.first && slot <= log.head.last, 'only fetched slots are archived');
     const state = slot === log.head.last ? log.head.state : undefined;
     // Below cluster level 5, batches have no time.
-    const wallMs = dating.wallMs ?? log.head.wallMs;
+    const wallMs = dating.wallMs ?? (hasBatch(commands) ? log.head : before).wallMs;
     const runs = allRuns?.filter(
       (one, at) => one.slot <= slot && (allRuns[at + 1]?.slot ?? first) >= first,
     );
@@ -178,6 +178,10 @@ export class LogCopier {
     this.#hasGap = true;
     return false;
   }
+}
+
+function hasBatch(commands: readonly Command[]): boolean {
+  return commands.some(({ type }) => type === 'batch');
 }
 
 function digestOf(command: Command | undefined): string | undefined {

@@ -198,5 +198,9 @@ function planOf(random: Random): Plan {
     diskMs: 2,
     diskSlowness: 0,
     framed: false,
+    lostType: '',
+    unevenLinks: false,
+    unevenDisks: false,
+    pullRefusal: 0,
   };
 }
