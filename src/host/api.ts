@@ -62,8 +62,8 @@ export type StoreReader = Pick<
   | 'waiting'
   | 'appliedUpTo'
   | 'hash'
-  | 'lineage'
->;
+> &
+  Partial<Pick<State, 'lineage'>>;
 
 export interface LeaderClock {
   readonly wallMs: number;

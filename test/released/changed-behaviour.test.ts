@@ -36,6 +36,17 @@
  * - A burst was refused instead of queued (test/api/request-queues.test.ts).
  * - A state that came into doubt was still sent as a backup (test/host/backup.test.ts).
  * - A replica that had diverged kept its watches open (test/long/copied-directory.test.ts).
+ * - `--keep` and `--retain` deleted good backups, `--to TIME` restored the wrong moment, and a folder
+ *   with several clusters was a source (test/harness/simulator/tests/backups.test.ts).
+ * - An archive won over a newer backup beside it, and could be begun with recipients that nobody can
+ *   decrypt for (test/processes/archive-replay.test.ts).
+ * - `undo` and `rollback` changed leased keys and parts of transactions (test/cli/undo-model.test.ts),
+ *   and said "ok" after skipping keys (test/cli/undo-failures.test.ts).
+ * - An ambiguous time was resolved silently (test/cli/prefix-history.test.ts,
+ *   test/cli/moment-argument.test.ts).
+ * - An interrupted restore left its files (test/processes/restore.test.ts). A restored cluster, or a
+ *   backup from the future, was not overdue (test/package/alerts.test.ts).
+ * - An S3 quota, a 501 and an invalid proxy had other statuses (test/backup/s3-providers.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
