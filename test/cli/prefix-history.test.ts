@@ -1,5 +1,5 @@
 /** `history --prefix` and times of `rollback`, through the HTTP layer on the real state engine. */
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { collect } from '../../src/backup/stores/object-store.ts';
 import { history } from '../../src/cli/keys/history.ts';
 import { rollback } from '../../src/cli/keys/undo/rollback.ts';
@@ -8,6 +8,7 @@ import { COUNTED_KEYS } from '../../src/http/undo/revision-search.ts';
 import type { Engine } from '../../src/storage/engine/engine.ts';
 import { startStore } from '../client/store.ts';
 import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
+import { MemoryReplica } from '../http/memory-replica.ts';
 import { open, settle, write } from '../storage/engine/engines.ts';
 import { run, type User } from './reversal-commands.ts';
 
@@ -98,6 +99,15 @@ test('a rollback to a time that the clock showed twice names the revisions', asy
     /^1: .*nothing was changed.*is ambiguous.*revision 2 .* or 4 .*history --prefix/s,
   );
   expect(await run(user, rollback, '', { to: '20200101T123000Z', dryRun: true })).toMatch(
+    /^0: .*back to revision 4/,
+  );
+  // The clock of the replica that answers is years ahead of the leader's.
+  const leaderClock = vi.spyOn(MemoryReplica.prototype, 'leaderClock');
+  onTestFinished(() => leaderClock.mockRestore());
+  leaderClock.mockImplementation((_, done) =>
+    done({ wallMs: Date.UTC(2020, 0, 1, 12, 45), clusterMs: 5 }),
+  );
+  expect(await run(user, rollback, '', { to: '15m', dryRun: true })).toMatch(
     /^0: .*back to revision 4/,
   );
 });

@@ -23,9 +23,12 @@ export async function sourceOptions(
   const { agoMs, ...target } = to === undefined ? {} : parseMoment(to);
   if (identity?.startsWith('AGE-SECRET-KEY-') === true)
     throw new UsageError('--identity needs the name of a file, not the key itself');
+  const timeMs = Date.now() - (agoMs ?? 0);
+  if (agoMs !== undefined)
+    out.note(`By this machine's clock, ${to} ago was ${new Date(timeMs).toISOString()}.`);
   return {
     location,
-    target: agoMs === undefined ? target : { timeMs: Date.now() - agoMs },
+    target: agoMs === undefined ? target : { timeMs },
     identity:
       identity === undefined
         ? undefined

@@ -3,11 +3,10 @@
  * not retain slots for the caller, so a slow or dead archiver cannot block log trimming.
  */
 import { readBackupLog } from '../../api/backup-log.ts';
-import type { LeaderClock } from '../../host/api.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { readLog } from '../log/routes.ts';
 import { expectNoBody } from '../request/body.ts';
-import { readLatest } from '../request/consistency.ts';
+import { readWithLeaderClock } from '../request/consistency.ts';
 import { MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { notDone } from '../response/outcome.ts';
 import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
@@ -45,8 +44,7 @@ export function serveBackupLog(exchange: HttpExchange): void {
   const { limits, replica } = exchange.context;
   const from = parseQuery(exchange, BACKUP_LOG.query).whole('from') ?? Infinity;
   expectNoBody(exchange);
-  const serve = (clock: LeaderClock | undefined): void => {
-    if (clock === undefined) return exchange.refuse(notDone('noLeader'));
+  readWithLeaderClock(exchange, (clock) => {
     const { revision } = replica.store;
     const request = { replica, clock, from, maxBytes: limits.listBytes };
     readBackupLog(
@@ -56,9 +54,5 @@ export function serveBackupLog(exchange: HttpExchange): void {
         else exchange.respond(200, revision, ['Content-Type', TYPE], file);
       },
     );
-  };
-  // The read waits out an election, so that a dead leader is not asked for its clock.
-  readLatest(exchange, () => {
-    replica.leaderClock(limits.requestMs, (clock) => exchange.attempt(() => serve(clock)));
   });
 }

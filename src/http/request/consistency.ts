@@ -1,4 +1,5 @@
 /** Parses and enforces read consistency: `?consistency=`, `Min-Revision` and `Max-Staleness`. */
+import type { LeaderClock } from '../../host/api.ts';
 import type { Granted, NotDoneReason, ReadOptions } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
@@ -88,6 +89,21 @@ export function readLatest(exchange: HttpExchange, serve: () => void): void {
   const deadlineMs = exchange.context.limits.requestMs;
   const options = { deadlineMs, maxStalenessMs: Infinity, requiresLeader: prefersLeader(exchange) };
   readWith(exchange, { consistency: 'linearizable', ...options }, () => exchange.attempt(serve));
+}
+
+/** Like `readLatest`, and also reads the leader's clock, which dates all writes. */
+export function readWithLeaderClock(
+  exchange: HttpExchange,
+  serve: (clock: LeaderClock) => void,
+): void {
+  const { limits, replica } = exchange.context;
+  // The first read waits out an election, so that a dead leader is not asked for its clock.
+  readLatest(exchange, () => {
+    replica.leaderClock(limits.requestMs, (clock) => {
+      if (clock === undefined) exchange.refuse(notDone('noLeader'));
+      else exchange.attempt(() => serve(clock));
+    });
+  });
 }
 
 /**

@@ -1,11 +1,12 @@
 /** Read-only routes for `synod undo` and `synod rollback`, which write via normal transactions. */
 import type { FastifyInstance } from 'fastify';
+import type { LeaderClock } from '../../host/api.ts';
 import { WALL_CLOCK } from '../../paxos/cluster-level.ts';
 import type { DatedRevision } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
-import { readLatest } from '../request/consistency.ts';
+import { readLatest, readWithLeaderClock } from '../request/consistency.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { compacted, futureRevision, needsLevel } from '../response/outcome.ts';
 import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
@@ -63,11 +64,8 @@ function serveMoment(exchange: HttpExchange): void {
   const [one, other] = names.filter((name) => query.has(name));
   if (other !== undefined) throw invalid(other, `cannot be combined with \`${one}\``);
   expectNoBody(exchange);
-  const wallMs = agoMs === undefined ? timeMs : Date.now() - agoMs;
-  readLatest(exchange, () => {
+  const serve = (found?: DatedRevision): void => {
     const { oldestRevision, revision: newest, timeline } = replica.store;
-    const found =
-      wallMs === undefined ? undefined : revisionAt(exchange, wallMs, agoMs !== undefined);
     const revision = given ?? Math.min(found?.revision ?? newest, newest);
     if (revision > newest) throw futureRevision(newest);
     if (revision < oldestRevision) throw compacted(oldestRevision);
@@ -75,27 +73,29 @@ function serveMoment(exchange: HttpExchange): void {
     const { clusterId = '' } = replica.status();
     const clusterTimeMs = Math.floor(replica.clusterTimeMs());
     exchange.respondJson(200, newest, JSON.stringify({ revision, time, clusterId, clusterTimeMs }));
-  });
+  };
+  if ((timeMs ?? agoMs) === undefined) return readLatest(exchange, serve);
+  readWithLeaderClock(exchange, (now) =>
+    serve(revisionAt(exchange, timeMs ?? now.wallMs - (agoMs ?? 0), now)),
+  );
 }
 
 function revisionAt(
   { context: { replica } }: HttpExchange,
   wallMs: number,
-  isByOwnClock: boolean,
+  now: LeaderClock,
 ): DatedRevision {
   const { oldestRevision, timeline } = replica.store;
-  const { level, role } = replica.status();
+  const { level } = replica.status();
   if (level < WALL_CLOCK) throw new Problem('level_too_low', needsLevel(WALL_CLOCK));
-  if (wallMs > Date.now()) {
+  if (wallMs > now.wallMs) {
     throw new Problem(
       'future_revision',
-      `that time is in the future: it is ${isoTime(Date.now())}`,
+      `that time is in the future: it is ${isoTime(now.wallMs)}`,
     );
   }
-  // A follower's clock matters only if the time was computed from it.
-  const now = { wallMs: Date.now(), timeMs: replica.clusterTimeMs() };
   const matches =
-    timeline?.revisionsAt(wallMs, isByOwnClock || role === 'leader' ? now : undefined) ?? [];
+    timeline?.revisionsAt(wallMs, { wallMs: now.wallMs, timeMs: now.clusterMs }) ?? [];
   const found = matches.find((match) => match.wallMs > 0);
   if (found !== undefined && matches.length > 1) throw ambiguous(wallMs, matches);
   if (found !== undefined) return found;
@@ -112,7 +112,7 @@ function ambiguous(wallMs: number, matches: readonly DatedRevision[]): Problem {
         `${match.revision} (${match.wallMs > 0 ? `written at ${isoTime(match.wallMs)}` : 'or an earlier one'})`,
     );
   if (matches.length > names.length) names.push('earlier ones');
-  const detail = `the time ${isoTime(wallMs)} is ambiguous, because a replica's clock went back or is behind: it can mean revision ${names.join(' or ')}. Name a revision instead`;
+  const detail = `the time ${isoTime(wallMs)} is ambiguous, because the leader's clock went back: it can mean revision ${names.join(' or ')}. Name a revision instead`;
   return new Problem('ambiguous_time', detail);
 }
 
