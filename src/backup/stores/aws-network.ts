@@ -9,7 +9,7 @@ export const SILENCE_MS = 30_000;
 /** Sends one request. It never follows a redirect, which could send data to another server. */
 export type Send = (
   url: string,
-  options: Pick<Dispatcher.RequestOptions, 'body' | 'headers' | 'method'>,
+  options: Pick<Dispatcher.RequestOptions, 'body' | 'headers' | 'headersTimeout' | 'method'>,
 ) => Promise<Dispatcher.ResponseData>;
 
 interface Connection {

@@ -30,6 +30,9 @@ export type S3Response = Dispatcher.ResponseData;
 export const ATTEMPTS = 7;
 const BACKOFF_MS = 100;
 const SLICE_BYTES = 64 * 1024;
+/** This much of a body may still be in buffers when it counts as sent, and drain at 30 kB/s. */
+const BUFFERED_BYTES = 8 * 1024 * 1024;
+const SLOWEST_BYTES_PER_MS = 30;
 
 export class S3Client {
   readonly #settings: S3Settings;
@@ -124,6 +127,8 @@ export class S3Client {
         ...Object.fromEntries(signed.headers),
         ...(body && { 'content-length': `${body.length}` }),
       },
+      headersTimeout:
+        SILENCE_MS + Math.floor(Math.min(body?.length ?? 0, BUFFERED_BYTES) / SLOWEST_BYTES_PER_MS),
       body: body && Readable.from(slicesOf(body)),
     });
     const { statusCode } = response;

@@ -64,7 +64,8 @@ function adviceFor(
   if (code === '') return ['check AWS_ENDPOINT_URL'];
   if (code === 'AuthorizationHeaderMalformed') return ["set AWS_REGION to the bucket's region"];
   if (code === 'NoSuchBucket') return ['create the bucket, or check its name and AWS_ENDPOINT_URL'];
-  if (code.includes('Skewed')) return ['set the clock of this machine'];
+  if (code.includes('Skewed') || textOf(xml, 'Message').includes('request time'))
+    return ['set the clock of this machine'];
   if (NEEDS_VIRTUAL_HOST.test(code))
     return ['set AWS_S3_ADDRESSING_STYLE=virtual, with a host name in AWS_ENDPOINT_URL'];
   if (code.startsWith('KMS') || /kms:|KMS/.test(textOf(xml, 'Message')))
