@@ -10,6 +10,7 @@ export function successorRefusal(
   to: ReplicaId,
   { leader, members }: ReplicaStatus,
 ): string | undefined {
+  if (members.length === 0) return 'this replica has not joined its cluster yet';
   const successor = members.find(({ id }) => id === to);
   if (successor === undefined) return `replica ${to} is not a member of the cluster`;
   const { chosenUpTo, reachable, role, version } = successor;

@@ -43,7 +43,8 @@ export async function checkArchive(
   // Read the end before listing files: a running writer updates it after the files it covers.
   const latest = await archive.latest();
   const bases: Piece[] = [];
-  for (const base of await archive.bases()) {
+  const listed = await archive.bases();
+  for (const base of listed) {
     const read = namesOnly ? checkSize(base) : readBase(archive, base, reporter);
     if (await isIntact(base, read)) bases.push(base);
   }
@@ -79,6 +80,7 @@ export async function checkArchive(
   }
   if (bases.length === 0) problems.push('there is no intact base, so nothing can be restored');
   if (latest === undefined) problems.push(unknownEndText(archive));
+  if (problems.length > 0) await archive.refuseIfPruned(listed[0]);
   const reachesEnd = latest !== undefined && (periods.at(-1)?.to.slot ?? -1) >= lastSlot;
   return { periods, problems, reachesEnd };
 }

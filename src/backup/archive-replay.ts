@@ -52,11 +52,17 @@ export async function withReplay<Result>(
       const loaded = await loadBase(job, base, database);
       if (typeof loaded === 'string') return loaded;
       const { engine, head, level } = loaded;
-      const wallMs = await new LogReplay(job, { engine, level, base }).run();
+      const wallMs = await new LogReplay(job, { engine, level, base })
+        .run()
+        .catch(async (error: unknown) => {
+          if (error instanceof BackupError) await job.archive.refuseIfPruned(base);
+          throw error;
+        });
       await flushState(engine);
       return { result: await use({ wallMs, open: () => backupOf(engine, head) }) };
     });
     if (typeof outcome === 'object') return outcome.result;
+    await job.archive.refuseIfPruned(base);
     job.reporter.note(`Warning: ${outcome}`);
   }
   throw new BackupError('not-restorable', 'no base from before that moment is intact');
@@ -72,7 +78,7 @@ async function loadBase({ archive, reporter }: Job, base: Piece, database: Datab
         isReading = true;
         for await (const batch of metered(
           content.items,
-          reporter.meter('keys of the base'),
+          reporter.meter('keys'),
           ({ length }) => length,
         )) {
           isReading = false;

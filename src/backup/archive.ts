@@ -195,6 +195,18 @@ export class Archive {
     return file;
   }
 
+  /** Throws if a base that was listed is gone, so that a reader does not mistake that for damage. */
+  async refuseIfPruned(base: Piece | undefined): Promise<void> {
+    if (base === undefined || (await this.bases()).some(({ name }) => name === base.name)) return;
+    throw new BackupError(
+      'interrupted',
+      'files of the archive were deleted while it was being read, as retention does',
+      {
+        hints: ['run the command again; to keep the oldest files, stop the writer first'],
+      },
+    );
+  }
+
   /** Describes a damaged or missing archive file. Rethrows any other error, such as an outage. */
   damageOf({ name }: Piece, error: unknown): string {
     if (isMissing(error)) return `${this.store.locate(name)} is missing`;

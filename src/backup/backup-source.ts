@@ -104,7 +104,11 @@ export async function withSource<Result>(
 export const withDatabase: WithDatabase = (use) =>
   inScratch(async (directory) => {
     const database = await openLevelDatabase(directory);
-    return use(database).finally(() => database.close());
+    try {
+      return await use(database);
+    } finally {
+      await database.close();
+    }
   });
 
 /** Calls `use` with an unused path in a private temporary directory, and cleans up afterwards. */

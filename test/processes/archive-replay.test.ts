@@ -1,7 +1,7 @@
 /** Archives of a real replica, written round by round, then damaged and replayed. */
 import { fail } from 'node:assert';
 import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { checkArchive } from '../../src/backup/archive-check.ts';
 import { claimArchive, openArchive } from '../../src/backup/archive-manifest.ts';
 import { pruneArchive } from '../../src/backup/archive-retention.ts';
@@ -261,6 +261,16 @@ test('a damaged base is replaced by the one before it, and retention keeps a who
   truncateSync(store.locate(newest?.name ?? ''), 100);
   expect(await valueAt()).toBe('third');
   expect(notes.at(-1)).toContain(newest?.name);
+});
+
+test('files that retention deletes during a check are not reported as damage', async () => {
+  await put('first', await newWriter());
+  await newWriter({ baseEveryMs: 0 });
+  const [checked, later] = [await archive(), { clusterMs: DAY_MS, wallMs: Date.now() + DAY_MS }];
+  const listed = await checked.bases();
+  await pruneArchive(checked, later, 1, new AbortController().signal);
+  vi.spyOn(checked, 'bases').mockResolvedValueOnce(listed);
+  await expect(checkArchive(checked, reporter, false)).rejects.toThrow('as retention does');
 });
 
 test('the files of two writers overlap, and stand in for each other', async () => {

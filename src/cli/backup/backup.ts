@@ -112,8 +112,8 @@ async function backupBySchedule(
     everyMs,
     keep,
     reporter: reporterOf(session.out),
-    onFailure: async (error, step) => {
-      await runReported(session.out, () => Promise.reject(error));
+    onFailure: async (failure, step) => {
+      await runReported(session.out, () => Promise.reject(failure));
       if (step === 'pruning') session.out.note('old backups were not deleted');
       else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
     },
