@@ -10,14 +10,14 @@ const PURE_FOLDERS = [
   ...['paxos', 'kv', 'replica', 'host'].map((name) => `src/${name}`),
   ...['checkers', 'explorer', 'simulator'].map((name) => `test/harness/${name}`),
 ];
-/** The command lines of the simulator and the explorer read files and start threads. */
-const COMMAND = /^test\/harness\/[^/]+\/command\//;
+/** The harness's command lines read files and start threads, and backups need promises. */
+const EXEMPT = /^test\/harness\/[^/]+\/(command|backups)\//;
 const FORBIDDEN_FOLDERS =
   /\/(utils?|helpers?|interfaces|types|managers?|services?|common|misc|shared)\//;
 
 export function impureImports(files: readonly SourceFile[]): readonly string[] {
   return files
-    .filter((file) => PURE_FOLDERS.includes(folderOf(file.path)) && !COMMAND.test(file.path))
+    .filter((file) => PURE_FOLDERS.includes(folderOf(file.path)) && !EXEMPT.test(file.path))
     .flatMap((file) =>
       importsOf(file.text)
         .filter((name) => !name.startsWith('.'))

@@ -173,10 +173,20 @@ function folderOfNode(major: number): string | undefined {
   return find();
 }
 
+let packed: { readonly name: string; readonly content: Buffer } | undefined;
+
+/** Packing is slow, so it is done once. */
+function packInto(folder: string): void {
+  if (packed !== undefined) return writeFileSync(path.join(folder, packed.name), packed.content);
+  const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder];
+  const name = execFileSync('npm', pack, { encoding: 'utf8' }).trim();
+  packed = { name, content: readFileSync(path.join(folder, name)) };
+}
+
 describe('installed in an empty folder, a cluster starts, takes a write and returns it', () => {
   test('from the file of npm pack, offline and without scripts', async () => {
     const folder = emptyFolder();
-    execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]);
+    packInto(folder);
     const install = 'npm install --offline --ignore-scripts --no-audit --no-fund ./synod-*.tgz';
     sh(folder, install, { NODE_ENV: 'production', npm_config_cache: path.join(folder, 'cache') });
     expect(sh(folder, 'ls node_modules').trim()).toBe('synod');
@@ -194,7 +204,7 @@ describe('installed in an empty folder, a cluster starts, takes a write and retu
     );
     const variables = { PATH: `${bin}:${process.env['PATH']}` };
     const folder = emptyFolder();
-    execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]);
+    packInto(folder);
     sh(folder, 'npm install --offline --no-audit --no-fund ./synod-*.tgz', variables);
     expect(sh(folder, 'node -v', variables)).toContain(`v${major}.`);
     await isUsable(folder, variables);

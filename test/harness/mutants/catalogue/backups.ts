@@ -16,7 +16,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'confirm(probed && options.wallMs())',
       },
     ],
-    hints: [],
+    hints: [4],
   },
   {
     ...COMMON,
@@ -30,7 +30,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'head.wallMs || wallMsOf(command)',
       },
     ],
-    hints: [],
+    hints: [3],
   },
   {
     ...COMMON,
@@ -44,7 +44,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'if (passes.firstLaterSlot < 0)',
       },
     ],
-    hints: [],
+    hints: [54],
   },
   {
     ...COMMON,
@@ -58,7 +58,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'Math.min(Infinity + clusterMs,',
       },
     ],
-    hints: [],
+    hints: [8],
   },
   {
     ...COMMON,
@@ -72,7 +72,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: '(isComplete(base) || base.bytes > 0) && ageOf',
       },
     ],
-    hints: [],
+    hints: [284],
   },
   {
     ...COMMON,
@@ -86,7 +86,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: "if (kind === undefined || kind.includes('another')) older",
       },
     ],
-    hints: [],
+    hints: [9],
   },
   {
     ...COMMON,
@@ -100,7 +100,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'one.name.localeCompare(other.name)',
       },
     ],
-    hints: [],
+    hints: [7],
   },
   {
     ...COMMON,
@@ -114,7 +114,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'if (!isComplete(base) && base.bytes === 0)',
       },
     ],
-    hints: [],
+    hints: [21],
   },
   {
     ...COMMON,
@@ -128,7 +128,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'return isComplete(piece) || piece.bytes > 0 ||',
       },
     ],
-    hints: [],
+    hints: [8],
   },
   {
     ...COMMON,
@@ -147,7 +147,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [],
+    hints: [5],
   },
   {
     ...COMMON,
@@ -155,7 +155,7 @@ export const BACKUPS: readonly Mutant[] = [
     title: 'a writer does not compare the files of another writer with the cluster',
     expected: ['B4'],
     mutations: [{ file: 'backup/log-copier.ts', find: '[end, ...files]', replace: '[end]' }],
-    hints: [],
+    hints: [184],
   },
   {
     ...COMMON,
@@ -169,6 +169,6 @@ export const BACKUPS: readonly Mutant[] = [
         replace: "if (!(error instanceof StoreError) || error.kind === 'full') throw error;",
       },
     ],
-    hints: [],
+    hints: [3],
   },
 ];

@@ -64,6 +64,8 @@ export class BackedUpCluster {
       ({ id }) => new SimulatedReplica({ ...shared, id, members, network }),
     );
     for (const replica of this.replicas) {
+      if (this.areLeadersRight)
+        this.skewsMs.set(replica.id, this.#random.pick([0, 20_000, -20_000]));
       replica.clock.wallMs = () => {
         const isRight = this.areLeadersRight && replica.host?.replica?.core.role.name === 'leader';
         return (

@@ -55,7 +55,7 @@ export async function tryRestore(
     .at(-1);
   const history = newest?.histories[0];
   const puts =
-    history?.puts.filter(({ slot }) => slot >= oldest && slot <= (newest?.slot ?? 0) + 2) ?? [];
+    history?.puts.filter(({ slot }) => slot >= oldest && slot <= (newest?.slot ?? 0) + 8) ?? [];
   if (archive === undefined || history === undefined || puts.length === 0) return undefined;
   const put = random.pick(random.chance(0.3) ? puts.slice(-3) : puts);
   const timeMs =

@@ -12,7 +12,7 @@ export class BlindGhost extends Ghost {
   override arrived = ignore;
   override sent = ignore;
 
-  override startsOver(..._: Parameters<Ghost['startsOver']>): void {}
-  override event(..._: Parameters<Ghost['event']>): void {}
-  override watchStorage(..._: Parameters<Ghost['watchStorage']>): void {}
+  override startsOver(..._arguments: Parameters<Ghost['startsOver']>): void {}
+  override event(..._arguments: Parameters<Ghost['event']>): void {}
+  override watchStorage(..._arguments: Parameters<Ghost['watchStorage']>): void {}
 }
