@@ -35,38 +35,62 @@ export async function goalOf(archive: Archive, target: Target): Promise<Goal> {
   let { slot } = newest;
   const passes = new Passes(timeMs, oldest);
   for await (const piece of archive.logAfter((timeMs === Infinity ? newest : oldest).slot)) {
-    passes.add(piece);
+    if (timeMs < Infinity) passes.add(piece);
     if (isWithin(piece)) slot = Math.max(slot, piece.slot);
     if (piece.slot > end.slot) end = piece;
   }
-  if (passes.firstLaterSlot < slot)
-    throw ambiguous(timeMs, passes.with(isWithin(end) ? end : newest));
+  if (passes.firstSlot < slot) throw ambiguous(timeMs, passes.with(isWithin(end) ? end : newest));
   return { ...target, bases, slot, end, latest };
 }
 
-/** Follows the times of the log files, and notes each place where they pass a given time. */
+/** Smaller steps back also occur with right clocks, between the batches of rival leaders. */
+const MIN_STEP_BACK_MS = 1_000;
+/** The writer's reports date the log at least this often. */
+const MAX_UNDATED_MS = 30_000;
+
+/** Follows the times of the log files, and notes each place where the clock may have passed a time. */
 class Passes {
-  firstLaterSlot: Slot = Infinity;
   readonly #timeMs: number;
-  readonly #before: Position[] = [];
+  readonly #start: Position;
+  /** The last position before each pass, and the highest slot that this pass can lead to. */
+  #passes: { readonly before: Position; readonly slot: Slot; readonly isDoubtful: boolean }[] = [];
   #last: Position;
 
   constructor(timeMs: number, start: Position) {
     this.#timeMs = timeMs;
+    this.#start = start;
     this.#last = start;
   }
 
+  get firstSlot(): Slot {
+    return this.#passes[0]?.slot ?? Infinity;
+  }
+
   add(piece: Piece): void {
-    if (piece.wallMs > this.#timeMs) {
-      this.firstLaterSlot = Math.min(this.firstLaterSlot, piece.slot);
-      if (this.#last.wallMs <= this.#timeMs) this.#before.push(this.#last);
-    }
+    const [before, timeMs] = [this.#last, this.#timeMs];
+    // A base is dated later than its writes, so it shows no step back.
+    const isFirst = before === this.#start;
     this.#last = piece;
+    if (before.wallMs > timeMs && !isFirst) return;
+    const backMs = isFirst ? 0 : before.wallMs - piece.wallMs;
+    if (piece.wallMs > timeMs) {
+      this.#passes.push({ before, slot: piece.slot, isDoubtful: false });
+    } else if (backMs > MIN_STEP_BACK_MS) {
+      // The clock may have run on unseen before it went back. A time well after that is in doubt
+      // only until the clock has caught up.
+      const isDoubtful = timeMs > before.wallMs + Math.min(backMs, MAX_UNDATED_MS);
+      this.#passes.push({ before, slot: before.slot, isDoubtful });
+    } else {
+      this.#passes = this.#passes.filter(
+        (one) => !one.isDoubtful || one.before.wallMs >= piece.wallMs,
+      );
+    }
   }
 
   /** The last position before each pass, and `last` if it comes after them. */
   with(last: Position): readonly Position[] {
-    return last.slot > (this.#before.at(-1)?.slot ?? 0) ? [...this.#before, last] : this.#before;
+    const all = this.#passes.map(({ before }) => before);
+    return last.slot > (all.at(-1)?.slot ?? 0) ? [...all, last] : all;
   }
 }
 
@@ -77,7 +101,7 @@ export function ambiguous(timeMs: number, moments: readonly Omit<Position, 'slot
     {
       instead: moments.map((moment) => ({
         revision: moment.revision,
-        text: `the clock reached that time after ${momentText(moment)}`,
+        text: `it can mean a moment shortly after ${momentText(moment)}`,
       })),
     },
   );

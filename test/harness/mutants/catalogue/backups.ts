@@ -40,8 +40,8 @@ export const BACKUPS: readonly Mutant[] = [
     mutations: [
       {
         file: 'backup/restore-goal.ts',
-        find: 'if (passes.firstLaterSlot < slot)',
-        replace: 'if (passes.firstLaterSlot < 0)',
+        find: 'if (passes.firstSlot < slot)',
+        replace: 'if (passes.firstSlot < 0)',
       },
     ],
     hints: [54],
