@@ -57,7 +57,7 @@ function repository(): string {
   });
   for (const file of files.split('\0').filter((name) => name !== '')) {
     mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
-    cpSync(file, path.join(folder, file));
+    cpSync(file, path.join(folder, file), { recursive: true, verbatimSymlinks: true });
   }
   const author = '-c user.name=test -c user.email=test@localhost';
   sh(folder, `git init -q && git add . && git ${author} commit -qm all`);
