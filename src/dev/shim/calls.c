@@ -116,6 +116,9 @@ int ftruncate64(int fd, off_t length) {
   return result;
 }
 
+/* A libuv that is built apart from Node calls it by this name. */
+int ftruncate(int fd, off_t length) { return ftruncate64(fd, length); }
+
 #define READING(fd, call)                                           \
   int file = file_of(fd);                                           \
   if (file == NO_FILE) return call;                                 \
