@@ -35,7 +35,7 @@ export const LOG: readonly Mutant[] = [
         replace: '  return parts.slice(0, 1);',
       },
     ],
-    hints: [20],
+    hints: [3],
   },
   {
     id: 'M30a',
