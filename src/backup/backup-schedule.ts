@@ -90,7 +90,7 @@ async function prune(
     else warn(`${store.locate('')} has backups ${kind}. They stay until you delete them`);
   }
   const surplus = older.slice(0, Math.max(0, older.length + 1 - keep));
-  if (surplus.length === 0 || (added === undefined && !(await seemsGood(store, good)))) return;
+  if (surplus.length === 0 || (added === undefined && !(await isIntact(store, good)))) return;
   for (const { name } of surplus) {
     assert(name !== good.name, 'retention keeps the newest good backup');
     await store.remove(name);
@@ -108,8 +108,7 @@ function whyKept(
     : undefined;
 }
 
-/** An encrypted backup cannot be read back, but it was verified while it was written. */
-async function seemsGood(store: ObjectStore, { name }: NumberedBackup): Promise<boolean> {
-  if (name.endsWith('.age')) return true;
+/** False for an encrypted backup, which the writer cannot read back. */
+async function isIntact(store: ObjectStore, { name }: NumberedBackup): Promise<boolean> {
   return (await checkBackup(readBackupIn(store, name)).catch(unlessUnreadable)) !== undefined;
 }
