@@ -87,7 +87,7 @@ async function prune(
   for (const backup of all.slice(0, all.indexOf(good))) {
     const kind = whyKept(backup, good.head);
     if (kind === undefined) older.push(backup);
-    else warn(`${store.locate('')} has backups ${kind}. They stay until you delete them`);
+    else warn(`${store.locate('')} has backups ${kind}. They were not deleted`);
   }
   const surplus = older.slice(0, Math.max(0, older.length + 1 - keep));
   if (surplus.length === 0 || (added === undefined && !(await isIntact(store, good)))) return;
