@@ -46,7 +46,7 @@ async function isServed(): Promise<boolean> {
 }
 
 test('headers that arrive a byte at a time get a 408 within the time for headers', async () => {
-  http = await startHttp({ headersMs: 1_000 });
+  http = await startHttp({ headersMs: 400 });
   const socket = await open('GET /v1/kv/a HTTP/1.1\r\nHost: a\r\nX: ');
   const received = receiveAll(socket);
   const drip = setInterval(() => socket.write('x'), 20);
@@ -58,7 +58,7 @@ test('headers that arrive a byte at a time get a 408 within the time for headers
 });
 
 test('a body that arrives a byte at a time gets a 408 and uses no slot', async () => {
-  http = await startHttp({ headersMs: 1_000, receiveMs: 1_100 });
+  http = await startHttp({ headersMs: 300, receiveMs: 400 });
   const socket = await open('PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 9999\r\n\r\n');
   const received = receiveAll(socket);
   const drip = setInterval(() => socket.write('x'), 20);

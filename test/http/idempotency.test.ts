@@ -172,7 +172,7 @@ describe('a write with a key', () => {
 
   test('has an unknown outcome if its body does not arrive in time', async () => {
     await http.server.close();
-    http = await startHttp({ headersMs: 1_000, receiveMs: 1_000 });
+    http = await startHttp({ headersMs: 100, receiveMs: 100 });
     const head = 'PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nIdempotency-Key: k\r\n';
     const { body, status } = await sendRaw(http.port, `${head}Content-Length: 9\r\n\r\nhalf`);
     expect([status, JSON.parse(body)]).toEqual([

@@ -444,14 +444,14 @@ test('a write without a response is reported as unknown, with the way to find ou
   const cluster = clusterOf();
   for (const replica of cluster.replicas) replica.pause();
   try {
-    expect(await synod('put', 'greeting', 'hi', '--timeout', '1s')).toEqual({
+    expect(await synod('put', 'greeting', 'hi', '--timeout', '300ms')).toEqual({
       status: 6,
       stdout: '',
       stderr: expect.stringMatching(
-        /^synod: unknown: sent to \S+, no response within 1000 ms; the write may have happened\n {2}check it: {2}synod get greeting --meta\n$/,
+        /^synod: unknown: sent to \S+, no response within 300 ms; the write may have happened\n {2}check it: {2}synod get greeting --meta\n$/,
       ),
     });
-    const incremented = await synod('incr', 'count', '--timeout', '1s');
+    const incremented = await synod('incr', 'count', '--timeout', '300ms');
     expect(incremented.stderr).toMatch(
       /repeat it safely: {2}synod incr count .*--idempotency-key \w+/,
     );

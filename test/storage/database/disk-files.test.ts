@@ -66,7 +66,7 @@ it.runIf(isLinux)('keeps a bounded number of files open, and none after closing'
   for (const name of names) writeFileSync(join(folder, name), name);
   const ranges = names.map((name) => ({ name, position: 0, length: 9 }));
   expect((await read(database.files, ranges)).map(String)).toEqual(names);
-  await expect.poll(openFiles, { timeout: 30_000 }).toBe(256);
+  await expect.poll(openFiles).toBe(256);
   await database.close();
   expect(openFiles()).toBe(0);
 });

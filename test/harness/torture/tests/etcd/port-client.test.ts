@@ -81,7 +81,7 @@ describe.each(ETCD_APIS)('over %s', (via) => {
   test('a request whose connection breaks is unknown, and is not repeated', async () => {
     const client = await clientOf(via, 'breaks', { connectsOnce: true });
     expect(await client.ask(PUT)).toMatchObject({ type: 'unknown' });
-    await expect.poll(async () => (await client.ask(PUT)).type, { timeout: 30_000 }).toBe('fail');
+    await expect.poll(async () => (await client.ask(PUT)).type).toBe('fail');
   });
 
   test("a request that etcd's API cannot express is not sent", async () => {
