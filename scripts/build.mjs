@@ -34,6 +34,8 @@ const STEPS = [
 ];
 /** The harness is compiled for tools such as `npm run simulate`. The package builds without it. */
 const SOURCE_FOLDERS = ['src', 'scripts', 'test/harness'];
+/** `src/client/dist` exists while the client is being packed. */
+const NOT_SOURCE = new Set(['tests', 'dist']);
 const SETTINGS = [
   'package-lock.json',
   'tsconfig.json',
@@ -80,14 +82,16 @@ function isCurrent() {
   return isComplete && readFileSync(STAMP, 'utf8') === source;
 }
 
+function sourceFiles(folder) {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
+    const name = `${folder}/${entry.name}`;
+    if (entry.isDirectory()) return NOT_SOURCE.has(entry.name) ? [] : sourceFiles(name);
+    return /\.(?:tsx?|mjs|jsonl|css|html|sh|c|h)$/.test(name) ? [name] : [];
+  });
+}
+
 function hashOfSource() {
-  const files = SOURCE_FOLDERS.filter(existsSync)
-    .flatMap((folder) =>
-      readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`),
-    )
-    .filter(
-      (name) => /\.(?:tsx?|mjs|jsonl|css|html|sh|c|h)$/.test(name) && !name.includes('/tests/'),
-    );
+  const files = SOURCE_FOLDERS.filter(existsSync).flatMap(sourceFiles);
   const hash = createHash('sha256');
   for (const name of [
     ...SETTINGS.filter(existsSync),

@@ -124,6 +124,7 @@ test('builds only new or changed source, and explains what to run without a comp
   expect(checkout.built).toContain('first');
 
   checkout.removePackages();
+  checkout.writeSource('src/client/dist/client.d.ts', 'output of packing the client');
   expect(checkout.start()).toEqual({ status: 0, said: '' });
   checkout.writeSource('src/main.ts', 'second');
   const refused = { status: 1, said: expect.stringContaining(ADVICE) };
