@@ -23,6 +23,7 @@
  *   6  - replicas compare their histories by a chained hash
  *      - keys may be longer than 1,024 bytes
  *      - the state has a summary of old deletions (storage/engine/old-deletions.ts)
+ *      - followers collect their own quorums, and can hold read leases
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -102,6 +103,10 @@ export const SHARED_ETCD_URLS: Level = 6;
 export const LONG_KEYS: Level = 6;
 /** From this cluster level on, the state and its snapshots have a summary of old deletions. */
 export const OLD_DELETIONS: Level = 6;
+/** From this cluster level on, a follower can collect votes and confirmations from all voters. */
+export const FOLLOWER_QUORUMS: Level = 6;
+/** From this cluster level on, the membership can name holders of read leases. */
+export const FOLLOWER_LEASES: Level = 6;
 
 /** A membership's cluster level. Level 1 is implicit, as version 0.1.0 rejects unknown fields. */
 export function levelOf(membership: { readonly level?: Level }): Level {

@@ -29,6 +29,8 @@ export interface Member extends Address {
   readonly role: MemberRole;
   /** For a joining member: the member that leaves when this one becomes a voter. */
   readonly replaces?: ReplicaId;
+  /** Lets this member hold a read lease of this length. Writes wait for it while it does. */
+  readonly readLeaseMs?: number;
 }
 
 export interface QuorumSizes {
@@ -134,7 +136,8 @@ function isSameMember(a: Member, b: Member | undefined): boolean {
     a.role === b.role &&
     a.peerUrl === b.peerUrl &&
     a.clientUrl === b.clientUrl &&
-    a.replaces === b.replaces
+    a.replaces === b.replaces &&
+    a.readLeaseMs === b.readLeaseMs
   );
 }
 
