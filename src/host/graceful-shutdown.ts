@@ -100,7 +100,7 @@ export class GracefulShutdown {
     const { reads, requests } = replica.waiting;
     // If the whole cluster is stopping, no leader will come to finish the pending requests.
     const isWorthWaiting = reads + requests > 0 && !replica.isLongLeaderless;
-    if (isWorthWaiting || this.#isFlushing) return;
+    if (isWorthWaiting || replica.readLease.isOwed || this.#isFlushing) return;
     this.#isFlushing = true;
     replica.flusher.flushBeforeClose(() => this.#end());
   }

@@ -11,6 +11,7 @@ import type { Candidate, Checking, CoreState, PromiseReport } from './core-state
 import { backOff, isRoundTooHigh, stepDown, withBackoff } from './election.ts';
 import { lead } from './leader.ts';
 import { learnAnnounced } from './learner.ts';
+import { hearHolder } from './lease-holders.ts';
 import { isPhase1Quorum } from './membership.ts';
 import type { CampaignChecked, Prepare, PromiseMessage, Rejected, TakeOver } from './messages.ts';
 import { isBoundByLease } from './read-lease.ts';
@@ -208,6 +209,7 @@ export function receivePromise(
   const { core } = context;
   const { role } = core;
   notePeer(core, from, message.chosenUpTo);
+  if (role.name === 'leader' && isSame(role.ballot, message.ballot)) hearHolder(role, from, 0);
   if (role.name !== 'candidate' || !isSame(role.ballot, message.ballot)) return;
   const known = role.reports.get(from);
   if (isComplete(known)) return;
@@ -242,7 +244,7 @@ export function leadIfReady(context: StepContext): void {
     fetchIfBehind(context, 0);
     return;
   }
-  lead(context, role.ballot, inherit(core, complete));
+  lead(context, role, inherit(core, complete));
 }
 
 /** For each open slot, the reported proposal with the highest ballot. P2c requires proposing it. */

@@ -53,11 +53,27 @@ export interface Fetching {
   ticks: number;
 }
 
+/** The votes of one ballot that a follower has received for open slots (shared-votes.ts). */
+export interface Tally {
+  readonly ballot: Ballot;
+  /** The leader has voted for all its proposals up to this slot. */
+  leaderUpTo: Slot;
+  /** The votes of the other followers. */
+  readonly votes: Map<Slot, Set<ReplicaId>>;
+  /** The lease holders that each `accept` named. Empty if the membership names none. */
+  readonly holders: Map<Slot, readonly ReplicaId[]>;
+}
+
+export function newTally(ballot: Ballot): Tally {
+  return { ballot, leaderUpTo: 0, votes: new Map(), holders: new Map() };
+}
+
 export interface LearnerState {
   chosenUpTo: Slot;
   appliedUpTo: Slot;
   /** The highest `chosenUpTo` that a leader has announced, and the ballot of that leader. */
   announced: { readonly ballot: Ballot; readonly upTo: Slot };
+  tally: Tally;
   /** The highest `chosenUpTo` reported by each peer. */
   readonly peersChosenUpTo: Map<ReplicaId, Slot>;
   /** Ticks without progress although a slot above `chosenUpTo` is known to be chosen. */
@@ -166,6 +182,53 @@ export interface ReadRound {
   backoffTicks: number;
 }
 
+/** A read for which this follower collects the confirmations (quorum-reads.ts). */
+export interface QuorumRead {
+  readonly nonce: number;
+  readonly ballot: Ballot;
+  readonly confirmed: Set<ReplicaId>;
+  /** The leader's read bound, once its answer has arrived. */
+  readIndex: Slot | undefined;
+}
+
+/** The read lease that the membership lets this replica hold (held-lease.ts), by its own clock. */
+export interface HeldLease {
+  readonly ballot: Ballot;
+  untilMs: number;
+  /** The highest slot of this ballot that a grant has carried, or that this replica voted for. */
+  upTo: Slot;
+  /** Whether this replica has voted for a stop in this ballot. */
+  hasStop: boolean;
+  /** Grants that count from this time or an earlier one are ignored. */
+  voidUpToMs: number;
+  isReturned: boolean;
+}
+
+interface LeaseRequest {
+  readonly nonce: number;
+  /** The first heartbeat that left after the request had arrived. */
+  readonly nextBeat: number;
+  /** When a lease for this request has surely ended. */
+  readonly untilMs: number;
+  /** The slot that its grant carries; `undefined` until it is granted. */
+  grantedUpTo: Slot | undefined;
+}
+
+/** What a leader knows about a follower that may hold a read lease (lease-holders.ts). */
+export interface Holder {
+  readonly forMs: number;
+  /** When any lease from an earlier leader has surely ended. */
+  inheritedUntilMs: number;
+  requests: LeaseRequest[];
+  /** The highest slot that the holder has voted for in this ballot. */
+  votedUpTo: Slot;
+  /** The slot whose vote is being timed. `dueAtMs` is cleared once the vote has counted as late. */
+  timed: { readonly slot: Slot; dueAtMs: number | undefined } | undefined;
+  /** How long, and until when, the holder gets no grant after a late vote. */
+  pauseMs: number;
+  pausedUntilMs: number;
+}
+
 /** The leader's read lease (read-lease.ts), timed by its own clock. */
 export interface Lease {
   /** For each peer, the time until which the leader may rely on that peer's read lease grant. */
@@ -231,6 +294,7 @@ export interface Leader {
   quickest: ReadonlySet<ReplicaId> | undefined;
   /** The read lease; `undefined` if leases are off or the leader gave them up for this ballot. */
   lease: Lease | undefined;
+  readonly holders: ReadonlyMap<ReplicaId, Holder>;
   /** The leadership handover in progress. At most one more batch is proposed (transfer.ts). */
   transfer: { readonly to: ReplicaId; ticks: number; takesLastBatch: boolean } | undefined;
   /** The acceptors of recent slots, for inspecting the log and recognizing duplicate votes. */
@@ -258,6 +322,8 @@ export interface CoreState {
   readonly learner: LearnerState;
   readonly election: ElectionState;
   readonly grants: Grants;
+  held: HeldLease;
+  quorumRead: QuorumRead | undefined;
   /** The unique id of this replica's data directory; `undefined` until a membership lists it. */
   readonly incarnation: Incarnation | undefined;
   /** Whether the membership lists this replica with its current data directory. Needed to vote. */
@@ -340,6 +406,11 @@ export function isNoopChosen({ learner, role }: CoreState): boolean {
   return role.name === 'leader' && learner.chosenUpTo >= role.firstOwnSlot;
 }
 
+/** Whether a leader knows all that earlier leaders had chosen, and has not proposed a stop. */
+export function mayServeReads(core: CoreState, role: Leader): boolean {
+  return isNoopChosen(core) && role.stop === undefined;
+}
+
 /** A leader's read index: the highest slot that a follower may have learned from it as chosen. */
 export function readBound({ learner, role }: CoreState): Slot {
   return Math.max(learner.chosenUpTo, role.name === 'leader' ? role.sharedUpTo : 0);
@@ -375,6 +446,7 @@ export function createCoreState(options: CoreOptions): CoreState {
       chosenUpTo: recovered.appliedUpTo,
       appliedUpTo: recovered.appliedUpTo,
       announced: { ballot: ZERO_BALLOT, upTo: 0 },
+      tally: newTally(ZERO_BALLOT),
       peersChosenUpTo: new Map(),
       behindTicks: 0,
       fetching: undefined,
@@ -398,6 +470,15 @@ export function createCoreState(options: CoreOptions): CoreState {
       random: options.seed,
     },
     grants: { silentUntilMs: 0, last: undefined },
+    held: {
+      ballot: ZERO_BALLOT,
+      untilMs: 0,
+      upTo: 0,
+      hasStop: false,
+      voidUpToMs: options.nowMs,
+      isReturned: false,
+    },
+    quorumRead: undefined,
     incarnation,
     isNamed: named !== undefined && named === incarnation,
     isSuspect: options.isSuspect ?? false,

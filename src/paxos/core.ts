@@ -27,13 +27,16 @@ import type { Effect, Input } from './effects.ts';
 import { receiveLinkClosed } from './election.ts';
 import { answerEnded, finishEpoch, noteLaterEpoch, receiveEpochEnded } from './epochs.ts';
 import { announce, receiveHeard } from './heartbeats.ts';
+import { returnLease, voidHeldLease } from './held-lease.ts';
 import { propose, proposeStop, receiveAccepted, tickLeader } from './leader.ts';
 import { learnAnnounced, receiveApplied, receiveTrimmed, resumeChosen } from './learner.ts';
+import { receiveLeaseReturned } from './lease-holders.ts';
 import { memberOf } from './membership.ts';
 import type { Message } from './messages.ts';
+import { collectRead, receiveConfirmRead, receiveReadConfirmed } from './quorum-reads.ts';
 import { isBoundByLease, voidLease } from './read-lease.ts';
 import { read, receiveLeaderConfirmed, receiveReadIndex, receiveReadIndexed } from './reads.ts';
-import { learnFromVotes } from './shared-votes.ts';
+import { countVote } from './shared-votes.ts';
 import { becomeSuspect, mayCampaign } from './suspect.ts';
 import { receiveHandOver, transfer } from './transfer.ts';
 import type { StepContext } from './step-context.ts';
@@ -99,6 +102,12 @@ function handleInput(context: StepContext, input: Input): void {
     case 'read':
       read(context, input.nonce);
       break;
+    case 'collectRead':
+      collectRead(context, input.nonce);
+      break;
+    case 'returnLease':
+      returnLease(context);
+      break;
     case 'linkClosed':
       receiveLinkClosed(context, input.peer);
       if (core.learner.fetching?.isArriving !== true) stopWaitingFor(core, input.peer);
@@ -127,6 +136,7 @@ function handleInput(context: StepContext, input: Input): void {
       break;
     case 'machinePaused':
       voidLease(context);
+      voidHeldLease(context);
       break;
     case 'campaign':
       if (mayCampaign(core) && !isBoundByLease(context, core.self))
@@ -178,9 +188,9 @@ function receiveInEpoch(
         ? receiveAccept(context, from, message)
         : undefined;
     case 'accepted':
-      return from === message.ballot.leader && from !== core.self
-        ? learnFromVotes(context, message.ballot, message.slot)
-        : receiveAccepted(context, from, message);
+      return message.ballot.leader === core.self
+        ? receiveAccepted(context, from, message)
+        : countVote(context, from, message.ballot, message.slot);
     case 'announce':
       return from === core.self || isFromOwner(context, from, message)
         ? learnAnnounced(context, message.ballot, message.chosenUpTo)
@@ -203,6 +213,12 @@ function receiveInEpoch(
       return receiveReadIndex(context, from, message);
     case 'readIndexed':
       return receiveReadIndexed(context, message);
+    case 'confirmRead':
+      return receiveConfirmRead(context, from, message);
+    case 'readConfirmed':
+      return receiveReadConfirmed(context, from, message);
+    case 'leaseReturned':
+      return receiveLeaseReturned(context, from, message);
     case 'handOver':
       return receiveHandOver(context, message);
     case 'takeOver':

@@ -30,7 +30,7 @@ export type Input =
     }
   /**
    * Proposes a batch in the next slot. Only allowed while `canPropose` is true. `awaitedBy` lists
-   * the followers that forwarded its commands (shared-votes.ts).
+   * the followers that should learn of it from the votes (shared-votes.ts).
    */
   | {
       readonly type: 'propose';
@@ -43,6 +43,10 @@ export type Input =
   | { readonly type: 'stop'; readonly membership: Membership }
   /** Asks for a read index. The nonce must be one that this replica never used before. */
   | { readonly type: 'read'; readonly nonce: number }
+  /** Like `read`, but a follower asks the voters itself. A `read` may follow with the same nonce. */
+  | { readonly type: 'collectRead'; readonly nonce: number }
+  /** This replica is shutting down, and gives its read lease back (held-lease.ts). */
+  | { readonly type: 'returnLease' }
   /** The stream from a peer has ended, which hints that the peer is down. */
   | { readonly type: 'linkClosed'; readonly peer: ReplicaId }
   /** Part of a `fetch` response has arrived. Optional; it prevents timeouts on slow links. */

@@ -84,6 +84,7 @@ function succeed(before: CoreState, ended: EpochEnd, nowMs: number): CoreState {
   core.diskStalled = before.diskStalled;
   core.extraTicks = before.extraTicks;
   core.grants.silentUntilMs = before.grants.silentUntilMs;
+  core.held.isReturned = before.held.isReturned;
   for (const [peer, upTo] of learner.peersChosenUpTo) notePeer(core, peer, upTo);
   core.election.timeoutTicks += extraTimeoutTicks(before, core);
   return core;

@@ -5,6 +5,8 @@ import { clusterTimeMs } from './cluster-time.ts';
 import { type CoreState, isNoopChosen, type Leader } from './core-state.ts';
 import { hearFollower } from './election.ts';
 import { freshnessFor, nextBeat } from './freshness.ts';
+import { renewOwnLease } from './held-lease.ts';
+import { grantFor, receiveLeaseRequest } from './lease-holders.ts';
 import type { Announce, Heard, Heartbeat } from './messages.ts';
 import { receiveGrant } from './read-lease.ts';
 import { peersOf, sendNow, type StepContext } from './step-context.ts';
@@ -24,7 +26,8 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   role.heartbeatIn = core.limits.heartbeatTicks;
   for (const peer of peersOf(core)) {
     const fresh = freshnessFor(context, role, peer);
-    const own = fresh === undefined ? {} : { fresh };
+    const grant = grantFor(context, role, peer);
+    const own = { ...(fresh && { fresh }), ...(grant && { grant }) };
     sendNow(context, peer, { type: 'heartbeat', ...heartbeat, ...lease, ...time, ...own });
   }
 }
@@ -55,6 +58,8 @@ export function receiveHeard(context: StepContext, from: ReplicaId, message: Hea
     answers.set(from, { beat, nonce });
     hearFollower(role, from);
     if (role.unlinked.delete(from)) repeatSoon(role, from);
+    if (message.wantsLease === true) receiveLeaseRequest(context, role, from, nonce);
+    renewOwnLease(context, role);
   }
   if (message.lease !== undefined) receiveGrant(context, role, from, message.lease);
 }

@@ -6,6 +6,7 @@
  *
  * - In one ballot, a slot only ever has one command, also when it is sent again (I3).
  * - Votes are sets of voters, matched on ballot and slot (I9).
+ * - A chosen slot is not delivered while it waits for a lease holder (lease-holders.ts).
  * - A stop, whether inherited or new, is the last command of a ballot (I20).
  * - A leader that hears no phase 2 quorum for a timeout, or cannot write to its disk, steps down.
  */
@@ -16,6 +17,7 @@ import { FAST_HANDOVER, levelOf } from './cluster-level.ts';
 import { clusterTimeMs, startClusterTime } from './cluster-time.ts';
 import { type Command, commandBytes, type Proposal, type Slot } from './command.ts';
 import {
+  type Candidate,
   type CoreState,
   FORGOTTEN,
   type InFlight,
@@ -26,11 +28,12 @@ import { hearFollower, stepDown } from './election.ts';
 import { noBeats } from './freshness.ts';
 import { sendHeartbeats } from './heartbeats.ts';
 import { chooseNext } from './learner.ts';
+import { awaitedHolders, hearHolder, newHolders, tickHolders } from './lease-holders.ts';
 import { isPhase2Quorum, isVoter, type Membership, successorProblem } from './membership.ts';
 import type { Accept, Accepted } from './messages.ts';
 import { newLease } from './read-lease.ts';
 import { startReadRound, tickReads } from './reads.ts';
-import { shareVote } from './shared-votes.ts';
+import { learnersAmong, sharesWith, shareVote } from './shared-votes.ts';
 import { leaderTimeoutTicksOf, retransmitTicksOf } from './timeouts.ts';
 import { endBatches, isHandingOver, offerLeadership, tickTransfer } from './transfer.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type StepContext } from './step-context.ts';
@@ -50,7 +53,7 @@ const RECENT_SLOTS = 1024;
 /** Becomes leader and re-proposes the proposals found in phase 1. New slots need only phase 2. */
 export function lead(
   context: StepContext,
-  ballot: Ballot,
+  { ballot, reports }: Candidate,
   inherited: ReadonlyMap<Slot, Proposal>,
 ): void {
   const { core } = context;
@@ -72,9 +75,11 @@ export function lead(
     readQueue: [],
     quickest: undefined,
     lease: newLease(core.limits),
+    holders: newHolders(context),
     transfer: undefined,
     recentVotes: new Map(),
   };
+  for (const from of reports.keys()) hearHolder(role, from, 0);
   core.role = role;
   core.election.leader = undefined;
   reportRole(context, 'a quorum promised');
@@ -168,7 +173,7 @@ function proposeCommand(
   const entry: InFlight = {
     command,
     votes: new Set(),
-    awaitedBy,
+    awaitedBy: awaitedBy.filter((follower) => sharesWith(core, follower)),
     chosen: false,
     wasRepeated: false,
     ticks: 0,
@@ -192,6 +197,8 @@ function endReads(role: Leader, stop: Slot): void {
 
 function sendAccept(context: StepContext, role: Leader, slot: Slot, entry: InFlight): void {
   const { core } = context;
+  const holders = awaitedHolders(context, role, slot);
+  const learners = learnersAmong(core, entry.awaitedBy, holders);
   const message: Accept = {
     type: 'accept',
     epoch: core.membership.epoch,
@@ -199,8 +206,10 @@ function sendAccept(context: StepContext, role: Leader, slot: Slot, entry: InFli
     slot,
     command: entry.command,
     chosenUpTo: core.learner.chosenUpTo,
+    ...(learners.length > 0 && { learners }),
+    ...(holders.length > 0 && { holders }),
   };
-  for (const peer of peersOf(core)) {
+  for (const peer of entry.chosen ? holders : peersOf(core)) {
     if (!entry.votes.has(peer)) sendNow(context, peer, message);
   }
 }
@@ -210,24 +219,33 @@ export function receiveAccepted(context: StepContext, from: ReplicaId, message: 
   const { core } = context;
   const { role } = core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
-  if (!isVoter(core.membership, from)) return;
-  const recent = role.recentVotes.get(message.slot);
+  hearHolder(role, from, message.slot);
+  if (isVoter(core.membership, from)) addVote(core, role, from, message.slot);
+  advanceLeader(context, role);
+  if (from === core.self) shareVote(context, role, message);
+}
+
+function addVote(core: CoreState, role: Leader, from: ReplicaId, slot: Slot): void {
+  const recent = role.recentVotes.get(slot);
   if (recent?.has(from) === false) hearFollower(role, from);
   recent?.add(from);
-  const entry = role.inFlight.get(message.slot);
-  if (entry === undefined || entry.chosen) return;
+  const entry = role.inFlight.get(slot);
+  if (entry === undefined) return;
   entry.votes.add(from);
-  if (from === core.self) shareVote(context, role, message);
-  if (!isPhase2Quorum(core.membership, entry.votes)) return;
-  entry.chosen = true;
-  advanceLeader(context, role);
+  entry.chosen = isPhase2Quorum(core.membership, entry.votes);
+}
+
+/** Whether a slot needs no more votes, neither for its quorum nor from a lease holder. */
+function isSettled(context: StepContext, role: Leader, slot: Slot): boolean {
+  if (role.inFlight.get(slot)?.chosen !== true) return false;
+  return awaitedHolders(context, role, slot).length === 0;
 }
 
 /** Delivers chosen slots in order. A slot waits until all slots before it are chosen. */
 function advanceLeader(context: StepContext, role: Leader): void {
   const { learner } = context.core;
   const before = learner.chosenUpTo;
-  while (role.inFlight.get(learner.chosenUpTo + 1)?.chosen === true) {
+  while (isSettled(context, role, learner.chosenUpTo + 1)) {
     chooseNext(context);
     forget(role, learner.chosenUpTo);
   }
@@ -258,6 +276,7 @@ export function tickLeader(context: StepContext, role: Leader, diskStalled: bool
     stepDown(context, 'it reaches no quorum');
     return;
   }
+  tickHolders(context, role);
   forgetChosen(core, role);
   advanceLeader(context, role);
   role.heartbeatIn -= 1;
@@ -288,13 +307,13 @@ function forget(role: Leader, slot: Slot): void {
   role.inFlight.delete(slot);
 }
 
-/** Sends the same command again for slots that have no quorum yet. Lost messages are normal. */
+/** Sends the same command again for slots that still need votes. Lost messages are normal. */
 function retransmit(context: StepContext, role: Leader): void {
   let budget = RETRANSMIT_SLOTS;
   let timeoutTicks = retransmitTicksOf(context.core);
   for (const [slot, entry] of role.inFlight) {
     entry.ticks += 1;
-    if (entry.chosen) continue;
+    if (isSettled(context, role, slot)) continue;
     const bytesPerTick = entry.wasRepeated ? SLOW_BYTES_PER_TICK : BYTES_PER_TICK;
     timeoutTicks += Math.floor(commandBytes(entry.command) / bytesPerTick);
     if (budget === 0 || entry.ticks < timeoutTicks) continue;

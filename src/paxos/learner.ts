@@ -3,7 +3,7 @@
  *
  * - The leader announces what is chosen. A replica then treats its own accepted proposal as
  *   chosen if it accepted that proposal in the leader's ballot. An older proposal may have lost.
- * - A follower also learns from the leader's vote and its own (shared-votes.ts).
+ * - A follower also learns from votes (shared-votes.ts).
  * - All other chosen slots are fetched from a peer (catch-up.ts).
  * - `chosen` effects are emitted in slot order, once per slot, without gaps (I11), even though a
  *   leader may get slots chosen in any order.
@@ -60,6 +60,8 @@ export function chooseNext(context: StepContext): void {
   const entry = core.acceptor.accepted.get(slot);
   assert(entry !== undefined, 'I11: a chosen slot must have a command to deliver');
   core.learner.chosenUpTo = slot;
+  core.learner.tally.votes.delete(slot);
+  core.learner.tally.holders.delete(slot);
   core.election.failedCampaigns = 0;
   core.learner.behindTicks = 0;
   if (slot >= core.epochFrom) noteCommand(core, entry.command);

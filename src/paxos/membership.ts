@@ -75,6 +75,16 @@ export function memberOf(membership: Membership, id: ReplicaId): Member | undefi
   return membership.members.find((member) => member.id === id);
 }
 
+/** The length of this member's read lease; 0 if it may hold none. */
+export function readLeaseMsOf(membership: Membership, id: ReplicaId): number {
+  return memberOf(membership, id)?.readLeaseMs ?? 0;
+}
+
+/** Whether any member may hold a read lease. */
+export function namesHolders(membership: Membership): boolean {
+  return membership.members.some((member) => member.readLeaseMs !== undefined);
+}
+
 export function isPhase1Quorum(membership: Membership, ids: ReadonlySet<ReplicaId>): boolean {
   return countVoters(membership, ids) >= membership.quorums.phase1;
 }

@@ -10,16 +10,19 @@
  *
  *   each slot  leader --accept (2a)--> all           carries the leader's chosenUpTo
  *              leader <--accepted (2b)-- each        or <--rejected--
- *              leader --accepted--> a follower       the leader's own vote (shared-votes.ts)
+ *              each --accepted--> the learners       followers that count too (shared-votes.ts)
  *              leader --announce--> all              chosenUpTo, if no accept follows
  *
  *   heartbeat  leader --heartbeat--> all             carries chosenUpTo as well
  *              leader <--heard-- each                may grant a read lease (read-lease.ts)
+ *              leader <--leaseReturned-- a holder    at its shutdown (held-lease.ts)
  *
  *   read       follower --readIndex--> leader        answered at once if these two are a quorum
  *              leader --confirmLeader--> all         otherwise, with a new nonce
  *              leader <--leaderConfirmed-- a phase 2 quorum
  *              follower <--readIndexed-- leader
+ *       or     follower --confirmRead--> all voters  it collects the quorum (quorum-reads.ts)
+ *              follower <--readConfirmed-- each
  *
  *   hand-over  any replica --handOver--> leader      "hand over to this replica"
  *              leader --takeOver--> successor        "campaign now"
@@ -86,6 +89,10 @@ export interface Accept {
   readonly slot: Slot;
   readonly command: Command;
   readonly chosenUpTo: Slot;
+  /** The followers to which each acceptor also sends its vote (shared-votes.ts). */
+  readonly learners?: readonly ReplicaId[];
+  /** The lease holders without whose votes the slot must not be delivered (lease-holders.ts). */
+  readonly holders?: readonly ReplicaId[];
 }
 
 /** Phase 2b: an acceptor's vote for the leader's proposal in a slot. */
@@ -128,6 +135,23 @@ export interface Heartbeat {
   readonly fresh?: Freshness;
   /** Cluster time; absent at cluster level 1. */
   readonly timeMs?: number;
+  readonly grant?: HolderGrant;
+}
+
+/** A read lease for the receiver of a heartbeat (held-lease.ts). */
+export interface HolderGrant {
+  /** The nonce of the response that asked for the lease. The lease counts from that response. */
+  readonly nonce: number;
+  /** The leader's last proposed slot. Later ones wait for the holder's vote. */
+  readonly upTo: Slot;
+}
+
+/** The sender will not use the leases that it asked for with nonces in this range. */
+export interface LeaseReturned {
+  readonly type: 'leaseReturned';
+  readonly epoch: Epoch;
+  readonly firstNonce: number;
+  readonly lastNonce: number;
 }
 
 export interface Freshness {
@@ -154,6 +178,8 @@ export interface Heard {
   /** The sender's clock plus a random offset, opaque to the receiver (freshness.ts). */
   readonly nonce: number;
   readonly lease?: LeaseGrant;
+  /** Asks for a read lease for the sender (held-lease.ts). */
+  readonly wantsLease?: true;
 }
 
 /** Checks leadership for a read. Each attempt has a new `nonce`, so late answers are ignored. */
@@ -195,6 +221,23 @@ export interface ReadIndexed {
    * accepted the slots in between.
    */
   readonly chosenUpTo?: Slot;
+}
+
+/** A follower asks a voter whether it has promised no ballot higher than `ballot`. */
+export interface ConfirmRead {
+  readonly type: 'confirmRead';
+  readonly epoch: Epoch;
+  readonly ballot: Ballot;
+  readonly nonce: number;
+}
+
+export interface ReadConfirmed {
+  readonly type: 'readConfirmed';
+  readonly epoch: Epoch;
+  readonly ballot: Ballot;
+  readonly nonce: number;
+  /** Only from the leader of `ballot`: a read index that is valid once a quorum has confirmed. */
+  readonly bound?: { readonly readIndex: Slot; readonly chosenUpTo: Slot };
 }
 
 /** An operator's request to change the leader, forwarded by a replica that does not lead. */
@@ -250,6 +293,10 @@ export interface Status {
   readonly slowDiskMs?: number;
   /** Subscribes to the leader's commit notifications (`announce`). Absent below cluster level 5. */
   readonly subscribed?: true;
+  /** From a leader to a distant follower: the round trip between them. Absent below level 6. */
+  readonly roundTripMs?: number;
+  /** The sender holds the read lease that the membership allows it. For display only. */
+  readonly holdsLease?: true;
   /** For each other replica, the number of its latest log write known to have been durable. */
   readonly known: readonly {
     readonly id: ReplicaId;
@@ -283,6 +330,9 @@ export type Message =
   | LeaderConfirmed
   | ReadIndex
   | ReadIndexed
+  | ConfirmRead
+  | ReadConfirmed
+  | LeaseReturned
   | HandOver
   | TakeOver
   | Status

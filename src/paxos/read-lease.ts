@@ -1,6 +1,6 @@
 /**
  * Read leases (PML 5.2). While a leader holds one, it answers reads without asking its peers. They
- * are off unless `leaseGrantMs` is set.
+ * are off unless `leaseGrantMs` is set. Followers can hold another kind of lease (held-lease.ts).
  *
  *   leader --heartbeat with sentAtMs--> all
  *   leader <--heard with sentAtMs and forMs-- each acceptor that grants the lease
@@ -36,19 +36,21 @@ export function newLease({ leaseGrantMs }: CoreLimits): Lease | undefined {
   return leaseGrantMs > 0 ? { untilMs: new Map(), voidUpToMs: -1 } : undefined;
 }
 
-/** The longest pause of the machine that leases tolerate. The driver must report any longer one. */
-export function maxUnnoticedPauseMs({ leaseDriftPerMille, leaseGrantMs }: CoreLimits): number {
-  return (leaseGrantMs * leaseDriftPerMille) / 1000;
+/** The longest pause of the machine that a lease tolerates. The driver must report any longer one. */
+export function maxUnnoticedPauseMs({ leaseDriftPerMille }: CoreLimits, leaseMs: number): number {
+  return (leaseMs * leaseDriftPerMille) / 1000;
 }
 
 /**
- * How long the leader may rely on a grant of `forMs`. With a drift of d and a pause of s, up to
- * L/(1-d) + s may pass while the leader's clock shows L. While the acceptor's clock shows `forMs`,
- * at least `forMs`/(1+d) passes. So L = `forMs`(1-2d) - s is short enough.
+ * How long a holder may rely on a grant of `forMs`. With a drift of d and a pause of s, up to
+ * L/(1-d) + s may pass while the holder's clock shows L. While the granter's clock shows `forMs`,
+ * at least `forMs`/(1+d) passes. So L = `forMs`(1-2d) - s is short enough. `ownMs` is the length of
+ * lease by which the holder's driver watches for pauses.
  */
-export function countedMs(limits: CoreLimits, forMs: number): number {
+export function countedMs(limits: CoreLimits, forMs: number, ownMs = limits.leaseGrantMs): number {
   const { leaseDriftPerMille } = limits;
-  return Math.floor((forMs * (1000 - 2 * leaseDriftPerMille)) / 1000 - maxUnnoticedPauseMs(limits));
+  const pauseMs = maxUnnoticedPauseMs(limits, ownMs);
+  return Math.floor((forMs * (1000 - 2 * leaseDriftPerMille)) / 1000 - pauseMs);
 }
 
 /** Whether this replica may answer reads from its own state without asking its peers. */

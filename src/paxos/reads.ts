@@ -5,7 +5,8 @@
  * replica that has applied the read index may answer the read (I15).
  *
  * - A follower's request is itself a confirmation, for that read alone. If the two replicas are a
- *   phase 2 quorum, the leader answers without a round.
+ *   phase 2 quorum, the leader answers without a round. In other clusters, a follower can run the
+ *   round itself (quorum-reads.ts).
  * - The leader gives no read index before the `NOOP` of its own ballot is chosen. Until then it may
  *   not know everything that its predecessors had chosen.
  * - No round starts once the leader has proposed a stop, whether inherited or new. The next epoch
@@ -17,13 +18,13 @@
  *   as long as the one before, because otherwise slow answers would always come too late.
  */
 import { hasOpenStop } from './acceptor.ts';
-import { isHigher, isSame, type ReplicaId } from './ballot.ts';
+import { type Ballot, isHigher, isSame, type ReplicaId } from './ballot.ts';
 import { CONFIRMING_READS, levelOf } from './cluster-level.ts';
 import type { Slot } from './command.ts';
 import {
   type CoreState,
-  isNoopChosen,
   type Leader,
+  mayServeReads,
   readBound,
   type ReadRound,
   type ReadWaiter,
@@ -32,7 +33,7 @@ import { hearFollower } from './election.ts';
 import { learnAnnounced } from './learner.ts';
 import { isPhase2Quorum } from './membership.ts';
 import type { LeaderConfirmed, ReadIndex, ReadIndexed } from './messages.ts';
-import { isQuorumWith, learnFromVotes } from './shared-votes.ts';
+import { countVote, isQuorumWith } from './shared-votes.ts';
 import { mayVote } from './suspect.ts';
 import { retransmitTicksOf } from './timeouts.ts';
 import { peersOf, sendNow, type StepContext } from './step-context.ts';
@@ -55,11 +56,15 @@ export function read(context: StepContext, nonce: number): void {
   }
 }
 
+/** Whether this acceptor can vouch that nothing has replaced the leader of `ballot`. */
+export function mayConfirm(core: CoreState, ballot: Ballot): boolean {
+  return mayVote(core) && !isHigher(core.acceptor.promised, ballot) && !hasOpenStop(core, ballot);
+}
+
 function requestOf(core: CoreState, nonce: number): ReadIndex {
   const { epoch } = core.membership;
   const { promised } = core.acceptor;
-  const confirms =
-    levelOf(core.membership) >= CONFIRMING_READS && mayVote(core) && !hasOpenStop(core, promised);
+  const confirms = levelOf(core.membership) >= CONFIRMING_READS && mayConfirm(core, promised);
   return { type: 'readIndex', epoch, nonce, ...(confirms ? { promised } : {}) };
 }
 
@@ -75,10 +80,6 @@ export function receiveReadIndex(context: StepContext, from: ReplicaId, message:
   } else {
     addWaiter(context, role, { from, nonce });
   }
-}
-
-function mayServeReads(core: CoreState, role: Leader): boolean {
-  return isNoopChosen(core) && role.stop === undefined;
 }
 
 function refusal(core: CoreState, nonce: number): ReadIndexed {
@@ -189,7 +190,17 @@ export function receiveReadIndexed(context: StepContext, message: ReadIndexed): 
     context.effects.push({ type: 'readRefused', nonce });
     return;
   }
-  learnAnnounced(context, ballot, message.chosenUpTo ?? readIndex);
-  if (message.chosenUpTo !== undefined) learnFromVotes(context, ballot, readIndex);
+  learnFromBound(context, ballot, readIndex, message.chosenUpTo ?? readIndex);
   context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });
+}
+
+/** A leader's read bound announces its chosen slots, and is its vote for the rest. */
+export function learnFromBound(
+  context: StepContext,
+  ballot: Ballot,
+  readIndex: Slot,
+  chosenUpTo: Slot,
+): void {
+  learnAnnounced(context, ballot, chosenUpTo);
+  if (chosenUpTo < readIndex) countVote(context, ballot.leader, ballot, readIndex);
 }

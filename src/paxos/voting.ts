@@ -5,6 +5,7 @@ import { type Ballot, isHigher, type ReplicaId } from './ballot.ts';
 import { noteStamp } from './cluster-time.ts';
 import { hearBallot, hearHeartbeat, isRoundTooHigh, isSticky, yieldTo } from './election.ts';
 import { answerNonce, noteFreshness } from './freshness.ts';
+import { noteVoted, takeGrant, wantsLease } from './held-lease.ts';
 import { learnAnnounced } from './learner.ts';
 import { successorProblem } from './membership.ts';
 import type {
@@ -16,6 +17,7 @@ import type {
   Prepare,
 } from './messages.ts';
 import { grantLease, isBoundByLease } from './read-lease.ts';
+import { learnFromVotes, sendVote } from './shared-votes.ts';
 import { followWithoutVote, mayVote } from './suspect.ts';
 import { sendAfter, sendNow, type StepContext } from './step-context.ts';
 
@@ -55,7 +57,6 @@ export function receivePrepare(context: StepContext, from: ReplicaId, message: P
 /** Phase 2a -> 2b: votes for the proposal in an `accept`, unless a higher ballot is promised. */
 export function receiveAccept(context: StepContext, from: ReplicaId, message: Accept): void {
   const { core } = context;
-  const { epoch } = core.membership;
   if (isRoundTooHigh(context, from, message.ballot) || isInvalid(context, from, message)) return;
   if (!mayVote(core)) return followWithoutVote(context, message);
   if (!mayAccept(core.acceptor.promised, message.ballot)) {
@@ -67,9 +68,13 @@ export function receiveAccept(context: StepContext, from: ReplicaId, message: Ac
   // Never accept a trimmed slot (I19). The leader learns from our status that the slot is chosen.
   const isHere = slot > core.acceptor.floor && hasRoomFor(core, message);
   const isNews = isHere && accept(context, message);
-  if (isHere) sendAfter(context, core.writes, from, { type: 'accepted', epoch, ballot, slot });
+  if (isHere) {
+    noteVoted(core, message);
+    sendVote(context, message);
+  }
   hearBallot(context, ballot, true, isNews);
   learnAnnounced(context, ballot, message.chosenUpTo);
+  if (slot <= core.learner.tally.leaderUpTo) learnFromVotes(context);
 }
 
 /** Whether an `accept` is for an earlier epoch's slot, or carries an invalid next membership. */
@@ -103,8 +108,10 @@ function answerHeartbeat(context: StepContext, to: ReplicaId, message: Heartbeat
   const { epoch } = context.core.membership;
   const { ballot, beat } = message;
   noteFreshness(context, message);
+  takeGrant(context, message);
   const lease = grantLease(context, message);
-  const heard: Heard = { type: 'heard', epoch, ballot, beat, nonce: answerNonce(context) };
+  const wish = wantsLease(context.core, message) ? ({ wantsLease: true } as const) : {};
+  const heard: Heard = { type: 'heard', epoch, ballot, beat, nonce: answerNonce(context), ...wish };
   sendNow(context, to, lease === undefined ? heard : { ...heard, lease });
 }
 

@@ -4,6 +4,7 @@ import type { State } from '../storage/state/state.ts';
 import type { AccessBootstrap } from './access-bootstrap.ts';
 import type { DiskPressure } from './disk-pressure.ts';
 import { DiskProbe, type DiskSpeed, type DiskWaits } from './disk-stalls.ts';
+import type { Distances } from './distances.ts';
 import type { Expiry } from './writes/expiry.ts';
 import type { ResponseExpiry } from './writes/response-expiry.ts';
 import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
@@ -19,6 +20,7 @@ import type { PendingWrites } from './writes/pending-writes.ts';
 import type { Clock, Scheduler } from './ports.ts';
 import type { Promotion } from './membership/promotion.ts';
 import type { ReadLease } from './reads/read-lease.ts';
+import type { ReadRoute } from './reads/read-route.ts';
 import { sweepRequests } from './request-sweep.ts';
 import type { SpaceRecovery } from './space-recovery.ts';
 
@@ -30,6 +32,8 @@ export interface HousekeepingOptions {
   readonly writes: PendingWrites;
   readonly reads: PendingReads;
   readonly readLease: ReadLease;
+  readonly readRoute: ReadRoute;
+  readonly distances: Distances;
   readonly leadershipTransfer: LeadershipTransfer;
   readonly trimmer: LogTrimmer;
   readonly change: MembershipChange;
@@ -62,6 +66,8 @@ const IDLE_TICKS = 20;
 const MAX_TICKS_AT_ONCE = 15;
 /** If a timer fires later than this, the process was paused. */
 const LATE_TICKS = 2;
+/** Enough for a distant follower to wait for its own quorum in vain, and then for the leader's. */
+const READ_ROUND_TRIPS = 5;
 
 export class Housekeeping {
   readonly #options: HousekeepingOptions;
@@ -185,14 +191,12 @@ export class Housekeeping {
   }
 
   #tick(ticks: number): void {
-    const { clock, leadershipTransfer, adaptiveTimeout, limits, loop, peers, reads, trimmer } =
-      this.#options;
+    const { clock, leadershipTransfer, limits, loop, peers, trimmer } = this.#options;
     const nowMs = clock.nowMs();
     this.#tickedAtMs = nowMs;
     this.#options.readLease.tick();
     this.#tickCore(ticks, nowMs);
-    // Count the adaptive timeout's increase twice: a follower's read takes two round trips.
-    reads.retry(nowMs, limits.readRetryMs + 2 * adaptiveTimeout.extraMs);
+    this.#tickReads(nowMs);
     leadershipTransfer.tick(nowMs);
     this.#options.change.tick(nowMs);
     this.#options.promotion.tick(nowMs);
@@ -209,6 +213,18 @@ export class Housekeeping {
     if (this.#pace !== BUSY) return;
     this.#idleTicks = this.#isIdle() ? this.#idleTicks + 1 : 0;
     if (this.#idleTicks >= IDLE_TICKS && this.#maySlowDown()) this.#setPace(this.#idlePace());
+  }
+
+  #tickReads(nowMs: number): void {
+    const { adaptiveTimeout, distances, limits, loop, readLease, readRoute, reads } = this.#options;
+    readRoute.tick(nowMs);
+    const roundTripMs = distances.roundTripMs(loop.core) ?? 0;
+    // Count the adaptive timeout's increase twice: a follower's read may take two round trips.
+    const retryMs = limits.readRetryMs + 2 * adaptiveTimeout.extraMs;
+    reads.retry(nowMs, Math.max(retryMs, READ_ROUND_TRIPS * roundTripMs));
+    // A heartbeat interval allows for the disks, and for the heartbeat that repeats an announcement.
+    const waitMs = 2 * roundTripMs + limits.core.heartbeatTicks * limits.tickMs;
+    reads.giveUpLeased(readLease.isHeld ? nowMs - waitMs : nowMs, loop.core.learner.chosenUpTo);
   }
 
   /**

@@ -50,6 +50,8 @@ export interface ReplicaLimits {
   readonly statusMs: number;
   /** Timeout after which an unanswered read index request is retried. */
   readonly readRetryMs: number;
+  /** The round trip to the leader from which a follower collects its own quorums (distances.ts). */
+  readonly distantMs: number;
   /** The state is written when `flushBytes` are pending, or `flushMs` after the last write. */
   readonly flushBytes: number;
   readonly flushMs: number;
@@ -98,6 +100,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   requestSweepMs: 50,
   statusMs: 200,
   readRetryMs: 150,
+  distantMs: 5,
   flushBytes: 384 * 1024,
   flushMs: 100,
   unflushedBytes: 32 * 1024 * 1024,

@@ -4,10 +4,12 @@ import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState, Known } from '../paxos/core-state.ts';
 import { knownAsOf } from '../paxos/freshness.ts';
+import { leasedReadIndex } from '../paxos/held-lease.ts';
 import type { CapacityLevel, Message, Status } from '../paxos/messages.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { Network } from '../transport/network.ts';
 import type { ReadGrant } from './outcomes.ts';
+import type { Distances } from './distances.ts';
 import type { Divergence } from './divergence.ts';
 import { missingVotersWarning } from './membership/missing-voters.ts';
 import type { Clock, DiskSpace } from './ports.ts';
@@ -28,6 +30,9 @@ export interface MemberStatus {
   readonly memory: CapacityLevel;
   readonly version: string;
   readonly reachable: boolean;
+  /** The length of the read lease that the membership allows it; 0 if it allows none. */
+  readonly readLeaseMs: number;
+  readonly holdsReadLease: boolean;
 }
 
 /** A peer counts as unreachable after this many status intervals without a message. */
@@ -43,6 +48,7 @@ export interface PeersOptions {
   readonly limits: { readonly statusMs: number; readonly tickMs: number };
   readonly version: string;
   readonly divergence: Divergence;
+  readonly distances: Pick<Distances, 'toFollowerMs'>;
   readonly forks: { readonly rivals: readonly ReplicaId[] };
   readonly announcements: { readonly isSubscribed: boolean };
   readonly adaptiveTimeout: { readonly extraMs: number };
@@ -143,7 +149,7 @@ export class Peers {
 
   /** Sends this replica's status to every peer. An unchanged status is sent every other time. */
   sendStatus(core: CoreState, revision: number, slowDiskMs: number | undefined): void {
-    const { diskSpace, divergence, log, memory, network, self, version } = this.#options;
+    const { diskSpace, distances, divergence, log, memory, network, self, version } = this.#options;
     const { membership } = core;
     const { slot, hash } = divergence.nextReport();
     const tellsSpeed = slowDiskMs !== undefined && levelOf(membership) >= RESOURCE_REPORTS;
@@ -164,6 +170,7 @@ export class Peers {
       ...(memory.responseLevel === 'ok' ? {} : { responseMemory: memory.responseLevel }),
       ...(tellsSpeed ? { slowDiskMs } : {}),
       ...(this.#options.announcements.isSubscribed ? { subscribed: true } : {}),
+      ...(this.#holdsLease(core, self) ? { holdsLease: true } : {}),
       known: log.known,
     };
     const text = JSON.stringify(status);
@@ -176,7 +183,19 @@ export class Peers {
       ...membership.members.map(({ id }) => id),
       ...this.#options.forks.rivals,
     ]);
-    for (const id of peers) if (id !== self) network.send(id, status);
+    peers.delete(self);
+    for (const id of peers) {
+      const roundTripMs = core.role.name === 'leader' ? distances.toFollowerMs(id) : undefined;
+      network.send(id, roundTripMs === undefined ? status : { ...status, roundTripMs });
+    }
+  }
+
+  #holdsLease(core: CoreState, id: ReplicaId): boolean {
+    if (id === core.self) return leasedReadIndex(core, this.#options.clock.nowMs()) !== undefined;
+    const said = this.#statuses.get(id);
+    return (
+      said?.holdsLease === true && said.epoch === core.membership.epoch && this.isReachable(id)
+    );
   }
 
   /** How full the peer's memory for stored responses is, as last reported. */
@@ -206,6 +225,8 @@ export class Peers {
         memory: own ? memory.level : (said?.memory ?? 'ok'),
         version: own ? version : (said?.version ?? ''),
         reachable: own || this.isReachable(member.id),
+        readLeaseMs: member.readLeaseMs ?? 0,
+        holdsReadLease: this.#holdsLease(core, member.id),
       };
     });
   }

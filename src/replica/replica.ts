@@ -33,6 +33,7 @@ import { AccessBootstrap } from './access-bootstrap.ts';
 import { Announcements } from './announcements.ts';
 import { Applier } from './applier.ts';
 import { BatchTiming, READ_BATCHING } from './batch-timing.ts';
+import { Distances } from './distances.ts';
 import { Divergence } from './divergence.ts';
 import { DiskPressure } from './disk-pressure.ts';
 import { waitsForLeader } from './request-sweep.ts';
@@ -56,6 +57,7 @@ import { Promotion } from './membership/promotion.ts';
 import { Proposer } from './writes/proposer.ts';
 import { ResponseExpiry } from './writes/response-expiry.ts';
 import { ReadLease } from './reads/read-lease.ts';
+import { ReadRoute } from './reads/read-route.ts';
 import { type ReplicaOptions, startCoreFromStorage } from './replica-options.ts';
 import { type ChosenReads, readableAt, serveChosen } from './serve-chosen.ts';
 import { SpaceRecovery } from './space-recovery.ts';
@@ -81,6 +83,7 @@ export class Replica {
   readonly trimmer: LogTrimmer;
   readonly #options: ReplicaOptions;
   readonly #loop: Loop;
+  readonly #distances: Distances;
   readonly #writes: PendingWrites;
   readonly #proposer: Proposer;
   readonly #reads: PendingReads;
@@ -142,17 +145,21 @@ export class Replica {
       },
     });
     store.onDamage = (error) => this.#loop.fail(error);
+    const distances = new Distances(limits.distantMs);
+    this.#distances = distances;
     this.#writes = new PendingWrites(limits, options.meter?.onLimit);
     this.#proposer = new Proposer({
       ...options,
       loop: this.#loop,
       writes: this.#writes,
       capacityRefusal: (command) => this.#capacityRefusal(command.operation, command),
+      learnersFor: (origins, nowMs) => this.announcements.learnersFor(origins, nowMs),
     });
     this.#appliedAtMs = clock.nowMs();
+    const readRoute = new ReadRoute(this.#loop, distances, limits.tickMs);
     this.#reads = new PendingReads({
       onLimit: options.meter?.onLimit,
-      ask: (nonce) => this.#loop.input({ type: 'read', nonce }),
+      ask: (nonce) => readRoute.ask(nonce, clock.nowMs()),
       position: store,
       loading: { store, loop: this.#loop },
       timing: new BatchTiming(READ_BATCHING, options.scheduler, () => this.#loop.wake()),
@@ -198,12 +205,14 @@ export class Replica {
     });
     this.announcements = new Announcements({
       loop: this.#loop,
+      distances,
       hasWaiters: () => this.#writes.size > 0 || this.#reads.size > 0 || options.hasWatchers(),
       sendStatus: () => this.peers.sendStatus(this.core, store.revision, this.diskSpeed.slowMs),
     });
     this.peers = new Peers({
       ...options,
       announcements: this.announcements,
+      distances,
       divergence: this.divergence,
       forks,
       memory: this.memoryPressure,
@@ -239,6 +248,8 @@ export class Replica {
       writes: this.#writes,
       reads: this.#reads,
       readLease: this.readLease,
+      readRoute,
+      distances,
       leadershipTransfer: this.leadershipTransfer,
       change,
       promotion: new Promotion({
@@ -295,7 +306,8 @@ export class Replica {
     const reason = this.#refusal(options);
     const isAllowed = consistency === 'local' && reason !== 'closing' && reason !== 'removed';
     if (reason !== undefined && !isAllowed) return done({ type: 'refused', reason });
-    const deadlineAtMs = this.#options.clock.nowMs() + options.deadlineMs;
+    const nowMs = this.#options.clock.nowMs();
+    const deadlineAtMs = nowMs + options.deadlineMs;
     if (consistency === 'local') {
       if (minRevision > this.store.revision) this.announcements.subscribe();
       const settle = this.peers.withStaleness(this.#loop, done);
@@ -308,9 +320,17 @@ export class Replica {
         settle,
       });
     }
-    const grant = consistency === 'lease' ? this.readLease.grant(minRevision) : undefined;
-    if (grant !== undefined) {
-      return this.#reads.addLocal({ consistency, keys, minRevision, deadlineAtMs, settle: done });
+    const readIndex = consistency === 'lease' ? this.readLease.readIndex(minRevision) : undefined;
+    if (readIndex !== undefined) {
+      const request = {
+        consistency,
+        keys,
+        minRevision,
+        deadlineAtMs,
+        requiresLeader,
+        settle: done,
+      };
+      return this.#reads.addLeased(request, readIndex, nowMs);
     }
     this.#reads.add({
       consistency: 'linearizable',
@@ -367,6 +387,7 @@ export class Replica {
       default:
         this.peers.note(from, message);
         if (message.type === 'status') this.announcements.hear(from, message);
+        this.#distances.hear(this.core, nowMs, from, message);
         this.adaptiveTimeout.hear(this.core, nowMs, from, message);
         return this.#loop.input({ type: 'message', from, message });
     }
@@ -453,9 +474,13 @@ export class Replica {
   }
 
   /**
-   * Refuses new requests from now on. Requests that are already waiting still get their answers.
+   * Refuses new requests from now on, and gives the read lease back. Requests that are already
+   * waiting still get their answers.
    */
   beginClosing(): void {
+    if (this.readLease.isOwed) {
+      this.#loop.post(() => this.#loop.input({ type: 'returnLease' }));
+    }
     this.#isClosing = true;
   }
 

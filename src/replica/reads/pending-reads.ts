@@ -39,6 +39,8 @@ interface Round {
 interface Waiting {
   readonly request: ReadRequest;
   readonly readIndex: Slot;
+  /** When the read got its index from a lease, if it did. */
+  readonly leasedAtMs?: number;
 }
 
 export class PendingReads {
@@ -109,6 +111,28 @@ export class PendingReads {
     }
   }
 
+  /** Queues a read whose index is from this replica's lease. */
+  addLeased(request: ReadRequest, readIndex: Slot, nowMs: number): void {
+    if (readIndex <= this.#position.appliedUpTo) this.addLocal(request);
+    else if (this.size >= this.#maxReads) this.#refuseOverloaded(request);
+    else this.#waiting.push({ request, readIndex, leasedAtMs: nowMs });
+  }
+
+  /** Asks the leader for the lease reads that arrived by `upToMs` and wait for an open slot. */
+  giveUpLeased(upToMs: number, chosenUpTo: Slot): void {
+    this.#askAgain(
+      ({ leasedAtMs = Infinity, readIndex }) => leasedAtMs <= upToMs && readIndex > chosenUpTo,
+    );
+  }
+
+  #askAgain(isStuck: (waiting: Waiting) => boolean): void {
+    if (!this.#waiting.some(isStuck)) return;
+    for (const { request } of this.#waiting.filter(isStuck)) {
+      this.#arrived.push({ ...request, consistency: 'linearizable' });
+    }
+    this.#waiting = this.#waiting.filter((waiting) => !isStuck(waiting));
+  }
+
   /**
    * Starts a read round for the queued reads, unless one is running or the batch is still filling.
    */
@@ -145,10 +169,7 @@ export class PendingReads {
    * index that it gave above `chosenUpTo` may never be reached.
    */
   onLeaderChanged(chosenUpTo: Slot): void {
-    for (const { readIndex, request } of this.#waiting) {
-      if (readIndex > chosenUpTo) this.#arrived.push(request);
-    }
-    this.#waiting = this.#waiting.filter(({ readIndex }) => readIndex <= chosenUpTo);
+    this.#askAgain(({ readIndex }) => readIndex > chosenUpTo);
     if (this.#round !== undefined) this.refused(this.#round.nonce);
     this.#pausedUntilMs = 0;
     this.#backoff = 1;

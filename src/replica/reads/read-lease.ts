@@ -1,6 +1,6 @@
 /**
- * Serves reads from this replica's read lease. The core knows which peers granted the lease
- * and until when (paxos/read-lease.ts). This class checks it once more right before each answer.
+ * Serves reads from this replica's read lease. The core knows until when it is valid
+ * (paxos/read-lease.ts, held-lease.ts). This class checks it once more after each read arrives.
  *
  * The monotonic clock stops while the machine is suspended; the wall clock does not. If the wall
  * clock has advanced more than the monotonic one by more than a lease allows, the lease has
@@ -8,12 +8,13 @@
  * the same, and drops the lease unnecessarily. A wall clock that is set back while the machine is
  * suspended hides it.
  */
+import type { Slot } from '../../paxos/command.ts';
 import { readBound } from '../../paxos/core-state.ts';
+import { leasedReadIndex } from '../../paxos/held-lease.ts';
+import { readLeaseMsOf } from '../../paxos/membership.ts';
 import { holdsLease, maxUnnoticedPauseMs } from '../../paxos/read-lease.ts';
 import type { State } from '../../storage/state/state.ts';
-import type { Granted } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';
-import type { ReplicaLimits } from '../limits.ts';
 import type { Clock } from '../ports.ts';
 
 export interface ReadLeaseOptions {
@@ -21,47 +22,47 @@ export interface ReadLeaseOptions {
   readonly store: Pick<State, 'appliedUpTo' | 'revision'>;
   readonly clock: Clock;
   readonly wallMs: () => number;
-  readonly limits: Pick<ReplicaLimits, 'core'>;
 }
 
 export class ReadLease {
   readonly #options: ReadLeaseOptions;
-  readonly #isOn: boolean;
   /** The minimum of wall clock time minus monotonic time since the machine was last suspended. */
-  #minAheadMs = Number.POSITIVE_INFINITY;
+  #minAheadMs: number;
 
   constructor(options: ReadLeaseOptions) {
     this.#options = options;
-    this.#isOn = options.limits.core.leaseGrantMs > 0;
+    this.#minAheadMs = this.#aheadMs();
   }
 
   /** Whether a read may be answered from the lease right now. */
   get isHeld(): boolean {
     const { clock, loop } = this.#options;
-    if (!this.#isOn || !holdsLease(loop.core, clock.nowMs())) return false;
-    return !this.#wasSuspended(this.#aheadMs());
+    const nowMs = clock.nowMs();
+    const isValid = holdsLease(loop.core, nowMs) || leasedReadIndex(loop.core, nowMs) !== undefined;
+    return isValid && !this.#wasSuspended(this.#aheadMs());
   }
 
-  /** Grants a read at once; `undefined` if the read must ask the peers or wait for the store. */
-  grant(minRevision: number): Granted | undefined {
-    const { loop, store } = this.#options;
+  /** Whether this replica may hold a lease that it should give back before it stops. */
+  get isOwed(): boolean {
+    const { held, membership, self } = this.#options.loop.core;
+    return readLeaseMsOf(membership, self) > 0 && !held.isReturned;
+  }
+
+  /** The read index of a read that has arrived; `undefined` if the read must ask the peers. */
+  readIndex(minRevision: number): Slot | undefined {
+    const { clock, loop, store } = this.#options;
     const { appliedUpTo, revision } = store;
-    if (revision < minRevision || !this.isHeld) return undefined;
-    if (appliedUpTo < readBound(loop.core)) return undefined;
-    return {
-      type: 'granted',
-      consistency: 'lease',
-      readIndex: appliedUpTo,
-      revision,
-      stalenessMs: 0,
-    };
+    if (revision < minRevision) return undefined;
+    const nowMs = clock.nowMs();
+    const leadsAlone = holdsLease(loop.core, nowMs) && appliedUpTo >= readBound(loop.core);
+    const readIndex = leadsAlone ? appliedUpTo : leasedReadIndex(loop.core, nowMs);
+    return readIndex === undefined || this.#wasSuspended(this.#aheadMs()) ? undefined : readIndex;
   }
 
   /**
    * Tells the core if the machine was suspended. Call it only within a turn of the replica loop.
    */
   tick(): void {
-    if (!this.#isOn) return;
     const aheadMs = this.#aheadMs();
     const wasSuspended = this.#wasSuspended(aheadMs);
     this.#minAheadMs = wasSuspended ? aheadMs : Math.min(aheadMs, this.#minAheadMs);
@@ -75,6 +76,9 @@ export class ReadLease {
   }
 
   #wasSuspended(aheadMs: number): boolean {
-    return aheadMs - this.#minAheadMs > maxUnnoticedPauseMs(this.#options.limits.core);
+    const { limits, membership, self } = this.#options.loop.core;
+    return [limits.leaseGrantMs, readLeaseMsOf(membership, self)].some(
+      (leaseMs) => leaseMs > 0 && aheadMs - this.#minAheadMs > maxUnnoticedPauseMs(limits, leaseMs),
+    );
   }
 }

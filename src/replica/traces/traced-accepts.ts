@@ -61,7 +61,11 @@ export class TracedAccepts implements StepWatcher {
     if (expected === undefined || !isSame(expected.ballot, input.message.ballot)) return;
     this.#forget(slot);
     for (const effect of effects) {
-      if (effect.type === 'send' && effect.message.type === 'accepted') {
+      if (
+        effect.type === 'send' &&
+        effect.to === expected.by &&
+        effect.message.type === 'accepted'
+      ) {
         this.#answer(expected.by, slot, effect.message.ballot, effect.after);
       }
     }

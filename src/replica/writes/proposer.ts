@@ -37,6 +37,8 @@ export interface ProposerOptions
   readonly store: ForwardingOptions['store'] & LeaseStore;
   readonly bootNonce: string;
   readonly wallMs: () => number;
+  /** The followers that should learn from the votes for a batch with commands of `origins`. */
+  readonly learnersFor: (origins: readonly ReplicaId[], nowMs: number) => readonly ReplicaId[];
   readonly limits: WriteTracesOptions['limits'] &
     ForwardingOptions['limits'] & { readonly slotBytes: number };
 }
@@ -152,7 +154,8 @@ export class Proposer {
     const attempt: Attempt = { to: 'log', stamp, sentAtMs: nowMs, repeats: 0 };
     const wallMs = levelOf(loop.core.membership) >= WALL_CLOCK ? this.#options.wallMs() : 0;
     while (this.#next() !== undefined && this.#canPropose()) {
-      const { awaitedBy, commands } = this.#cutBatch(attempt);
+      const { commands, origins } = this.#cutBatch(attempt);
+      const awaitedBy = this.#options.learnersFor(origins, nowMs);
       if (this.#traced.length > 0) this.#traceNext(commands.length);
       const bytes = encodeBatch(commands, stamp?.ballot, wallMs);
       loop.input({ type: 'propose', bytes, awaitedBy });
@@ -176,7 +179,7 @@ export class Proposer {
   }
 
   /** Takes as many commands from the queue as fit into one slot, but at least one. */
-  #cutBatch(attempt: Attempt): { commands: Uint8Array[]; awaitedBy: ReplicaId[] } {
+  #cutBatch(attempt: Attempt): { commands: Uint8Array[]; origins: ReplicaId[] } {
     const { limits, writes } = this.#options;
     const open = writes.size;
     const commands: Uint8Array[] = [];
@@ -191,7 +194,7 @@ export class Proposer {
       writes.take(attempt);
     }
     this.#timing.cut(open, commands.length, bytes);
-    return { commands, awaitedBy: [...origins] };
+    return { commands, origins: [...origins] };
   }
 
   /** Traces the batch that gets the next slot. */

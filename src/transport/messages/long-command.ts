@@ -16,6 +16,7 @@ const SLICE_LETTERS = base64Length(BASE64_SLICE_BYTES);
 
 const NUMBER = '(0|[1-9]\\d*)';
 const DIGITS = '"([0-9a-f]*)"';
+const IDS = '\\[([1-9]\\d*(?:,[1-9]\\d*)*)\\]';
 
 const BALLOT = `"ballot":\\{"round":${NUMBER},"leader":${NUMBER}\\}`;
 
@@ -36,13 +37,24 @@ interface Shape {
 const ACCEPT: Shape = {
   start: new RegExp(
     `^\\{"type":"accept","epoch":${NUMBER},${BALLOT},"slot":${NUMBER},` +
+      `(?:"learners":${IDS},)?(?:"holders":${IDS},)?` +
       `"command":\\{"type":"batch","timeMs":${NUMBER},"bytes":"`,
   ),
   end: new RegExp(`"\\},"chosenUpTo":${NUMBER}\\}\\}$`),
   bodyOf(start, bytes, chosenUpTo) {
-    const [epoch, round, leader, slot, timeMs] = start.slice(1).map(Number);
-    const command = { type: 'batch', timeMs, bytes };
-    return { type: 'accept', epoch, ballot: { round, leader }, slot, command, chosenUpTo };
+    const [epoch, round, leader, slot] = start.slice(1, 5).map(Number);
+    const [learners, holders, timeMs] = start.slice(5);
+    const command = { type: 'batch', timeMs: Number(timeMs), bytes };
+    return {
+      type: 'accept',
+      epoch,
+      ballot: { round, leader },
+      slot,
+      command,
+      chosenUpTo,
+      ...(learners !== undefined && { learners: learners.split(',').map(Number) }),
+      ...(holders !== undefined && { holders: holders.split(',').map(Number) }),
+    };
   },
 };
 

@@ -4,9 +4,10 @@
  * have a zod schema in message-schemas.ts.
  */
 import { isCommandId } from '../../kv/command-id.ts';
-import type { Accept, Accepted, Freshness, Heartbeat } from '../../paxos/messages.ts';
+import { MAX_MEMBERS } from '../../paxos/membership.ts';
+import type { Accept, Accepted, Freshness, Heartbeat, HolderGrant } from '../../paxos/messages.ts';
 import { MAX_COMMAND_BYTES, MAX_REMAINING_MS } from '../limits.ts';
-import { bytes, exactFields, integer, refuse, text, typeOf } from './json-checks.ts';
+import { bytes, exactFields, integer, list, refuse, text, typeOf } from './json-checks.ts';
 import { MESSAGE, WRITE_TRACE } from './message-schemas.ts';
 import type { Forward, Forwarded, StreamMessage } from './messages.ts';
 import { parseOutcome } from './outcome-json.ts';
@@ -33,7 +34,8 @@ export function parseMessage(value: unknown): StreamMessage {
 
 function parseAccept(value: unknown): Accept {
   const names = ['type', 'epoch', 'ballot', 'slot', 'command', 'chosenUpTo'];
-  const { epoch, ballot, slot, command, chosenUpTo } = exactFields(value, names);
+  const fields = exactFields(value, names, ['learners', 'holders']);
+  const { epoch, ballot, slot, command, chosenUpTo, learners, holders } = fields;
   const header = parseEpochAndBallot(epoch, ballot);
   const parsed = parseCommand(command);
   if (!belongsTo(header.epoch, parsed)) refuse('stop command is for the wrong epoch');
@@ -43,7 +45,13 @@ function parseAccept(value: unknown): Accept {
     slot: integer(slot, 1),
     command: parsed,
     chosenUpTo: integer(chosenUpTo, 0),
+    ...(learners !== undefined && { learners: parseIds(learners) }),
+    ...(holders !== undefined && { holders: parseIds(holders) }),
   };
+}
+
+function parseIds(value: unknown): readonly number[] {
+  return list(value, MAX_MEMBERS, (id) => integer(id, 1));
 }
 
 function parseAccepted(value: unknown): Accepted {
@@ -53,8 +61,8 @@ function parseAccepted(value: unknown): Accepted {
 
 function parseHeartbeat(value: unknown): Heartbeat {
   const names = ['type', 'epoch', 'ballot', 'beat', 'chosenUpTo'];
-  const fields = exactFields(value, names, ['sentAtMs', 'fresh', 'timeMs']);
-  const { fresh, sentAtMs, timeMs } = fields;
+  const fields = exactFields(value, names, ['sentAtMs', 'fresh', 'timeMs', 'grant']);
+  const { fresh, grant, sentAtMs, timeMs } = fields;
   return {
     type: 'heartbeat',
     ...parseEpochAndBallot(fields.epoch, fields.ballot),
@@ -63,7 +71,13 @@ function parseHeartbeat(value: unknown): Heartbeat {
     ...(sentAtMs === undefined ? {} : { sentAtMs: integer(sentAtMs, 0) }),
     ...(fresh === undefined ? {} : { fresh: parseFreshness(fresh) }),
     ...(timeMs === undefined ? {} : { timeMs: integer(timeMs, 0) }),
+    ...(grant === undefined ? {} : { grant: parseGrant(grant) }),
   };
+}
+
+function parseGrant(value: unknown): HolderGrant {
+  const { nonce, upTo } = exactFields(value, ['nonce', 'upTo']);
+  return { nonce: integer(nonce, 0), upTo: integer(upTo, 1) };
 }
 
 function parseFreshness(value: unknown): Freshness {

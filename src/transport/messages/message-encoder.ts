@@ -32,6 +32,9 @@ export function encodeMessage(message: StreamMessage): string {
     case 'leaderConfirmed':
     case 'readIndex':
     case 'readIndexed':
+    case 'confirmRead':
+    case 'readConfirmed':
+    case 'leaseReturned':
     case 'handOver':
     case 'takeOver':
     case 'status':
@@ -78,11 +81,16 @@ export function lengthOf(piece: Piece): number {
 
 function acceptPieces(message: Accept): readonly Piece[] {
   const { epoch, ballot, slot, command, chosenUpTo } = message;
+  const ids = idsText('learners', message.learners) + idsText('holders', message.holders);
   return [
-    `{"type":"accept","epoch":${epoch},"ballot":${ballotText(ballot)},"slot":${slot},"command":`,
+    `{"type":"accept","epoch":${epoch},"ballot":${ballotText(ballot)},"slot":${slot},${ids}"command":`,
     ...commandPieces(command),
     `,"chosenUpTo":${chosenUpTo}}`,
   ];
+}
+
+function idsText(name: string, ids: readonly number[] | undefined): string {
+  return ids === undefined ? '' : `"${name}":[${ids.join(',')}],`;
 }
 
 function promiseText(message: PromiseMessage): string {

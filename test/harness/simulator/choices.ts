@@ -45,6 +45,7 @@ export const CHOICE_KINDS = [
   'stateCut',
   'damagedFile',
   'lateFile',
+  'holders',
 ] as const;
 
 export type ChoiceKind = (typeof CHOICE_KINDS)[number];

@@ -42,6 +42,7 @@ import { drawPlan } from './plan/draw-plan.ts';
 import { neededOf, type Plan } from './plan/plan.ts';
 import {
   withExtended,
+  withFollowerReads,
   withLeases,
   withMisplaced,
   withTokens,
@@ -118,7 +119,8 @@ export class World {
     const isLarge = options.seed % LARGE_EVERY === 0;
     const usual = drawPlan(streams.of('plan'), { replicas: options.replicas, isLarge });
     const leased = withLeases(streams.of('leases'), usual);
-    const turning = withTurnover(streams.of('turnover'), leased);
+    const reading = withFollowerReads(streams.of('follower reads'), leased);
+    const turning = withTurnover(streams.of('turnover'), reading);
     const misplacing = withMisplaced(streams.of('misplaced'), turning);
     const upgrading = withVersions(streams.of('versions'), misplacing);
     const guarded = withTokens(streams.of('tokens'), upgrading);

@@ -5,6 +5,7 @@
  */
 import type { MembershipOutcome } from '../../../../src/transport/membership-request.ts';
 import {
+  drawHolders,
   drawOrder,
   drawVoterChange,
   OpenMembershipRequests,
@@ -101,6 +102,9 @@ export class Faults {
       this.#drawStop(random, laggards.chance(FOR_LAGGARD)),
     );
     this.#every('order', plan.orderEveryMs, this.#drawOrder.bind(this));
+    this.#every('holders', plan.holdersEveryMs, (random) =>
+      drawHolders(random, this.#options.replicas, plan.heldLeaseMs),
+    );
     this.#startDiskFaults();
     this.#startStateFaults();
   }

@@ -1,7 +1,8 @@
 /** An operator sends membership orders to any replica while faults strike. */
 import type { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import { majorities, type Membership } from '../../../../src/paxos/membership.ts';
+import { FOLLOWER_LEASES, levelOf } from '../../../../src/paxos/cluster-level.ts';
+import { majorities, type Membership, namesHolders } from '../../../../src/paxos/membership.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type {
   RequestedChange,
@@ -160,4 +161,30 @@ export function startVoterChange(
   const { membership } = replica.core;
   const record = { ...membership, epoch: membership.epoch + 1, members: next, quorums };
   replica.change.start({ membership: record, deadlineMs: DEADLINE_MS, done: () => undefined });
+}
+
+/** The chance that a member is named as a holder, and that named holders are replaced. */
+const HOLDS = 0.7;
+const OTHER_HOLDERS = 0.05;
+
+/** Names the holders of read leases, all in one change. */
+export function drawHolders(
+  random: Random,
+  replicas: readonly SimulatedReplica[],
+  readLeaseMs: number,
+): () => void {
+  const holders = new Set(replicas.filter(() => random.chance(HOLDS)).map(({ id }) => id));
+  const isDue = random.chance(OTHER_HOLDERS);
+  return () => {
+    for (const replica of replicas.flatMap(({ host }) => host?.replica ?? [])) {
+      const { membership, role } = replica.core;
+      if (role.name !== 'leader' || levelOf(membership) < FOLLOWER_LEASES) continue;
+      if (namesHolders(membership) && !isDue) continue;
+      const members = membership.members.map(({ readLeaseMs: _, ...member }) =>
+        holders.has(member.id) ? { readLeaseMs, ...member } : member,
+      );
+      const next = { ...membership, epoch: membership.epoch + 1, members };
+      replica.change.start({ membership: next, deadlineMs: DEADLINE_MS, done: () => undefined });
+    }
+  };
 }

@@ -6,6 +6,7 @@
  */
 import type { ChoiceKind } from '../choices.ts';
 import type { Plan } from '../plan/plan.ts';
+import { leaseMsOf } from '../plan/special-worlds.ts';
 import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { Partitions } from './partitions.ts';
@@ -33,15 +34,15 @@ function drawJump(random: Random, replica: SimulatedReplica): () => void {
 
 /** Some freezes are too short to notice, others last as long as a lease or much longer. */
 function drawStandstill(plan: Plan, random: Random, replica: SimulatedReplica): () => void {
-  const { leaseDriftPerMille, leaseGrantMs } = plan.limits.core;
+  const { leaseDriftPerMille } = plan.limits.core;
   const share = random.pick([leaseDriftPerMille / 1000, 1, 3, 20]);
-  const forMs = random.next() * share * leaseGrantMs;
+  const forMs = random.next() * share * leaseMsOf(plan);
   return () => replica.standStill(forMs);
 }
 
 /** Forward or back, by up to many times the length of a lease. */
 function drawWallStep(plan: Plan, random: Random, replica: SimulatedReplica): () => void {
-  const maxMs = random.pick([1, 5, 50]) * plan.limits.core.leaseGrantMs;
+  const maxMs = random.pick([1, 5, 50]) * leaseMsOf(plan);
   const byMs = (2 * random.next() - 1) * maxMs;
   return () => replica.clock.setWall(byMs);
 }
@@ -66,7 +67,7 @@ export function leaseFaults(
   options: LeaseFaultsOptions,
 ): readonly (readonly [ChoiceKind, number, DrawFault])[] {
   const { partitions, plan } = options;
-  const maxMs = SILENT_LEASES * plan.limits.core.leaseGrantMs;
+  const maxMs = SILENT_LEASES * leaseMsOf(plan);
   const drawClosed: DrawFault = (random, { id }) => partitions.drawSilence(random, id, maxMs, true);
   return [
     ['closedLinks', plan.closedLinksEveryMs, drawClosed],

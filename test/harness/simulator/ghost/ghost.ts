@@ -26,6 +26,7 @@ import { ChosenLog } from './chosen-log.ts';
 import { ClusterTimes } from './cluster-times.ts';
 import { Compactions } from './compactions.ts';
 import { EngineFiles } from './engine-files.ts';
+import { FollowerReads } from './follower-reads.ts';
 import { GhostTrace } from './ghost-trace.ts';
 import { Epochs } from './epochs.ts';
 import { check } from './invariant.ts';
@@ -68,6 +69,7 @@ export class Ghost {
   readonly log: ChosenLog;
   readonly #silence: Silence;
   readonly leases: Leases;
+  readonly #followerReads: FollowerReads;
   #history: string[] = [];
   leaders = 0;
   campaigns = 0;
@@ -85,6 +87,7 @@ export class Ghost {
     this.#states = new ReplicaStates(this.log, this.epochs);
     this.#silence = new Silence(this.epochs);
     this.leases = new Leases(this.#replicas, probes);
+    this.#followerReads = new FollowerReads(this.#replicas, probes);
     this.#resources = new Resources(limits);
     const { engine } = options;
     this.#engineFiles = engine === undefined ? undefined : new EngineFiles(engine, probes);
@@ -187,7 +190,13 @@ export class Ghost {
     this.#replicas.set(id, replica);
     const [learners, resources, times] = [this.#learners, this.#resources, this.#times];
     const shared = { epochs: this.epochs, learners, resources, times, leases: this.leases };
-    const checks = new StepChecks({ ...shared, id, replica, clock });
+    const checks = new StepChecks({
+      ...shared,
+      followerReads: this.#followerReads,
+      id,
+      replica,
+      clock,
+    });
     return bothOf(checks, new StepProbes(this.#probes));
   }
 
@@ -346,6 +355,8 @@ export class Ghost {
         return this.#learners.announced(from, message.chosenUpTo);
       case 'readIndexed':
         return this.#learners.announced(from, message.chosenUpTo ?? message.readIndex ?? 0);
+      case 'readConfirmed':
+        return this.#learners.announced(from, message.bound?.chosenUpTo ?? 0);
       case 'epochEnded':
         this.#probes.reached('epochEndedTold');
         return this.#learners.announced(from, message.slot);

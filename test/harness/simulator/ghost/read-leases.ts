@@ -1,15 +1,18 @@
 /**
  * I17 for read leases: by true time, no two replicas hold an unexpired lease, as long as no clock
  * is more wrong than leases tolerate. What counts is whether a replica would answer a read under
- * its lease at this moment, whatever its clocks show.
+ * its lease at this moment, whatever its clocks show. The leases that the membership names may
+ * overlap, and are checked in follower-reads.ts.
  */
 import { isHigher, isSame, type ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { CoreState, Leader, Role } from '../../../../src/paxos/core-state.ts';
-import type { Epoch } from '../../../../src/paxos/membership.ts';
+import type { Epoch, Member } from '../../../../src/paxos/membership.ts';
 import type { Probes } from '../probes/probes.ts';
 import { violate } from './invariant.ts';
 
-type Elected = Pick<CoreState, 'role'> & { readonly membership: { readonly epoch: Epoch } };
+type Elected = Pick<CoreState, 'role'> & {
+  readonly membership: { readonly epoch: Epoch; readonly members?: readonly Member[] };
+};
 
 interface Holder {
   readonly readLease: { readonly isHeld: boolean };
@@ -58,16 +61,21 @@ export class Leases {
 
   /** Call when a replica holds a lease, or takes a read under it. */
   checkOnlyHolder(id: ReplicaId): void {
+    if (isNamed(id, this.#holders.get(id)?.())) return;
     for (const [other, holder] of this.#holders) if (other !== id) this.#check(id, other, holder());
   }
 
   #check(id: ReplicaId, other: ReplicaId, holder: Holder | undefined): void {
-    if (holder?.readLease.isHeld !== true) return;
+    if (holder?.readLease.isHeld !== true || isNamed(other, holder)) return;
     violate(
       'I17: only one replica holds a read lease',
       `replica ${id}, while replica ${other} has one`,
     );
   }
+}
+
+function isNamed(id: ReplicaId, holder: Holder | undefined): boolean {
+  return holder?.core.membership.members?.find((one) => one.id === id)?.readLeaseMs !== undefined;
 }
 
 function isLater(one: Elected, other: Elected): boolean {

@@ -45,6 +45,7 @@ function isVote(message: PeerMessage): boolean {
     case 'accept':
     case 'accepted':
     case 'leaderConfirmed':
+    case 'readConfirmed':
     case 'heartbeat':
       return true;
     case 'readIndex':

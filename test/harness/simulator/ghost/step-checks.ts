@@ -10,6 +10,7 @@ import type { Clock, StepWatcher } from '../../../../src/replica/ports.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import { type ClusterTimes, mayBeginLifetime } from './cluster-times.ts';
 import type { EpochGhost, Epochs } from './epochs.ts';
+import type { FollowerReads } from './follower-reads.ts';
 import { violate } from './invariant.ts';
 import type { Learners } from './learners.ts';
 import type { Leases } from './read-leases.ts';
@@ -31,6 +32,7 @@ export interface StepChecksParts {
   /** The replica's monotonic clock. */
   readonly clock: Clock;
   readonly leases: Leases;
+  readonly followerReads: FollowerReads;
 }
 
 export class StepChecks implements StepWatcher {
@@ -91,6 +93,7 @@ export class StepChecks implements StepWatcher {
     this.#checkEffects(core, input, effects);
     times.check(core, clock.nowMs());
     leases.checkStep(id, core.role);
+    this.#parts.followerReads.checkStep(core, input, effects, this.#epochOf(core).voters);
     if (input.type === 'propose') resources.checkProposed(core);
     if (input.type === 'propose' && core.role.name === 'leader') {
       const isEarly = core.learner.chosenUpTo < core.role.firstOwnSlot;
@@ -222,9 +225,10 @@ function askedFrom({ role }: CoreState, input: Input): Slot {
   return role.name === 'candidate' ? role.from : 1;
 }
 
-/** Whether the leader has sent this read index. It was checked then. */
+/** Whether the leader has sent this read index. It was checked then, or is in follower-reads.ts. */
 function isTold(input: Input): boolean {
-  return input.type === 'message' && input.message.type === 'readIndexed';
+  if (input.type !== 'message') return false;
+  return input.message.type === 'readIndexed' || input.message.type === 'readConfirmed';
 }
 
 /** Who confirms a read that is answered as its request arrives; `undefined` for any other read. */

@@ -83,6 +83,8 @@ function ballotOf(message: PeerMessage): Ballot | undefined {
     case 'accepted':
     case 'heard':
     case 'leaderConfirmed':
+    case 'confirmRead':
+    case 'readConfirmed':
       return message.ballot;
     default:
       return undefined;

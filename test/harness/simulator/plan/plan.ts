@@ -172,6 +172,9 @@ export interface LeasePlan {
   /** See `leaseFaults` in `faults/timing-faults.ts`. */
   readonly closedLinksEveryMs: number;
   readonly lateHandOverEveryMs: number;
+  /** The length of the leases that the membership names, and how often it may get other holders. */
+  readonly heldLeaseMs: number;
+  readonly holdersEveryMs: number;
 }
 
 /** A disk occasionally writes a record to the wrong place (`disk/misplaced-record.ts`). */

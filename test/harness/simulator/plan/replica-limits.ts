@@ -47,6 +47,7 @@ export function drawLimits(random: Random, pace: number): ReplicaLimits {
     requestSweepMs: 50 * pace,
     statusMs: random.pick([20, 200]) * pace,
     readRetryMs: 150 * pace,
+    distantMs: UNBOUNDED,
     flushBytes: random.pick([1, 500, 1024 * 1024]),
     flushMs: random.pick([10, 100, 1_000]) * pace,
     applyCommands: random.pick([1, 256]),

@@ -24,6 +24,8 @@ export const NO_LEASES: LeasePlan = {
   wallStepEveryMs: 0,
   closedLinksEveryMs: 0,
   lateHandOverEveryMs: 0,
+  heldLeaseMs: 0,
+  holdersEveryMs: 0,
 };
 
 /** The share of worlds. */
@@ -71,6 +73,35 @@ export function withLeases(random: Random, plan: Plan): Plan {
     awayMs: random.chance(0.5) ? plan.awayMs : tickMs,
     limits: { ...plan.limits, core: { ...core, ...leases } },
   };
+}
+
+/** The share of the worlds with read leases in which the membership names holders. */
+const WITH_HOLDERS = 0.7;
+/** The share of those in which the leader's own kind of lease stays on. */
+const WITH_BOTH = 0.25;
+/** The first lease needs two elections and three heartbeats. */
+const MIN_HOLDER_EVENTS = 4_000;
+
+/** Followers collect their own quorums always, sometimes or never, and some hold read leases. */
+export function withFollowerReads(random: Random, plan: Plan): Plan {
+  const { core, tickMs } = plan.limits;
+  const distantMs = random.pick([0, 0, plan.networkMs / 4, plan.limits.distantMs]);
+  const limits = { ...plan.limits, distantMs };
+  if (core.leaseGrantMs === 0 || !random.chance(WITH_HOLDERS)) return { ...plan, limits };
+  const leaseGrantMs = random.chance(WITH_BOTH) ? core.leaseGrantMs : 0;
+  return {
+    ...plan,
+    // Leases that outlast an election are the dangerous ones.
+    heldLeaseMs: random.pick([1, 3, 3, 6]) * core.leaseGrantMs,
+    holdersEveryMs: MIN_TICKS * tickMs,
+    events: Math.max(plan.events, MIN_HOLDER_EVENTS),
+    limits: { ...limits, core: { ...core, leaseGrantMs } },
+  };
+}
+
+/** The longest read lease of either kind; 0 if the world has none. */
+export function leaseMsOf({ heldLeaseMs, limits }: Plan): number {
+  return Math.max(heldLeaseMs, limits.core.leaseGrantMs);
 }
 
 /** The limits of one replica. */

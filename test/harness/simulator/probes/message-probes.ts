@@ -45,6 +45,12 @@ export function messageArrives(
       if (from === core.self && message.chosenUpTo > core.learner.chosenUpTo)
         probes.reached('learnedFromVotes');
       return undefined;
+    case 'heard':
+      if (message.wantsLease === true && wasSlow(core, from)) probes.reached('holderPaused');
+      return undefined;
+    case 'leaseReturned':
+      if (core.role.name === 'leader') probes.reached('leaseReturned');
+      return undefined;
     case 'handOver':
       if (!leadsIn(core, message)) probes.reached('handOverLate');
       return undefined;
@@ -54,6 +60,11 @@ export function messageArrives(
     default:
       return undefined;
   }
+}
+
+function wasSlow({ role }: CoreState, id: ReplicaId): boolean {
+  const holder = role.name === 'leader' ? role.holders.get(id) : undefined;
+  return holder !== undefined && holder.pauseMs > holder.forMs;
 }
 
 function suspectHears(probes: Probes, { type }: Message): void {
@@ -91,9 +102,14 @@ function acceptedArrives(
   const { role } = core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) {
     if (message.ballot.leader === core.self) probes.reached('staleAccepted');
+    else if (from !== message.ballot.leader && message.slot > core.acceptor.highestSlot)
+      probes.reached('voteBeforeProposal');
     return;
   }
   const entry = role.inFlight.get(message.slot);
+  const isNext = message.slot === core.learner.chosenUpTo + 1;
+  if (entry?.chosen === true && isNext && role.holders.has(from))
+    probes.reached('slotWaitedForHolder');
   if (entry === undefined || entry.chosen) probes.reached('acceptedAfterChosen');
   if (role.recentVotes.get(message.slot)?.has(from) === true) probes.reached('duplicateAccepted');
 }

@@ -96,6 +96,13 @@ export const PROBES = {
   // Read leases
   leaseRead: 'a read was answered under a lease',
   leaseReadWithout: 'a read with lease consistency was answered without a lease',
+  readCollected: 'a follower collected its own quorum for a read',
+  collectedInVain: 'a follower that collected confirmations also asked its leader',
+  voteBeforeProposal: "a follower received another follower's vote before the proposal",
+  followerHeldLease: 'a follower held a read lease',
+  slotWaitedForHolder: 'a slot had its quorum, and still waited for a vote of a lease holder',
+  holderPaused: 'a holder asked for a lease after it had stalled writes',
+  leaseReturned: 'a leader was given a read lease back',
   leaseExpired: 'a current leader lost its lease because it was not renewed in time',
   leaseVoided: 'a leader dropped its lease because its machine had been frozen',
   leaseDropped: 'a leader dropped its lease to transfer its leadership',

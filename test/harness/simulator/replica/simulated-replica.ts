@@ -39,7 +39,7 @@ import {
   type SnapshotLimits,
 } from '../../../../src/replica/limits.ts';
 import { UNBOUNDED } from '../plan/replica-limits.ts';
-import { limitsOf } from '../plan/special-worlds.ts';
+import { leaseMsOf, limitsOf } from '../plan/special-worlds.ts';
 import type { Probes } from '../probes/probes.ts';
 import type { Random, RandomStreams } from '../random.ts';
 import { ProcessEnded, Processor } from '../time/processor.ts';
@@ -340,7 +340,7 @@ export class SimulatedReplica {
       limits: { ...limitsOf(plan, id), snapshots: this.#snapshotLimits, scrub: this.#scrubLimits },
       drawInteger: (bits) => this.#random.integer(bits),
       version: this.version,
-      wallMs: () => (plan.backups || plan.limits.core.leaseGrantMs > 0 ? this.clock.wallMs() : 0),
+      wallMs: () => (plan.backups || leaseMsOf(plan) > 0 ? this.clock.wallMs() : 0),
       observe: (event) => {
         trace.note(id * 256 + event.type.length);
         ghost.event(id, event);

@@ -58,7 +58,12 @@ export function messageBody(message: PeerMessage): MessageBody {
       return balloted(message);
     case 'confirmLeader':
     case 'leaderConfirmed':
+    case 'confirmRead':
       return { ...balloted(message), nonce: message.nonce };
+    case 'readConfirmed':
+      return { ...balloted(message), nonce: message.nonce, ...slotOf(message.bound?.readIndex) };
+    case 'leaseReturned':
+      return { type, nonce: message.lastNonce };
     case 'readIndex':
       return { type, nonce: message.nonce };
     case 'readIndexed':
