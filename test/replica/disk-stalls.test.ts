@@ -32,6 +32,7 @@ function leader(inFlight: readonly number[]): Leader {
     readQueue: [],
     quickest: undefined,
     lease: undefined,
+    holders: new Map(),
     transfer: undefined,
     recentVotes: new Map(),
   };

@@ -53,6 +53,7 @@ const MEAN_TIMES = [
   'wallStepEveryMs',
   'closedLinksEveryMs',
   'lateHandOverEveryMs',
+  'holdersEveryMs',
   'closeEveryMs',
   'transferEveryMs',
   'flippedBitEveryMs',

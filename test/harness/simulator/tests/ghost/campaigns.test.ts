@@ -48,6 +48,7 @@ function leaderOf(ballot = FIRST, inFlight: Leader['inFlight'] = new Map()): Lea
     readQueue: [],
     quickest: undefined,
     lease: undefined,
+    holders: new Map(),
     transfer: undefined,
     recentVotes: new Map(),
   };

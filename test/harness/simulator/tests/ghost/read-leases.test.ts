@@ -26,6 +26,7 @@ function leaderOf(leader: number): Leader {
     readQueue: [],
     quickest: undefined,
     lease: newLease({ ...DEFAULT_CORE_LIMITS, leaseGrantMs: 300 }),
+    holders: new Map(),
     transfer: undefined,
     recentVotes: new Map(),
   };
