@@ -35,6 +35,8 @@ export type RequestedChange =
     }
   | { readonly type: 'move'; readonly id: ReplicaId; readonly address: Address }
   | { readonly type: 'quorums'; readonly quorums: QuorumSizes }
+  /** Lets a member hold a read lease of this length. 0 turns its read lease off. */
+  | { readonly type: 'readLease'; readonly id: ReplicaId; readonly readLeaseMs: number }
   /** Finishes an upgrade by raising the cluster level, effective from the next epoch. */
   | { readonly type: 'level'; readonly level: Level };
 

@@ -36,6 +36,8 @@ const CHANGES: readonly RequestedChange[] = [
   { type: 'promote', id: 1 },
   { type: 'replace', id: 2, by: 2, address: ADDRESS },
   { type: 'move', id: 2, address: ADDRESS },
+  { type: 'readLease', id: 2, readLeaseMs: 1000 },
+  { type: 'readLease', id: 2, readLeaseMs: 0 },
   { type: 'readmit', id: 2, from: 'a'.repeat(32), to: 'b'.repeat(32) },
   { type: 'quorums', quorums: { phase1: 2, phase2: 3 } },
 ];

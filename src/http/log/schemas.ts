@@ -15,6 +15,7 @@ const membership = z.object({
       peerUrl: z.string(),
       clientUrl: z.string(),
       replaces: replicaId.optional(),
+      readLeaseMs: z.int().optional().describe('the length of its read lease, if it may hold one'),
     }),
   ),
   quorums,

@@ -5,7 +5,7 @@
  */
 import { unreachable } from '../../paxos/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { type Level, levelOf, PEERS_WITH_TLS } from '../../paxos/cluster-level.ts';
+import { FOLLOWER_LEASES, type Level, levelOf, PEERS_WITH_TLS } from '../../paxos/cluster-level.ts';
 import {
   type Address,
   type Incarnation,
@@ -22,8 +22,21 @@ import type { RequestedChange } from '../../transport/membership-request.ts';
 /** Why a membership change is refused, as a message for the operator. */
 type Refusal = string;
 
-const UPGRADE_FIRST =
-  'peerUrl can only be https:// once the upgrade of the cluster is finished; see "synod upgrade finish"';
+const UPGRADE_FIRST = 'once the upgrade of the cluster is finished; see "synod upgrade finish"';
+
+/** Refuses a change that older versions cannot parse, and that would leave them behind. */
+export function upgradeProblem(
+  membership: Membership,
+  order: RequestedChange,
+): Refusal | undefined {
+  const level = levelOf(membership);
+  if ('address' in order && order.address.peerUrl.startsWith('https:') && level < PEERS_WITH_TLS) {
+    return `peerUrl can only be https:// ${UPGRADE_FIRST}`;
+  }
+  return order.type === 'readLease' && level < FOLLOWER_LEASES
+    ? `members can only have read leases ${UPGRADE_FIRST}`
+    : undefined;
+}
 
 /** Plans the next membership. `incarnation` is the joining replica's data directory id, if any. */
 export function planChange(
@@ -31,11 +44,7 @@ export function planChange(
   order: RequestedChange,
   incarnation: Incarnation | undefined,
 ): Membership | Refusal {
-  if ('address' in order && order.address.peerUrl.startsWith('https:')) {
-    // Older versions refuse a membership with an HTTPS peer URL, and would be left behind.
-    if (levelOf(membership) < PEERS_WITH_TLS) return UPGRADE_FIRST;
-  }
-  const changed = changeOf(membership, order, incarnation);
+  const changed = upgradeProblem(membership, order) ?? changeOf(membership, order, incarnation);
   if (typeof changed === 'string') return changed;
   const { members } = changed;
   const next = { ...membership, epoch: membership.epoch + 1, ...changed };
@@ -74,6 +83,8 @@ function changeOf(
       return move(membership, order.id, order.address);
     case 'quorums':
       return { members: membership.members, quorums: order.quorums };
+    case 'readLease':
+      return setReadLease(membership, order.id, order.readLeaseMs);
     case 'level':
       return raise(membership, order.level);
     default:
@@ -110,7 +121,8 @@ function promote(membership: Membership, id: ReplicaId): Changed | Refusal {
 
 /**
  * Plans the replacement of a member. The old replica normally stays until the new one becomes a
- * voter. If both have the same id, the old one is removed at once, since ids must be unique.
+ * voter. If both have the same id, the old one is removed at once, since ids must be unique. The
+ * new replica will serve the same clients, so it may hold a read lease if the old one could.
  */
 function replace(
   membership: Membership,
@@ -124,7 +136,10 @@ function replace(
   const role = old.role === 'voter' ? ('joining' as const) : old.role;
   // If the old replica was itself about to replace a third one, the new replica does that instead.
   const heir = old.replaces === undefined ? {} : { replaces: old.replaces };
-  const joining: Member = { id: by, incarnation, role, ...address, ...heir };
+  const joining = withReadLease(
+    { id: by, incarnation, role, ...address, ...heir },
+    old.readLeaseMs,
+  );
   if (by === id) {
     if (old.incarnation === incarnation) {
       return `replica ${id} still has its data directory, so there is nothing to replace`;
@@ -171,6 +186,16 @@ function move(membership: Membership, id: ReplicaId, address: Address): Changed 
     members: members.map((one) => (one.id === id ? { ...one, ...address } : one)),
     quorums,
   };
+}
+
+function setReadLease(membership: Membership, id: ReplicaId, lengthMs: number): Changed | Refusal {
+  const member = memberOf(membership, id);
+  if (member === undefined) return noMember(id);
+  return withMember(membership, withReadLease(member, lengthMs));
+}
+
+function withReadLease({ readLeaseMs: _, ...member }: Member, readLeaseMs = 0): Member {
+  return readLeaseMs === 0 ? member : { ...member, readLeaseMs };
 }
 
 function raise(membership: Membership, level: Level): Changed | Refusal {

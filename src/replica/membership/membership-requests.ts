@@ -7,7 +7,7 @@
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { leaderOf } from '../../paxos/core-state.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
-import type { Incarnation, Membership } from '../../paxos/membership.ts';
+import { type Incarnation, memberOf, type Membership } from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type {
   ChangeReport,
@@ -19,7 +19,7 @@ import type {
 import { checkChange, levelProblem, reportOf } from './change-report.ts';
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
-import { planChange } from './membership-plan.ts';
+import { planChange, upgradeProblem } from './membership-plan.ts';
 import type { MemberStatus, Peers } from '../peers.ts';
 import type { Clock } from '../ports.ts';
 
@@ -71,6 +71,9 @@ export class MembershipRequests {
     if (leader === undefined) {
       return done({ type: 'notApplied', reason: loop.core.isNamed ? 'noLeader' : 'removed' });
     }
+    // A leader on an old version could not parse the request, so it cannot refuse it itself.
+    const tooEarly = upgradeProblem(loop.core.membership, request.order);
+    if (tooEarly !== undefined) return done({ type: 'refused', reason: tooEarly });
     const level = this.#higherLevel(request.order);
     if (level === undefined) return this.#relay(leader, request, done);
     // Check versions before forwarding: a leader on an old version cannot parse the request.
@@ -139,7 +142,7 @@ export class MembershipRequests {
     const { change, clock, loop } = this.#options;
     const { core } = loop;
     if (core.role.name !== 'leader') return done({ type: 'notApplied', reason: 'noLeader' });
-    if (order.type === 'level' && order.level === levelOf(core.membership)) {
+    if (isInEffect(core.membership, order)) {
       return done({ type: dryRun ? 'planned' : 'changed', report: this.#unchanged() });
     }
     const incarnation = missing === undefined ? probed?.incarnation : UNKNOWN;
@@ -198,7 +201,7 @@ export class MembershipRequests {
     }
   }
 
-  /** Reports a no-op for a cluster already at the requested level, so that retries succeed. */
+  /** Reports a no-op for a change that is already in effect, so that retries succeed. */
   #unchanged(): ChangeReport {
     const { loop, peers } = this.#options;
     const { core } = loop;
@@ -222,6 +225,13 @@ export class MembershipRequests {
       wallMs: wallMs(),
     });
   }
+}
+
+function isInEffect(membership: Membership, order: RequestedChange): boolean {
+  if (order.type === 'level') return order.level === levelOf(membership);
+  if (order.type !== 'readLease' || upgradeProblem(membership, order) !== undefined) return false;
+  const member = memberOf(membership, order.id);
+  return member !== undefined && (member.readLeaseMs ?? 0) === order.readLeaseMs;
 }
 
 /** The replica whose identity is needed before the change; `undefined` if none joins or moves. */

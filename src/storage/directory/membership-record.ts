@@ -17,6 +17,7 @@ export const membershipSchema = z.strictObject({
       peerUrl: z.string(),
       clientUrl: z.string(),
       replaces: z.int().positive().exactOptional(),
+      readLeaseMs: positive.exactOptional(),
     }),
   ),
   quorums: z.strictObject({ phase1: positive, phase2: positive }),
@@ -30,9 +31,16 @@ export const membershipSchema = z.strictObject({
 export function orderedMembership(membership: Membership): Membership {
   const { clusterId, epoch, quorums } = membership;
   const members = membership.members.map((member) => {
-    const { id, incarnation, role, peerUrl, clientUrl, replaces } = member;
-    const ordered = { id, incarnation, role, peerUrl, clientUrl };
-    return replaces === undefined ? ordered : { ...ordered, replaces };
+    const { id, incarnation, role, peerUrl, clientUrl, replaces, readLeaseMs } = member;
+    return {
+      id,
+      incarnation,
+      role,
+      peerUrl,
+      clientUrl,
+      ...(replaces === undefined ? {} : { replaces }),
+      ...(readLeaseMs === undefined ? {} : { readLeaseMs }),
+    };
   });
   const { phase1, phase2 } = quorums;
   return {

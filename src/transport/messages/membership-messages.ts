@@ -35,6 +35,7 @@ const REQUEST = z.strictObject({
     variant('replace', { id: REPLICA_ID, by: REPLICA_ID, address: ADDRESS }),
     variant('readmit', { id: REPLICA_ID, from: HEX_128, to: HEX_128 }),
     variant('move', { id: REPLICA_ID, address: ADDRESS }),
+    variant('readLease', { id: REPLICA_ID, readLeaseMs: integerIn(0) }),
     variant('level', { level: LEVEL }),
     variant('quorums', { quorums: QUORUMS }),
   ]),

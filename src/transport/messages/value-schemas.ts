@@ -78,6 +78,7 @@ const MEMBER = z.strictObject({
   role: z.enum(['voter', 'nonVoting', 'joining']),
   ...ADDRESS.shape,
   replaces: REPLICA_ID.exactOptional(),
+  readLeaseMs: POSITIVE.exactOptional(),
 });
 
 export const MEMBERSHIP_RECORD: z.ZodType<Membership> = z
