@@ -40,6 +40,8 @@ export interface CoresOptions {
   /** Members that do not vote at first. */
   readonly nonVoting?: readonly ReplicaId[];
   readonly quorums?: QuorumSizes;
+  /** The possible holders of read leases, with the length of each. */
+  readonly readLeasesMs?: Readonly<Record<ReplicaId, number>>;
   readonly level?: Membership['level'];
   readonly limits?: Partial<CoreLimits>;
   /** If false, the test itself reports slots as `applied`. */

@@ -14,11 +14,13 @@ import {
 export function foundingMembership({
   nonVoting = [],
   quorums,
+  readLeasesMs = {},
   replicas,
 }: {
   readonly replicas: number;
   readonly nonVoting?: readonly ReplicaId[];
   readonly quorums?: QuorumSizes;
+  readonly readLeasesMs?: Readonly<Record<ReplicaId, number>>;
 }): Membership {
   const ids = Array.from({ length: replicas }, (_, index) => index + 1);
   return {
@@ -30,6 +32,7 @@ export function foundingMembership({
       role: nonVoting.includes(id) ? 'nonVoting' : 'voter',
       peerUrl: `http://replica-${id}:7601`,
       clientUrl: `http://replica-${id}:7600`,
+      ...(readLeasesMs[id] !== undefined && { readLeaseMs: readLeasesMs[id] }),
     })),
     quorums: quorums ?? majorities(replicas - nonVoting.length),
   };

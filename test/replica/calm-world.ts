@@ -5,6 +5,7 @@
  */
 import type { Operation } from '../../src/kv/operation.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
+import type { Member, QuorumSizes } from '../../src/paxos/membership.ts';
 import type { ReadGrant, ReadOptions, WriteOutcome } from '../../src/replica/outcomes.ts';
 import type { InitialMember } from '../../src/host/bootstrap.ts';
 import type { Host } from '../../src/host/host.ts';
@@ -137,6 +138,20 @@ export class CalmWorld {
     const all = { consistency: 'linearizable', deadlineMs: 2_000, ...options } as const;
     this.host(at).read(all, (grant) => pending.settle(grant));
     return pending;
+  }
+
+  /** Changes any fields of the members in one step, and waits for a write in the new epoch. */
+  changeMembers(fieldsOf: (id: ReplicaId) => Partial<Member>, quorums?: QuorumSizes): void {
+    const { leader } = this;
+    const { replica } = this.host(leader);
+    if (replica === undefined) throw new Error(`replica ${leader} has no state`);
+    const before = replica.core.membership;
+    const epoch = before.epoch + 1;
+    const members = before.members.map((member) => ({ ...member, ...fieldsOf(member.id) }));
+    const membership = { ...before, epoch, members, quorums: quorums ?? before.quorums };
+    replica.change.start({ membership, deadlineMs: 5_000, done: () => undefined });
+    this.until(() => replica.core.membership.epoch === epoch, 'new epoch');
+    this.answered(this.write(leader, put('epoch'), 5_000));
   }
 
   /** All peers report another hash of this replica's state. */

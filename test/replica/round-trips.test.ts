@@ -6,6 +6,8 @@ import type { WriteTrace } from '../../src/transport/write-trace.ts';
 import { CalmWorld, Pending, put } from './calm-world.ts';
 
 const DELAY_MS = 10;
+/** By then the leader has noticed the distance, and told its followers. */
+const MEASURING_MS = 2_000;
 const LOCK: Operation = { type: 'lockAcquire', name: 'a', ttlMs: 60_000, waitMs: 0 };
 const TRANSACTION: Operation = { type: 'transaction', guards: [], whenMet: [] };
 
@@ -96,10 +98,88 @@ test('a local read needs no heartbeat for a slot that was announced only to othe
   expect(read.answers).toMatchObject([{ type: 'granted', revision: 1 }]);
 });
 
-test('with five replicas, a write and a read at a follower take four', () => {
-  const { follower, world } = start(5);
-  expect(delaysOf(world, () => world.write(follower, put('a')))).toBe(4);
-  expect(delaysOf(world, () => world.read(follower))).toBe(4);
+function readAndWrite(world: CalmWorld, id: number, consistency: 'lease' | 'linearizable') {
+  return [
+    delaysOf(world, () => world.read(id, { consistency })),
+    delaysOf(world, () => world.write(id, put('a'))),
+  ];
+}
+
+describe.each([
+  { replicas: 3, voters: 3, phase2: 2, write: 2 },
+  { replicas: 5, voters: 5, phase2: 3, write: 3 },
+  { replicas: 7, voters: 7, phase2: 4, write: 3 },
+  { replicas: 5, voters: 5, phase2: 2, write: 2 },
+  { replicas: 5, voters: 5, phase2: 4, write: 3 },
+  { replicas: 4, voters: 3, phase2: 2, write: 3 },
+])(
+  '$replicas replicas, $voters voters, a quorum of $phase2',
+  ({ replicas, voters, phase2, write }) => {
+    test(`a follower reads in 2 delays and writes in ${write}; with leases in 0 and 3`, () => {
+      const { follower, leader, world } = start(replicas);
+      const role = voters < replicas ? 'nonVoting' : 'voter';
+      const quorums = { phase1: voters + 1 - phase2, phase2 };
+      world.changeMembers((id) => (id === follower ? { role } : {}), quorums);
+      world.runMs(MEASURING_MS);
+      expect(readAndWrite(world, follower, 'linearizable')).toEqual([2, write]);
+      expect(readAndWrite(world, leader, 'linearizable')).toEqual([2, 2]);
+
+      world.changeMembers((id) => (id === follower ? { readLeaseMs: 1_000 } : {}));
+      expect(readAndWrite(world, follower, 'lease')).toEqual([0, write]);
+
+      world.changeMembers(() => ({ readLeaseMs: 1_000 }));
+      expect(readAndWrite(world, follower, 'lease')).toEqual([0, 3]);
+      expect(readAndWrite(world, follower, 'linearizable')).toEqual([2, 3]);
+      expect(readAndWrite(world, leader, 'lease')).toEqual([0, 2]);
+    });
+  },
+);
+
+describe('with five replicas', () => {
+  test("a write takes three delays right behind another client's write", () => {
+    const { follower, leader, world } = start(5);
+    world.runMs(MEASURING_MS);
+    world.answered(world.write(follower, put('a')));
+    const behindAnother = (): Pending<unknown> => {
+      world.time.after(0.9 * DELAY_MS, () => world.write(leader, put('b')));
+      return world.write(follower, put('a'));
+    };
+    expect(delaysOf(world, behindAnother)).toBe(3);
+  });
+
+  test('a follower that reaches only the leader still reads and writes', () => {
+    const { follower, world } = start(5);
+    world.runMs(MEASURING_MS);
+    for (const id of world.followers) world.network.link(id, follower).block();
+    expect(delaysOf(world, () => world.read(follower))).toBeLessThanOrEqual(10);
+    expect(readAndWrite(world, follower, 'linearizable')).toEqual([4, 4]);
+  });
+
+  test('a read takes two delays even if they outlast the usual time for a retry', () => {
+    const { follower, ids, world } = start(5);
+    world.network.lengthen(ids, 8 * DELAY_MS);
+    world.runMs(2 * MEASURING_MS);
+    expect(delaysOf(world, () => world.read(follower))).toBe(2 * 8);
+  });
+
+  test('close together, followers send each other no votes and no confirmations', () => {
+    const { follower, ids, leader, world } = start(5);
+    world.network.lengthen(ids, 1);
+    world.runMs(MEASURING_MS);
+    world.sent.length = 0;
+    readAndWrite(world, follower, 'linearizable');
+    const between = world.sent.filter(({ from, to }) => from !== leader && to !== leader);
+    expect(new Set(between.map(({ message }) => message.type))).toEqual(new Set(['status']));
+  });
+
+  test("the leader's own lease reads do not wait for a follower's write", () => {
+    const { follower, leader, world } = start(5, 300);
+    world.runMs(MEASURING_MS);
+    world.write(follower, put('a'));
+    world.runMs(2 * DELAY_MS);
+    const read = world.read(leader, { consistency: 'lease' });
+    expect(read.answers).toMatchObject([{ consistency: 'lease', revision: 0 }]);
+  });
 });
 
 test("a follower whose disk hangs responds with the leader's result", () => {

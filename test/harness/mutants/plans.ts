@@ -84,6 +84,32 @@ export const LEASE_TRANSFERS = {
   lateHandOverEveryMs: 150,
 };
 
+const UNEVEN = {
+  ...CALM,
+  limits: { ...limits, distantMs: 0 },
+  slowness: 0.1,
+  slowMs: 50,
+  loss: 0.05,
+};
+
+/** Followers collect their own quorums, while messages and disks are sometimes slow. */
+export const DISTANT_FIVE = {
+  ...UNEVEN,
+  replicas: 5,
+  clients: 6,
+  diskSlowness: 0.2,
+  slowDiskMs: 80,
+};
+
+/** Most members hold a read lease that outlasts an election. */
+export const HOLDERS = {
+  ...UNEVEN,
+  events: 6_000,
+  leaseReads: 1,
+  heldLeaseMs: 400,
+  holdersEveryMs: 100,
+};
+
 const logMargins = { ...limits.logMargins, slots: 1, chainBytes: 0, heldBytes: 0 };
 const snapshots = { ...limits.snapshots, idleMs: 500, retryMs: 10 };
 

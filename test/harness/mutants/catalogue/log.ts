@@ -115,10 +115,11 @@ export const LOG: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: '  entry.chosen = true;\n  advanceLeader(context, role);',
-        replace: `  entry.chosen = true;
-  context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
-  advanceLeader(context, role);`,
+        find: '  advanceLeader(context, role);\n  if (from',
+        replace: `  const entry = role.inFlight.get(message.slot);
+  if (entry?.chosen) context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
+  advanceLeader(context, role);
+  if (from`,
       },
     ],
     hints: [1],

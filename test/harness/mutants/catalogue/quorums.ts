@@ -2,7 +2,7 @@
 import type { Mutant } from '../mutant.ts';
 import { SUSPECTS } from '../plans.ts';
 
-export const ON_ACCEPTED_QUORUM = '  if (!isPhase2Quorum(core.membership, entry.votes)) return;';
+export const ON_ACCEPTED_QUORUM = '  entry.chosen = isPhase2Quorum(core.membership, entry.votes);';
 const ON_PROMISED_QUORUM =
   '  if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;';
 const ON_REJECTED =
@@ -20,7 +20,7 @@ export const QUORUMS: readonly Mutant[] = [
         find: ON_ACCEPTED_QUORUM,
         replace: `  const counter: InFlight & { count?: number } = entry;
   counter.count = (counter.count ?? 0) + 1;
-  if (counter.count < core.membership.quorums.phase2) return;`,
+  entry.chosen = counter.count >= core.membership.quorums.phase2;`,
       },
     ],
     hints: [21],
@@ -89,8 +89,8 @@ export const QUORUMS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/voting.ts',
-        find: "  if (isHere) sendAfter(context, core.writes, from, { type: 'accepted'",
-        replace: "  sendAfter(context, core.writes, from, { type: 'accepted'",
+        find: '  if (isHere) {',
+        replace: '  {',
       },
     ],
     hints: [2],
@@ -119,7 +119,7 @@ export const QUORUMS: readonly Mutant[] = [
         file: 'paxos/leader.ts',
         find: ON_ACCEPTED_QUORUM,
         replace: `  const near = [...role.ticksSinceHeard.values()].filter((ticks) => ticks < 1).length + 1;
-  if (entry.votes.size < Math.floor(near / 2) + 1) return;`,
+  entry.chosen ||= entry.votes.size > near / 2;`,
       },
     ],
     hints: [3],

@@ -14,8 +14,8 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/reads/read-lease.ts',
-        find: '!holdsLease(loop.core, clock.nowMs())',
-        replace: '!holdsLease(loop.core, this.#options.wallMs())',
+        find: 'isValid = holdsLease(loop.core, nowMs)',
+        replace: 'isValid = holdsLease(loop.core, this.#options.wallMs())',
       },
     ],
     plan: { directed: 'wallClockSetBack' },
@@ -125,8 +125,8 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/reads/read-lease.ts',
-        find: '    return aheadMs - this.#minAheadMs > maxUnnoticedPauseMs(this.#options.limits.core);',
-        replace: '    return false;',
+        find: 'leaseMs > 0 && aheadMs',
+        replace: 'leaseMs < 0 && aheadMs',
       },
     ],
     plan: { directed: 'holderSuspended' },

@@ -27,7 +27,7 @@ export const READS: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/core-state.ts',
         find: 'isNoopChosen(core) && ',
         replace: '',
       },
@@ -107,7 +107,7 @@ export const READS: readonly Mutant[] = [
       },
       {
         file: 'paxos/reads.ts',
-        find: '  learnAnnounced(context, ballot, message.chosenUpTo ?? readIndex);\n',
+        find: '  learnFromBound(context, ballot, readIndex, message.chosenUpTo ?? readIndex);\n',
         replace: '',
       },
     ],
@@ -135,7 +135,9 @@ export const READS: readonly Mutant[] = [
     priority: 'P1',
     title: 'a command that only the leader has accepted is applied and read',
     expected: ['I9', 'I11', 'I15', 'I16'],
-    mutations: [{ file: 'paxos/leader.ts', find: ON_ACCEPTED_QUORUM, replace: '' }],
+    mutations: [
+      { file: 'paxos/leader.ts', find: ON_ACCEPTED_QUORUM, replace: '  entry.chosen = true;' },
+    ],
     hints: [1],
   },
   {

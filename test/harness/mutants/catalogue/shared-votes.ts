@@ -1,5 +1,6 @@
 /** Reads and writes that take one round trip at a follower. */
 import type { Mutant } from '../mutant.ts';
+import { DISTANT_FIVE } from '../plans.ts';
 
 const THREE = { replicas: 3, quorums: { phase1: 2, phase2: 2 } };
 
@@ -12,8 +13,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/shared-votes.ts',
-        find: 'sendAfter(context, core.writes, ',
-        replace: 'sendAfter(context, 0, ',
+        find: 'sendAfter(context, core.writes, core.self',
+        replace: 'sendAfter(context, 0, core.self',
       },
     ],
     plan: THREE,
@@ -27,7 +28,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/shared-votes.ts',
-        find: ' && hasVoted(core, ballot, chosenUpTo + 1)',
+        find: '  if (!hasVoted(core, ballot, slot)) return false;\n',
         replace: '',
       },
     ],
@@ -100,5 +101,71 @@ export const SHARED_VOTES: readonly Mutant[] = [
     ],
     plan: { replicas: 5, quorums: { phase1: 3, phase2: 3 } },
     hints: [3],
+  },
+  {
+    id: 'O850',
+    priority: 'P0',
+    title: "a follower takes the leader's unconfirmed bound as its read index",
+    expected: ['I15'],
+    mutations: [
+      {
+        file: 'paxos/quorum-reads.ts',
+        find: ' || !isPhase2Quorum(core.membership, open.confirmed)',
+        replace: '',
+      },
+    ],
+    plan: DISTANT_FIVE,
+    hints: [1],
+  },
+  {
+    id: 'O851',
+    priority: 'P0',
+    title: 'a confirmation counts for a later read',
+    expected: ['I15'],
+    mutations: [{ file: 'paxos/quorum-reads.ts', find: ' || open.nonce !== nonce', replace: '' }],
+    plan: DISTANT_FIVE,
+    hints: [1],
+  },
+  {
+    id: 'O852',
+    priority: 'P0',
+    title: "a voter confirms a follower's read in spite of a higher promise",
+    expected: ['I15'],
+    mutations: [
+      {
+        file: 'paxos/quorum-reads.ts',
+        find: 'if (mayConfirm(core, ballot)) sendNow',
+        replace: 'sendNow',
+      },
+    ],
+    plan: { ...DISTANT_FIVE, transferEveryMs: 100 },
+    hints: [1],
+  },
+  {
+    id: 'O853',
+    priority: 'P0',
+    title: "a follower of five learns from the leader's vote and its own",
+    expected: ['I11'],
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: '  if (!isPhase2Quorum(membership, voted)) return false;\n',
+        replace: '',
+      },
+    ],
+    plan: DISTANT_FIVE,
+    hints: [1],
+  },
+  {
+    id: 'O854',
+    priority: 'P0',
+    title: 'a follower learns from a quorum that lacks the leader',
+    expected: ['I15'],
+    mutations: [
+      { file: 'paxos/shared-votes.ts', find: 'chosenUpTo < leaderUpTo && ', replace: '' },
+      { file: 'paxos/shared-votes.ts', find: '.add(ballot.leader)', replace: '' },
+    ],
+    plan: DISTANT_FIVE,
+    hints: [1],
   },
 ];
