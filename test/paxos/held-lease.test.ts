@@ -56,7 +56,7 @@ describe('a write', () => {
     const cores = leased();
     cores.isolate(3);
     cores.input(1, { type: 'linkClosed', peer: 3 });
-    expect(ticksToWrite(cores)).toSatisfy((ticks) => ticks > 80 && ticks <= LEASE_TICKS);
+    expect(ticksToWrite(cores) + ticksToWrite(cores)).toBe(LEASE_TICKS);
     expect(indexAt(cores, 3)).toBeUndefined();
     expect(ticksToWrite(cores)).toBe(0);
   });

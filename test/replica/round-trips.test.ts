@@ -150,7 +150,7 @@ describe('with five replicas', () => {
   test('a follower that reaches only the leader still reads and writes', () => {
     const { follower, world } = start(5);
     world.runMs(MEASURING_MS);
-    for (const id of world.followers) world.network.link(id, follower).block();
+    world.network.cut(world.followers.map((id) => [id, follower]));
     expect(delaysOf(world, () => world.read(follower))).toBeLessThanOrEqual(10);
     expect(readAndWrite(world, follower, 'linearizable')).toEqual([4, 4]);
   });

@@ -16,8 +16,11 @@ import { addressOf, type SimulatedReplica } from '../replica/simulated-replica.t
 /** The share of dry runs. */
 const DRY_RUNS = 0.1;
 
-/** Suspects ask to rejoin by themselves, and upgrades raise the level. */
-export type OperatorOrder = Exclude<RequestedChange, { readonly type: 'readmit' | 'level' }>;
+/** Suspects ask to rejoin by themselves, upgrades raise the level, and `drawHolders` sets leases. */
+export type OperatorOrder = Exclude<
+  RequestedChange,
+  { readonly type: 'readmit' | 'level' | 'readLease' }
+>;
 
 export interface DrawnOrder {
   readonly order: OperatorOrder;
