@@ -44,7 +44,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [{ file: 'paxos/lease-holders.ts', find: 'nowMs + readLeaseMs', replace: '0' }],
     plan: PARTITIONS,
-    hints: [1],
+    hints: [12],
   },
   {
     id: 'O863',
@@ -69,7 +69,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [{ file: 'paxos/held-lease.ts', find: ' && !held.hasStop', replace: '' }],
     plan: STOPS,
-    hints: [1],
+    hints: [15],
   },
   {
     id: 'O865',
@@ -84,7 +84,7 @@ export const HELD_LEASES: readonly Mutant[] = [
       },
     ],
     plan: HOLDERS,
-    hints: [1],
+    hints: [7],
   },
   {
     id: 'O866',
@@ -95,7 +95,7 @@ export const HELD_LEASES: readonly Mutant[] = [
       { file: 'paxos/held-lease.ts', find: 'fromMs + countedMs', replace: 'nowMs + countedMs' },
     ],
     plan: PARTITIONS,
-    hints: [1],
+    hints: [6],
   },
   {
     id: 'O867',
@@ -119,7 +119,7 @@ export const HELD_LEASES: readonly Mutant[] = [
       },
     ],
     plan: { ...HOLDERS, closedLinksEveryMs: 300 },
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O869',

@@ -124,7 +124,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [{ file: 'paxos/quorum-reads.ts', find: ' || open.nonce !== nonce', replace: '' }],
     plan: DISTANT_FIVE,
-    hints: [1],
+    hints: [17],
   },
   {
     id: 'O852',
@@ -139,7 +139,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: { ...DISTANT_FIVE, transferEveryMs: 100 },
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O853',
@@ -166,6 +166,6 @@ export const SHARED_VOTES: readonly Mutant[] = [
       { file: 'paxos/shared-votes.ts', find: '.add(ballot.leader)', replace: '' },
     ],
     plan: DISTANT_FIVE,
-    hints: [1],
+    hints: [2],
   },
 ];
