@@ -94,7 +94,12 @@ function isAt(
 ): boolean {
   if (revision !== undefined) return restored === revision;
   const logged = ledger.logged();
-  const oldest = Math.min(...[...ledger.files.values()].filter(isBase).map(({ slot }) => slot));
+  const oldest = Math.min(
+    ...ledger
+      .intact()
+      .filter(isBase)
+      .map(({ slot }) => slot),
+  );
   return puts.every((put) => {
     const [isIn, isSeen] = [put.revision <= restored, put.slot > oldest && logged.has(put.slot)];
     if (timeMs === undefined) return isIn || !isSeen;
