@@ -52,6 +52,14 @@ groups:
           summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is unreachable from a peer.'
           description: One more failure may stop the cluster.
 
+      - alert: SynodReadLeaseMissing
+        expr: max by (job, member) (avg_over_time(synod_member_read_lease_held[5m])) < 0.5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is mostly without its read lease.'
+          description: It is down, slow or too far away. Repair it, lengthen the lease, or turn the lease off.
+
       - alert: SynodMemberBehind
         expr: max by (job, member) (synod_member_lag_slots) > 10000
         for: 5m

@@ -9,6 +9,7 @@ import { type ApiContext, createApiContext } from './api/api-context.ts';
 import { type Logger, setLogLevel } from './api/logger.ts';
 import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
+import { MissingLeases } from './api/reports/missing-leases.ts';
 import { PastEvents } from './api/reports/past-events.ts';
 import { tlsFailureLog } from './certificates/failure-log.ts';
 import { ignoredMembersWarning } from './host/ignored-members.ts';
@@ -32,6 +33,7 @@ import type { Clock, Scheduler } from './replica/ports.ts';
 import { maxConnectionsOf } from './config/connection-limit.ts';
 import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
 import { memoryWarnings } from './config/memory-warnings.ts';
+import { readLeaseProblem } from './config/read-lease-length.ts';
 import type { Credentials } from './process/credentials.ts';
 import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
 import { linkLine, replicaLine } from './process/replica-log-lines.ts';
@@ -125,7 +127,8 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     });
     opened.push(async () => monitor.close());
     const events = new PastEvents(Date.now);
-    const parts: Parts = { options, directory, diskSpace, monitor, events };
+    const missingLeases = new MissingLeases();
+    const parts: Parts = { options, directory, diskSpace, monitor, events, missingLeases };
     const network = await openNetwork(parts);
     opened.push(() => network.close());
     const stopFollowing = options.credentials.follow(network);
@@ -140,8 +143,10 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     opened.push(() => new Promise((done) => host.close(stopMs, done)));
     let logged: readonly string[] = [];
     const stopReviews = SCHEDULER.every(REVIEW_MS, () => {
-      events.review(host.status().members);
-      const warnings = recoveryWarnings(parts);
+      const status = host.status();
+      events.review(status.members);
+      missingLeases.review(status, CLOCK.nowMs());
+      const warnings = reviewedWarnings(parts);
       for (const warning of warnings) if (!logged.includes(warning)) logger.warn(warning);
       logged = warnings;
     });
@@ -153,6 +158,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       clock: CLOCK,
       metrics: monitor.metrics,
       onLimit: monitor.onLimit,
+      defaultConsistency: config.defaultConsistency,
       certificates: () => options.credentials.certificates,
       adminToken: options.adminToken,
       hostNames: hostNamesOf(config),
@@ -211,6 +217,7 @@ interface Parts {
   readonly diskSpace: DiskMonitor;
   readonly monitor: Monitor;
   readonly events: PastEvents;
+  readonly missingLeases: MissingLeases;
   host?: Host;
   api?: ApiContext;
   etcd?: EtcdPort;
@@ -330,9 +337,13 @@ function watchDisk({ config, logger }: ServerOptions, { path }: DataDirectory) {
   return openDiskMonitor(path, { marks, onFailed });
 }
 
-function recoveryWarnings({ api, host, options }: Parts): readonly string[] {
+function reviewedWarnings({ api, host, missingLeases, options }: Parts): readonly string[] {
   const ignored = ignoredMembersWarning(options.config.members, host?.replica);
-  return [...(ignored === undefined ? [] : [ignored]), ...(api?.backupAge.warnings ?? [])];
+  return [
+    ...(ignored === undefined ? [] : [ignored]),
+    ...(api?.backupAge.warnings ?? []),
+    ...missingLeases.warnings,
+  ];
 }
 
 function buildHost(parts: Parts, network: HttpNetwork): Host {
@@ -366,13 +377,15 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       ...credentials.warnings,
       ...network.warnings(),
       ...monitor.warnings,
-      ...recoveryWarnings(parts),
+      ...reviewedWarnings(parts),
     ],
     askCapacity: (member, done) => {
       if (member === config.replicaId) done(migrationCapacityOf(parts));
       else network.fetchMigrationCapacity(member, done);
     },
     hasAdminToken: adminToken !== undefined,
+    checkReadLease: (lengthMs, roundTripMs) =>
+      readLeaseProblem(config.timing, lengthMs, roundTripMs),
     clock: CLOCK,
     scheduler: monitor.scheduler,
     meter: monitor,

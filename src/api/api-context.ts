@@ -24,6 +24,8 @@ export interface ApiContext {
   readonly backupAge: BackupAge;
   readonly capacity: Capacity;
   readonly catchUp: CatchUp;
+  /** For a client's read of data that names no consistency. Checks and backups ignore it. */
+  readonly defaultConsistency: 'linearizable' | 'lease';
   readonly intake: Intake;
   readonly metrics: Metrics;
   readonly onLimit: OnLimit;
@@ -39,6 +41,7 @@ export interface ApiOptions extends AccessOptions, AuditOptions {
   /** The replica's metrics, to which the ports add their own. */
   readonly metrics?: Metrics;
   readonly onLimit?: OnLimit;
+  readonly defaultConsistency?: ApiContext['defaultConsistency'];
   /** The certificate in use on each port with TLS. */
   readonly certificates?: () => Readonly<Record<string, Validity>>;
   readonly reportSources?: ReportSources;
@@ -64,6 +67,7 @@ export function createApiContext(options: ApiOptions): ApiContext {
     backupAge,
     capacity,
     catchUp: new CatchUp(replica, intake),
+    defaultConsistency: options.defaultConsistency ?? 'linearizable',
     intake,
     metrics,
     onLimit,

@@ -248,6 +248,26 @@ function addMemberCommands(program: StrictCommand): void {
     '<clientUrl>',
   );
   runs(withDryRun(move), async () => (await import('./cluster/members.ts')).move);
+  addReadLeaseCommand(members);
+}
+
+function addReadLeaseCommand(members: StrictCommand): void {
+  const lease = declare(
+    members,
+    {
+      usage: 'read-lease REPLICA on|off',
+      summary: 'let a member serve lease reads on its own',
+      description:
+        'Every write then waits for this member. If it fails, writes stall for the length of the lease. The clocks must have bounded drift.',
+      examples: [
+        ['members read-lease 3 on', ''],
+        ['members read-lease 3 off', 'also while replica 3 is down'],
+      ],
+    },
+    '<replica>',
+    '<state>',
+  ).option('--length <duration>', 'the length of the lease; 1s by default');
+  runs(withDryRun(lease), async () => (await import('./cluster/members.ts')).readLease);
 }
 
 function addQuorumCommands(program: StrictCommand): void {

@@ -35,7 +35,7 @@ export interface ConnectOptions extends TlsOptions {
 }
 
 export interface ReadOptions extends CallOptions {
-  /** The read's consistency level. Defaults to `linearizable`. */
+  /** The read's consistency level. Defaults to the replica's `defaultConsistency`. */
   readonly consistency?: 'linearizable' | 'lease' | 'local' | undefined;
   /** Waits until the replica has applied this revision. */
   readonly minRevision?: number | undefined;

@@ -115,7 +115,7 @@ function timingContradictions({ timing }: Config): readonly Contradiction[] {
 }
 
 /** The shortest process pause that a replica can detect, given the wall clock's 1 ms resolution. */
-const MIN_STANDSTILL_MS = 2;
+export const MIN_STANDSTILL_MS = 2;
 
 function leaseContradictions({ leaseReads, timing }: Config): readonly Contradiction[] {
   if (!leaseReads) return [];

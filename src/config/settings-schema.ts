@@ -174,7 +174,7 @@ const timingSchema = z.strictObject({
     .max(200)
     .default(50)
     .describe(
-      'with leaseReads: how much the clock of a replica may run fast or slow, or stop ' +
+      'for lease reads: how much the clock of a replica may run fast or slow, or stop ' +
         'unnoticed, in thousandths',
     ),
   requestMs: z
@@ -435,6 +435,10 @@ export const configSchema = z.strictObject({
       'whether the leader may answer ?consistency=lease by its clock, without asking the ' +
         'others; must be the same on every replica',
     ),
+  defaultConsistency: z
+    .enum(['linearizable', 'lease'])
+    .default('linearizable')
+    .describe('the consistency of reads that name none, on the client and etcd ports'),
   timing: timingSchema.prefault({}),
   limits: limitsSchema.prefault({}),
   log: logSchema.prefault({}),

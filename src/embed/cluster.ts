@@ -13,6 +13,7 @@ export interface ClusterOptions {
   readonly timing?: Readonly<Record<string, number>> | undefined;
   readonly limits?: Readonly<Record<string, number>> | undefined;
   readonly leaseReads?: boolean | undefined;
+  readonly defaultConsistency?: 'linearizable' | 'lease' | undefined;
   /** Called for each log line. The entry's `replica` field identifies its source. */
   readonly onLog?: ((entry: LogEntry) => void) | undefined;
 }

@@ -41,6 +41,7 @@ export interface FileSettings {
   readonly tls?: { readonly client?: PortTls; readonly peer?: PortTls };
   readonly quorums?: { readonly phase1?: number; readonly phase2?: number };
   readonly leaseReads?: boolean;
+  readonly defaultConsistency?: 'linearizable' | 'lease';
   readonly timing?: Readonly<Record<string, number>>;
   readonly limits?: Readonly<Record<string, number>>;
   readonly log?: { readonly level?: 'debug' | 'info' | 'warn' | 'error' };

@@ -6,7 +6,7 @@
  * always exits when the program does. This module prints nothing and installs no signal handlers.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
-import { checkOptions, FUNCTION, isRecord, kind, TEXT } from '../client/arguments.ts';
+import { checkOptions, FUNCTION, isRecord, kind, oneOf, TEXT } from '../client/arguments.ts';
 import { type Cluster, type ClusterOptions, TemporaryCluster } from './cluster.ts';
 import { LastingReplica, type Replica, type ReplicaSettings } from './replica.ts';
 import type { LogEntry } from './child-process.ts';
@@ -29,6 +29,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     timing: OBJECT,
     limits: OBJECT,
     leaseReads: FLAG,
+    defaultConsistency: oneOf('linearizable', 'lease'),
     onLog: FUNCTION,
   });
   return TemporaryCluster.start(options);

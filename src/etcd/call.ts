@@ -26,6 +26,8 @@ export interface Wire<Response> {
   readonly connection?: object;
   /** The memory that the call's request takes. */
   readonly heldBytes?: number;
+  /** The consistency that a lease read got, for the response header `synod-consistency`. */
+  consistency?: ReadOptions['consistency'] | undefined;
   /** Returns false on backpressure. The transport calls `drained` once the client catches up. */
   send(response: Response): boolean;
   /** Sends the response of a unary call and ends the call. */
@@ -254,6 +256,7 @@ export class Call<Response = never> implements Requester {
     const wanted = { consistency, keys, deadlineMs, requiresLeader };
     const onGrant = (grant: ReadGrant): void => {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
+      if (consistency === 'lease') this.#wire.consistency = grant.consistency;
       try {
         if (!this.#isOver && this.allows(right)) done(grant.revision);
       } catch (error) {

@@ -4,6 +4,7 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { ReplicaLimits } from '../replica/limits.ts';
 import type { SuspicionStore } from '../replica/lost-writes.ts';
+import type { ReadLeaseCheck } from '../replica/membership/membership-requests.ts';
 import type { OpenedStorage } from '../replica/opened-storage.ts';
 import type {
   Clock,
@@ -72,6 +73,8 @@ export interface HostOptions {
   readonly askCapacity?: AskCapacity;
   /** Whether this replica has an admin token, which turns on access control for the cluster. */
   readonly hasAdminToken?: boolean;
+  /** Without it, a read lease may have any length. */
+  readonly checkReadLease?: ReadLeaseCheck;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly diskSpace: DiskSpace;

@@ -271,12 +271,20 @@ export class Host implements ReplicaApi, NetworkHandlers {
 
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {
     const isLocal = options.consistency === 'local';
-    const timed = isLocal ? done : this.#timed(done);
+    const counted = options.consistency === 'lease' ? this.#counted(done) : done;
+    const timed = isLocal ? done : this.#timed(counted);
     // Refuse local reads during a log replay, as they could return older data than before.
     const isTooOld = isLocal && this.#lifecycle.isReplaying;
     const replica = this.#serving;
     if (replica !== undefined && !isTooOld) replica.read(options, timed);
     else done({ type: 'refused', reason: 'notReady' });
+  }
+
+  #counted(done: (grant: ReadGrant) => void): (grant: ReadGrant) => void {
+    return (grant) => {
+      if (grant.type === 'granted') this.#options.meter?.leaseRead(grant.consistency === 'lease');
+      done(grant);
+    };
   }
 
   #timed<Result extends unknown[]>(done: (...result: Result) => void): (...result: Result) => void {

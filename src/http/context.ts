@@ -103,6 +103,7 @@ export class HttpContext implements ApiContext {
   readonly audit: Audit;
   readonly capacity: Capacity;
   readonly catchUp: CatchUp;
+  readonly defaultConsistency: ApiContext['defaultConsistency'];
   readonly intake: Intake;
   readonly onLimit: ApiContext['onLimit'];
   readonly outage: ApiContext['outage'];
@@ -149,6 +150,7 @@ export class HttpContext implements ApiContext {
     this.audit = api.audit;
     this.capacity = api.capacity;
     this.catchUp = api.catchUp;
+    this.defaultConsistency = api.defaultConsistency;
     this.intake = api.intake;
     this.onLimit = api.onLimit;
     this.outage = api.outage;

@@ -39,6 +39,8 @@ export interface Meter {
   syncEnded(): void;
   /** Records the latency of a write or read that has waited for the cluster since `sinceMs`. */
   waited(sinceMs: number): void;
+  /** Counts a lease read, which was served from a lease or else by asking a quorum. */
+  leaseRead(isFromLease: boolean): void;
   /** Called when a limit causes a write or a read to be refused. */
   readonly onLimit: (limit: 'pendingRequests' | 'pendingBytes' | 'pendingReads') => void;
 }

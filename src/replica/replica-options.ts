@@ -14,6 +14,7 @@ import type { Network } from '../transport/network.ts';
 import type { ReplicaLimits } from './limits.ts';
 import type { FetchSnapshot } from './loop.ts';
 import type { SuspicionStore } from './lost-writes.ts';
+import type { ReadLeaseCheck } from './membership/membership-requests.ts';
 import type { OpenedStorage } from './opened-storage.ts';
 import type { Clock, DiskSpace, MembershipStore, Meter, ReplicaEvent, Scheduler } from './ports.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
@@ -25,6 +26,7 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly access: AccessState;
   /** Whether the configuration has an admin token. */
   readonly hasAdminToken?: boolean;
+  readonly checkReadLease?: ReadLeaseCheck;
   /** The epoch in which the replica starts. */
   readonly epoch: EpochHistory;
   /** Tells the network the new membership before the next epoch sends anything. */

@@ -48,6 +48,14 @@ describe.skipIf(!hasBrowser)('members', () => {
     await view.sees('follows without a vote');
     await cluster.replica(4).becomeReady(READY_LIMIT_MS);
 
+    await choose(view, 4, 'Give read lease');
+    await view.press('Check the change');
+    await view.press('Give replica 4 a read lease');
+    await view.sees('holds read lease (1 s)');
+    await choose(view, 4, 'End read lease');
+    await view.press('End the read lease of replica 4');
+    await view.sees('The read lease of replica 4 is off');
+
     await choose(view, 4, 'Promote');
     await view.tab.getByRole('row', { name: 'Voters 1, 2, 3 1, 2, 3, 4' }).waitFor();
     expect(await votersAt(cluster, 1)).toEqual([1, 2, 3]);

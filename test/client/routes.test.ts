@@ -75,6 +75,9 @@ async function useCluster({ replica, store: { cluster } }: StoreFixture): Promis
   await cluster.memberAdd({ id: 4, ...ADDRESS, role: 'nonVoting' });
   await cluster.memberUpdate(4, ADDRESS);
   await cluster.memberPromote(4);
+  await cluster.setReadLease(4);
+  await cluster.setReadLease(4, { lengthMs: 2500, dryRun: true });
+  await cluster.removeReadLease(4);
   await cluster.memberReplace(4, { id: 5, ...ADDRESS });
   await cluster.setQuorums({ phase1: 3, phase2: 1 });
   expect(await cluster.finishUpgrade()).toMatchObject({ level: replica.level });
@@ -83,6 +86,9 @@ async function useCluster({ replica, store: { cluster } }: StoreFixture): Promis
     { order: { type: 'add', id: 4, address: ADDRESS, role: 'nonVoting' }, dryRun: false },
     { order: { type: 'move', id: 4, address: ADDRESS } },
     { order: { type: 'promote', id: 4 } },
+    { order: { type: 'readLease', id: 4, readLeaseMs: 1000 }, dryRun: false },
+    { order: { type: 'readLease', id: 4, readLeaseMs: 2500 }, dryRun: true },
+    { order: { type: 'readLease', id: 4, readLeaseMs: 0 } },
     { order: { type: 'replace', id: 4, by: 5 } },
     { order: { type: 'quorums', quorums: { phase1: 3, phase2: 1 } } },
     { order: { type: 'level' } },

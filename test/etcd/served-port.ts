@@ -34,6 +34,7 @@ interface Options {
   readonly version?: string;
   readonly tls?: PortTls;
   readonly plan?: Partial<Plan>;
+  readonly defaultConsistency?: 'lease';
 }
 
 export function bytes(text: string): Buffer {
@@ -45,7 +46,12 @@ export function text(value: Uint8Array | undefined): string {
 }
 
 export async function servePort(options: Options = {}) {
-  const { isGuarded = false, tls, version = NEW_VERSION } = options;
+  const {
+    defaultConsistency = 'linearizable',
+    isGuarded = false,
+    tls,
+    version = NEW_VERSION,
+  } = options;
   const guard = isGuarded ? { tokensEveryMs: 1, withoutAdminToken: 0 } : {};
   const cluster = new CalmWorld(3, {}, 0, version, {
     history: ALL_HISTORY,
@@ -68,7 +74,7 @@ export async function servePort(options: Options = {}) {
     : {};
   const reached = new Set<string>();
   const onLimit = (limit: string): void => void reached.add(limit);
-  const api = createApiContext({ replica, limits, clock, onLimit, ...guarded });
+  const api = createApiContext({ replica, limits, clock, onLimit, defaultConsistency, ...guarded });
   const { capacity, metrics } = api;
   const port = new EtcdPort({
     api,

@@ -50,6 +50,8 @@ test('shows the cluster as the replica sees it', async () => {
       appliedUpTo: 3,
       lag: 0,
       stateHash: null,
+      readLeaseMs: 0,
+      holdsReadLease: false,
       version: '0.1.0',
       reachable: true,
     })),

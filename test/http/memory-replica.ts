@@ -314,6 +314,8 @@ export class MemoryReplica implements ReplicaApi {
         floor: 0,
         lag: 0,
         stateHash: null,
+        readLeaseMs: 0,
+        holdsReadLease: false,
         disk: 'ok',
         memory: 'ok',
         version: '0.1.0',

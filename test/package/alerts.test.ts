@@ -86,6 +86,11 @@ const STORIES: readonly Story[] = [
     firing: { '0m': [], '7m': ['SynodNotReady', 'SynodMemberUnreachable', 'SynodMemberBehind'] },
   },
   {
+    name: 'a member loses its read lease for a moment, and then for good',
+    series: { [`synod_member_read_lease_held{${A},member="2"}`]: '1x5 0 1x9 0x15' },
+    firing: { '12m': [], '29m': ['SynodReadLeaseMissing'] },
+  },
+  {
     name: 'three elections of a rolling restart, then one a minute',
     series: { [`synod_elections_total{${A}}`]: '0x9 1 2 3x17 4+1x9 13x20' },
     firing: { '15m': [], '39m': ['SynodManyElections'], '55m': [] },

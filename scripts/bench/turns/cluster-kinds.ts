@@ -84,6 +84,8 @@ export const CLUSTER_KINDS: readonly Kind[] = [
       'PUT /v1/cluster/members/{id}': { body: ADDRESS },
       'POST /v1/cluster/members/{id}/replace': { body: { id: 4, ...ADDRESS } },
       'DELETE /v1/cluster/members/{id}': {},
+      'PUT /v1/cluster/members/{id}/read-lease': { body: {} },
+      'DELETE /v1/cluster/members/{id}/read-lease': {},
       'PUT /v1/cluster/quorums': { body: { phase1: 3, phase2: 2 } },
     },
     '?dryRun',

@@ -59,6 +59,7 @@ export class Monitor implements Meter {
   readonly #longWaits = new Spans();
   readonly #catchUps = new Spans();
   readonly #tooSlow = new Set<Resource>();
+  readonly #leaseReads = { lease: 0, linearizable: 0 };
   #syncBeganAtMs: number | undefined;
   #reviewedAtMs = 0;
   #sampledAtMs: number | undefined;
@@ -82,6 +83,11 @@ export class Monitor implements Meter {
         'Elections that this replica has seen since it found its first leader. ' +
           'A handover and a change of members count too.',
         () => this.#elections.count,
+      ),
+      synod_lease_reads_total: labelled(
+        { type: 'counter', label: 'consistency' },
+        'Lease reads by the consistency that they got: linearizable if they had to ask a quorum.',
+        () => Object.entries(this.#leaseReads),
       ),
       synod_limit_refusals_total: labelled(
         { type: 'counter', label: 'limit' },
@@ -122,6 +128,10 @@ export class Monitor implements Meter {
   waited(sinceMs: number): void {
     const nowMs = this.#options.clock.nowMs();
     if (nowMs - sinceMs >= LONG_MS) this.#longWaits.add(sinceMs, nowMs);
+  }
+
+  leaseRead(isFromLease: boolean): void {
+    this.#leaseReads[isFromLease ? 'lease' : 'linearizable'] += 1;
   }
 
   /** Tracks handovers and heartbeat round trips. Call it before the core gets the message. */

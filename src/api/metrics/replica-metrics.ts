@@ -48,6 +48,14 @@ export function statusMetrics(replica: ReplicaApi): MetricTable {
       '1 if this replica can reach the member, else 0.',
       () => status().members.map(({ id, reachable }) => [id, Number(reachable)]),
     ),
+    synod_member_read_lease_held: labelled(
+      BY_MEMBER,
+      '1 if the member holds its read lease, else 0. Absent if its read lease is off.',
+      () =>
+        status()
+          .members.filter(({ readLeaseMs }) => readLeaseMs > 0)
+          .map(({ holdsReadLease, id }) => [id, Number(holdsReadLease)]),
+    ),
     process_resident_memory_bytes: gauge('Resident memory of the process.', () =>
       process.memoryUsage.rss(),
     ),

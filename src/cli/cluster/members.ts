@@ -1,7 +1,8 @@
 /** `synod members` and its subcommands. */
 import type { ChangeReport } from '../../client/routes/cluster.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
-import { parseWhole } from '../durations.ts';
+import { parseDuration, parseWhole } from '../durations.ts';
 import type { Send } from '../session.ts';
 import { viewCluster } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
@@ -12,6 +13,9 @@ export interface AddOptions extends ChangeOptions {
 }
 export interface RemoveOptions extends ChangeOptions {
   readonly yes?: boolean;
+}
+export interface ReadLeaseOptions extends ChangeOptions {
+  readonly length?: string;
 }
 
 const HEAD = ['REPLICA', 'ROLE', 'VERSION', 'PEERS', 'CLIENTS'];
@@ -69,6 +73,29 @@ export function move(call: Call<ChangeOptions>): Promise<void> {
   return execute(call, `replica ${id} has a new address`, ({ cluster }, options) =>
     cluster.memberUpdate(id, { peerUrl, clientUrl }, options),
   );
+}
+
+export async function readLease(call: Call<ReadLeaseOptions>): Promise<void> {
+  const [text, state] = call.args;
+  const { length } = call.options;
+  const id = replica(text);
+  if (state !== 'on' && state !== 'off') throw new UsageError(`expected on or off, not "${state}"`);
+  if (state === 'off' && length !== undefined) throw new UsageError('--length requires "on"');
+  const lengthMs = length === undefined ? undefined : parseDuration('--length', length);
+  const write = { undone: 'not changed', check: ['status'] };
+  const report = await change(call, write, ({ cluster }, options) =>
+    state === 'on'
+      ? cluster.setReadLease(id, { lengthMs, ...options })
+      : cluster.removeReadLease(id, options),
+  );
+  if (report === undefined) return;
+  const { out } = call.session;
+  out.line(`the read lease of replica ${id} is ${state}`);
+  for (const warning of report.warnings) out.note(`Warning: ${warning}`);
+  if (state === 'on')
+    out.note(
+      'Reads use it with --consistency lease, or if the setting defaultConsistency is lease.',
+    );
 }
 
 async function execute(

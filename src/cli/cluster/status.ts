@@ -4,6 +4,7 @@ import { unreadyMembers } from '../../client/member-readiness.ts';
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
+import { roundedDuration } from '../durations.ts';
 import { amount } from '../progress.ts';
 import { countVoters, reportsFrom, viewCluster, votersSentence } from './cluster-view.ts';
 
@@ -14,7 +15,7 @@ export async function status({ session }: Call<object>): Promise<void> {
   const view = await viewCluster(session);
   if (session.isJson) return out.json(view);
   out.table(
-    HEAD,
+    hasReadLeases(view) ? [...HEAD, 'READ LEASE'] : HEAD,
     view.members.map((member) => rowOf(member, view)),
   );
   const reports = await reportsFrom(
@@ -27,6 +28,11 @@ export async function status({ session }: Call<object>): Promise<void> {
   for (const member of view.members) {
     if (member.reachable && member.memory === 'full')
       out.note(`The memory for keys of replica ${member.id} is full.`);
+    if (!member.reachable && (member.readLeaseMs ?? 0) > 0) {
+      out.note(
+        `While replica ${member.id} is down, its read lease slows every failover:  synod members read-lease ${member.id} off`,
+      );
+    }
     const catchUp = catchUpOf(member, view.members, reports);
     if (catchUp !== undefined) out.note(catchUpSentence(member.id, catchUp));
     else if (unready.has(member.id))
@@ -50,8 +56,18 @@ export async function metrics({ session }: Call<object>): Promise<void> {
 
 function rowOf(member: Member, view: ClusterStatus): readonly string[] {
   const { appliedUpTo, clientUrl, disk, id, reachable, lag } = member;
-  if (!reachable) return [String(id), '-', '', '', '', clientUrl, 'does not answer'];
-  return [String(id), roleOf(member, view), String(appliedUpTo), String(lag), disk, clientUrl];
+  const last = hasReadLeases(view) ? [clientUrl, readLeaseOf(member)] : [clientUrl];
+  if (!reachable) return [String(id), '-', '', '', '', ...last, 'does not answer'];
+  return [String(id), roleOf(member, view), String(appliedUpTo), String(lag), disk, ...last];
+}
+
+function hasReadLeases({ members }: ClusterStatus): boolean {
+  return members.some(({ readLeaseMs = 0 }) => readLeaseMs > 0);
+}
+
+function readLeaseOf({ holdsReadLease = false, readLeaseMs = 0 }: Member): string {
+  if (readLeaseMs === 0) return 'off';
+  return `${holdsReadLease ? 'held' : 'not held'} (${roundedDuration(`${readLeaseMs}ms`)})`;
 }
 
 export function roleOf({ id, role }: Member, { leader }: ClusterStatus): string {

@@ -26,7 +26,9 @@ async function printKeys(
   let at = 0;
   const pages =
     saved?.pages({ prefix }) ??
-    session.pages(({ kv }, call) => kv.range({ prefix }, { revision, ...call }));
+    session.pages(({ kv }, call) =>
+      kv.range({ prefix }, { revision, consistency: 'linearizable', ...call }),
+    );
   for await (const page of pages) {
     const { items } = page;
     await out.bytes(items.map((item) => `${JSON.stringify(item)}\n`).join(''));

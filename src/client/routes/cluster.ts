@@ -38,6 +38,9 @@ export interface Member extends MemberAddress {
   readonly memory: 'ok' | 'low' | 'full';
   readonly version: string;
   readonly reachable: boolean;
+  /** The length of the member's read lease, or 0 if that is off. Absent before version 0.6.0. */
+  readonly readLeaseMs?: number;
+  readonly holdsReadLease?: boolean;
 }
 
 /** A snapshot that is being sent or received. */
@@ -153,6 +156,11 @@ export interface ChangeOptions extends CallOptions {
   readonly dryRun?: boolean | undefined;
 }
 
+export interface ReadLeaseOptions extends ChangeOptions {
+  /** The length of the lease, and so of the stall of writes if its holder fails. Defaults to 1 s. */
+  readonly lengthMs?: number | undefined;
+}
+
 const MEMBERS = '/v1/cluster/members';
 const ID = argument('the id', WHOLE);
 const ADDRESS = { peerUrl: TEXT, clientUrl: TEXT };
@@ -192,6 +200,17 @@ export const CLUSTER = {
     [ID, fields({ id: WHOLE, ...ADDRESS }), CHANGE],
     (id: number, successor: Omit<NewMember, 'role'>, options?: ChangeOptions) =>
       report(change('POST', `${MEMBERS}/${id}/replace`, options), options, successor),
+  ),
+  /** Lets a member serve `lease` reads without a round trip. Every write then waits for it. */
+  setReadLease: route(
+    [ID, options({ lengthMs: WHOLE, dryRun: FLAG, ...CALL })],
+    (id: number, options?: ReadLeaseOptions) =>
+      report(change('PUT', `${MEMBERS}/${id}/read-lease`, options), options, {
+        lengthMs: options?.lengthMs,
+      }),
+  ),
+  removeReadLease: route([ID, CHANGE], (id: number, options?: ChangeOptions) =>
+    report(change('DELETE', `${MEMBERS}/${id}/read-lease`, options), options),
   ),
   moveLeader: route([ID, CHANGE], (to: number, options?: ChangeOptions) =>
     returning<LeaderMoved>(

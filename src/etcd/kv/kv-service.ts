@@ -64,8 +64,10 @@ function range(request: RequestOf<'Range'>, call: CallOf<'Range'>): void {
   const query = queryOf(request);
   if (query instanceof Failure) return call.fail(query);
   call.asksFor(() => [auditedRange(query.range)]);
+  // `etcdctl endpoint health` reads this key, to find out whether a quorum responds.
+  const latest = query.key === 'health' ? 'linearizable' : call.port.api.defaultConsistency;
   respondByReading(call, {
-    consistency: request.serializable ? 'local' : 'linearizable',
+    consistency: request.serializable ? 'local' : latest,
     keys: query.key === undefined || query.revision > 0 ? undefined : [query.key],
     right: (rules) => mayReadRange(rules, query.range) === 'all',
     work: (reading) => readRange(query, { reading, header: call.header(reading.revision) }),
@@ -122,7 +124,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
     const isLocal = ranges.length > 0 && ranges.every(({ isSerializable }) => isSerializable);
     call.asksFor(() => operation);
     return respondByReading(call, {
-      consistency: isLocal ? 'local' : 'linearizable',
+      consistency: isLocal ? 'local' : call.port.api.defaultConsistency,
       right: (rules: Rules) => mayDo(rules, { operation }),
       work(reading) {
         const header = call.header(reading.revision);

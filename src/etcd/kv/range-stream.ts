@@ -27,7 +27,7 @@ export function rangeStream(request: RequestOf<'RangeStream'>, call: CallOf<'Ran
     return call.fail(NEEDS_ALL_KEYS);
   call.asksFor(() => [auditedRange(query.range)]);
   call.read(
-    { consistency: request.serializable ? 'local' : 'linearizable' },
+    { consistency: request.serializable ? 'local' : call.port.api.defaultConsistency },
     (rules) => mayReadRange(rules, query.range) === 'all',
     (latest) => {
       if (query.revision > latest) call.fail(FAILURES.futureRevision);

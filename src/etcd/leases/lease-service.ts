@@ -79,7 +79,8 @@ function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTi
     return { header, ID: id, ...times, keys: yield* keysOfLease(call, reading, id) };
   }
   const keys = [leaseKey(id)];
-  respondByReading(call, { consistency: 'linearizable', keys, right: mayReadLeases, work });
+  const consistency = call.port.api.defaultConsistency;
+  respondByReading(call, { consistency, keys, right: mayReadLeases, work });
 }
 
 /** Lists a lease's keys, filtered by the caller's read rights at the end of the scan. */
@@ -119,5 +120,6 @@ function list(call: CallOf<'LeaseLeases'>): void {
     const leases = yield* reading.inTurns(mapInSteps(ids, (ID) => ({ ID })));
     return { header: call.header(reading.revision), leases };
   }
-  respondByReading(call, { consistency: 'linearizable', right: mayReadLeases, work });
+  const consistency = call.port.api.defaultConsistency;
+  respondByReading(call, { consistency, right: mayReadLeases, work });
 }

@@ -61,6 +61,7 @@ export class Unfinished {
 
 export abstract class Exchange implements Wire<Message>, BodyReader {
   readonly share: Share;
+  consistency: Wire<Message>['consistency'];
   protected readonly port: PortContext;
   protected readonly route: Route;
   protected readonly arrived = new ArrivedBytes();

@@ -15,6 +15,10 @@ import type { Message, Route } from './routes.ts';
 
 const HEAD = { ':status': 200, 'content-type': 'application/grpc' };
 const HEAD_BLOCK = encodeHeaders(HEAD);
+const READ_HEAD_BLOCKS = new Map<Exchange['consistency'], Uint8Array>([
+  ['lease', encodeHeaders({ ...HEAD, 'synod-consistency': 'lease' })],
+  ['linearizable', encodeHeaders({ ...HEAD, 'synod-consistency': 'linearizable' })],
+]);
 const OK_BLOCK = encodeHeaders(statusOf(undefined));
 /** Maximum length of `grpc-message`. It fits in one frame even if every character is escaped. */
 const MESSAGE_CHARS = 1500;
@@ -99,7 +103,7 @@ export class GrpcExchange extends Exchange {
 
   protected override writePiece(piece: Uint8Array | string, done: () => void): void {
     const stream = this.#stream;
-    if (!stream.hasResponded) stream.respond(HEAD_BLOCK);
+    if (!stream.hasResponded) stream.respond(READ_HEAD_BLOCKS.get(this.consistency) ?? HEAD_BLOCK);
     stream.write(typeof piece === 'string' ? Buffer.from(piece) : piece, done);
   }
 

@@ -12,6 +12,7 @@ import {
   type HttpRequest,
   type HttpResponse,
   JSON_TYPE,
+  type ResponseHeaders,
   writeHead,
 } from './http-messages.ts';
 import { JsonSeries } from './json-series.ts';
@@ -122,13 +123,17 @@ export class JsonExchange extends Exchange {
     return length > maxBytes ? FAILURES.tooLarge : request;
   }
 
+  get #headers(): ResponseHeaders | undefined {
+    return this.consistency && { 'synod-consistency': this.consistency };
+  }
+
   #beginStream(status: number): void {
     if (!this.#response.headersSent)
-      this.#response.writeHead(status, { 'content-type': JSON_TYPE });
+      this.#response.writeHead(status, { 'content-type': JSON_TYPE, ...this.#headers });
   }
 
   #writeWhole(status: number, body: string): void {
-    writeHead(this.#response, status, body);
+    writeHead(this.#response, status, body, this.#headers);
     this.#response.end(body, this.sending(body.length));
   }
 }

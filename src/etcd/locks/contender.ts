@@ -22,7 +22,7 @@ import { CONTENT_TYPE } from '../keys.ts';
 import { findLease } from '../leases/client-leases.ts';
 import { writeUntilKnown } from '../leases/retried-write.ts';
 import { contenderKey, createdAt, mayReadQueue, prefixOf } from './queue-keys.ts';
-import { awaitChange, type Position, readQueueWhenReady } from './queue-reader.ts';
+import { awaitChange, type Freshness, type Position, readQueueWhenReady } from './queue-reader.ts';
 
 interface ContendRequest {
   readonly name: Uint8Array;
@@ -115,15 +115,16 @@ class Contender {
         written: answer.revision,
       };
       if (!this.#hasOwnLease) this.#unlessWon(leaving(this.#prefix, joined));
-      this.#look(joined);
+      // Any state that has this call's write is newer than the call, so no quorum need confirm it.
+      this.#look(joined, { consistency: 'local', minRevision: joined.written });
     });
   }
 
-  #look(joined: Joined): void {
+  #look(joined: Joined, freshness?: Freshness): void {
     const call = this.#call;
     readQueueWhenReady(
       call,
-      { prefix: this.#prefix, position: joined },
+      { prefix: this.#prefix, position: joined, freshness },
       ({ ahead, own, revision }) => {
         if (own === undefined) return call.fail(SESSION_EXPIRED);
         if (ahead === undefined) {

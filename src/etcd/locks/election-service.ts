@@ -58,7 +58,8 @@ function resign(request: RequestOf<'Resign'>, call: CallOf<'Resign'>): void {
 function leader({ name }: RequestOf<'Leader'>, call: CallOf<'Leader'>): void {
   const prefix = prefixOf(name);
   if (prefix instanceof Failure) return call.fail(prefix);
-  readQueue(call, { prefix }, (view) => {
+  const freshness = { consistency: call.port.api.defaultConsistency };
+  readQueue(call, { prefix, freshness }, (view) => {
     if (view instanceof Failure) return call.fail(view);
     const { first, revision } = view;
     if (first === undefined) return call.fail(NO_LEADER);

@@ -5,6 +5,7 @@ import type { Watched } from '../../host/watches/watch-index.ts';
 import type { WatchResult } from '../../host/watches/watches.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
+import type { ReadOptions } from '../../replica/outcomes.ts';
 import type { PageEntry } from '../../storage/state/state.ts';
 import type { Call } from '../call.ts';
 import { type Failure, FAILURES, notDone } from '../failures.ts';
@@ -28,12 +29,16 @@ export interface Position {
   readonly createRevision: number;
 }
 
+export type Freshness = Pick<ReadOptions, 'consistency' | 'minRevision'>;
+
 interface QueueQuery {
   readonly prefix: Key;
   readonly position?: Position;
+  /** How fresh the view must be; linearizable by default. */
+  readonly freshness?: Freshness | undefined;
 }
 
-/** Reads the queue linearizably. `done` is not called if the call has ended. */
+/** Reads the queue. `done` is not called if the call has ended. */
 export function readQueue(
   call: Call<unknown>,
   query: QueueQuery,
@@ -43,7 +48,8 @@ export function readQueue(
   call.asksFor(() => [`${auditedName(query.prefix)}*`]);
   if (call.isOver) return;
   if (!call.caller.has(right)) return call.withRight(right, () => readQueue(call, query, done));
-  call.replica.read({ consistency: 'linearizable', deadlineMs: call.deadlineMs }, (grant) => {
+  const { deadlineMs } = call;
+  call.replica.read({ consistency: 'linearizable', deadlineMs, ...query.freshness }, (grant) => {
     if (call.isOver || !call.allows(right)) return;
     if (grant.type === 'refused') done(notDone(grant.reason));
     else viewAt(call, { ...query, revision: grant.revision }, done);
@@ -77,16 +83,20 @@ function viewAt(
   });
 }
 
-/** Like `readQueue`, but retries transient failures such as no leader. Others fail the call. */
+/**
+ * Like `readQueue`, but retries transient failures such as no leader. Others fail the call. Retries
+ * are linearizable, because leases may have expired during the outage.
+ */
 export function readQueueWhenReady(
   call: Call<unknown>,
   query: QueueQuery,
   done: (view: QueueView) => void,
 ): void {
+  const retry = (): void => readQueueWhenReady(call, { ...query, freshness: undefined }, done);
   readQueue(call, query, (view) => {
     if ('revision' in view) done(view);
     else if (!isTransient(view)) call.fail(view);
-    else setTimeout(() => readQueueWhenReady(call, query, done), RETRY_PAUSE_MS);
+    else setTimeout(retry, RETRY_PAUSE_MS);
   });
 }
 

@@ -94,7 +94,8 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     const call = this.#call;
     const { replica } = call;
     const { deadlineMs } = call;
-    replica.read({ consistency: 'linearizable', deadlineMs, requiresLeader: true }, (grant) => {
+    const consistency = call.port.api.defaultConsistency;
+    replica.read({ consistency, deadlineMs, requiresLeader: true }, (grant) => {
       if (grant.type === 'granted') return done(grant.revision);
       if (grant.reason === 'noLeader') return done(replica.store.revision);
       // Default to a timeout: "no leader" and most other errors make Go clients abandon watches.

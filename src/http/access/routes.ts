@@ -225,7 +225,7 @@ const DELETE_TOKEN = {
 function serveAccess(exchange: HttpExchange): void {
   const { context } = exchange;
   const query = parseQuery(exchange, ACCESS.query);
-  const options = parseReadOptions(exchange, query);
+  const options = parseReadOptions(exchange, query, undefined, 'linearizable');
   const { clusterId } = context.replica.status();
   const digest = digestOf([clusterId, 'access']);
   const cursor = parseCursor(query.text('cursor'), digest, clusterId);

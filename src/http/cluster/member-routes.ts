@@ -25,11 +25,13 @@ import { quoteBytes } from '../request/quoting.ts';
 import {
   addMemberSchema,
   changeReportSchema,
+  DEFAULT_READ_LEASE_MS,
   levelReportSchema,
   MAX_ID,
   moveMemberSchema,
   replaceMemberSchema,
   setQuorumsSchema,
+  setReadLeaseSchema,
 } from './schemas.ts';
 import {
   JSON_TYPE,
@@ -52,6 +54,8 @@ export async function memberRoutes(app: FastifyInstance): Promise<void> {
   app.delete('/v1/cluster/members/:id(.+)', route(REMOVE, serveRemove));
   app.post('/v1/cluster/members/:id(.+)/promote', route(PROMOTE, servePromote));
   app.post('/v1/cluster/members/:id(.+)/replace', route(REPLACE, serveReplace));
+  app.put('/v1/cluster/members/:id(.+)/read-lease', route(LEASE_ON, serveLeaseOn));
+  app.delete('/v1/cluster/members/:id(.+)/read-lease', route(LEASE_OFF, serveLeaseOff));
 }
 
 const MEMBER_IN_PATH: PathParameter = {
@@ -177,6 +181,31 @@ const REPLACE = {
   example: { rest: '3', query: '?dryRun', headers: JSON_TYPE, body: `{"id":4,${ADDRESS}}` },
 } as const satisfies RouteSpec;
 
+const LEASE_ON = {
+  ...change,
+  id: 'setReadLease',
+  summary: 'Turn on the read lease of a member',
+  description:
+    'Lets the member serve `?consistency=lease` without asking the others. Every write then ' +
+    'waits for it, and the clocks must have bounded drift. Repeating this changes nothing.',
+  pathParameter: MEMBER_IN_PATH,
+  body: { type: 'json', schema: setReadLeaseSchema, limit: 'jsonBytes' },
+  responses: CHANGED,
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS],
+  example: { rest: '3', query: '?dryRun', headers: JSON_TYPE, body: '{"lengthMs":1000}' },
+} as const satisfies RouteSpec;
+
+const LEASE_OFF = {
+  ...change,
+  id: 'removeReadLease',
+  summary: 'Turn off the read lease of a member',
+  description: 'Also works while the member is down. Repeating this changes nothing.',
+  pathParameter: MEMBER_IN_PATH,
+  responses: CHANGED,
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS],
+  example: { rest: '3', query: '?dryRun' },
+} as const satisfies RouteSpec;
+
 /** Adds a member to the cluster. A new voter stays non-voting until it has caught up. */
 function serveAdd(exchange: HttpExchange): void {
   withBody(exchange, ADD, ({ id, role = 'voter', ...address }) => ({
@@ -204,6 +233,19 @@ function servePromote(exchange: HttpExchange): void {
 function serveReplace(exchange: HttpExchange): void {
   const id = parseMemberId(exchange);
   withBody(exchange, REPLACE, ({ id: by, ...address }) => ({ type: 'replace', id, by, address }));
+}
+
+function serveLeaseOn(exchange: HttpExchange): void {
+  const id = parseMemberId(exchange);
+  withBody(exchange, LEASE_ON, ({ lengthMs = DEFAULT_READ_LEASE_MS }) => ({
+    type: 'readLease',
+    id,
+    readLeaseMs: lengthMs,
+  }));
+}
+
+function serveLeaseOff(exchange: HttpExchange): void {
+  withoutBody(exchange, { type: 'readLease', id: parseMemberId(exchange), readLeaseMs: 0 });
 }
 
 function serveQuorums(exchange: HttpExchange): void {

@@ -29,6 +29,8 @@ const Member = z.object({
   memory: z.enum(['ok', 'low', 'full']).describe('whether it has enough memory for more keys'),
   version: z.string(),
   reachable: z.boolean(),
+  readLeaseMs: z.int().min(0).describe('the length of its read lease; 0 if that is off'),
+  holdsReadLease: z.boolean().describe('whether it holds that lease now'),
 });
 
 const Transfer = z.object({
@@ -189,6 +191,18 @@ export const replaceMemberSchema = closedObject({ id, ...address })
     'The member that replaces another one. Use the same id if only its data directory is new.',
   )
   .register(COMPONENTS, { id: 'ReplaceMember' });
+
+export const DEFAULT_READ_LEASE_MS = 1000;
+
+export const setReadLeaseSchema = closedObject({
+  lengthMs: z
+    .int()
+    .min(1)
+    .optional()
+    .describe(`how long writes stall if the member fails; ${DEFAULT_READ_LEASE_MS} by default`),
+})
+  .describe('The read lease of a member.')
+  .register(COMPONENTS, { id: 'SetReadLease' });
 
 export const setQuorumsSchema = closedObject({ phase1: quorum, phase2: quorum })
   .describe(

@@ -25,9 +25,10 @@ export function parseReadOptions(
   exchange: HttpExchange,
   query: Query<keyof typeof READ_PARAMETERS>,
   keys?: ReadOptions['keys'],
+  byDefault = exchange.context.defaultConsistency,
 ): ConsistencyOptions {
   const name = query.text('consistency');
-  const consistency = name === undefined ? 'linearizable' : CONSISTENCIES.get(name);
+  const consistency = name === undefined ? byDefault : CONSISTENCIES.get(name);
   if (consistency === undefined) {
     const rule = 'must be linearizable, lease or local';
     throw invalid('consistency', `${rule}, not ${quoteBytes(name ?? '')}`);
@@ -123,7 +124,7 @@ function refusedRead(
 
 /**
  * Builds the response headers that report a read's actual consistency. A `lease` read falls back to
- * `linearizable` if there is no leader lease, and is reported as such.
+ * `linearizable` if this replica holds no lease, and is reported as such.
  */
 export function consistencyHeaders({
   consistency,

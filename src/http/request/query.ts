@@ -78,9 +78,9 @@ const CONSISTENCY = {
   type: 'choice',
   values: ['linearizable', 'lease', 'local'],
   description:
-    'How fresh the read is: `linearizable` (the default); `lease`, which is the same ' +
-    'without a round trip, if leases are on; or `local`: whatever this replica has, with ' +
-    'its age.',
+    'How fresh the read is: `linearizable` (the default, unless `defaultConsistency` is set); ' +
+    '`lease`, which is the same without a round trip, if this replica holds a read lease; or ' +
+    '`local`: whatever this replica has, with its age.',
 } as const satisfies Parameter;
 
 export const READ_PARAMETERS = { consistency: CONSISTENCY, timeout: TIMEOUT } as const;

@@ -45,7 +45,11 @@ export function checkChange(change: CheckedChange): ChangeReport | string {
       `${textOf(after.reachable)}, and ${needed} are needed`
     );
   }
-  const warnings = [...probedWarnings(change, probed), ...quorumWarnings(change, after)];
+  const warnings = [
+    ...probedWarnings(change, probed),
+    ...quorumWarnings(change, after),
+    ...leaseWarnings(change),
+  ];
   return { epoch: next.epoch, before, after, warnings };
 }
 
@@ -169,6 +173,20 @@ function quorumWarnings({ core, next }: CheckedChange, after: QuorumReport): rea
     warnings.push(`${effect} if any voter fails`);
   }
   return warnings;
+}
+
+/** The leader of a new epoch waits out the read lease of each member that it does not hear. */
+function leaseWarnings({ members, next }: CheckedChange): readonly string[] {
+  const silent = next.members.filter(
+    ({ id, readLeaseMs }) =>
+      readLeaseMs !== undefined && !members.some((one) => one.id === id && one.reachable),
+  );
+  if (silent.length === 0) return [];
+  const stallMs = Math.max(...silent.map(({ readLeaseMs = 0 }) => readLeaseMs));
+  return [
+    `this change stalls writes for up to ${stallMs} ms, because replica ` +
+      `${textOf(silent.map(({ id }) => id))} has its read lease on and does not follow the leader`,
+  ];
 }
 
 function textOf(ids: readonly ReplicaId[]): string {

@@ -42,6 +42,9 @@ interface ProbeResult {
   readonly members?: readonly MemberStatus[];
 }
 
+/** Says why an operator may not give a member a read lease of this length, if there is a reason. */
+export type ReadLeaseCheck = (lengthMs: number, roundTripMs: number) => string | undefined;
+
 export interface MembershipRequestsOptions {
   readonly self: ReplicaId;
   readonly loop: Loop;
@@ -52,6 +55,7 @@ export interface MembershipRequestsOptions {
   readonly version: string;
   /** Wall clock time, in ms since 1970. */
   readonly wallMs: () => number;
+  readonly checkReadLease?: ReadLeaseCheck | undefined;
 }
 
 export class MembershipRequests {
@@ -148,7 +152,7 @@ export class MembershipRequests {
     const incarnation = missing === undefined ? probed?.incarnation : UNKNOWN;
     const next = planChange(core.membership, order, incarnation);
     if (typeof next === 'string') return done({ type: 'refused', reason: next });
-    const checked = this.#check(order, next, result);
+    const checked = this.#leaseProblem(order) ?? this.#check(order, next, result);
     if (typeof checked === 'string') return done({ type: 'refused', reason: checked });
     const warnings = missing === undefined ? checked.warnings : [missing, ...checked.warnings];
     const report = { ...checked, warnings };
@@ -207,6 +211,11 @@ export class MembershipRequests {
     const { core } = loop;
     const report = reportOf(core.membership, peers.members(core));
     return { epoch: core.membership.epoch, before: report, after: report, warnings: [] };
+  }
+
+  #leaseProblem(order: RequestedChange): string | undefined {
+    if (order.type !== 'readLease' || order.readLeaseMs === 0) return undefined;
+    return this.#options.checkReadLease?.(order.readLeaseMs, 0);
   }
 
   #check(

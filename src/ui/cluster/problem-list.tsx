@@ -29,6 +29,9 @@ const TEXT = texts(
       `Replica ${id} is short of CPU time, and stalls repeatedly. Give it more CPU time or fewer requests, and check that its machine does not swap.`,
     level:
       'The upgrade is not finished: every replica runs the new version, but the cluster does not use its new features yet.',
+    readLease: (id: number) =>
+      `Replica ${id} stays without its read lease, and can stall writes at each failover. Check that it runs, and that its disk and its link are fast enough for the length of the lease.`,
+    leaseOff: 'End its read lease',
     finish: 'Finish the upgrade',
     backup: 'Backups have stopped. Check that “synod backup” is running, and read its log.',
     notReady: (text: string) => `This replica cannot serve requests: ${text}`,
@@ -51,6 +54,9 @@ const TEXT = texts(
     slowProcessor: (id: number) =>
       `副本 ${id} 的 CPU 资源不足，进程频繁卡顿。请增加 CPU 配额或降低请求量，并检查主机是否在使用 swap。`,
     level: '升级尚未完成：所有副本均已更新到新版本，但集群尚未启用新功能。',
+    readLease: (id: number) =>
+      `副本 ${id} 长时间未持有读租约，每次切换领导者时都可能阻塞写入。请确认其正在运行，且磁盘和网络延迟远小于租约时长。`,
+    leaseOff: '关闭其读租约',
     finish: '完成升级',
     backup: '备份已中断。请确认“synod backup”仍在运行，并查看其日志。',
     notReady: (text: string) => `当前副本无法处理请求：${text}`,
@@ -102,6 +108,15 @@ function OneProblem({ problem }: { readonly problem: Problem }): JSX.Element {
     case 'slowDisk':
     case 'slowProcessor':
       return <p>{text[problem.type](problem.replica)}</p>;
+    case 'readLease':
+      return (
+        <p>
+          {text.readLease(problem.replica)}{' '}
+          <a href={linkTo(['members'], { do: 'leaseOff', replica: `${problem.replica}` })}>
+            {text.leaseOff}
+          </a>
+        </p>
+      );
     case 'peerNotReady':
       return <p>{text.peerNotReady(problem.replica, problem.text)}</p>;
     case 'backup':

@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../../client/routes/cluster.ts';
 export type Problem =
   | { readonly type: 'silent'; readonly replica: number; readonly host: string }
   | {
-      readonly type: 'suspect' | 'low' | 'full' | 'slowDisk' | 'slowProcessor';
+      readonly type: 'suspect' | 'low' | 'full' | 'slowDisk' | 'slowProcessor' | 'readLease';
       readonly replica: number;
     }
   | { readonly type: 'peerNotReady'; readonly replica: number; readonly text: string }
@@ -19,6 +19,7 @@ const DISK = /^the disk is /;
 const SLOW = /^the (disk|processor) of replica (\d+) is too slow/;
 const UNFINISHED = /^the upgrade is unfinished/;
 const BACKUP = /^backups have stopped/;
+const READ_LEASE = /^replica (\d+) stays without its read lease/;
 const READY = /Every replica supports/;
 
 export function problemsOf(
@@ -41,6 +42,8 @@ export function problemsOf(
       .filter((text) => !TOLD_BY_MEMBERS.test(text) && !DISK.test(text))
       .map((text): Problem => {
         if (BACKUP.test(text)) return { type: 'backup' };
+        const [, holder] = READ_LEASE.exec(text) ?? [];
+        if (holder !== undefined) return { type: 'readLease', replica: Number(holder) };
         const [, slow, id] = SLOW.exec(text) ?? [];
         if (slow !== undefined)
           return { type: slow === 'disk' ? 'slowDisk' : 'slowProcessor', replica: Number(id) };

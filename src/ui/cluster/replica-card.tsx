@@ -24,6 +24,8 @@ const TEXT = texts(
     since: (time: string, duration: string) => `Silent since ${time}, for ${duration}.`,
     oldVersion: 'Its version is too old to report figures.',
     noAnswer: 'It did not report its figures in time.',
+    held: (seconds: number) => `holds read lease (${seconds} s)`,
+    notHeld: (seconds: number) => `lacks read lease (${seconds} s)`,
     own: 'serves this web UI',
     open: 'Open its web UI',
     keys: 'Keys',
@@ -56,6 +58,8 @@ const TEXT = texts(
     since: (time: string, duration: string) => `${time} 起无响应，已持续 ${duration}。`,
     oldVersion: '该副本版本较旧，不支持上报指标。',
     noAnswer: '获取该副本的指标超时。',
+    held: (seconds: number) => `持有读租约（${seconds} 秒）`,
+    notHeld: (seconds: number) => `未持有读租约（${seconds} 秒）`,
     own: '当前连接的副本',
     open: '打开其 Web UI',
     keys: '键数量',
@@ -108,6 +112,7 @@ export function ReplicaCard(props: CardProps): JSX.Element {
       <div class="row">
         <h3>{text.name(id)}</h3>
         <RoleBadge {...props} />
+        <ReadLeaseBadge {...props} />
         {reachable && (
           <p class="fine dim">{isOwn ? text.own : <a href={webUiAt(clientUrl)}>{text.open}</a>}</p>
         )}
@@ -125,6 +130,16 @@ type RoleProps = Pick<CardProps, 'isLeader' | 'isLost' | 'member'>;
 
 export function RoleBadge(props: RoleProps): JSX.Element {
   return <span class={`badge ${toneOf(props)}`}>{roleText(props)}</span>;
+}
+
+export function ReadLeaseBadge({
+  isLost,
+  member,
+}: Omit<RoleProps, 'isLeader'>): JSX.Element | null {
+  const { holdsReadLease = false, readLeaseMs = 0 } = member;
+  if (readLeaseMs === 0 || isLost) return null;
+  const text = TEXT.value[holdsReadLease ? 'held' : 'notHeld'](readLeaseMs / 1000);
+  return <span class={`badge ${holdsReadLease ? 'good' : 'warn'}`}>{text}</span>;
 }
 
 function roleText({ isLeader, isLost, member }: RoleProps): string {

@@ -58,11 +58,11 @@ export function FolderExport({ onStop, prefix }: FolderExportProps): JSX.Element
   const file = `${words?.join('-') ?? 'keys'}.ndjson`;
 
   async function run(signal: AbortSignal): Promise<void> {
-    const options = readOptions(signal);
+    const { consistency = 'linearizable' } = readOptions(signal);
     const parts: Blob[] = [];
     let [keys, bytes, revision] = [0, 0, 0];
     for await (const page of pagesOf((cursor) =>
-      client.kv.range({ prefix }, { cursor, ...options }),
+      client.kv.range({ prefix }, { consistency, cursor, signal }),
     )) {
       const part = new Blob(page.items.map((item) => `${JSON.stringify(item)}\n`));
       parts.push(part);

@@ -32,6 +32,18 @@ export const CHANGE_TEXT = texts<Readonly<Record<ChangeType, (id: number) => Cha
       effect: `Replica ${id} becomes a voter. It then counts in quorums and can lead.`,
       done: `Replica ${id} is a voter.`,
     }),
+    leaseOn: (id) => ({
+      short: 'Give read lease',
+      title: `Give replica ${id} a read lease`,
+      effect: `Replica ${id} then serves lease reads without asking the others. In return, every write waits for it, and stalls for the length of the lease if it fails. The clocks of all replicas must have bounded drift.`,
+      done: `The read lease of replica ${id} is on. Reads use it with ?consistency=lease, or if the setting defaultConsistency is lease.`,
+    }),
+    leaseOff: (id) => ({
+      short: 'End read lease',
+      title: `End the read lease of replica ${id}`,
+      effect: `Writes no longer wait for replica ${id}, and its reads ask a quorum again. This also works while it is down.`,
+      done: `The read lease of replica ${id} is off.`,
+    }),
     move: (id) => ({
       short: 'Move',
       title: `Move replica ${id}`,
@@ -84,6 +96,18 @@ export const CHANGE_TEXT = texts<Readonly<Record<ChangeType, (id: number) => Cha
       title: `将副本 ${id} 设为投票成员`,
       effect: `副本 ${id} 将成为投票成员，参与多数派投票，并可当选领导者。`,
       done: `副本 ${id} 已成为投票成员。`,
+    }),
+    leaseOn: (id) => ({
+      short: '开启读租约',
+      title: `开启副本 ${id} 的读租约`,
+      effect: `开启后，副本 ${id} 无需询问其他副本即可处理租约读。代价是每次写入都要等待该副本；若其发生故障，写入最多会阻塞一个租约时长。所有副本的时钟漂移必须在限定范围内。`,
+      done: `副本 ${id} 的读租约已开启。读取时指定 ?consistency=lease，或将 defaultConsistency 配置为 lease 即可使用。`,
+    }),
+    leaseOff: (id) => ({
+      short: '关闭读租约',
+      title: `关闭副本 ${id} 的读租约`,
+      effect: `关闭后，写入不再等待副本 ${id}，其读请求恢复为经多数派确认。副本宕机时也可执行此操作。`,
+      done: `副本 ${id} 的读租约已关闭。`,
     }),
     move: (id) => ({
       short: '迁移',

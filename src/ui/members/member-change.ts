@@ -9,7 +9,15 @@ import {
 } from '../../client/routes/cluster.ts';
 import { unreachable } from '../../paxos/assert.ts';
 
-const MEMBER_CHANGES = ['lead', 'promote', 'move', 'replace', 'remove'] as const;
+const MEMBER_CHANGES = [
+  'lead',
+  'promote',
+  'leaseOn',
+  'leaseOff',
+  'move',
+  'replace',
+  'remove',
+] as const;
 const CLUSTER_CHANGES = ['add', 'quorums', 'level'] as const;
 
 export type ChangeType = (typeof MEMBER_CHANGES)[number] | (typeof CLUSTER_CHANGES)[number];
@@ -20,7 +28,7 @@ export interface Change {
   readonly replica: number;
 }
 
-export type FieldName = 'id' | 'peerUrl' | 'clientUrl' | 'phase1' | 'phase2';
+export type FieldName = 'id' | 'peerUrl' | 'clientUrl' | 'phase1' | 'phase2' | 'lengthMs';
 
 /** The current values of the cluster change form. */
 export type Entered = Readonly<Record<FieldName, string>> & { readonly isVoter: boolean };
@@ -30,6 +38,8 @@ export const FIELDS: Readonly<Record<ChangeType, readonly FieldName[]>> = {
   replace: ['id', 'peerUrl', 'clientUrl'],
   move: ['peerUrl', 'clientUrl'],
   quorums: ['phase1', 'phase2'],
+  leaseOn: ['lengthMs'],
+  leaseOff: [],
   lead: [],
   promote: [],
   remove: [],
@@ -47,11 +57,13 @@ export function changeIn(query: URLSearchParams): Change | undefined {
 }
 
 export function changesFor(
-  { id, reachable, role }: Member,
+  { id, reachable, readLeaseMs = 0, role }: Member,
   leader: number | null,
 ): readonly ChangeType[] {
   return MEMBER_CHANGES.filter((type) => {
     if (type === 'lead') return role === 'voter' && reachable && id !== leader;
+    if (type === 'leaseOn') return readLeaseMs === 0;
+    if (type === 'leaseOff') return readLeaseMs > 0;
     return type !== 'promote' || role === 'nonVoting';
   });
 }
@@ -64,6 +76,7 @@ export function suggestionFor({ replica }: Change, { members, quorums }: Cluster
     clientUrl: member?.clientUrl ?? '',
     phase1: `${quorums?.phase1 ?? ''}`,
     phase2: `${quorums?.phase2 ?? ''}`,
+    lengthMs: '1000',
     isVoter: true,
   };
 }
@@ -86,6 +99,10 @@ export function requestOf(
       return CLUSTER.memberUpdate(replica, { peerUrl, clientUrl }, { dryRun });
     case 'promote':
       return CLUSTER.memberPromote(replica, { dryRun });
+    case 'leaseOn':
+      return CLUSTER.setReadLease(replica, { lengthMs: Number(entered.lengthMs), dryRun });
+    case 'leaseOff':
+      return CLUSTER.removeReadLease(replica, { dryRun });
     case 'remove':
       return CLUSTER.memberRemove(replica, { dryRun });
     case 'lead':

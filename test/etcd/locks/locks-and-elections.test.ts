@@ -175,3 +175,35 @@ describe('an election', () => {
     expect(values()).toEqual(['a', 'a2', 'a3', 'b', 'c']);
   });
 });
+
+describe('at a distant follower', () => {
+  const DELAY_MS = 20;
+
+  function distantWorld(): ServiceWorld {
+    const world = new ServiceWorld();
+    world.grant(1);
+    world.grant(2);
+    world.cluster.network.calm([1, 2, 3]);
+    world.cluster.network.lengthen([1, 2, 3], DELAY_MS);
+    world.settle();
+    return world;
+  }
+
+  test.each(['Lock', 'Campaign'] as const)('an uncontended %s takes one round trip', (method) => {
+    const world = distantWorld();
+    const startMs = world.cluster.time.nowMs();
+    expect(world.ask(method, { name, lease: 1, value: name })).toHaveProperty('header');
+    expect(Math.round((world.cluster.time.nowMs() - startMs) / DELAY_MS)).toBe(2);
+  });
+
+  test('a contender sees a rival that its replica had not applied when it joined', () => {
+    const world = distantWorld();
+    world.cluster.replica(world.follower).hangDisk(600);
+    const first = world.begin('Lock', { name, lease: 1 }, { at: world.cluster.leader });
+    const second = lock(world, 2);
+    world.runMs(1_000);
+    expect(keysOf(first, second)).toEqual(['job/1', '']);
+    unlock(world, 'job/1');
+    expect(keysOf(second)).toEqual(['job/2']);
+  });
+});

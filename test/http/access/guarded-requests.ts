@@ -257,6 +257,8 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
     '/v1/cluster/members/3/replace',
     `{"id":4,${ADDRESS}}`,
   ),
+  'PUT /v1/cluster/members/{id}/read-lease': change('/v1/cluster/members/3/read-lease', '{}'),
+  'DELETE /v1/cluster/members/{id}/read-lease': change('/v1/cluster/members/3/read-lease'),
   'GET /v1/access': [{ target: '/v1/access', allows: ['readAccess', 'writeAccess'] }],
   'PUT /v1/access': [
     {

@@ -294,6 +294,8 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   moveMember: ORDER,
   removeMember: ORDER,
   promoteMember: ORDER,
+  setReadLease: ORDER,
+  removeReadLease: ORDER,
   replaceMember: BEGINNING,
   getAccess: { 200: {} },
   getOwnAccess: { 200: {} },

@@ -27,6 +27,8 @@ function checked(
     floor: 0,
     lag: 0,
     stateHash: null,
+    readLeaseMs: 0,
+    holdsReadLease: false,
     version: '',
     disk: 'ok' as const,
     memory: 'ok' as const,

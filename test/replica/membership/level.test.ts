@@ -25,6 +25,8 @@ function memberWith(id: number, version: string, reachable = true): MemberStatus
     memory: 'ok',
     version,
     reachable,
+    readLeaseMs: 0,
+    holdsReadLease: false,
   };
 }
 

@@ -185,3 +185,25 @@ test.each<[RequestedChange, RegExp]>([
 ])('refuses the impossible change %j', (order, reason) => {
   expect(planChange({ ...THREE, level: 3 }, order, undefined)).toMatch(reason);
 });
+
+describe('a read lease', () => {
+  const holder = memberOf(4, { role: 'nonVoting', readLeaseMs: 700 });
+  const leased = { ...THREE, level: 6, members: [...THREE.members, holder] };
+
+  test.each<[RequestedChange, number]>([
+    [{ type: 'promote', id: 4 }, 4],
+    [{ type: 'move', id: 4, address: addressOf(9) }, 4],
+    [{ type: 'readmit', id: 4, from: holder.incarnation, to: LIFE }, 4],
+    [{ type: 'replace', id: 4, by: 4, address: addressOf(4) }, 4],
+    [{ type: 'replace', id: 4, by: 5, address: addressOf(5) }, 5],
+  ])('outlasts %j', (order, id) => {
+    const members = [...THREE.members, { id, readLeaseMs: 700 }];
+    expect(planChange(leased, order, LIFE)).toMatchObject({ members });
+  });
+
+  test('needs level 6 and a member', () => {
+    const order = { type: 'readLease', id: 4, readLeaseMs: 1 } as const;
+    expect(planned({ ...leased, level: 5 }, order)).toMatch(/synod upgrade finish/);
+    expect(planned(leased, { ...order, id: 9 })).toMatch(/9 is not a member/);
+  });
+});

@@ -5,6 +5,7 @@ import type {
   RequestedChange,
   MembershipOutcome,
 } from '../../../src/transport/membership-request.ts';
+import { NEW_VERSION } from '../../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, memberOf, Pending, put } from '../calm-world.ts';
 
 const JOIN_MS = 60_000;
@@ -314,4 +315,22 @@ test('a change is not applied while there is no leader', () => {
     type: 'notApplied',
     reason: 'noLeader',
   });
+});
+
+test('a read lease is turned off and on while its member is dead, and repeats change nothing', () => {
+  const world = new CalmWorld(3, {}, 0, NEW_VERSION).start();
+  const [id = 0, at = 0] = world.followers;
+  const set = (readLeaseMs: number): MembershipOutcome => {
+    const outcome = ordered(world, { type: 'readLease', id, readLeaseMs }, { at });
+    world.runMs(2_000);
+    return outcome;
+  };
+  const on = { type: 'changed', report: { epoch: 2, warnings: [] } };
+  expect([set(1_000), set(1_000)]).toMatchObject([on, on]);
+  expect(world.host(id).replica?.readLease.isHeld).toBe(true);
+  world.replica(id).crash();
+  const off = { type: 'changed', report: { epoch: 3, warnings: [] } };
+  expect([set(0), set(0)]).toMatchObject([off, off]);
+  const warnings = [expect.stringContaining(`for up to 900 ms, because replica ${id} has`)];
+  expect(set(900)).toMatchObject({ type: 'changed', report: { epoch: 4, warnings } });
 });

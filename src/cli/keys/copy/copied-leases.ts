@@ -103,7 +103,11 @@ export class CopiedLeases {
     if (grantedMs === undefined) return undefined;
     const id = leaseIdOf(original);
     const ttlMs = Math.min(grantedMs, MAX_TTL_MS);
-    const there = await unlessGone(this.#session.read(({ leases }, call) => leases.get(id, call)));
+    const there = await unlessGone(
+      this.#session.read(({ leases }, call) =>
+        leases.get(id, { consistency: 'linearizable', ...call }),
+      ),
+    );
     const isLock = there !== undefined && ('lock' in there || 'lock64' in there);
     const isOther = there !== undefined && (isLock || durationMs(there.ttl) !== ttlMs);
     if (isOther || this.#living.has(id)) {

@@ -23,7 +23,9 @@ export async function* targetKeys(
   let start: Key | undefined = prefix;
   while (start?.startsWith(prefix) === true) {
     const range: KeyRange = { prefix: boundOf(prefix), start: boundOf(start) };
-    const page = await session.read(({ kv }, call) => kv.range(range, call));
+    const page = await session.read(({ kv }, call) =>
+      kv.range(range, { consistency: 'linearizable', ...call }),
+    );
     const keys = page.items.map(targetKeyOf);
     yield* keys;
     const last = keys.at(-1);

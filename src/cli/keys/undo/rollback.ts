@@ -91,7 +91,7 @@ function beyondRights(): CommandError {
 async function* itemsAt(session: Session, prefix: Key, revision?: number): Items {
   const read = readerOf(session);
   for await (const { items } of pagesOf((cursor) =>
-    read(KV.range({ prefix }, { revision, cursor })),
+    read(KV.range({ prefix }, { revision, cursor, consistency: 'linearizable' })),
   ))
     yield* items;
 }
@@ -125,7 +125,7 @@ async function* savedItems(
 /** Best-effort lease check for the preview. The write rechecks, and needs no read permission. */
 function mayBeAlive(session: Session, lease: string): Promise<boolean> {
   return session
-    .read(({ leases }, call) => leases.get(lease, call))
+    .read(({ leases }, call) => leases.get(lease, { consistency: 'linearizable', ...call }))
     .then(
       () => true,
       (error: unknown) => !(error instanceof SynodError && error.code === 'lease_expired'),

@@ -1,0 +1,36 @@
+/** Which lengths of a member's read lease fit the timing of a cluster. */
+import type { Config } from './config.ts';
+import { MIN_STANDSTILL_MS } from './setting-conflicts.ts';
+
+/** Why a member at this distance from the leader cannot have this lease; `undefined` if it can. */
+export function readLeaseProblem(
+  { heartbeatMs, leaderTimeoutMs, leaseDriftPerMille, requestMs }: Config['timing'],
+  lengthMs: number,
+  roundTripMs: number,
+): string | undefined {
+  const lease = `a read lease of ${lengthMs} ms`;
+  const renewalMs = 3 * heartbeatMs + 2 * roundTripMs;
+  const renewableMs = Math.ceil((renewalMs * 1000) / (1000 - 3 * leaseDriftPerMille));
+  const watchableMs = Math.ceil((MIN_STANDSTILL_MS * 1000) / leaseDriftPerMille);
+  if (lengthMs < watchableMs && renewableMs < watchableMs) {
+    return (
+      `${lease} would end at pauses too short to detect: use at least ${watchableMs} ms, or ` +
+      'raise timing.leaseDriftPerMille'
+    );
+  }
+  if (lengthMs < renewableMs) {
+    const trips = roundTripMs === 0 ? '' : ` and two round trips of ${roundTripMs} ms`;
+    return (
+      `${lease} would end before it is renewed, which takes three heartbeats of ` +
+      `${heartbeatMs} ms${trips}: use at least ${renewableMs} ms`
+    );
+  }
+  // If the holder leads when it fails, writes wait for an election and then for its lease.
+  const maxMs = requestMs - 2 * leaderTimeoutMs;
+  if (lengthMs <= maxMs) return undefined;
+  const shorter = maxMs < Math.max(renewableMs, watchableMs) ? '' : `use at most ${maxMs} ms, or `;
+  return (
+    `with ${lease}, a failure of this member could stall all writes beyond their deadline of ` +
+    `${requestMs} ms: ${shorter}raise timing.requestMs`
+  );
+}

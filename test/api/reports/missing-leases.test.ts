@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { MissingLeases } from '../../../src/api/reports/missing-leases.ts';
+
+const HOLDER = { id: 2, readLeaseMs: 1000, holdsReadLease: true, reachable: true };
+
+test('warns about a member that stays without its read lease while there is a leader', () => {
+  const missing = new MissingLeases();
+  const at = (seconds: number, member: Partial<typeof HOLDER>, led: object = { leader: 1 }) => {
+    missing.review({ ...led, members: [{ ...HOLDER, ...member }] }, seconds * 1000);
+    return missing.warnings.join();
+  };
+  const without = { holdsReadLease: false };
+  expect([at(0, without), at(9, {}), at(10, without), at(19, without)].join('')).toBe('');
+  expect(at(20, without)).toMatch(/^replica 2 stays without its read lease: its reads ask/);
+  expect(at(21, { ...without, reachable: false })).toMatch(/is down.*1000 ms.*read-lease 2 off/);
+  expect(at(22, { ...without, readLeaseMs: 0 })).toBe('');
+  expect(at(23, without, {}) + at(60, without, {})).toBe('');
+});
