@@ -4,11 +4,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { runProgram } from '../src/process/command-line/program-run.ts';
-import { measureCalm } from './bench/calm.ts';
+import { isClean, measureCalm } from './bench/calm.ts';
 import { measureCatchUps } from './bench/catch-up.ts';
 import { measureCli } from './bench/cli.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
-import { measureDaily, measureDistance } from './bench/daily/costs.ts';
+import { measureDaily } from './bench/daily/daily-work.ts';
+import { measureDistance } from './bench/daily/distance.ts';
 import { describeEnvironment } from './bench/environment.ts';
 import { startEtcd } from './bench/etcd.ts';
 import { type Check, runCheck } from './bench/etcdctl-checks.ts';
@@ -18,6 +19,7 @@ import { hasFailed, measureTurns } from './bench/long-turns.ts';
 import { measureManyKeys } from './bench/many-keys.ts';
 import { type BenchOptions, type Measure, parseOptions } from './bench/options.ts';
 import { measurePaging } from './bench/paging.ts';
+import { publish } from './bench/performance-page.ts';
 import { environmentText, type Report, reportText } from './bench/report.ts';
 import { timeClusterRestarts, timeFollowerRestarts } from './bench/restart.ts';
 import { measureArchive } from './bench/archive.ts';
@@ -87,7 +89,8 @@ class Bench {
     const directory = join(this.#directory, 'costs');
     const plan = { ...this.#options, programs: this.#programs, directory };
     if (this.#wants('daily')) this.#report.daily = await measureDaily(plan);
-    if (this.#wants('distance')) this.#report.distance = await measureDistance(plan);
+    if (this.#wants('distance'))
+      this.#report.distance = await measureDistance(plan, plan.roundTripMs);
   }
 
   async #usualStore(lines: readonly Line[]): Promise<void> {
@@ -195,6 +198,8 @@ class Bench {
 
   async #calm(): Promise<void> {
     this.#report.calm = await measureCalm(this.#programs, this.#directory, this.#options);
+    if (this.#report.calm.some((one) => one.program === 'synod' && !isClean(one)))
+      process.exitCode = 1;
   }
 
   async #manyKeys(): Promise<void> {
@@ -318,6 +323,7 @@ function writeReport(report: Report): void {
 }
 
 async function main(options: BenchOptions): Promise<void> {
+  if (options.publish !== undefined) return publish(options.publish);
   const directory = options.directory ?? mkdtempSync(join(tmpdir(), 'synod-bench-'));
   mkdirSync(directory, { recursive: true });
   if (options.directory === undefined) atExit(() => remove(directory));

@@ -11,8 +11,7 @@ import {
 } from '../src/process/command-line/program-run.ts';
 import { findBrowser } from '../test/harness/processes/find-browser.ts';
 import { filmCluster } from './pictures/animation.ts';
-import { chartOf } from './pictures/chart.ts';
-import { PERFORMANCE_PAGE, performancePage } from './bench/performance-page.ts';
+import { writePerformancePage } from './bench/performance-page.ts';
 
 const LANGUAGES = ['en', 'zh-CN'] as const;
 /** The charts of the overview show a minute. */
@@ -70,9 +69,7 @@ async function shoot(browser: Browser, cluster: Cluster): Promise<void> {
 
 await runProgram('pictures', async () => {
   parseCommandLine(command, process.argv.slice(2));
-  const performance = performancePage();
-  writeFileSync(PERFORMANCE_PAGE, performance);
-  for (const language of LANGUAGES) save('benchmark.svg', language, chartOf(performance, language));
+  writePerformancePage();
   const executablePath = findBrowser();
   if (executablePath === undefined)
     throw new Error('there is no Chromium on the PATH. Install it.');

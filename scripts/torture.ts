@@ -26,9 +26,9 @@ async function run(options: TortureOptions): Promise<number> {
   if (options.profile === 'controls') {
     return (await runControls(options, say)) ? STATUS.asExpected : STATUS.notAsExpected;
   }
-  const { seed, replicas, network, keepsData, etcd } = options;
+  const { seed, replicas, network, keepsData, etcd, roundTripMs, readLeaseMs } = options;
   const cell = { ...requestedRun(options), seed, replicas, network, keepsData, etcd };
-  const tried = await tryCell(cell, say);
+  const tried = await tryCell({ ...cell, roundTripMs, readLeaseMs }, say);
   say(describeTried(tried));
   if (tried.verdict.skipped !== null) return STATUS.skipped;
   return tried.verdict.result === 'green' ? STATUS.asExpected : STATUS.notAsExpected;

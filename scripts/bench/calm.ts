@@ -59,7 +59,6 @@ const PARTS: Readonly<Record<CalmPart, { label: string; fault?: Fault; largeEver
   busy: { label: `beside ${BUSY_LOOPS} busy loops`, largeEveryMs: 500 },
 };
 
-const REPLICAS = 3;
 const BUSY_CLIENTS = 12;
 const WRITE_EVERY_MS = 2;
 /** The fault comes between this time and twice that, so at any moment between two heartbeats. */
@@ -90,14 +89,13 @@ export async function measureCalm(
       for (const program of round % 2 === 0 ? programs : programs.toReversed()) {
         const folder = join(directory, `calm-${program}-${part}-${round + 1}`);
         const startedAtMs = performance.now();
-        const result = await measure({ program, part, folder }, observe);
+        const result = await measure({ program, part, folder }, options.replicas, observe);
         const seconds = text((performance.now() - startedAtMs) / 1_000);
         console.log(`${rowOf(result).join(' | ')} (measured in ${seconds} s)`);
         for (const cause of causesOf(result)) console.log(cause);
         results.push(result);
         // With --directory, the logs of a surprise stay.
-        const isClean = result.lost + result.doubled + errorCount(result) === 0;
-        if (isClean || program === 'etcd') rmSync(folder, { recursive: true, force: true });
+        if (isClean(result) || program === 'etcd') rmSync(folder, { recursive: true, force: true });
       }
     }
   }
@@ -106,9 +104,10 @@ export async function measureCalm(
 
 async function measure(
   { folder, part, program }: { program: Program; part: CalmPart; folder: string },
+  replicas: number,
   observe: (subject: Subject) => Promise<Observed>,
 ): Promise<CalmResult> {
-  const system = await start(program, folder, part === 'cut');
+  const system = await start(program, replicas, folder, part === 'cut');
   try {
     const writes = new PlainWrites(PARTS[part].largeEveryMs);
     const connect = (): readonly Writer[] => [
@@ -141,11 +140,16 @@ async function measure(
   }
 }
 
-function start(program: Program, directory: string, hasLinks: boolean): Promise<System> {
+function start(
+  program: Program,
+  replicas: number,
+  directory: string,
+  hasLinks: boolean,
+): Promise<System> {
   if (program === 'etcd')
-    return startEtcd(REPLICAS, directory, { hasLinks, hasDefaultQuota: true });
+    return startEtcd(replicas, directory, { hasLinks, hasDefaultQuota: true });
   return startSynod({
-    replicas: REPLICAS,
+    replicas,
     directory,
     linkHost: hasLinks ? '127.0.0.1' : undefined,
   });
@@ -172,7 +176,7 @@ async function observeBusy(
     const client = async (writer: Writer): Promise<void> => {
       while (performance.now() < untilMs) await writes.send(writer);
     };
-    await Promise.all(writers.map(client));
+    await Promise.all(writers.slice(0, BUSY_CLIENTS).map(client));
     return longestPauseMs(writes.written, fromMs, untilMs);
   });
   await Promise.all(writers.map((writer) => writer.close()));
@@ -271,6 +275,10 @@ function rowOf(result: CalmResult): readonly string[] {
     ...[errorCount(result), lost, doubled, elections].map(text),
     fault === undefined ? longest : `${text(median(pausesMs))} / ${longest}`,
   ];
+}
+
+export function isClean(result: CalmResult): boolean {
+  return result.lost + result.doubled + errorCount(result) === 0;
 }
 
 function errorCount({ errors }: CalmResult): number {

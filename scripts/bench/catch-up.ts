@@ -8,7 +8,14 @@ import { callJson, startEtcd } from './etcd.ts';
 import { applyLoad, fill, type LoadResult } from './load.ts';
 import { table } from './markdown.ts';
 import { startSynod } from './synod.ts';
-import { stopAll, type System, type SystemName, type SystemReplica } from './system.ts';
+import {
+  stopAll,
+  type System,
+  SYSTEM_NAMES,
+  type SystemName,
+  type SystemReplica,
+} from './system.ts';
+import { times } from './turns/site.ts';
 
 /** `log` and `snapshot` run over delayed links. `busy` is a snapshot on loopback, with writes. */
 export const CATCH_UP_PARTS = ['log', 'snapshot', 'busy'] as const;
@@ -17,6 +24,8 @@ export const DEFAULT_CATCH_UP = { missedMiB: 160, roundTripMs: 50, snapshotMiB: 
 
 export interface CatchUpPlan {
   readonly catchUp: readonly CatchUpPart[];
+  /** How often each part is measured. */
+  readonly catchUps: number;
   readonly missedMiB: number;
   readonly missedValueBytes: number;
   readonly roundTripMs: number;
@@ -58,7 +67,7 @@ export async function measureCatchUps(
   plan: CatchUpPlan,
 ): Promise<readonly CatchUp[]> {
   const results: CatchUp[] = [];
-  for (const part of plan.catchUp) {
+  for (const part of times(plan.catchUps, () => plan.catchUp).flat()) {
     const missedMiB = part === 'busy' ? plan.snapshotMiB : plan.missedMiB;
     const roundTripMs = part === 'busy' ? 0 : plan.roundTripMs;
     for (const system of systems) {
@@ -92,6 +101,7 @@ async function measure(setting: Setting, directory: string, valueBytes: number):
     const how = part === 'log' ? 'by a snapshot' : 'without a snapshot';
     throw new Error(`in the part "${part}", ${system} caught up ${how}: choose another size`);
   }
+  for (const { child } of cluster.replicas()) child.signal('SIGKILL');
   await cluster.stop();
   links.close();
   return { ...setting, ...timed };
@@ -153,7 +163,20 @@ async function hasEtcdReceivedSnapshot({ clientUrl }: SystemReplica): Promise<bo
 
 export function catchUpText(results: readonly CatchUp[]): string {
   const header = ['catch-up of a follower', 'round trip', 'to a linearizable read', 'meanwhile'];
-  return table(header, results.map(rowOf));
+  const rows = CATCH_UP_PARTS.flatMap((part) =>
+    SYSTEM_NAMES.flatMap((system) => medianCatchUp(results, system, part) ?? []),
+  );
+  return table(header, rows.map(rowOf));
+}
+
+/** Of an even number of repetitions, the slower of the two in the middle. */
+export function medianCatchUp(
+  results: readonly CatchUp[],
+  system: SystemName,
+  part: CatchUpPart,
+): CatchUp | undefined {
+  const same = results.filter((one) => one.system === system && one.part === part);
+  return same.toSorted((a, b) => a.ms - b.ms)[Math.floor(same.length / 2)];
 }
 
 function rowOf({ missedMiB, ms, part, roundTripMs, system, writes }: CatchUp): readonly string[] {

@@ -11,6 +11,8 @@ const IN_FLIGHT_BYTES = 4 * 1024 * 1024;
 export class DelayedLinks {
   /** A change also applies to the connections that are open. */
   roundTripMs = 0;
+  /** Sees everything that enters a link. */
+  onBytes: ((bytes: Buffer) => void) | undefined;
   readonly #servers: Server[] = [];
 
   /** Resolves to the port of a new proxy for `peerPort`. */
@@ -40,6 +42,7 @@ export class DelayedLinks {
       queue = queue.then(() => sleepUntil(dueMs)).then(deliver);
     };
     from.on('data', (bytes: Buffer) => {
+      this.onBytes?.(bytes);
       inFlight += bytes.length;
       if (inFlight >= IN_FLIGHT_BYTES) from.pause();
       const onSent = (): void => {

@@ -1,12 +1,15 @@
-/** The CPU time that clusters use while no client asks for anything. */
+/** The CPU time and the wake-ups of clusters while no client asks for anything. */
 import { setTimeout as pause } from 'node:timers/promises';
 
+import { wakeUps } from '../../test/harness/processes/process-usage.ts';
 import { clusterCpuMs, type System } from './system.ts';
 
 export interface IdleCost {
   readonly system: System['name'];
   /** Of all replicas together, in one round. */
   readonly msPerSecond: number;
+  /** Of the main threads together. Absent for etcd, which works on any of its threads. */
+  readonly wakeUpsPerSecond?: number;
 }
 
 /** Measures all systems at the same time. The round after their start does not count. */
@@ -23,9 +26,18 @@ export async function measureIdle(
 }
 
 async function idleRound(system: System, seconds: number): Promise<IdleCost> {
-  const beforeMs = clusterCpuMs(system);
+  const woken = (): number =>
+    system.replicas().reduce((sum, { child }) => sum + wakeUps(child.pid), 0);
+  const [beforeMs, wokenBefore] = [clusterCpuMs(system), woken()];
   await pause(seconds * 1_000);
-  return { system: system.name, msPerSecond: (clusterCpuMs(system) - beforeMs) / seconds };
+  const cost = { system: system.name, msPerSecond: (clusterCpuMs(system) - beforeMs) / seconds };
+  if (system.name === 'etcd') return cost;
+  return { ...cost, wakeUpsPerSecond: (woken() - wokenBefore) / seconds };
+}
+
+/** Synod's figures, one for each round. */
+export function idleWakeUpsOf(costs: readonly IdleCost[]): readonly number[] {
+  return costs.flatMap(({ wakeUpsPerSecond }) => wakeUpsPerSecond ?? []);
 }
 
 /** The figures of one system, one for each round. */

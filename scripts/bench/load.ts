@@ -33,7 +33,13 @@ type Send = (request: Buffer, onEnd: (isOk: boolean) => void) => void;
 const MS_PER_S = 1_000;
 const US_PER_MS = 1_000;
 const GRPC_CONNECTIONS = 4;
-const GRPC_METHODS = { get: 'Range', put: 'Put', fill: 'Txn', transaction: 'Txn' } as const;
+const GRPC_METHODS = {
+  get: 'Range',
+  put: 'Put',
+  fill: 'Txn',
+  transaction: 'Txn',
+  guarded: 'Txn',
+} as const;
 const FILL_CLIENTS = 16;
 /** How long the last responses may take. */
 const END_LIMIT_MS = 30_000;

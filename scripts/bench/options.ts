@@ -4,6 +4,8 @@ import { listOf, oneOf, wholeNumber } from '../../src/process/command-line/optio
 import { parseCommandLine, scriptCommand } from '../../src/process/command-line/program-run.ts';
 import type { StrictCommand } from '../../src/process/command-line/strict-command.ts';
 import { CATCH_UP_PARTS, type CatchUpPlan, DEFAULT_CATCH_UP } from './catch-up.ts';
+import { dailyRows } from './daily/daily-work.ts';
+import { DISTANCE_ROWS } from './daily/distance.ts';
 import { CHECK_LOADS, type CheckPlan } from './etcdctl-checks.ts';
 import type { ResumePlan } from './resumed-watches.ts';
 import { linesNamed, ROWS } from './rows.ts';
@@ -47,6 +49,7 @@ export type Measure = (typeof MEASURES)[number];
 /** The options that only some measures use. */
 const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   load: ['load'],
+  replicas: ['daily', 'calm'],
   'check-load': ['datascale', 'perf'],
   failovers: ['failover', 'calm'],
   calm: ['calm'],
@@ -55,6 +58,7 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   'rewrite-minutes': ['rewrites'],
   'snapshot-mib': ['snapshot', 'catch-up'],
   'catch-up': ['catch-up'],
+  'catch-ups': ['catch-up'],
   'missed-mib': ['catch-up'],
   'missed-value-bytes': ['catch-up'],
   'round-trip-ms': ['catch-up', 'distance'],
@@ -81,7 +85,9 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   readonly busySeconds: number | undefined;
   /** For the measure `many`. */
   readonly manyKeys: number;
-  /** The folder of another build. If given, only `load` is measured, and it takes etcd's place. */
+  /** For the measures `daily` and `calm`. */
+  readonly replicas: number;
+  /** The folder of another build, which takes etcd's place in `load` and `daily`. */
   readonly against: string | undefined;
   /** For the measures `rewrites` and `snapshot`. */
   readonly rewriteMinutes: number;
@@ -93,6 +99,8 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   readonly rows: RegExp | undefined;
   readonly directory: string | undefined;
   readonly json: string | undefined;
+  /** Files of reports. If given, nothing is measured. */
+  readonly publish: readonly string[] | undefined;
 }
 
 /** What commander gives: each of these has a default, or may be `undefined`. */
@@ -115,9 +123,9 @@ const ABOUT =
   'installed.';
 const EPILOGUE = `Measures:
   daily         a few clients at all replicas that watch, lock and update
-  distance      latency with delayed links between three and five replicas
+  distance      latency with delayed links between three and five replicas, and with read leases
   load          peak throughput, and the leader's memory
-  idle          CPU time of three replicas without clients
+  idle          CPU time and wake-ups of three replicas without clients
   restart       a follower, restarted after SIGKILL
   restart-all   all replicas, restarted after SIGKILL
   datascale     etcdctl check datascale
@@ -135,6 +143,9 @@ const EPILOGUE = `Measures:
   turns         the longest turn of the event loop, for every kind of request
   paging        all keys in pages of 500 over gRPC, with their count
   cli           "synod get", beside "node -e 0"
+
+Rows of "distance":
+${DISTANCE_ROWS.map((row) => `  ${row}`).join('\n')}
 
 Rows of "load":
 ${ROWS.map(({ apis, label, name }) => `  ${name.padEnd(16)}${label} (${apis.join(', ')})`).join('\n')}`;
@@ -155,6 +166,7 @@ function benchCommand(): StrictCommand {
       count,
     )
     .option('--seconds <N>', 'length of one measurement (default: 8; 120 for only calm)', count)
+    .option('--replicas <N>', 'for "daily" and "calm": 3, 5 or 7', oneOf([3, 5, 7]), 3)
     .option('--keys <N>', 'number of keys (default: 100000)', count)
     .option('--value-bytes <N>', 'size of a value', count, 256)
     .option(
@@ -195,6 +207,7 @@ function benchCommand(): StrictCommand {
       listOf(oneOf(CATCH_UP_PARTS)),
       CATCH_UP_PARTS,
     )
+    .option('--catch-ups <N>', 'repetitions of each catch-up; the median is shown', count, 1)
     .option(
       '--missed-mib <N>',
       'data to fetch over delayed links',
@@ -219,10 +232,15 @@ function benchCommand(): StrictCommand {
     )
     .option(
       '--against <dir>',
-      'only measure "load", beside the build in this checkout instead of etcd',
+      'measure "load" (the default) or "daily" beside the build in this checkout instead of etcd',
     )
     .option('--directory <dir>', 'folder for the data (default: a new temporary folder)')
-    .option('--json <file>', 'file for the report (default: runs/bench-TIME.json)');
+    .option('--json <file>', 'file for the report (default: runs/bench-TIME.json)')
+    .option(
+      '--publish <files>',
+      'measure nothing, and put the rows of these reports on the performance page',
+      listOf(String),
+    );
 }
 
 export function parseOptions(args: readonly string[]): BenchOptions {
@@ -231,17 +249,33 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     command,
     args,
   ).opts<Flags>();
+  if (rest.publish !== undefined)
+    command.refuseUnused((name) => name !== 'publish', 'with --publish');
   const isAgainst = rest.against !== undefined;
-  if (isAgainst) command.refuseUnused((name) => name === 'only', 'with --against');
-  const measures: readonly Measure[] = isAgainst ? ['load'] : only;
+  const isUsual = command.getOptionValueSource('only') === 'default';
+  const measures: readonly Measure[] = isAgainst && isUsual ? ['load'] : only;
+  if (isAgainst && measures.some((one) => one !== 'load' && one !== 'daily'))
+    command.error('--against works only with --only load or daily');
   for (const [option, needed] of Object.entries(MEASURES_OF_OPTION)) {
     if (needed.some((one) => measures.includes(one))) continue;
     command.refuseUnused((name) => name === option, `without --only ${needed.join(' or ')}`);
   }
+  if (selectsNoRow(measures, rest))
+    command.error(`--rows matches no row of ${measures.join(', ')}`);
   const usual = quick === true ? QUICK : usualFor(measures);
   const load = ROWS.map(({ name }) => name);
   const sizes = { missedMiB: missedMib, snapshotMiB: snapshotMib };
   return { ...usual, load, ...rest, measures, calmParts: calm, ...sizes };
+}
+
+function selectsNoRow(
+  measures: readonly Measure[],
+  { replicas, rows }: Pick<Flags, 'replicas' | 'rows'>,
+): boolean {
+  if (rows === undefined || measures.includes('turns')) return false;
+  const daily = measures.includes('daily') ? Object.keys(dailyRows(replicas)) : [];
+  const distance = measures.includes('distance') ? DISTANCE_ROWS : [];
+  return ![...daily, ...distance].some((row) => rows.test(row));
 }
 
 function loadName(text: string): string {

@@ -3,11 +3,13 @@ import { calmErrors, type CalmResult, calmTable } from './calm.ts';
 import { catchUpText } from './catch-up.ts';
 import { cliText, type CliTimes } from './cli.ts';
 import { compactionText, type Rewrites, type SnapshotCost } from './compaction.ts';
-import { type Costs, dailyText, distanceText } from './daily/costs.ts';
+import type { Costs } from './daily/costs.ts';
+import { dailyText } from './daily/daily-work.ts';
+import { distanceText } from './daily/distance.ts';
 import type { Environment } from './environment.ts';
 import { checksText } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
-import { type IdleCost, idleCostsOf } from './idle.ts';
+import { type IdleCost, idleCostsOf, idleWakeUpsOf } from './idle.ts';
 import { median } from './latency.ts';
 import { loadText } from './load-table.ts';
 import { type LongTurn, turnsText } from './long-turns.ts';
@@ -25,7 +27,6 @@ export interface Report extends Measured {
   readonly environment: Environment;
   readonly options: BenchOptions;
   daily?: readonly Costs[];
-  distance?: readonly Costs[];
   calm?: readonly CalmResult[];
   rewrites?: readonly Rewrites[];
   snapshot?: SnapshotCost;
@@ -44,6 +45,7 @@ export function environmentText({ environment: on, options }: Report): string {
     `node ${on.node}, etcd ${on.etcd ?? 'not installed'}, commit ${on.commit}, ${on.started}`,
     `${options.rounds} rounds of ${options.seconds} s; peak load: ${options.keys} keys, ` +
       `values of ${options.valueBytes} random bytes, all clients connected to the leader`,
+    `daily work and calm: ${options.replicas} replicas`,
   ].join('\n');
 }
 
@@ -58,7 +60,7 @@ export function reportParts(report: Report): Readonly<Record<string, string>> {
   const rival = isAgainstEtcd ? 'etcd' : 'other build';
   return {
     environment: environmentText(report),
-    daily: ifMeasured(report.daily, dailyText),
+    daily: ifMeasured(report.daily, (all) => dailyText(all, rival)),
     distance: ifMeasured(report.distance, (all) => distanceText(all, report.options.roundTripMs)),
     load: ifMeasured(report.samples, (samples) => loadText(samples, 'Synod', rival)),
     memory: ifMeasured(report.memory, memoryTable),
@@ -104,10 +106,13 @@ function memoryTable(memory: readonly Memory[]): string {
 
 function idleTable(costs: readonly IdleCost[]): string {
   const systems = new Set(costs.map(({ system }) => system));
-  return table(
+  const cpu = table(
     ['CPU time of three idle replicas, each second', 'median', 'max', 'rounds'],
     [...systems].map((system) => [system, ...times(idleCostsOf(costs, system))]),
   );
+  const wakeUps = median(idleWakeUpsOf(costs));
+  if (Number.isNaN(wakeUps)) return cpu;
+  return `${cpu}\n\nTogether, Synod's three main threads wake up ${wakeUps.toFixed(0)} times a second.`;
 }
 
 function failoverTable(failovers: readonly FailoverTimes[]): string {

@@ -28,8 +28,11 @@ export interface Data {
 export interface RequestSpec extends Data {
   readonly api: Api;
   readonly host: string;
-  /** `fill` is transactions that put each key once, in order. The others draw their keys evenly. */
-  readonly operation: 'put' | 'get' | 'transaction' | 'fill';
+  /**
+   * `fill` is transactions that put each key once, in order. The others draw their keys evenly.
+   * `guarded` compares the revision of a key and then puts it, and exists only over gRPC.
+   */
+  readonly operation: 'put' | 'get' | 'transaction' | 'guarded' | 'fill';
 }
 
 /** etcd allows 128 operations, and 1.5 MiB. */
@@ -38,6 +41,8 @@ const TRANSACTION_BYTES = 1024 * 1024;
 /** Values are slices of this many random bytes, too many for a block of a store to compress. */
 const POOL = randomBytes(8 * 1024 * 1024);
 const DIGIT_ZERO = 0x30;
+/** The fields of a `Compare` that say `mod_revision > 0`, which holds for every key of a store. */
+const WAS_WRITTEN = Buffer.of(0x08, 1, 0x10, 2, 0x30, 0);
 
 /** A part of a pattern. With `fill`, it differs from request to request. */
 interface Part {
@@ -47,7 +52,7 @@ interface Part {
 
 /** How many keys one request puts or gets. */
 export function keysPerRequest({ keys, operation, valueBytes }: Omit<RequestSpec, 'host'>): number {
-  if (operation === 'put' || operation === 'get') return 1;
+  if (operation !== 'transaction' && operation !== 'fill') return 1;
   const most = Math.floor(TRANSACTION_BYTES / valueBytes);
   return Math.max(1, Math.min(PUTS_PER_TRANSACTION, most, keys));
 }
@@ -90,11 +95,22 @@ function keyNumbers(spec: RequestSpec): () => number {
 }
 
 function overGrpc(spec: RequestSpec, nextKey: () => number): readonly Part[] {
+  if (spec.operation === 'guarded') return guardedPut(spec, nextKey);
   const get = field(1, [key(KEY_SHAPES[spec.keyShape], nextKey)]);
   if (spec.operation === 'get') return get;
   const put = [...get, ...field(2, [value(spec)])];
   if (spec.operation === 'put') return put;
   return Array.from({ length: keysPerRequest(spec) }, () => field(2, field(2, put))).flat();
+}
+
+function guardedPut(spec: RequestSpec, nextKey: () => number): readonly Part[] {
+  let number = 0;
+  const compared = key(KEY_SHAPES[spec.keyShape], () => (number = nextKey()));
+  const put = overGrpc({ ...spec, operation: 'put' }, () => number);
+  return [
+    ...field(1, [{ bytes: WAS_WRITTEN }, ...field(3, [compared])]),
+    ...field(2, field(2, put)),
+  ];
 }
 
 function overV1(spec: RequestSpec, nextKey: () => number): readonly Part[] {

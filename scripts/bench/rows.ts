@@ -20,7 +20,7 @@ export type StoreName = keyof typeof STORES;
 export interface Row {
   readonly name: string;
   readonly label: string;
-  readonly operation: 'put' | 'get' | 'transaction' | 'delete' | 'watch';
+  readonly operation: 'put' | 'get' | 'transaction' | 'guarded' | 'delete' | 'watch';
   readonly clients: number;
   /** All keys are written again before each measurement, so that no earlier read has cached them. */
   readonly isUnread?: true;
@@ -50,6 +50,13 @@ export const ROWS: readonly Row[] = [
     label: 'puts in transactions of 100, 16 clients',
     operation: 'transaction',
     clients: 16,
+  },
+  {
+    ...PUT,
+    name: 'guarded',
+    label: 'guarded transactions, 64 clients',
+    operation: 'guarded',
+    apis: ['grpc'],
   },
   { ...GET, name: 'get-1', label: 'get, 1 client', clients: 1 },
   { ...GET, name: 'get-64', label: 'get, 64 clients' },

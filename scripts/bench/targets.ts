@@ -1,8 +1,9 @@
 /** The performance targets, and whether a report meets them. Ratios are to etcd over gRPC. */
-import { type CatchUp, type CatchUpPart, DEFAULT_CATCH_UP } from './catch-up.ts';
+import { type CatchUp, type CatchUpPart, DEFAULT_CATCH_UP, medianCatchUp } from './catch-up.ts';
+import type { Costs } from './daily/costs.ts';
 import type { CheckResult } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
-import { idleCostsOf, type IdleCost } from './idle.ts';
+import { idleCostsOf, type IdleCost, idleWakeUpsOf } from './idle.ts';
 import { median } from './latency.ts';
 import type { ManyKeys } from './many-keys.ts';
 import type { Api } from './requests.ts';
@@ -19,11 +20,13 @@ export interface Memory {
 
 /** The part of a report that has targets. */
 export interface Measured {
+  readonly options: { readonly roundTripMs: number };
   readonly samples: Sample[];
   readonly memory: Memory[];
   readonly failovers: FailoverTimes[];
   readonly restarts: RestartTimes[];
   readonly checks: CheckResult[];
+  distance?: readonly Costs[];
   idle?: readonly IdleCost[];
   manyKeys?: ManyKeys;
   catchUps?: readonly CatchUp[];
@@ -43,19 +46,31 @@ type Target = readonly [
   what: string,
   must: number,
   aim: number,
-  unit: 'x' | 'ms' | 'MB',
+  unit: keyof typeof DECIMALS,
   measure: (measured: Measured) => number,
 ];
 
+const DECIMALS = { x: 2, 'round trips': 2, ms: 0, MB: 0, 'a second': 0 } as const;
 const MANY_KEYS = 10_000_000;
 const MB_PER_MIB = 1.048_576;
 
 const TARGETS: readonly Target[] = [
+  roundTrips('3 replicas: put at a follower', 1.22),
+  roundTrips('3 replicas: get at a follower', 1.15),
+  roundTrips('5 replicas: put at a follower', 1.9),
+  roundTrips('5 replicas: get at a follower', 1.3),
+  roundTrips('1 read lease: put at a holder', 1.4),
+  roundTrips('1 read lease: get at a holder', 0.15),
+  roundTrips('1 read lease: get at a holder, beside 10 puts a second', 0.55),
+  roundTrips('2 read leases: put at a holder', 1.9),
+  roundTrips('2 read leases: get at a holder', 0.15),
+  roundTrips('2 read leases: get at a holder, beside 10 puts a second', 0.55),
   ['put over gRPC, 64 clients', 1.5, 2.2, 'x', ratio('put-64', 'grpc')],
   ['put over gRPC, 256 clients', 1.5, 2.2, 'x', ratio('put-256', 'grpc')],
   ['put over /v1, 64 clients', 1.1, 1.6, 'x', ratio('put-64', 'v1')],
   ['put over /v1, 256 clients', 1.1, 1.6, 'x', ratio('put-256', 'v1')],
   ['puts in transactions of 100 over gRPC', 1.2, 2, 'x', ratio('txn', 'grpc')],
+  ['guarded transactions over gRPC, 64 clients', 0.92, 1.1, 'x', ratio('guarded', 'grpc')],
   ['get over gRPC, 64 clients', 1.2, 2, 'x', ratio('get-64', 'grpc')],
   ['get over /v1, 64 clients', 1, 1.3, 'x', ratio('get-64', 'v1')],
   ['put of 4 KiB over gRPC', 1, 1.3, 'x', ratio('put-4k', 'grpc')],
@@ -68,11 +83,13 @@ const TARGETS: readonly Target[] = [
   ['all replicas restarted, to a write', 1_100, 700, 'ms', restart('all at once, to a write')],
   ["leader's memory, highest ratio", 1.3, 1, 'x', worstMemoryRatio],
   ['CPU time of three idle replicas', 2.8, 1, 'x', idleRatio],
+  ['wake-ups of three idle replicas', 120, 120, 'a second', idleWakeUps],
   ['etcdctl check datascale, time', 1, 0.5, 'x', datascaleRatio],
   ['leader killed, slowest failover', 150, 50, 'ms', slowestFailover(['killed'])],
   ['leader stopped or cut off, slowest', 600, 400, 'ms', slowestFailover(['stopped', 'cut off'])],
   ['catch-up of 160 MiB at 50 ms, from the log', 12_000, 4_000, 'ms', catchUp('log')],
   ['catch-up of 160 MiB at 50 ms, by snapshot', 12_000, 4_000, 'ms', catchUp('snapshot')],
+  ['catch-up of 160 MiB at 50 ms, by snapshot, ratio', 3, 3, 'x', snapshotRatio],
   ['catch-up of 1 GiB while clients write', 60_000, 30_000, 'ms', catchUp('busy')],
   ['CPU time of resumed watches, highest ratio', 3, 1, 'x', worstResumedRatio],
 ];
@@ -82,7 +99,7 @@ export function judge(report: Measured): readonly Judged[] {
   return TARGETS.flatMap(([what, must, aim, unit, measure]): Judged[] => {
     const measured = measure(report);
     if (Number.isNaN(measured)) return [];
-    const text = (value: number): string => `${value.toFixed(unit === 'x' ? 2 : 0)} ${unit}`;
+    const text = (value: number): string => `${value.toFixed(DECIMALS[unit])} ${unit}`;
     const meets = (bound: number): boolean => (aim > must ? measured >= bound : measured <= bound);
     const verdict = meets(must) ? 'must met' : 'MISSED';
     const figures = { must: text(must), aim: text(aim), measured: text(measured) };
@@ -115,13 +132,30 @@ function slowestFailover(faults: readonly string[]) {
 }
 
 /** Only the default sizes have a target. */
-function catchUp(part: CatchUpPart) {
+function catchUp(part: CatchUpPart, system: System['name'] = 'synod') {
   const { missedMiB, roundTripMs, snapshotMiB } = DEFAULT_CATCH_UP;
   const [mib, ms] = part === 'busy' ? [snapshotMiB, 0] : [missedMiB, roundTripMs];
   return ({ catchUps = [] }: Measured): number => {
-    const own = catchUps.find((one) => one.system === 'synod' && one.part === part);
+    const own = medianCatchUp(catchUps, system, part);
     return own?.missedMiB === mib && own.roundTripMs === ms ? own.ms : Number.NaN;
   };
+}
+
+function snapshotRatio(measured: Measured): number {
+  return catchUp('snapshot')(measured) / catchUp('snapshot', 'etcd')(measured);
+}
+
+/** The figures include the work, so only the default distance has a target. */
+function roundTrips(row: string, most: number): Target {
+  const measure = ({ distance = [], options: { roundTripMs } }: Measured): number => {
+    if (roundTripMs !== DEFAULT_CATCH_UP.roundTripMs) return Number.NaN;
+    return median(distance.find((one) => one.row === row)?.synod ?? []) / roundTripMs;
+  };
+  return [row, most, most, 'round trips', measure];
+}
+
+function idleWakeUps({ idle = [] }: Measured): number {
+  return median(idleWakeUpsOf(idle));
 }
 
 function worstResumedRatio({ resumed = [] }: Measured): number {

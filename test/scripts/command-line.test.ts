@@ -17,7 +17,7 @@ test.each([
   ['--list --minutes 1', torture, '--minutes has no effect with --list'],
   ['--patch a --patch b --only M01', mutants, '--only has no effect with --patch'],
   ['--many-keys 5', bench, '--many-keys has no effect without --only many'],
-  ['--against . --only idle', bench, '--only has no effect with --against'],
+  ['--against . --only idle', bench, '--against works only with --only load or daily'],
 ] as const)('no word is ignored: %s', (line, read, refusal) => {
   expect(() => read(line.split(' '))).toThrow(refusal);
 });

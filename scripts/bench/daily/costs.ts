@@ -1,111 +1,86 @@
-/** The first two tables: daily work at all replicas, and latency between distant replicas. */
+/** Measures what workloads cost on Synod and on its rival, which take turns. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { DelayedLinks } from '../delayed-links.ts';
+import type { DelayedLinks } from '../delayed-links.ts';
 import { startEtcd } from '../etcd.ts';
 import { median } from '../latency.ts';
-import { figureText, spreadText } from '../load-table.ts';
+import { spreadText } from '../load-table.ts';
 import { fill } from '../load.ts';
-import { table } from '../markdown.ts';
 import { comeToRest } from '../rounds.ts';
 import { startSynod } from '../synod.ts';
-import { type System, SYSTEM_NAMES, type SystemName } from '../system.ts';
+import type { System, SystemName } from '../system.ts';
 import { connectToAll, VALUE_BYTES } from './client.ts';
-import {
-  busyUpdates,
-  contendedLock,
-  eventAtFollower,
-  getAt,
-  leaseRenewals,
-  listAll,
-  putAt,
-  steadyUpdates,
-  type Workload,
-} from './workloads.ts';
+import type { Workload } from './workloads.ts';
 
-/** The cost of one row for each system, with a figure for each round. */
-export interface Costs extends Record<SystemName, number[]> {
+/** The rival is etcd, or another build of Synod. */
+const SIDES = ['synod', 'rival'] as const;
+type Side = (typeof SIDES)[number];
+
+/** The cost of one row for each side, with a figure for each round. */
+export interface Costs extends Record<Side, number[]> {
   readonly row: string;
 }
 
 export interface CostPlan {
   readonly programs: readonly SystemName[];
+  /** The checkout whose build takes etcd's place. */
+  readonly against: string | undefined;
   readonly directory: string;
+  readonly replicas: number;
   readonly rounds: number;
   readonly seconds: number;
   readonly keys: number;
-  readonly roundTripMs: number;
   readonly rows: RegExp | undefined;
 }
 
-type Rows = Readonly<Record<string, Workload>>;
+export type Rows = Readonly<Record<string, Workload>>;
 
-const DAILY: Rows = {
-  'put at the leader, to its event at a follower': eventAtFollower,
-  'put at a follower': putAt('follower'),
-  'get at a follower': getAt('follower'),
-  'lock passed among 6 contenders': contendedLock,
-  'get and guarded put, 12 clients, 3 watchers': busyUpdates,
-  'list of all keys in pages of 500': listAll,
-  'CPU per second at 100 such updates a second': steadyUpdates,
-};
-const LEASES: Rows = { 'CPU per second for lease renewals': leaseRenewals };
-const WARM_UP_S = 2;
-/** V8 needs this many rounds of updates to optimize a replica's code. */
-const WARM_UP_ROUNDS = 5;
-
-export function measureDaily(plan: CostPlan): Promise<readonly Costs[]> {
-  const keys = Math.ceil(plan.keys / 2);
-  return measureRows({ ...DAILY, ...LEASES }, 3, { ...plan, keys, roundTripMs: 0 });
+export interface Setup {
+  readonly delays?: DelayedLinks;
+  /** Those of Synod. */
+  readonly settings?: object;
+  /** Runs once the clusters are filled. */
+  readonly prepare: (systems: readonly System[]) => Promise<void>;
+  /** The length of round 0, which does not count. */
+  readonly warmUpSeconds: number;
 }
 
-export async function measureDistance(plan: CostPlan): Promise<readonly Costs[]> {
-  const costs: Costs[] = [];
-  for (const replicas of [3, 5]) {
-    const rows = {
-      [`${replicas} replicas: put at the leader`]: putAt('leader'),
-      [`${replicas} replicas: get at the leader`]: getAt('leader'),
-      [`${replicas} replicas: put at a follower`]: putAt('follower'),
-      [`${replicas} replicas: get at a follower`]: getAt('follower'),
-      [`${replicas} replicas: event at a follower`]: eventAtFollower,
-    };
-    // These latencies hardly vary, so short rounds are enough.
-    const seconds = plan.seconds / 3;
-    costs.push(...(await measureRows(rows, replicas, { ...plan, keys: 1_000, seconds })));
-  }
-  return costs;
-}
-
-/** Round 0 warms both systems up. They take turns at going first. */
-async function measureRows(
+/** Starts no cluster unless the plan selects one of the rows. */
+export async function measureRows(
   rows: Rows,
-  replicas: number,
   plan: CostPlan,
+  setup: Setup,
 ): Promise<readonly Costs[]> {
   const wanted = Object.entries(rows)
     .filter(([row]) => plan.rows?.test(row) !== false)
-    .map(([row, workload]): [Costs, Workload] => [{ row, synod: [], etcd: [] }, workload]);
+    .map(([row, workload]): [Costs, Workload] => [{ row, synod: [], rival: [] }, workload]);
   if (wanted.length === 0) return [];
-  const delays = plan.roundTripMs === 0 ? undefined : new DelayedLinks();
-  const systems = await startFilled(replicas, plan, delays);
-  if (delays !== undefined) delays.roundTripMs = plan.roundTripMs;
+  const sides = await startSides(plan, setup);
+  const systems = sides.map(([, system]) => system);
+  for (const system of systems) {
+    const { etcdUrl } = await system.leader();
+    await fill(etcdUrl, { keys: plan.keys, keyShape: 'short', valueBytes: VALUE_BYTES });
+  }
+  await setup.prepare(systems);
   for (let round = 0; round <= plan.rounds; round += 1) {
-    const seconds = round === 0 ? Math.min(WARM_UP_S, plan.seconds) : plan.seconds;
+    const seconds = round === 0 ? setup.warmUpSeconds : plan.seconds;
     for (const [costs, workload] of wanted) {
-      for (const system of round % 2 === 1 ? systems : systems.toReversed()) {
+      for (const [side, system] of round % 2 === 1 ? sides : sides.toReversed()) {
         const ms = await runOn(system, workload, plan.keys, seconds);
-        if (round > 0) costs[system.name].push(ms);
-        console.log(`round ${round}  ${system.name.padEnd(5)}  ${costs.row}: ${ms.toFixed(2)} ms`);
+        if (round > 0) costs[side].push(ms);
+        const name = side === 'rival' && system.name === 'synod' ? 'other' : system.name;
+        console.log(`round ${round}  ${name.padEnd(5)}  ${costs.row}: ${ms.toFixed(2)} ms`);
       }
     }
   }
+  // Nothing is needed of them any more, and a graceful end takes seconds.
+  for (const { child } of systems.flatMap((system) => system.replicas())) child.signal('SIGKILL');
   await Promise.all(systems.map((system) => system.stop()));
-  delays?.close();
   rmSync(plan.directory, { recursive: true, force: true });
   return wanted.map(([costs]) => costs);
 }
 
-async function runOn(
+export async function runOn(
   system: System,
   workload: Workload,
   keys: number,
@@ -118,47 +93,30 @@ async function runOn(
   return ms;
 }
 
-async function startFilled(
-  replicas: number,
-  plan: CostPlan,
-  delays: DelayedLinks | undefined,
-): Promise<readonly System[]> {
-  const systems: System[] = [];
-  for (const program of plan.programs) {
-    const directory = join(plan.directory, program);
-    const system = await (program === 'synod'
-      ? startSynod({ replicas, directory }, delays)
-      : startEtcd(replicas, directory, { delays }));
-    const { etcdUrl } = await system.leader();
-    await fill(etcdUrl, { keys: plan.keys, keyShape: 'short', valueBytes: VALUE_BYTES });
-    if (delays === undefined)
-      await runOn(system, busyUpdates, plan.keys, WARM_UP_ROUNDS * plan.seconds);
-    systems.push(system);
-  }
-  return systems;
+async function startSides(
+  { against, directory, programs, replicas }: CostPlan,
+  { delays, settings = {} }: Setup,
+): Promise<readonly (readonly [Side, System])[]> {
+  const sides: [Side, System][] = [];
+  const addSynod = async (side: Side, checkout: string): Promise<void> => {
+    const main = join(checkout, 'dist/src/main.js');
+    const options = { replicas, directory: join(directory, side), main, settings };
+    sides.push([side, await startSynod(options, delays)]);
+  };
+  if (programs.includes('synod')) await addSynod('synod', '.');
+  if (against !== undefined) await addSynod('rival', against);
+  else if (programs.includes('etcd'))
+    sides.push(['rival', await startEtcd(replicas, join(directory, 'rival'), { delays })]);
+  return sides;
 }
 
-export function dailyText(all: readonly Costs[]): string {
-  const rows = all.map((costs) => rowOf(costs, (ms) => `${figureText(ms)} ms`));
-  const ratios = all.filter(({ row }) => row in DAILY).map((costs) => median(ratiosOf(costs)));
-  const mean = ratios.reduce((product, ratio) => product * ratio, 1) ** (1 / ratios.length);
-  if (!Number.isNaN(mean))
-    rows.splice(ratios.length, 0, ['**geometric mean**', '', '', mean.toFixed(2)]);
-  return table(['daily work', 'Synod', 'etcd', 'cost ratio (spread)'], rows);
-}
-
-export function distanceText(all: readonly Costs[], roundTripMs: number): string {
-  const rows = all.map((costs) => rowOf(costs, (ms) => (ms / roundTripMs).toFixed(2)));
-  return table([`round trips of ${roundTripMs} ms`, 'Synod', 'etcd', 'cost ratio (spread)'], rows);
-}
-
-function rowOf(costs: Costs, textOf: (ms: number) => string): readonly string[] {
-  const medians = SYSTEM_NAMES.map((name) =>
-    costs[name].length === 0 ? '-' : textOf(median(costs[name])),
+export function cellsOf(costs: Costs, textOf: (ms: number) => string): readonly string[] {
+  const medians = SIDES.map((side) =>
+    costs[side].length === 0 ? '-' : textOf(median(costs[side])),
   );
   return [costs.row, ...medians, spreadText(ratiosOf(costs))];
 }
 
-function ratiosOf({ etcd, synod }: Costs): readonly number[] {
-  return synod.slice(0, etcd.length).map((ms, round) => ms / (etcd[round] ?? Number.NaN));
+export function ratiosOf({ rival, synod }: Costs): readonly number[] {
+  return synod.slice(0, rival.length).map((ms, round) => ms / (rival[round] ?? Number.NaN));
 }

@@ -22,6 +22,7 @@ const COMPARE_MOD_REVISION = 2;
 const PAGE_KEYS = 500;
 const LEASE_TTL_S = 86_400;
 const EVENT_LIMIT_MS = 10_000;
+const RANDOM_GETS_PER_S = 50;
 
 function keyOf(n: number): Buffer {
   return Buffer.from(prefixOf('short') + String(n).padStart(KEY_SHAPES.short.length - 1, '0'));
@@ -51,6 +52,49 @@ export async function eventAtFollower(run: Run): Promise<number> {
     return Promise.race([event, put.then(() => event)]);
   };
   return medianMs(run, putAndWait, () => put.then(() => sleep(20 + 50 * Math.random())));
+}
+
+/** The mean latency of gets at a follower that do not wait for each other. */
+export async function getsAtRandomTimes(run: Run): Promise<number> {
+  const timeOne = async (): Promise<number> => {
+    await sleep(1_000 * run.seconds * Math.random());
+    const startMs = performance.now();
+    await run.follower.get(drawKey(run));
+    return performance.now() - startMs;
+  };
+  const timesMs = await Promise.all(times(Math.ceil(RANDOM_GETS_PER_S * run.seconds), timeOne));
+  return timesMs.reduce((sum, ms) => sum + ms, 0) / timesMs.length;
+}
+
+/** Meanwhile the leader gets puts at a steady rate, however long each takes. */
+export function besidePuts(perSecond: number, workload: Workload): Workload {
+  return async (run) => {
+    const puts = atRate(run, perSecond, () => run.leader.put(drawKey(run)));
+    const [cost] = await Promise.all([workload(run), puts]);
+    return cost;
+  };
+}
+
+/** Meanwhile a client at another follower puts. Short pauses keep the two out of step. */
+export function besideWriter(workload: Workload): Workload {
+  return async (run) => {
+    const put = (): Promise<unknown> => run.nth(2).put(drawKey(run));
+    const puts = medianMs(run, () => sleep(20 * Math.random()).then(put));
+    const [cost] = await Promise.all([workload(run), puts]);
+    return cost;
+  };
+}
+
+/** Takes a free lock. The unlock does not count. */
+export async function lockAtFollower(run: Run): Promise<number> {
+  const { follower } = run;
+  const request = { name: Buffer.from('lock'), lease: await grantLease(follower) };
+  let held: unknown;
+  return medianMs(
+    run,
+    async () => (held = await follower.ask('Lock', request)),
+    () => follower.ask('Unlock', { key: Buffer.from(textAt(held, 'key')) }),
+  );
 }
 
 export async function contendedLock(run: Run): Promise<number> {
@@ -157,10 +201,15 @@ async function msPerOperation(run: Run, clients: number, operation: Operation): 
 
 /** The CPU time of all replicas for one second's worth of operations, sent at a steady rate. */
 async function cpuMsPerSecond(run: Run, perSecond: number, operation: Operation): Promise<number> {
-  const [startMs, beforeMs] = [performance.now(), clusterCpuMs(run.system)];
-  await many(perSecond * run.seconds, 256, async (n) => {
+  const beforeMs = clusterCpuMs(run.system);
+  await atRate(run, perSecond, operation);
+  return (clusterCpuMs(run.system) - beforeMs) / run.seconds;
+}
+
+async function atRate(run: Run, perSecond: number, operation: Operation): Promise<void> {
+  const startMs = performance.now();
+  await many(Math.ceil(perSecond * run.seconds), 256, async (n) => {
     await sleep(Math.max(0, startMs + (1_000 * n) / perSecond - performance.now()));
     await operation(run.nth(n), n);
   });
-  return (clusterCpuMs(run.system) - beforeMs) / run.seconds;
 }

@@ -59,6 +59,7 @@ export interface LinkOptions {
   readonly to: number;
   readonly tally: Tally;
   readonly random: () => number;
+  readonly latencyMs: () => number;
   /** Returns the message watcher callback, or `undefined` if there is none. */
   readonly watcher: () => ((message: LinkMessage) => 'pass' | 'lose') | undefined;
 }
@@ -149,13 +150,13 @@ export class Link {
 
   #send(line: Buffer, outlet: Outlet): void {
     const { cut, loss, corruption, delayMs, reorder } = this.#rules;
-    const { random, tally } = this.#options;
+    const { latencyMs, random, tally } = this.#options;
     if (cut === true || this.#happens(loss)) return this.#lose(outlet);
     const nowMs = performance.now();
     const sentMs = this.#transmit(line.length, nowMs, outlet);
     if (sentMs === undefined) return this.#dropForLimit(outlet);
     const [least, most] = delayMs ?? [0, 0];
-    const ownMs = sentMs + least + (most > least ? random() * (most - least) : 0);
+    const ownMs = sentMs + latencyMs() + least + (most > least ? random() * (most - least) : 0);
     const dueMs = reorder === true ? ownMs : Math.max(ownMs, outlet.queue.lastDueMs);
     const isDamaged = this.#happens(corruption);
     const isDelayed = dueMs > nowMs;

@@ -18,6 +18,8 @@ type Watcher = (message: LinkMessage) => 'pass' | 'lose';
 const NEWLINE = Buffer.from('\n');
 
 export class Links {
+  /** The one-way delay of a healthy link. Fault rules add to it, and `heal` leaves it. */
+  latencyMs = 0;
   readonly #options: LinksOptions;
   readonly #ports: ReadonlyMap<number, LinkPort>;
   /** The directed links, keyed by `from>to` and created lazily. */
@@ -118,7 +120,8 @@ export class Links {
     if (known !== undefined) return known;
     const { random = Math.random } = this.#options;
     const watcher = () => (this.#watchers.size === 0 ? undefined : this.#callWatchers);
-    const link = new Link({ from, to, tally: this.#tally, random, watcher });
+    const latencyMs = (): number => this.latencyMs;
+    const link = new Link({ from, to, tally: this.#tally, random, latencyMs, watcher });
     this.#links.set(name, link);
     return link;
   }

@@ -50,6 +50,15 @@ it('delays messages, and keeps them in order', async () => {
   expect(links.counts()).toMatchObject({ delayed: 50, passed: 51, lost: 0 });
 });
 
+it('keeps the latency of healthy links at heal', async () => {
+  const { links, peer, numbers } = await speak({});
+  links.latencyMs = 60_000;
+  links.heal();
+  say(peer, 3);
+  await soon(() => links.counts()['delayed'] === 3);
+  expect(numbers()).toEqual([]);
+});
+
 it('lets messages overtake each other if the rules allow it', async () => {
   const { peer, numbers } = await speak({ delayMs: [0, 60], reorder: true });
   const said = say(peer, 50);

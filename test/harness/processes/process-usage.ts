@@ -25,10 +25,18 @@ export function processorSeconds(pid: number): number {
   }
 }
 
+/** How often the main thread has gone to sleep, and so had to be woken. */
+export function wakeUps(pid: number): number {
+  return statusFigure(pid, /^voluntary_ctxt_switches:\s+([0-9]+)/m);
+}
+
 function memoryMiB(pid: number, line: RegExp): number {
+  return statusFigure(pid, line) / KIB_PER_MIB;
+}
+
+function statusFigure(pid: number, line: RegExp): number {
   try {
-    const found = line.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
-    return Number(found?.[1] ?? Number.NaN) / KIB_PER_MIB;
+    return Number(line.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
   } catch {
     return Number.NaN;
   }

@@ -79,10 +79,15 @@ function progressOf({ role, leader, chosenUpTo, appliedUpTo, members }: ClusterS
 
 /**
  * `backMs`: from the end of the faults until a write was answered. `startedMs`: until a majority
- * had started, without the election that may follow.
+ * had started, without the election that may follow. A new leader waits `readLeaseMs` for a holder
+ * that is still starting.
  */
-export function checkService(backMs: number | undefined, startedMs: number): Check {
-  const limitMs = startedMs + SERVICE_BACK_MS;
+export function checkService(
+  backMs: number | undefined,
+  startedMs: number,
+  readLeaseMs = 0,
+): Check {
+  const limitMs = startedMs + SERVICE_BACK_MS + readLeaseMs;
   const name = 'service is back';
   if (backMs === undefined) {
     const text = 'no write was answered after all faults were healed';

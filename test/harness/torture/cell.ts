@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { availableParallelism, release } from 'node:os';
 import type { EtcdShare } from './etcd/share.ts';
 import type { Fault } from './fault.ts';
+import type { FollowerPlan } from './follower-paths.ts';
 import type { Needs } from './needs.ts';
 import { openNetwork, type NetworkChoice } from './network.ts';
 import { faultName, workloadName } from './plan.ts';
@@ -14,14 +15,13 @@ import type { Check, Verdict } from './run-record.ts';
 import { traceOf } from './trace.ts';
 import type { Workload } from './workload.ts';
 
-export interface Cell {
+export interface Cell extends FollowerPlan {
   /** The name of the folder in `runs`. */
   readonly name: string;
   readonly workloads: readonly Workload[];
   readonly faults: readonly Fault[];
   readonly minutes: number;
   readonly seed: number;
-  readonly replicas: number;
   readonly network: NetworkChoice;
   readonly etcd: EtcdShare;
   readonly sabotage?: ReadonlySet<string>;

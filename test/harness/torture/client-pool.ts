@@ -3,13 +3,16 @@ import type { EtcdApi } from '../etcd-wire/wire.ts';
 import type { TortureCluster } from './cluster.ts';
 import { ReplicaClient } from './client.ts';
 import { PortClient } from './etcd/port-client.ts';
+import type { FollowerPaths } from './follower-paths.ts';
 
 export class ClientPool {
   readonly #cluster: TortureCluster;
+  readonly #paths: FollowerPaths;
   readonly #clients = new Map<number, ReplicaClient>();
   readonly #ports = new Map<string, PortClient>();
 
-  constructor(cluster: TortureCluster) {
+  constructor(cluster: TortureCluster, paths: FollowerPaths) {
+    this.#paths = paths;
     this.#cluster = cluster;
   }
 
@@ -19,6 +22,7 @@ export class ClientPool {
       const known = this.#clients.get(id);
       if (known !== undefined) return known;
       const client = new ReplicaClient(id, clientUrl);
+      client.onResponse = (response) => this.#paths.noteResponse(clientUrl, response);
       this.#clients.set(id, client);
       return client;
     });

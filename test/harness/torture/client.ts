@@ -76,6 +76,8 @@ export class WrongResponse extends Error {
 export class ReplicaClient implements Respondent {
   readonly replica: number;
   readonly url: string;
+  /** Sees each successful response. */
+  onResponse: ((response: HttpResponse) => void) | undefined;
   readonly #pool: Pool;
   readonly #limitMs: number;
 
@@ -91,8 +93,10 @@ export class ReplicaClient implements Respondent {
     });
   }
 
-  ask(request: Request): Promise<Outcome> {
-    return askThrough(this.#pool, { limitMs: this.#limitMs, ...request });
+  async ask(request: Request): Promise<Outcome> {
+    const outcome = await askThrough(this.#pool, { limitMs: this.#limitMs, ...request });
+    if (outcome.type === 'ok') this.onResponse?.(outcome);
+    return outcome;
   }
 
   async close(): Promise<void> {

@@ -6,7 +6,7 @@ import { tryCell, type Cell, type Tried } from './cell.ts';
 import { CONTROLS, whatIsWrong, type Control } from './controls.ts';
 import { damagedHistory } from './damaged-history.ts';
 import type { Fault } from './fault.ts';
-import { LEADER_APART, OVERDUE_LEASE } from './faults/leader-apart.ts';
+import { LEADER_APART, OVERDUE_HOLDER, OVERDUE_LEASE } from './faults/leader-apart.ts';
 import { LYING_DISKS, POWER_CUT_OF_ALL } from './faults/lying-disk.ts';
 import { UsageError } from '../../../src/process/exit-status.ts';
 import type { TortureOptions } from './options.ts';
@@ -17,7 +17,7 @@ import type { Workload } from './workload.ts';
 
 type Say = (line: string) => void;
 
-const OWN_FAULTS = [LEADER_APART, LYING_DISKS, OVERDUE_LEASE, POWER_CUT_OF_ALL];
+const OWN_FAULTS = [LEADER_APART, LYING_DISKS, OVERDUE_HOLDER, OVERDUE_LEASE, POWER_CUT_OF_ALL];
 
 const DAMAGED = 'damaged-history';
 /** The length of the run without faults, whose histories are damaged afterwards. */
@@ -59,6 +59,7 @@ async function runControl(control: Control, options: TortureOptions, say: Say): 
       {
         ...cellOf(options, control.name),
         etcd: control.etcd ?? 'none',
+        readLeaseMs: control.readLeaseMs,
         workloads: workloadsOf(control.workloads),
         faults: controlFaults(control),
         minutes: options.minutes ?? minutes,

@@ -16,6 +16,8 @@ export interface Control {
   readonly minutes: number;
   /** How many calls go through the etcd port; none by default. */
   readonly etcd?: EtcdShare;
+  /** The length of the members' read leases; none by default. */
+  readonly readLeaseMs?: number;
   /** What the clients do wrong on purpose. */
   readonly sabotage?: string;
   /** The id of a planted bug (test/harness/mutants) with which the replicas are built. */
@@ -80,6 +82,15 @@ export const CONTROLS: readonly Control[] = [
     workloads: ['register'],
     faults: ['overdue-lease'],
     minutes: 1,
+    mustFail: [REGISTERS],
+  },
+  {
+    name: 'overdue-holder',
+    title: 'an isolated follower that reads from its lease by a clock which is almost stopped',
+    workloads: ['register'],
+    faults: ['overdue-holder'],
+    minutes: 1,
+    readLeaseMs: 1_000,
     mustFail: [REGISTERS],
   },
   {

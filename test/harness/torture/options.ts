@@ -9,6 +9,7 @@ import {
 import { parseCommandLine, scriptCommand } from '../../../src/process/command-line/program-run.ts';
 import type { StrictCommand } from '../../../src/process/command-line/strict-command.ts';
 import { ETCD_SHARES, type EtcdShare } from './etcd/share.ts';
+import type { FollowerPlan } from './follower-paths.ts';
 import type { NetworkChoice } from './network.ts';
 
 const PROFILES = ['quick', 'matrix', 'soak', 'controls'] as const;
@@ -27,7 +28,7 @@ const EPILOGUE = `Profiles:
 
 Exit status 0: everything is green (controls: red); 1: it is not; 2: wrong options; 4: skipped.`;
 
-export interface TortureOptions {
+export interface TortureOptions extends FollowerPlan {
   readonly isList: boolean;
   readonly isTable: boolean;
   readonly profile: Profile | undefined;
@@ -36,7 +37,6 @@ export interface TortureOptions {
   readonly faults: readonly string[] | undefined;
   readonly minutes: number | undefined;
   readonly seed: number;
-  readonly replicas: number;
   readonly etcd: EtcdShare;
   readonly name: string | undefined;
   readonly network: NetworkChoice;
@@ -45,7 +45,7 @@ export interface TortureOptions {
   readonly again: readonly string[];
 }
 
-interface Flags extends Pick<TortureOptions, 'replicas' | 'etcd' | 'network' | 'jobs'> {
+interface Flags extends FollowerPlan, Pick<TortureOptions, 'etcd' | 'network' | 'jobs'> {
   readonly workload?: readonly string[];
   readonly fault?: readonly string[];
   readonly minutes?: number;
@@ -62,11 +62,13 @@ const MAX_MINUTES = 24 * 60;
 export const MAX_SEED = 2 ** 31 - 1;
 const MAX_JOBS = 16;
 const REPLICAS: readonly number[] = [3, 5, 7];
+/** Followers collect no quorums below 5 ms, and the checks' time limits assume at most 100. */
+const ROUND_TRIP_MS = { min: 10, max: 100 };
 const NETWORKS = ['auto', 'loopback', 'namespaces'] as const;
 /** By profile. */
 const UNUSED: Readonly<Record<string, readonly string[]>> = {
-  matrix: ['name'],
-  controls: ['workload', 'fault', 'jobs', 'again'],
+  matrix: ['name', 'round-trip-ms', 'read-lease-ms'],
+  controls: ['workload', 'fault', 'jobs', 'again', 'round-trip-ms', 'read-lease-ms'],
 };
 
 function tortureCommand(): StrictCommand {
@@ -89,6 +91,16 @@ function tortureCommand(): StrictCommand {
       wholeNumber({ max: MAX_SEED }),
     )
     .option('--replicas <N>', '3, 5 or 7', oneOf(REPLICAS), 3)
+    .option(
+      '--round-trip-ms <N>',
+      'delay all links, so that the followers of 5 or 7 replicas collect their own quorums',
+      wholeNumber(ROUND_TRIP_MS),
+    )
+    .option(
+      '--read-lease-ms <N>',
+      'give all replicas but one a read lease of this length, which reads use by default',
+      wholeNumber(),
+    )
     .option(
       '--etcd <share>',
       'how many calls go through the etcd port, over gRPC and JSON: none, some or all',
@@ -132,6 +144,10 @@ export function readOptions(args: readonly string[]): TortureOptions {
   if (table) command.refuseUnused((name) => !/^(table|profile)$/.test(name), 'with --table');
   const when = profile === undefined ? 'without --profile matrix' : `with --profile ${profile}`;
   command.refuseUnused((name) => unused.includes(name), when);
+  if (flags.readLeaseMs !== undefined && etcd === 'all')
+    command.error(
+      '--read-lease-ms needs --etcd some or none, because it counts lease reads at /v1',
+    );
   return {
     isList: list,
     isTable: table,
@@ -141,6 +157,8 @@ export function readOptions(args: readonly string[]): TortureOptions {
     minutes: flags.minutes,
     seed: flags.seed ?? Math.floor(Math.random() * MAX_SEED),
     replicas,
+    roundTripMs: flags.roundTripMs,
+    readLeaseMs: flags.readLeaseMs,
     etcd,
     name: flags.name,
     network,

@@ -7,6 +7,7 @@ import { ClientPool } from './client-pool.ts';
 import { TortureCluster } from './cluster.ts';
 import type { EtcdPorts, EtcdShare } from './etcd/share.ts';
 import type { Fault, FaultContext } from './fault.ts';
+import { followerNeeds, FollowerPaths, type FollowerPlan } from './follower-paths.ts';
 import { mergeNeeds, type Needs } from './needs.ts';
 import { Journal } from './journal.ts';
 import { LiveWorkload } from './live-workload.ts';
@@ -19,12 +20,11 @@ import { Sampler } from './sampler.ts';
 import { lanesOf } from './schedule.ts';
 import type { Workload } from './workload.ts';
 
-export interface RunPlan {
+export interface RunPlan extends FollowerPlan {
   readonly workloads: readonly Workload[];
   readonly faults: readonly Fault[];
   readonly minutes: number;
   readonly seed: number;
-  readonly replicas: number;
   /** How many of the calls go through the etcd port. */
   readonly etcd: EtcdShare;
   readonly sabotage: ReadonlySet<string>;
@@ -42,6 +42,7 @@ export interface RunOptions {
 export class RunContext {
   readonly plan: RunPlan;
   readonly clock = new RunClock();
+  readonly followerPaths = new FollowerPaths();
   readonly cluster: TortureCluster;
   readonly workloads: readonly LiveWorkload[];
   readonly journal: Journal;
@@ -58,7 +59,14 @@ export class RunContext {
     this.log = log;
     this.#folder = folder;
     this.#streams = new RandomStreams(plan.seed);
-    this.#pool = new ClientPool(cluster);
+    this.#pool = new ClientPool(cluster, this.followerPaths);
+    if (plan.roundTripMs !== undefined) {
+      cluster.links.latencyMs = plan.roundTripMs / 2;
+      cluster.links.watch((message) => {
+        this.followerPaths.noteMessage(message);
+        return 'pass';
+      });
+    }
     this.journal = new Journal({
       clock: this.clock,
       onMark: (mark) => {
@@ -82,7 +90,8 @@ export class RunContext {
     const { replicas, faults } = plan;
     // Lease reads are off by default, so half of the runs enable them.
     const drawn: Needs = { settings: { leaseReads: plan.seed % 2 === 0 } };
-    const needs = mergeNeeds([drawn, ...faults.map((fault) => fault.needs ?? {}), plan.needs]);
+    const ofFaults = faults.map((fault) => fault.needs ?? {});
+    const needs = mergeNeeds([drawn, ...ofFaults, followerNeeds(plan), plan.needs]);
     const { path, dataFolder } = folder;
     const cluster = await TortureCluster.create({
       replicas,

@@ -11,6 +11,7 @@ import { circumstancesOf } from './circumstances.ts';
 import { checkPortUse } from './etcd/share.ts';
 import { checkProcessEnds } from './process-ends.ts';
 import type { Fault, FaultContext } from './fault.ts';
+import { giveReadLeases } from '../processes/read-leases.ts';
 import type { Random } from '../simulator/random.ts';
 import { sum } from './run-log.ts';
 import type { TortureReplica } from './replica.ts';
@@ -60,6 +61,7 @@ async function start({ cluster, plan, workloads }: RunContext): Promise<void> {
   for (const replica of founders) replica.start();
   await Promise.all(founders.map((replica) => replica.becomeReady(START_MS)));
   await cluster.someLeader(START_MS);
+  if (plan.readLeaseMs !== undefined) await giveReadLeases(founders.slice(0, -1), plan.readLeaseMs);
   for (const workload of workloads) await workload.prepare();
 }
 
@@ -177,9 +179,11 @@ async function allOf<T>(waiting: readonly Promise<T>[]): Promise<readonly T[]> {
 }
 
 async function checkAfter(
-  { cluster, workloads, journal, plan }: RunContext,
+  { cluster, workloads, journal, plan, followerPaths }: RunContext,
   healing: Healing,
 ): Promise<After> {
+  // The final reads come after the faults, so they do not count.
+  const paths = followerPaths.checks(plan);
   const equality = await waitForEqualHashes(cluster);
   for (const workload of workloads) await workload.finish();
   const circumstances = circumstancesOf(plan, cluster.replicas);
@@ -187,10 +191,11 @@ async function checkAfter(
     ...workloads.flatMap((workload) => workload.check(isShortMix(plan), circumstances)),
     checkResponses(sum(workloads.map(({ counts }) => counts)), plan.minutes),
     ...(plan.etcd === 'none' ? [] : [checkPortUse(historiesOf(workloads))]),
+    ...paths,
     ...journal.checks(),
     ...checkOccurrence(plan.faults, journal.marks),
     equality.check,
-    checkService(healing.serviceMs, healing.quorumStartedMs),
+    checkService(healing.serviceMs, healing.quorumStartedMs, plan.readLeaseMs),
     checkProcessEnds(cluster.replicas, plan.faults),
   ];
   const { readyMs, serviceMs } = healing;

@@ -21,6 +21,12 @@ describe('the options of the benchmark', () => {
     expect(names).toEqual(['put-64/grpc', 'put-64/v1', 'txn/grpc']);
   });
 
+  it('compare peak load with another build, or daily work if it is asked for', () => {
+    expect(parseOptions(['--against', '.']).measures).toEqual(['load']);
+    const daily = parseOptions('--against . --only daily --replicas 5'.split(' '));
+    expect(daily).toMatchObject({ measures: ['daily'], replicas: 5 });
+  });
+
   it('can override --quick', () => {
     expect(parseOptions(['--quick', '--rounds', '7'])).toMatchObject({ rounds: 7, seconds: 2 });
   });
@@ -32,6 +38,9 @@ describe('the options of the benchmark', () => {
     [['--systems', 'synod,consul'], 'must be one of synod, etcd'],
     [['--load', 'put-64,put-65'], 'must name rows'],
     [['--load', 'put-json/v1'], 'must name rows'],
+    [['--only', 'distance', '--rows', '4 replicas'], 'matches no row'],
+    [['--only', 'load', '--replicas', '5'], 'has no effect'],
+    [['--publish', 'a.json', '--quick'], 'has no effect'],
     [['--unheard-of'], 'unknown option'],
     [['stray'], 'too many arguments'],
   ])('are refused if wrong: %j', (args, why) => {

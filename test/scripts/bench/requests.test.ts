@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { type RequestSpec, requestsOf } from '../../../scripts/bench/requests.ts';
+import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
 
 const SPEC = { host: 'h', keys: 1_000, keyShape: 'short', valueBytes: 300 } as const;
 
@@ -25,6 +26,15 @@ test.each(['grpc', 'v1'] as const)('a transaction over %s has 100 keys, in no or
   const keys = keysIn(drawn({ api, operation: 'transaction' })[0]);
   expect(new Set(keys).size).toBe(100);
   expect(keys).not.toEqual(keys.toSorted());
+});
+
+test('a guarded transaction puts a key if its mod revision is greater than 0', () => {
+  const [request = ''] = drawn({ api: 'grpc', operation: 'guarded' });
+  const key = Buffer.from(keysIn(request)[0] ?? '');
+  expect(binaryCodecOf('TxnRequest').decode(Buffer.from(request, 'latin1'))).toMatchObject({
+    compare: [{ key, result: 1, target: 2, mod_revision: 0 }],
+    success: [{ request_put: { key } }],
+  });
 });
 
 test('a fill puts every key, and no other', () => {

@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000;
 const MAX_STEP_MS = 30 * DAY_MS;
 /** The largest error in the rate of a clock. A lease may end earlier or later by this share. */
 export const CLOCK_RATE_ERROR = 0.2;
-/** Turns lease reads on, with the right bound for the error of the clocks. */
+/** Turns lease reads on, with the right bound for the clocks' error. Followers' leases use it too. */
 const LEASES = {
   leaseReads: true,
   timing: { leaseDriftPerMille: 1_000 * CLOCK_RATE_ERROR },

@@ -1,5 +1,6 @@
-/** Faults for the negative controls that isolate the leader. */
+/** Faults for the negative controls that isolate the leader, or the holder of a read lease. */
 import type { Fault, FaultContext } from '../fault.ts';
+import type { TortureReplica } from '../replica.ts';
 import { cut } from './cut-links.ts';
 import { cutsAround } from './partition.ts';
 import { idsOf } from './targets.ts';
@@ -44,18 +45,33 @@ export const OVERDUE_LEASE: Fault = {
   title: 'The clock of an isolated leader is almost stopped',
   ...UNDER_SHIM,
   needs: { ...UNDER_SHIM.needs, settings: { leaseReads: true } },
-  episode: outliveLease,
+  episode: async (context) => outliveLease(context, await context.cluster.leader()),
 };
 
-async function outliveLease(context: FaultContext): Promise<void> {
+/** The same for a follower, which believes in its lease while the others write without it. */
+export const OVERDUE_HOLDER: Fault = {
+  name: 'overdue-holder',
+  id: 'N13',
+  title: 'The clock of an isolated follower with a read lease is almost stopped',
+  ...UNDER_SHIM,
+  episode: async (context) => {
+    const leader = await context.cluster.leader();
+    const holder = context.cluster.founders.find((one) => one !== leader);
+    await outliveLease(context, holder);
+  },
+};
+
+async function outliveLease(
+  context: FaultContext,
+  holder: TortureReplica | undefined,
+): Promise<void> {
   const { cluster, links } = context;
-  const leader = await cluster.leader();
-  if (leader === undefined) return context.lasts(CUT_MS);
-  const end = context.begin(`slow clock of leader ${leader.id}, which is isolated`, [leader.id]);
-  const { clocks } = shimOf(leader);
+  if (holder === undefined) return context.lasts(CUT_MS);
+  const end = context.begin(`slow clock of replica ${holder.id}, which is isolated`, [holder.id]);
+  const { clocks } = shimOf(holder);
   // Slow down both clocks. If they differ, the replica notices that its lease has expired.
   for (const name of ['wall', 'monotonic'] as const) clocks.rate(name, RATE);
-  const mend = cut(links, cutsAround([leader.id], idsOf(cluster.members())));
+  const mend = cut(links, cutsAround([holder.id], idsOf(cluster.members())));
   await context.lasts(CUT_MS);
   mend();
   clocks.honest();

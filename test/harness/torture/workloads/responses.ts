@@ -8,7 +8,7 @@ export const TEXT_BODY = { 'content-type': 'text/plain' } as const;
 /** Reads the replica's own state, however old it is. Used by a negative control. */
 export const LOCAL = 'consistency=local';
 
-/** Reads under the leader's lease, if leases are on. Linearizable in any case. */
+/** Reads under the replica's lease, if it holds one. Linearizable in any case. */
 export const BY_LEASE = 'consistency=lease';
 
 export function kvPath(key: string, query = ''): string {
