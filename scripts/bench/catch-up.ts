@@ -164,9 +164,15 @@ async function hasEtcdReceivedSnapshot({ clientUrl }: SystemReplica): Promise<bo
 export function catchUpText(results: readonly CatchUp[]): string {
   const header = ['catch-up of a follower', 'round trip', 'to a linearizable read', 'meanwhile'];
   const rows = CATCH_UP_PARTS.flatMap((part) =>
-    SYSTEM_NAMES.flatMap((system) => medianCatchUp(results, system, part) ?? []),
+    SYSTEM_NAMES.flatMap((system) => {
+      const middle = medianCatchUp(results, system, part);
+      const { length } = results.filter((one) => one.system === system && one.part === part);
+      return middle === undefined
+        ? []
+        : [rowOf(middle, length > 1 ? ` (median of ${length})` : '')];
+    }),
   );
-  return table(header, rows.map(rowOf));
+  return table(header, rows);
 }
 
 /** Of an even number of repetitions, the slower of the two in the middle. */
@@ -179,13 +185,16 @@ export function medianCatchUp(
   return same.toSorted((a, b) => a.ms - b.ms)[Math.floor(same.length / 2)];
 }
 
-function rowOf({ missedMiB, ms, part, roundTripMs, system, writes }: CatchUp): readonly string[] {
+function rowOf(
+  { missedMiB, ms, part, roundTripMs, system, writes }: CatchUp,
+  note = '',
+): readonly string[] {
   const rate = writes.reduce((sum, { perSecond }) => sum + perSecond, 0) / writes.length;
   const failed = writes.reduce((sum, { failures }) => sum + failures, 0);
   return [
     `${system}: ${missedMiB} MiB ${part === 'log' ? 'from the log' : 'by snapshot'}`,
     roundTripMs === 0 ? 'loopback' : `${roundTripMs} ms`,
-    `${(ms / 1_000).toFixed(1)} s`,
+    `${(ms / 1_000).toFixed(1)} s${note}`,
     writes.length === 0 ? 'no writes' : `${rate.toFixed(0)} puts/s, ${failed} failed`,
   ];
 }
