@@ -45,4 +45,13 @@ export interface ForwardedTrace {
   readonly waitedUs: number;
   /** Time from sending the command to the leader until its answer arrived. */
   readonly roundTripUs: number;
+  /** Present if the follower learned from votes that the slot is chosen, not from the leader. */
+  readonly learned?: LearnedTrace;
+}
+
+export interface LearnedTrace {
+  /** Time since the command was sent to the leader. */
+  readonly afterUs: number;
+  /** The replicas whose votes the follower had, including the leader and itself. */
+  readonly from: readonly ReplicaId[];
 }

@@ -96,6 +96,18 @@ describe('the trace', () => {
     });
   });
 
+  test('from a follower that counted the votes says when, and whose', async () => {
+    const learned = { afterUs: 1_600, from: [1, 2] };
+    http.replica.trace = {
+      ...TRACE,
+      forwarded: { by: 2, waitedUs: 0, roundTripUs: 2_400, learned },
+    };
+    const told = await send('PUT', '/v1/kv/a?trace', { body: 'x' });
+    expect(JSON.parse(told.body)).toMatchObject({
+      trace: { forwarded: { learned: { afterMs: 1.6, from: [1, 2] } } },
+    });
+  });
+
   test('of a write with an unknown outcome ends with the last known step', async () => {
     const { slot, epoch, ballot, commands, proposedUs } = TRACE;
     http.replica.trace = { slot, epoch, ballot, commands, proposedUs, accepted: [] };

@@ -51,6 +51,8 @@ export interface Trace {
     readonly by: number;
     readonly waitedMs: number;
     readonly roundTripMs: number;
+    /** Present if it counted the votes itself: how long after forwarding, and whose votes. */
+    readonly learned?: { readonly afterMs: number; readonly from: readonly number[] };
   };
 }
 

@@ -1,5 +1,5 @@
 /** The trace of a write as JSON and as `Server-Timing` (W3C), in ms with three decimals. */
-import type { AcceptedTrace, WriteTrace } from '../../transport/write-trace.ts';
+import type { AcceptedTrace, ForwardedTrace, WriteTrace } from '../../transport/write-trace.ts';
 import type { Json } from '../problem.ts';
 
 const US_PER_MS = 1000;
@@ -21,16 +21,14 @@ export function traceObject(trace: WriteTrace): Json {
     accepted: accepted.map((one) => acceptedObject(trace, one)),
     ...(chosenUs === undefined ? {} : { chosenAtMs: ms(chosenUs) }),
     ...(appliedUs === undefined ? {} : { appliedAtMs: ms(appliedUs) }),
-    ...(forwarded === undefined
-      ? {}
-      : {
-          forwarded: {
-            by: forwarded.by,
-            waitedMs: ms(forwarded.waitedUs),
-            roundTripMs: ms(forwarded.roundTripUs),
-          },
-        }),
+    ...(forwarded === undefined ? {} : { forwarded: forwardedObject(forwarded) }),
   };
+}
+
+function forwardedObject({ by, learned, roundTripUs, waitedUs }: ForwardedTrace): Json {
+  const times = { by, waitedMs: ms(waitedUs), roundTripMs: ms(roundTripUs) };
+  if (learned === undefined) return times;
+  return { ...times, learned: { afterMs: ms(learned.afterUs), from: learned.from } };
 }
 
 function acceptedObject({ ballot, proposedUs }: WriteTrace, one: AcceptedTrace): Json {

@@ -11,6 +11,13 @@ const Accepted = z.object({
   networkMs: ms.optional().describe('the network round-trip time'),
 });
 
+const Learned = z
+  .object({
+    afterMs: ms.describe('the time since it forwarded the write'),
+    from: z.array(replicaId).describe('the replicas whose votes it had'),
+  })
+  .describe('if that replica learned from the votes that the write is chosen');
+
 export const traceSchema = z
   .object({
     slot,
@@ -27,7 +34,7 @@ export const traceSchema = z
     chosenAtMs: ms.optional().describe('when a quorum had accepted it'),
     appliedAtMs: ms.optional(),
     forwarded: z
-      .object({ by: replicaId, waitedMs: ms, roundTripMs: ms })
+      .object({ by: replicaId, waitedMs: ms, roundTripMs: ms, learned: Learned.optional() })
       .optional()
       .describe('the extra time at the replica that forwarded the write to the leader'),
   })

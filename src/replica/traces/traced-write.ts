@@ -2,7 +2,7 @@
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
-import type { AcceptedTrace, WriteTrace } from '../../transport/write-trace.ts';
+import type { AcceptedTrace, LearnedTrace, WriteTrace } from '../../transport/write-trace.ts';
 import type { Clock } from '../ports.ts';
 
 /** The position of a traced write in the log. */
@@ -21,6 +21,8 @@ export class TracedWrite {
   readonly #beganAtMs: number;
   readonly #held = new Map<ReplicaId, number>();
   readonly #accepted = new Map<ReplicaId, number>();
+  /** By slot, because only the leader's trace says which slot has this write. */
+  readonly #learned = new Map<Slot, LearnedTrace>();
   #place: TracedPlace | undefined;
   #proposedUs = 0;
   #sync: WriteTrace['sync'];
@@ -73,6 +75,7 @@ export class TracedWrite {
   restart(): void {
     this.#held.clear();
     this.#accepted.clear();
+    this.#learned.clear();
     this.#place = undefined;
     this.#sync = undefined;
     this.#chosenUs = undefined;
@@ -85,6 +88,12 @@ export class TracedWrite {
     this.#forwardedUs = this.#nowUs();
   }
 
+  /** Records that this follower has learned a slot from the votes of these replicas. */
+  learned(slot: Slot, from: readonly ReplicaId[]): void {
+    if (this.#forwardedUs === undefined) return;
+    this.#learned.set(slot, { afterUs: this.#nowUs() - this.#forwardedUs, from });
+  }
+
   /** Records the leader's trace of the forwarded command. */
   addLeaderTrace(trace: WriteTrace): void {
     this.#leaderTrace = trace;
@@ -94,9 +103,16 @@ export class TracedWrite {
   trace(self: ReplicaId, isApplied: boolean): WriteTrace | undefined {
     const nowUs = this.#nowUs();
     if (this.#forwardedUs !== undefined) {
+      if (this.#leaderTrace === undefined) return undefined;
       const waitedUs = this.#forwardedUs;
-      const forwarded = { by: self, waitedUs, roundTripUs: nowUs - waitedUs };
-      return this.#leaderTrace === undefined ? undefined : { ...this.#leaderTrace, forwarded };
+      const learned = this.#learned.get(this.#leaderTrace.slot);
+      const forwarded = {
+        by: self,
+        waitedUs,
+        roundTripUs: nowUs - waitedUs,
+        ...(learned && { learned }),
+      };
+      return { ...this.#leaderTrace, forwarded };
     }
     if (this.#place === undefined) return undefined;
     return {

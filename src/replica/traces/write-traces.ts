@@ -13,6 +13,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import type { Effect, Input } from '../../paxos/effects.ts';
 import { isVoter } from '../../paxos/membership.ts';
+import type { Announce } from '../../paxos/messages.ts';
 import { peersOf } from '../../paxos/step-context.ts';
 import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
 import type { Trace, Traced } from '../../transport/messages/messages.ts';
@@ -54,9 +55,10 @@ export class WriteTraces implements StepWatcher {
 
   /** Starts to trace a write that has just arrived. `undefined` if too many are being traced. */
   begin(): TracedWrite | undefined {
-    const { clock, limits } = this.#options;
+    const { clock, limits, stepWatchers } = this.#options;
     if (this.#open.size >= limits.tracedWrites) return undefined;
     const write = new TracedWrite(clock);
+    if (this.#open.size === 0) stepWatchers.add(this);
     this.#open.add(write);
     return write;
   }
@@ -104,11 +106,10 @@ export class WriteTraces implements StepWatcher {
 
   /** Starts tracing a slot. Call it right before the core proposes the batch with these writes. */
   propose(writes: readonly TracedWrite[], ballot: Ballot, slot: Slot, commands: number): void {
-    const { loop, network, stepWatchers } = this.#options;
+    const { loop, network } = this.#options;
     const { epoch } = loop.core.membership;
     for (const peer of peersOf(loop.core)) network.send(peer, { type: 'trace', ballot, slot });
     for (const write of writes) write.propose({ slot, epoch, ballot, commands });
-    if (this.#bySlot.size === 0) stepWatchers.add(this);
     this.#bySlot.set(slot, writes);
   }
 
@@ -132,10 +133,11 @@ export class WriteTraces implements StepWatcher {
   started(): void {}
 
   before(core: CoreState, input: Input): void {
-    if (input.type !== 'message' || input.message.type !== 'accepted') return;
-    if (!isVoter(core.membership, input.from)) return;
-    const { ballot, slot } = input.message;
-    for (const write of this.#at(slot, ballot)) write.acceptedBy(input.from);
+    if (input.type !== 'message') return;
+    const { from, message } = input;
+    if (message.type === 'announce' && from === core.self) this.#noteLearned(core, message);
+    if (message.type !== 'accepted' || !isVoter(core.membership, from)) return;
+    for (const write of this.#at(message.slot, message.ballot)) write.acceptedBy(from);
   }
 
   after(core: CoreState, input: Input, effects: readonly Effect[]): void {
@@ -145,6 +147,15 @@ export class WriteTraces implements StepWatcher {
     for (const slot of this.#bySlot.keys()) {
       const isChosen = handedOn.includes(slot) || core.role.inFlight.get(slot)?.chosen === true;
       if (isChosen) for (const write of this.#in(slot)) write.chosen();
+    }
+  }
+
+  /** A follower announces slots to itself when it has counted their votes (shared-votes.ts). */
+  #noteLearned({ learner, self }: CoreState, { ballot, chosenUpTo }: Announce): void {
+    if (!isSame(ballot, learner.tally.ballot)) return;
+    for (let slot = learner.chosenUpTo + 1; slot <= chosenUpTo; slot += 1) {
+      const from = [ballot.leader, self, ...(learner.tally.votes.get(slot) ?? [])];
+      for (const write of this.#open) write.learned(slot, from);
     }
   }
 
@@ -168,13 +179,12 @@ export class WriteTraces implements StepWatcher {
 
   #end(write: TracedWrite): void {
     this.#open.delete(write);
-    if (this.#bySlot.size === 0) return;
     // Check every slot, because a resubmitted write may be in several.
     for (const slot of this.#bySlot.keys()) {
       const left = (this.#bySlot.get(slot) ?? []).filter((one) => one !== write);
       if (left.length > 0) this.#bySlot.set(slot, left);
       else this.#bySlot.delete(slot);
     }
-    if (this.#bySlot.size === 0) this.#options.stepWatchers.remove(this);
+    if (this.#open.size === 0) this.#options.stepWatchers.remove(this);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * A notice that followers do not see other replicas' votes. Without it, a follower's log would
+ * A notice that followers do not record other replicas' votes. Without it, a follower's log would
  * suggest that each slot was chosen by a single vote.
  */
 import type { JSX } from 'preact';
@@ -9,10 +9,10 @@ import { webUiAt } from '../cluster/replica-url.ts';
 
 const TEXT = texts(
   {
-    note: 'This replica follows, so it does not see the votes of the others.',
+    note: 'This replica follows, so it does not record the votes of the others.',
     link: 'See them at the leader',
   },
-  { note: '当前副本是跟随者，不掌握其他副本的投票情况。', link: '前往领导者查看' },
+  { note: '当前副本是跟随者，不记录其他副本的投票情况。', link: '前往领导者查看' },
 );
 
 export function FollowerNote(): JSX.Element | null {

@@ -12,6 +12,8 @@ const TEXT = texts(
     traced: 'The leader measured these times: they count from the moment when it had the command.',
     untraced:
       'These are the votes that this replica knows of. Times come only with the response to a write that asks for “trace”, as the writes of keys in the web UI do.',
+    learned: (id: number, learned: string, answered: string) =>
+      `Replica ${id} counted the votes itself, and knew ${learned} after forwarding the write that it was chosen. An ordinary write gets its response then. This one waited for the leader’s times, which came after ${answered}. The two have different clocks, so the order between their steps is an estimate.`,
     times: 'Times of this write',
     step: 'Step',
     at: 'After',
@@ -35,8 +37,11 @@ const TEXT = texts(
       quorum: 'a quorum accepted',
       chosen: 'Chosen',
       applied: 'executes it',
+      counted: 'counts a quorum',
+      couldRespond: 'could respond now',
+      result: 'result and times',
       response: 'response',
-      later: 'came after the response',
+      later: 'came after the leader’s response',
     },
   },
   {
@@ -44,6 +49,8 @@ const TEXT = texts(
     traced: '耗时由领导者统计，从收到完整命令时开始计时。',
     untraced:
       '图中仅包含当前副本已知的投票。只有带 trace 参数的写入（如通过 Web UI 写入）才会返回各阶段耗时。',
+    learned: (id: number, learned: string, answered: string) =>
+      `副本 ${id} 自行计票，转发后 ${learned} 即得知写入已被选定。普通写入此时即可响应；本次写入还要等领导者的耗时数据，因此到 ${answered} 才响应。两者各用各的时钟，图中双方步骤的先后为估算结果。`,
     times: '各阶段耗时',
     step: '步骤',
     at: '累计耗时',
@@ -67,8 +74,11 @@ const TEXT = texts(
       quorum: '多数派已接受',
       chosen: '已选定',
       applied: '执行',
+      counted: '自行计票，已达多数',
+      couldRespond: '此时已可响应',
+      result: '结果与耗时',
       response: '响应',
-      later: '晚于响应到达',
+      later: '在领导者响应之后到达',
     },
   },
 );
@@ -93,6 +103,7 @@ export function WriteLanes({ found, trace }: WriteLanesProps): JSX.Element {
       ) : (
         <>
           <p>{text.traced}</p>
+          <OwnCount trace={trace} />
           <Lanes
             label={text.title}
             {...tracedDrawing(trace, votesAfter(trace, found), text.draw)}
@@ -102,6 +113,12 @@ export function WriteLanes({ found, trace }: WriteLanesProps): JSX.Element {
       )}
     </section>
   );
+}
+
+function OwnCount({ trace: { forwarded } }: { readonly trace: Trace }): JSX.Element | null {
+  if (forwarded?.learned === undefined) return null;
+  const { by, learned, roundTripMs } = forwarded;
+  return <p>{TEXT.value.learned(by, timeText(learned.afterMs), timeText(roundTripMs))}</p>;
 }
 
 /** Returns the replicas whose votes are in the log but arrived too late for the write's trace. */

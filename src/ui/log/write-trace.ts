@@ -17,10 +17,22 @@ function isTrace(json: unknown): json is Trace {
   return (
     isNumbers(times, ['slot', 'commands', 'proposedAtMs']) &&
     isNumbers(ballot, ['round', 'leader']) &&
-    (forwarded === undefined || isNumbers(forwarded, ['by', 'roundTripMs'])) &&
+    (forwarded === undefined || isForwarded(forwarded)) &&
     Array.isArray(accepted) &&
     accepted.every((vote) => isNumbers(vote, ['id', 'atMs']))
   );
+}
+
+function isForwarded(json: unknown): boolean {
+  if (!isObject(json)) return false;
+  const { learned, ...times } = json;
+  return isNumbers(times, ['by', 'roundTripMs']) && (learned === undefined || isLearned(learned));
+}
+
+function isLearned(json: unknown): boolean {
+  if (!isObject(json)) return false;
+  const { from, ...times } = json;
+  return isNumbers(times, ['afterMs']) && Array.isArray(from) && from.every(Number.isInteger);
 }
 
 /** Checks that `json` is an object of numbers that includes every `needed` field. */

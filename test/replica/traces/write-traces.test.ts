@@ -98,6 +98,30 @@ describe('at a follower', () => {
     expect(trace.forwarded?.roundTripUs).toBeGreaterThan(trace.appliedUs ?? Infinity);
   });
 
+  test.each([
+    { replicas: 3, delays: 2 },
+    { replicas: 5, delays: 3 },
+  ])('of $replicas, a trace says when it had counted a quorum', ({ delays, replicas }) => {
+    const world = new CalmWorld(replicas).start();
+    const ids = world.replicas.map(({ id }) => id);
+    world.network.calm(ids);
+    world.network.lengthen(ids, 10);
+    world.runMs(3_000);
+    const [follower = 0] = world.followers;
+    const { learned, roundTripUs = 0 } = traceOf(world, follower).forwarded ?? {};
+    expect(learned?.from.slice(0, 2)).toEqual([world.leader, follower]);
+    expect(new Set(learned?.from).size).toBeGreaterThan(replicas / 2);
+    expect([learned?.afterUs ?? 0, roundTripUs].map((us) => Math.round(us / 10_000))).toEqual([
+      delays,
+      4,
+    ]);
+  });
+
+  test('a trace claims no count of votes if the leader reported the result', () => {
+    const world = new CalmWorld(5).start();
+    expect(traceOf(world, world.followers[0] ?? 0).forwarded).not.toHaveProperty('learned');
+  });
+
   test('a refused write has no trace', () => {
     const world = new CalmWorld(3).start();
     const [follower = 0, other = 0] = world.followers;

@@ -20,6 +20,9 @@ const TEXT: DrawingTexts = {
   quorum: 'quorum',
   chosen: 'chosen',
   applied: 'applied',
+  counted: 'counted',
+  couldRespond: 'could respond',
+  result: 'result',
   response: 'response',
   later: 'late',
 };
@@ -74,6 +77,46 @@ test('draws the way through a follower, which forwarded the write', () => {
     'R2 > R1: forward: 0.00 ms',
   ]);
   expect(drawing.lanes).toHaveLength(4);
+  expect(linesOf(drawing).slice(-2)).toEqual(['R1 > R2: result', 'R2 > client: response']);
+});
+
+/** A write at R2, which counted the votes itself. The way to the leader takes 0.3 ms. */
+function countedAfter(afterMs: number, from = [1, 2]) {
+  const forwarded = { by: 2, waitedMs: 0, roundTripMs: 2.339, learned: { afterMs, from } };
+  return { ...TRACE, forwarded };
+}
+
+test.each([0.1, 1.8])('draws a follower that knew before the leader, after %f ms', (afterMs) => {
+  const drawing = tracedDrawing(countedAfter(afterMs), [], TEXT);
+  expect(linesOf(drawing).slice(5)).toEqual([
+    'R1 > R2: accept(4.1, 9)',
+    'R1: accepted: 1.16 ms',
+    'R1 > R2: accepted',
+    'R2: counted',
+    'R2: could respond',
+    'R3 > R1: accepted: 1.68 ms',
+    'R1: quorum: 1.68 ms',
+    'R1: applied: 1.74 ms',
+    'R1 > R2: result',
+    'R2 > client: response',
+  ]);
+  expect(drawing.events.filter(({ mark }) => mark)).toMatchObject([{ on: 'R2' }]);
+});
+
+test('a follower that knew after the leader got each vote from where it was given', () => {
+  const drawing = tracedDrawing(countedAfter(2.2, [1, 2, 4]), [], TEXT);
+  const votes = drawing.events.filter(({ on, text }) => on === 'R2' && text === 'accepted');
+  expect(votes.map(({ sentAt = 0 }) => linesOf(drawing)[sentAt])).toEqual([
+    'R1: accepted: 1.16 ms',
+    'R1 > R4: accept(4.1, 9)',
+  ]);
+  expect(drawing.events.filter(({ mark }) => mark)).toMatchObject([{ on: 'R1' }]);
+});
+
+test('a link keeps the votes that a follower counted, unless they are damaged', () => {
+  const text = JSON.stringify(countedAfter(2));
+  expect(traceInLink(text, 9)).toEqual(countedAfter(2));
+  expect(traceInLink(text.replace('[1,2]', '1'), 9)).toBeUndefined();
 });
 
 test('every message leaves in a row above the one in which it arrives', () => {
