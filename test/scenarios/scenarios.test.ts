@@ -17,7 +17,17 @@ const PAGES: readonly (readonly [string, Language])[] = [
   ['docs/learn/paxos.zh-CN.md', 'zh-CN'],
 ];
 /** The scenarios that the course draws. It links the others. */
-const DRAWN = ['single', 'many', 'livelock', 'blackbox', 'multi', 'forgetful', 'late-accept'];
+const DRAWN = [
+  'single',
+  'many',
+  'livelock',
+  'blackbox',
+  'multi',
+  'saved-trip',
+  'forgetful',
+  'late-accept',
+  'stale-read',
+];
 /** ```` ```text NAME ````: the drawing of a scenario. */
 const DRAWING = /^```text (?!explore\n)(\S+)\n([^]*?)^```$/gm;
 

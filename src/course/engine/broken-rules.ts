@@ -84,10 +84,22 @@ export function tellReplica(
   const message = input.type === 'message' ? input.message : undefined;
   const isBelow = message?.type === 'accept' && isHigher(promised, message.ballot);
   if (broken.has('promise') && isBelow) acceptor.promised = message.ballot;
-  const effects = step(told, 0, broken.has('inherit') ? withoutReport(input) : input);
+  const heard = broken.has('inherit') ? withoutReport(input) : input;
+  const effects = broken.has('bound') ? stepWithoutBound(told, heard) : step(told, 0, heard);
   const isUnbound = broken.has('bind') && message?.type === 'accept';
   if (isUnbound || isHigher(promised, acceptor.promised)) acceptor.promised = promised;
   return { core: { ...told, membership }, effects };
+}
+
+/** Hides from a leader which votes it has shared, for one step, so that the rule can be mended. */
+function stepWithoutBound(core: CoreState, input: Input): readonly Effect[] {
+  const { role } = core;
+  if (role.name !== 'leader') return step(core, 0, input);
+  const { sharedUpTo } = role;
+  role.sharedUpTo = 0;
+  const effects = step(core, 0, input);
+  role.sharedUpTo = Math.max(role.sharedUpTo, sharedUpTo);
+  return effects;
 }
 
 function withoutReport(input: Input): Input {
@@ -113,6 +125,9 @@ export function whyBroken(broken: Broken, reason: Reason): Reason {
   }
   if (broken.has('bind') && name === 'accepts') return { ...reason, name: 'acceptsUnbound' };
   if (broken.has('bind') && name === 'logAccepts') return { ...reason, name: 'breaksBind' };
+  if (broken.has('bound') && (name === 'readBegins' || name === 'readIsAsked')) {
+    return { ...reason, name: 'ignoresBound' };
+  }
   if (broken.has('majority') && BY_A_MAJORITY.has(name)) return { ...reason, name: 'decidesAlone' };
   return reason;
 }

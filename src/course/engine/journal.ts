@@ -5,7 +5,7 @@ import { explain, type Reason } from './why.ts';
 import type { Language } from './words.ts';
 
 type Drawn = Pick<Moment, 'from' | 'kind' | 'sentAt' | 'text' | 'to'>;
-type Told = Pick<Reaction<Typed>, 'chosen' | 'facts' | 'learned' | 'refusal' | 'why'>;
+type Told = Pick<Reaction<Typed>, 'chosen' | 'facts' | 'learned' | 'refusal' | 'response' | 'why'>;
 
 const STATE_AFTER: Readonly<Partial<Record<Reason['name'], Moment['becomes']>>> = {
   crashes: 'down',
@@ -25,7 +25,7 @@ export class Journal {
     this.#language = language;
   }
 
-  note(drawn: Drawn, { chosen, facts, learned, refusal, why }: Told): void {
+  note(drawn: Drawn, { chosen, facts, learned, refusal, response, why }: Told): void {
     const becomes = STATE_AFTER[why.name];
     this.moments.push({
       ...drawn,
@@ -36,6 +36,7 @@ export class Journal {
       ...(chosen?.isSecond === true && { isSecondValue: true }),
       ...(learned !== undefined && { learned }),
       ...(refusal !== undefined && { refusal }),
+      ...(response && { response }),
       ...(becomes && { becomes }),
       action: this.action,
     });

@@ -5,7 +5,7 @@
  *     1.AP1-P2-A1-A2-A3-L1.RP2-1.pP1-cat-A1-A2.d1-3.pP2-dog-A2-A3.d4-5-6.k3x0
  *
  * Each part is a letter followed by `-`-separated arguments. Never change a letter's meaning, since
- * old links must keep working. Bump the version for any change that an older web UI cannot parse.
+ * old links must keep working. Bump the version for any change that an older web UI would misread.
  */
 import { unreachable } from '../../paxos/assert.ts';
 import { type Action, type BackOff, RULES, type Run, type Setting } from './run.ts';
@@ -71,6 +71,7 @@ const SETTING_LETTERS = {
   hidden: 'H',
   backOff: 'B',
   hasFullBallots: 'F',
+  hasClients: 'C',
 } as const;
 
 const MAX_ACTORS = 12;
@@ -89,6 +90,7 @@ export function encodeSetting(setting: Setting): readonly string[] {
       .filter(([, words]) => words.length > 0)
       .map(([letter, words]) => partOf(letter, words)),
     ...(hasFullBallots === true ? [SETTING_LETTERS.hasFullBallots] : []),
+    ...(setting.hasClients === true ? [SETTING_LETTERS.hasClients] : []),
   ];
 }
 
@@ -112,6 +114,7 @@ function decodeSetting(parts: readonly string[]): Setting | undefined {
     ...(hidden.length > 0 && { hidden }),
     ...(backOff && { backOff }),
     ...(parts.includes(SETTING_LETTERS.hasFullBallots) && { hasFullBallots: true }),
+    ...(parts.includes(SETTING_LETTERS.hasClients) && { hasClients: true }),
   };
 }
 
@@ -158,6 +161,8 @@ const ACTION_LETTERS: Readonly<Record<Action['type'], string>> = {
   backOff: 'b',
   hide: 'g',
   show: 'v',
+  write: 'a',
+  read: 'r',
 };
 const TYPES = new Map(Object.entries(ACTION_LETTERS).map(([type, letter]) => [letter, type]));
 /** Maximum ticks per action: enough for a long scenario, few enough to replay instantly. */
@@ -181,6 +186,8 @@ function wordsIn(action: Action): readonly (string | number)[] {
   switch (action.type) {
     case 'propose':
       return [action.who, action.value ?? '', ...(action.to ?? [])];
+    case 'write':
+      return [action.who, action.value ?? ''];
     case 'campaign':
       return [action.who, ...(action.to ?? [])];
     case 'deliver':
@@ -195,6 +202,7 @@ function wordsIn(action: Action): readonly (string | number)[] {
     case 'resume':
     case 'retransmit':
     case 'ask':
+    case 'read':
       return [action.who];
     case 'tick':
       return [action.who, action.ticks ?? 1];
@@ -257,6 +265,8 @@ function decodeAction(type: string | undefined, words: readonly string[]): Actio
   switch (type) {
     case 'propose':
       return { type, who: first, value: second ?? '', ...(others.length > 0 && { to: others }) };
+    case 'write':
+      return { type, who: first, value: second ?? '' };
     case 'campaign': {
       const to = words.slice(1);
       return { type, who: first, ...(to.length > 0 && { to }) };
@@ -268,6 +278,7 @@ function decodeAction(type: string | undefined, words: readonly string[]): Actio
     case 'resume':
     case 'retransmit':
     case 'ask':
+    case 'read':
       return { type, who: first };
     case 'tick': {
       const ticks = ticksOf(second);

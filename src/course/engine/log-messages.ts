@@ -1,4 +1,4 @@
-/** Formats messages between replicas for the diagram, and defines two catch-up messages. */
+/** Formats messages between replicas for the diagram, and defines those that the core lacks. */
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Message } from '../../paxos/messages.ts';
@@ -11,7 +11,13 @@ export type Fetching =
   | { readonly type: 'fetch'; readonly from: Slot }
   | { readonly type: 'fetched'; readonly proposals: readonly EpochProposal[] };
 
-export type LogMessage = Message | Fetching;
+/** A follower passes a client's command on to its leader. */
+interface Forward {
+  readonly type: 'forward';
+  readonly bytes: Uint8Array;
+}
+
+export type LogMessage = Message | Fetching | Forward;
 
 export function showMessage(message: LogMessage, show: (ballot: Ballot) => string): string {
   switch (message.type) {
@@ -35,6 +41,13 @@ export function showMessage(message: LogMessage, show: (ballot: Ballot) => strin
       return `checkCampaign(${show(message.ballot)})`;
     case 'campaignChecked':
       return `campaignChecked(${show(message.ballot)}, ${message.granted ? 'yes' : 'no'})`;
+    case 'forward':
+      return `forward('${new TextDecoder().decode(message.bytes)}')`;
+    case 'confirmLeader':
+    case 'leaderConfirmed':
+      return `${message.type}(${show(message.ballot)})`;
+    case 'readIndexed':
+      return `readIndexed(${message.readIndex === undefined ? 'no' : `slot ${message.readIndex}`})`;
     case 'fetch':
       return `fetch(from slot ${message.from})`;
     case 'fetched':

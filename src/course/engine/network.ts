@@ -5,7 +5,16 @@
 import { AssertionFailed, unreachable } from '../../paxos/assert.ts';
 import { Faults, isLink, type Link } from './faults.ts';
 import { Journal } from './journal.ts';
-import type { Action, Moment, Rule, Scene, Setting, Table } from './run.ts';
+import {
+  type Action,
+  type Moment,
+  type Rule,
+  RULES,
+  type Scene,
+  type Setting,
+  type Table,
+  VOTING_RULES,
+} from './run.ts';
 import { possibleActions } from './possible.ts';
 import type { Order, Processes, Reaction, Typed } from './processes.ts';
 import { Retries } from './retries.ts';
@@ -20,6 +29,7 @@ const BREAKING = {
   inherit: 'breaksInherit',
   promise: 'breaksPromise',
   bind: 'breaksBind',
+  bound: 'breaksBound',
 } as const;
 
 interface InFlight<Message> extends Link {
@@ -44,6 +54,7 @@ export class Network<Message extends Typed> {
   readonly #processes: Processes<Message>;
   readonly #setting: Setting;
   readonly #words: Words;
+  readonly #rules: readonly Rule[];
   readonly #faults = new Faults();
   readonly #journal: Journal;
   readonly #retries = new Retries();
@@ -58,6 +69,7 @@ export class Network<Message extends Typed> {
     this.#processes = processes;
     this.#setting = setting;
     this.#words = words;
+    this.#rules = setting.hasClients === true ? RULES : VOTING_RULES;
     this.#hidden = new Set(setting.hidden);
     this.#journal = new Journal(words.language);
     if (setting.backOff !== undefined) this.#retries.set(setting.backOff);
@@ -98,6 +110,9 @@ export class Network<Message extends Typed> {
           value: action.value,
           to: action.to ?? [],
         });
+      case 'write':
+      case 'read':
+        return this.#order(action.who, { verb: action.type, value: action.value, to: [] });
       case 'tick':
         return this.#repeat(action.ticks, () => this.#tick(action.who));
       case 'retransmit':
@@ -161,7 +176,7 @@ export class Network<Message extends Typed> {
       log: this.#processes.log(),
       broken: [...this.#faults.broken],
       cuts: this.#faults.cuts,
-      possible: possibleActions(this.#processes, this.#faults, inFlight),
+      possible: possibleActions(this.#processes, this.#faults, inFlight, this.#rules),
     };
   }
 
@@ -185,7 +200,8 @@ export class Network<Message extends Typed> {
     const canObey = this.#processes.verbsOf(who).includes(order.verb);
     const known = actors.filter(({ role }) => role === 'acceptor').map(({ name }) => name);
     if (!canObey || order.to.some((name) => !known.includes(name))) return false;
-    if (order.verb === 'propose' && order.value === undefined) return false;
+    if ((order.verb === 'propose' || order.verb === 'write') && order.value === undefined)
+      return false;
     if (order.to.length > 0) this.#contacts.set(who, order.to);
     const value = order.value === undefined ? '' : ` '${order.value}'`;
     const reaction = this.#try(who, () => this.#processes.action(who, order));
@@ -318,7 +334,7 @@ export class Network<Message extends Typed> {
 
   #setBroken(rule: Rule, isBroken: boolean): boolean {
     const { broken } = this.#faults;
-    if (broken.has(rule) === isBroken) return false;
+    if (!this.#rules.includes(rule) || broken.has(rule) === isBroken) return false;
     if (isBroken) broken.add(rule);
     else broken.delete(rule);
     this.#processes.setBroken(broken);

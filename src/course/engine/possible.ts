@@ -1,12 +1,13 @@
 /** Lists the actions available to the user in the current state of a run. */
 import { type Faults, isLink } from './faults.ts';
-import { type Action, type MessageInFlight, RULES } from './run.ts';
+import type { Action, MessageInFlight, Rule } from './run.ts';
 import type { Processes, Typed } from './processes.ts';
 
 export function possibleActions<Message extends Typed>(
   processes: Processes<Message>,
   faults: Faults,
   inFlight: readonly MessageInFlight[],
+  rules: readonly Rule[],
 ): readonly Action[] {
   return [
     ...inFlight.flatMap((message) => handlings(faults, message)),
@@ -17,7 +18,7 @@ export function possibleActions<Message extends Typed>(
       ...faultsOf(faults, name),
     ]),
     ...links(processes, faults),
-    ...RULES.map((rule): Action => ({ type: faults.broken.has(rule) ? 'mend' : 'break', rule })),
+    ...rules.map((rule): Action => ({ type: faults.broken.has(rule) ? 'mend' : 'break', rule })),
     { type: 'wait' },
   ];
 }

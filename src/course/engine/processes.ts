@@ -1,5 +1,5 @@
 /** The interface between a run's network and its processes, single-decree or Multi-Paxos. */
-import type { Actor, Office, Row, Rule, Scene } from './run.ts';
+import type { Actor, ClientResponse, Office, Row, Rule, Scene } from './run.ts';
 import type { Reason } from './why.ts';
 
 export interface Typed {
@@ -34,12 +34,12 @@ export interface Processes<Message extends Typed> {
   };
 }
 
-export type Verb = 'propose' | 'campaign' | 'retransmit' | 'ask' | 'tick';
+export type Verb = 'propose' | 'campaign' | 'retransmit' | 'ask' | 'tick' | 'write' | 'read';
 
 /** A command for a simulated process, such as `propose` or `tick`. */
 export interface Order {
   readonly verb: Verb;
-  /** The value to propose. */
+  /** The value to propose or write. */
   readonly value: string | undefined;
   /** The processes to contact; all if empty. */
   readonly to: readonly string[];
@@ -55,6 +55,7 @@ export interface Reaction<Message extends Typed> {
   readonly chosen?: Choice | undefined;
   /** The value that the process now knows to be chosen. */
   readonly learned?: string | undefined;
+  readonly response?: ClientResponse | undefined;
   /** Why the process refused the message, if it did. */
   readonly refusal?: string | undefined;
   /** True if a higher ballot preempted this attempt. The backoff policy schedules any retry. */

@@ -1,6 +1,7 @@
 /** Simulated Multi-Paxos replicas (R1, R2...), each running the server's real Paxos core. */
 import { assert } from '../../paxos/assert.ts';
 import { type Ballot, formatBallot, isHigher, ZERO_BALLOT } from '../../paxos/ballot.ts';
+import { FIRST_LEVEL, levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { DEFAULT_CORE_LIMITS } from '../../paxos/core-limits.ts';
 import { NOTHING_RECOVERED } from '../../paxos/core-state.ts';
@@ -9,10 +10,12 @@ import type { Effect, Input, LogRecord } from '../../paxos/effects.ts';
 import { canPropose } from '../../paxos/leader.ts';
 import { majorities, type Membership } from '../../paxos/membership.ts';
 import { tellReplica, whyBroken } from './broken-rules.ts';
+import { Clients } from './clients.ts';
 import { type LogMessage, plainCommand, showCommand, showMessage } from './log-messages.ts';
 import type { Actor, Office, Row, Rule, Scene, Setting } from './run.ts';
 import type { Choice, Order, Processes, Reaction, Verb } from './processes.ts';
 import { type Disk, logOf, type Replica, replicaRows } from './replica-rows.ts';
+import { whyServing } from './why-clients.ts';
 import { whyReplica } from './why-log.ts';
 import { Votes } from './votes.ts';
 import type { Reason } from './why.ts';
@@ -28,6 +31,9 @@ export class Replicas implements Processes<LogMessage> {
   readonly #showBallot: (ballot: Ballot) => string;
   readonly #replicas = new Map<string, Replica>();
   readonly #votes = new Votes();
+  readonly #clients: Clients;
+  /** The forwarded commands that were proposed. Like the server, a leader ignores a copy. */
+  readonly #forwarded = new Set<Uint8Array>();
   /** Maps each round number to the first replica that used it. */
   readonly #owners = new Map<number, number>();
   #broken: ReadonlySet<Rule> = new Set();
@@ -40,7 +46,8 @@ export class Replicas implements Processes<LogMessage> {
     this.#words = words;
     this.#showBallot = (ballot) =>
       hasFullBallots === true ? formatBallot(ballot) : String(ballot.round);
-    this.#membership = membershipOf(actors);
+    this.#membership = membershipOf(setting);
+    this.#clients = new Clients(words);
     for (const name of actors) {
       const round = rounds?.[name];
       const promised = round === undefined ? ZERO_BALLOT : { round, leader: idOf(name) };
@@ -57,17 +64,31 @@ export class Replicas implements Processes<LogMessage> {
   }
 
   verbsOf(name: string): readonly Verb[] {
-    return canPropose(this.#of(name).core) ? ['propose', 'campaign', 'tick'] : ['campaign', 'tick'];
+    const { core } = this.#of(name);
+    if (this.#setting.hasClients !== true) {
+      return canPropose(core) ? ['propose', 'campaign', 'tick'] : ['campaign', 'tick'];
+    }
+    const canWrite = canPropose(core) || (core.election.leader ?? core.self) !== core.self;
+    return canWrite ? ['write', 'read', 'campaign', 'tick'] : ['read', 'campaign', 'tick'];
   }
 
   action(name: string, { value, verb }: Order): Reaction<LogMessage> {
     if (verb === 'campaign') return this.#step(name, { type: 'campaign' });
     if (verb === 'tick') return this.#step(name, { type: 'tick', diskStalled: false });
-    return this.#step(name, { type: 'propose', bytes: new TextEncoder().encode(value) });
+    if (verb === 'read') return this.#step(name, { type: 'read', nonce: this.#clients.read(name) });
+    const bytes = new TextEncoder().encode(value);
+    if (verb === 'write') this.#clients.write(name, bytes);
+    const { core } = this.#of(name);
+    if (canPropose(core)) return this.#step(name, { type: 'propose', bytes });
+    const sends = [
+      { to: `R${core.election.leader}`, message: { type: 'forward', bytes } as const },
+    ];
+    return { sends, facts: [], why: { name: 'forwards', who: name } };
   }
 
   receive(name: string, sender: string, message: LogMessage): Reaction<LogMessage> {
     const from = idOf(sender);
+    if (message.type === 'forward') return this.#proposeFor(name, from, message.bytes);
     if (message.type === 'fetch') return this.#answerFetch(name, sender, message.from);
     if (message.type === 'fetched') {
       return this.#step(name, { type: 'fetched', from, proposals: message.proposals });
@@ -138,12 +159,23 @@ export class Replicas implements Processes<LogMessage> {
       nowMs: 0,
     });
     this.#replicas.set(name, { core, disk, executed: commandsIn(effects) });
+    this.#clients.disconnect(name);
   }
 
   #of(name: string): Replica {
     const replica = this.#replicas.get(name);
     assert(replica !== undefined, `${name} is a replica`);
     return replica;
+  }
+
+  #proposeFor(who: string, follower: number, bytes: Uint8Array): Reaction<LogMessage> {
+    const nothing = { sends: [], facts: [] };
+    if (this.#forwarded.has(bytes)) return { ...nothing, why: { name: 'forwardIsCopy', who } };
+    if (!canPropose(this.#of(who).core)) {
+      return { ...nothing, why: { name: 'forwardFails', who }, refusal: this.#words.cannotPropose };
+    }
+    this.#forwarded.add(bytes);
+    return this.#step(who, { type: 'propose', bytes, awaitedBy: [follower] });
   }
 
   #answerFetch(name: string, to: string, from: Slot): Reaction<LogMessage> {
@@ -174,7 +206,10 @@ export class Replicas implements Processes<LogMessage> {
         inputs.push({ type: 'message', from: core.self, message: effect.message });
       }
     }
-    const reaction = this.#react(name, effects, whyReplica(name, input, effects, before));
+    const why =
+      whyServing(name, this.#of(name).core, input, effects) ??
+      whyReplica(name, input, effects, before);
+    const reaction = this.#react(name, effects, why);
     const hasSteppedDown = before === 'leader' && this.#of(name).core.role.name !== 'leader';
     if (!hasSteppedDown) return reaction;
     return { ...reaction, facts: [this.#words.stepsDown(name), ...reaction.facts] };
@@ -191,6 +226,9 @@ export class Replicas implements Processes<LogMessage> {
     }
     const executed = commandsIn(effects).join(' ');
     if (executed !== '') facts.push(this.#words.executes(name, executed));
+    const progress = this.#clients.advance(name, effects, this.#of(name).executed);
+    facts.push(...progress.map(({ text }) => text));
+    const main = progress.find(({ isStale }) => isStale) ?? progress.at(-1);
     const sends = effects.flatMap((effect) => this.#sent(name, effect));
     const rejected = sends
       .map(({ message }) => message)
@@ -198,7 +236,8 @@ export class Replicas implements Processes<LogMessage> {
     return {
       sends,
       facts,
-      why: whyBroken(this.#broken, why),
+      why: main?.why ?? whyBroken(this.#broken, why),
+      response: main?.isResponse === true ? { text: main.text, isStale: main.isStale } : undefined,
       chosen: choices.find(({ isSecond }) => isSecond) ?? choices[0],
       learned: executed === '' ? undefined : executed,
       refusal: rejected && this.#refusal(rejected.ballot, rejected.promised),
@@ -269,7 +308,7 @@ function commandsIn(effects: readonly Effect[]): readonly string[] {
   });
 }
 
-function membershipOf(names: readonly string[]): Membership {
+function membershipOf({ actors: names, hasClients }: Setting): Membership {
   return {
     clusterId: '0'.repeat(32),
     epoch: 1,
@@ -281,6 +320,7 @@ function membershipOf(names: readonly string[]): Membership {
       clientUrl: '',
     })),
     quorums: majorities(names.length),
+    ...levelPart(hasClients === true ? NEWEST_LEVEL : FIRST_LEVEL),
   };
 }
 

@@ -30,6 +30,8 @@ export interface Setting {
   readonly backOff?: BackOff;
   /** Shows ballots as `round.proposer`, even if no two proposers use the same round. */
   readonly hasFullBallots?: boolean;
+  /** Clients can write and read at every replica, and the leader shares its votes. */
+  readonly hasClients?: boolean;
   /** Overrides the server's timeouts. Not saved in URLs, nor are `seed` and `areCrashesSilent`. */
   readonly limits?: Partial<CoreLimits>;
   /** Seeds the jitter of each replica's election timeout. */
@@ -53,8 +55,10 @@ export type BackOff =
  * - `inherit`: a proposer adopts a value that may already be chosen, instead of its own.
  * - `promise`: an acceptor accepts no ballot lower than the one it promised.
  * - `bind`: accepting a ballot also counts as promising it.
+ * - `bound`: a read waits for every slot whose vote the leader has shared. Only with clients.
  */
-export const RULES = ['remember', 'majority', 'inherit', 'promise', 'bind'] as const;
+export const VOTING_RULES = ['remember', 'majority', 'inherit', 'promise', 'bind'] as const;
+export const RULES = [...VOTING_RULES, 'bound'] as const;
 export type Rule = (typeof RULES)[number];
 
 /** An action by the user or a script. Plain data, so that a whole run can be encoded in a URL. */
@@ -66,6 +70,8 @@ export type Action =
       readonly value?: string;
       readonly to?: readonly string[];
     }
+  /** A client's request at a replica: `write` adds a word to the list, and `read` returns it. */
+  | { readonly type: 'write' | 'read'; readonly who: string; readonly value?: string }
   /**
    * `deliver` and `drop` remove a message from the network. `duplicate` delivers a copy. `delay`
    * lets all other messages overtake it.
@@ -118,8 +124,16 @@ export interface Moment {
   readonly isSecondValue?: boolean;
   /** The value learned in this event, by the message's receiver or by the process that acted. */
   readonly learned?: string;
+  readonly response?: ClientResponse;
   /** Index of the action that caused this event. */
   readonly action: number;
+}
+
+/** What a replica tells a client. */
+export interface ClientResponse {
+  readonly text: string;
+  /** True for a read that lacks a write which was complete before the read began. */
+  readonly isStale: boolean;
 }
 
 export interface Why {
@@ -196,7 +210,7 @@ export interface Scene {
   }[];
   readonly broken: readonly Rule[];
   readonly cuts: readonly { readonly from: string; readonly to: string }[];
-  /** The actions available now. A `propose` without a value stands for any value. */
+  /** The actions available now. A `propose` or `write` without a value stands for any value. */
   readonly possible: readonly Action[];
   /** Indices of the actions that were skipped because they were impossible at that point. */
   readonly ignored: readonly number[];

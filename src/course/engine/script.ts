@@ -5,6 +5,7 @@
  *   processes P1 P2 A1 A2 A3 L1     proposers, acceptors and learners; or replicas R1 R2 R3
  *   round P2 1                      the highest round that P2 has seen at the start
  *   ballots full                    show ballots as round.proposer, if two proposers share a round
+ *   clients                         replicas have clients, and the leader shares its votes
  *   hide heartbeat heard            messages of these types are neither delivered nor shown
  *   show heartbeat                  these are delivered and shown again
  *   say TEXT                        narration for the next step
@@ -12,11 +13,12 @@
  *   propose P1 cat to A1 A2         P1 contacts A1 and A2; without `to`, all acceptors
  *   campaign P1                     P1 tries again in a higher ballot
  *   retransmit P1 | ask L1
+ *   write R2 cat | read R1          a client's request at a replica
  *   tick R1 30                      time passes for R1 alone: 30 ticks
  *   crash A2 | restart A2 | pause A2 | resume A2
  *   forget A2                       A2 restarts with an empty disk, which the protocol forbids
  *   cut P1 > A1 | heal P1 > A1      one direction of a link
- *   break inherit | mend inherit    a rule: remember, majority, inherit, promise or bind
+ *   break inherit | mend inherit    a rule: remember, majority, inherit, promise, bind or bound
  *   deliver prepare P1 > A1 A2      from one process to several, or from several to one
  *   deliver accept@3 R1 > R2        only the accept message for slot 3
  *   deliver rest                    everything in flight arrives, oldest first
@@ -70,6 +72,7 @@ export function settingOf(lines: readonly string[]): Setting {
     rounds: pairs('round'),
     travelTicks: pairs('delay'),
     hasFullBallots: lines.includes('ballots full'),
+    hasClients: lines.includes('clients'),
   };
 }
 
@@ -84,6 +87,7 @@ export function* actionsOf(line: string, opened: Opened): Generator<Action> {
     case 'processes':
     case 'round':
     case 'ballots':
+    case 'clients':
     case 'delay':
     case 'say':
     case 'zh':
@@ -123,6 +127,7 @@ export function* actionsOf(line: string, opened: Opened): Generator<Action> {
       return;
     case 'propose':
     case 'campaign':
+    case 'write':
       yield orderOf(verb, words);
       return;
     case 'tick':
@@ -130,6 +135,7 @@ export function* actionsOf(line: string, opened: Opened): Generator<Action> {
       return;
     case 'retransmit':
     case 'ask':
+    case 'read':
     case 'crash':
     case 'restart':
     case 'pause':
@@ -179,7 +185,10 @@ function linksOf(words: readonly string[]): readonly Link[] {
   return words.slice(0, arrow).flatMap((from) => targets.map((to) => ({ from, to })));
 }
 
-function orderOf(type: 'propose' | 'campaign', [who = '', ...words]: readonly string[]): Action {
+function orderOf(
+  type: 'propose' | 'campaign' | 'write',
+  [who = '', ...words]: readonly string[],
+): Action {
   const at = words.indexOf('to');
   const value = at === 0 ? undefined : words[0];
   const to = at === -1 ? undefined : words.slice(at + 1);

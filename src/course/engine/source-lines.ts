@@ -104,7 +104,7 @@ export const SOURCE_LINES = {
   logPropose: at('leader.ts', 'const slot = role.nextSlot;'),
   logAccept: at('voting.ts', 'const isNews = isHere && accept(context, message);'),
   logRefuseAccept: at('voting.ts', 'if (!mayAccept(core.acceptor.promised, message.ballot)) {'),
-  logCountVotes: at('leader.ts', 'if (!isPhase2Quorum(core.membership, entry.votes)) return;'),
+  logCountVotes: at('leader.ts', 'entry.chosen = isPhase2Quorum(core.membership, entry.votes);'),
   logExecute: at(
     'learner.ts',
     "context.effects.push({ type: 'chosen', slot, command: entry.command });",
@@ -117,5 +117,21 @@ export const SOURCE_LINES = {
   logCheck: at('voting.ts', 'granted: !isSticky(core, from) && !isBoundByLease(context, from),'),
   logTick: at('campaign.ts', 'election.ticksSinceLeader += 1;'),
   logFetch: at('catch-up.ts', 'for (const proposal of proposals ?? []) {'),
+  shareVote: at('shared-votes.ts', 'role.sharedUpTo = Math.max(role.sharedUpTo, vote.slot);'),
+  followerCounts: at('shared-votes.ts', 'if (!isPhase2Quorum(membership, voted)) return false;'),
+  readBound: at(
+    'core-state.ts',
+    "return Math.max(learner.chosenUpTo, role.name === 'leader' ? role.sharedUpTo : 0);",
+  ),
+  askReadIndex: at('reads.ts', 'sendNow(context, leader, requestOf(core, nonce));'),
+  refuseRead: at(
+    'reads.ts',
+    "if (role.name !== 'leader') return sendNow(context, from, refusal(core, nonce));",
+  ),
+  confirmLeader: at('voting.ts', "type: 'leaderConfirmed',"),
+  countConfirmations: at(
+    'reads.ts',
+    'if (!isPhase2Quorum(core.membership, round.confirmed)) return;',
+  ),
   assertion: at('assert.ts', 'if (!condition) throw new AssertionFailed(message);'),
 } as const;

@@ -14,7 +14,9 @@ import { MANY } from './scenarios/many.ts';
 import { MULTI } from './scenarios/multi.ts';
 import { ONE_IS_ENOUGH } from './scenarios/one-is-enough.ts';
 import { OWN_VALUE } from './scenarios/own-value.ts';
+import { SAVED_TRIP } from './scenarios/saved-trip.ts';
 import { SINGLE } from './scenarios/single.ts';
+import { STALE_READ } from './scenarios/stale-read.ts';
 import { TWO_LEADERS } from './scenarios/two-leaders.ts';
 
 export const STORIES: readonly Story[] = [
@@ -34,4 +36,6 @@ export const STORIES: readonly Story[] = [
   MULTI,
   GAP,
   TWO_LEADERS,
+  SAVED_TRIP,
+  STALE_READ,
 ];

@@ -156,7 +156,10 @@ export function whyReplica(
     effects.flatMap((effect) => (effect.type === 'send' ? [effect.message.type] : [])),
   );
   const role = effects.find((effect) => effect.type === 'roleChanged');
-  if (effects.some(({ type }) => type === 'chosen')) return { name: 'logExecutes', who };
+  // An accept also announces earlier slots, but its own slot is what the step is about.
+  const isAccept = input.type === 'message' && input.message.type === 'accept';
+  if (!isAccept && effects.some(({ type }) => type === 'chosen'))
+    return { name: 'logExecutes', who };
   if (role?.role === 'leader') {
     const proposed = effects.filter(
       (effect) => effect.type === 'write' && effect.record.type === 'accepted',

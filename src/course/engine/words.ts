@@ -53,6 +53,12 @@ export interface Words {
   readonly stepsDown: (replica: string) => string;
   readonly acceptedSlot: (replica: string, slot: number) => string;
   readonly executes: (replica: string, commands: string) => string;
+  readonly written: (replica: string, word: string) => string;
+  readonly read: (replica: string, list: string) => string;
+  readonly staleRead: (replica: string, list: string, missing: string) => string;
+  readonly readWaits: (replica: string, slot: number) => string;
+  readonly readFails: (replica: string) => string;
+  readonly cannotPropose: string;
   readonly late: (line: number) => string;
   readonly delayed: string;
   readonly linkIsCut: (from: string, to: string) => string;
@@ -71,6 +77,7 @@ const ENGLISH_RULES: Readonly<Record<Rule, readonly [string, string]>> = {
   inherit: ['a proposer gives up its value', 'a proposer keeps its own value'],
   promise: ['a promise is kept', 'promises are ignored'],
   bind: ['accepting also promises', 'accepting promises nothing'],
+  bound: ['reads wait for the read bound', 'reads ignore the read bound'],
 };
 
 const ENGLISH: Words = {
@@ -91,6 +98,12 @@ const ENGLISH: Words = {
   stepsDown: (replica) => `${replica} stops leading`,
   acceptedSlot: (replica, slot) => `${replica} accepted slot ${slot}`,
   executes: (replica, commands) => `${replica} executes ${commands}`,
+  written: (replica, word) => `${replica} responds: ${word} is written`,
+  read: (replica, list) => `${replica} responds: ${list}`,
+  staleRead: (replica, list, missing) => `Stale read at ${replica}: ${list} lacks ${missing}`,
+  readWaits: (replica, slot) => `the read at ${replica} waits for slot ${slot}`,
+  readFails: (replica) => `${replica} responds: no leader`,
+  cannotPropose: 'cannot propose now',
   late: (line) => `late (sent in line ${line})`,
   delayed: 'delayed',
   linkIsCut: (from, to) => `the link from ${from} to ${to} is cut`,
@@ -132,6 +145,7 @@ const CHINESE_RULES: typeof ENGLISH_RULES = {
   inherit: ['提议者放弃自己的值', '提议者坚持自己的值'],
   promise: ['承诺必须遵守', '承诺可以不守'],
   bind: ['接受即承诺', '接受不算承诺'],
+  bound: ['读取遵守读屏障', '读取无视读屏障'],
 };
 
 const CHINESE: Words = {
@@ -152,6 +166,12 @@ const CHINESE: Words = {
   stepsDown: (replica) => `${replica} 不再是领导者`,
   acceptedSlot: (replica, slot) => `${replica} 已接受槽位 ${slot}`,
   executes: (replica, commands) => `${replica} 依次执行 ${commands}`,
+  written: (replica, word) => `${replica} 回复：${word} 已写入`,
+  read: (replica, list) => `${replica} 回复：${list}`,
+  staleRead: (replica, list, missing) => `${replica} 读到旧数据：${list} 里没有 ${missing}`,
+  readWaits: (replica, slot) => `${replica} 上的读请求等待槽位 ${slot}`,
+  readFails: (replica) => `${replica} 回复：没有领导者`,
+  cannotPropose: '现在无法提议',
   late: (line) => `迟到（第 ${line} 行发出）`,
   delayed: '耽搁了',
   linkIsCut: (from, to) => `从 ${from} 到 ${to} 的链路已断开`,

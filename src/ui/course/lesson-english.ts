@@ -130,6 +130,18 @@ export const ENGLISH = {
       'Replace the words with “put this key” and “take this lock”, and you have Synod. All replicas agree on which customer came first, so the lamp is sold once.',
     ],
   },
+  clients: {
+    title: 'Writing and reading at a follower',
+    before: [
+      'A client may ask any replica. A **follower** passes a write on to the leader, and waiting for the leader to count the votes would take two round trips. But a command is chosen as soon as a majority has it on disk, whoever knows that. So the leader sends its own vote too, and the follower counts: two of three, after one round trip.',
+      'Now a follower can know more than the leader. So a read must also wait for every slot whose vote the leader has sent. The last slot to wait for is the **read bound**.',
+    ],
+    after: [
+      'Break it yourself: [take over just after R2 has responded](#/learn/saved-trip?step=13). Switch off the read bound under “Rules”, read under “Clients”, and choose which messages arrive. Can you get a stale read at R3 too? And at R2?',
+      '**With five replicas**, two votes are no majority. The other acceptors then send their votes to a distant follower too, and its write takes one and a half round trips. For a read, it asks the leader for the bound and, at the same time, the others whether they have promised a higher ballot: one round trip.',
+      '**With a read lease**, a follower reads without asking anybody. While the lease lasts, no write completes without that follower, so it misses none. The price: writes wait for the slowest holder, they stall until the lease ends if a holder fails, and these reads are only correct if all clocks run at nearly the same rate. That is why leases are off by default.',
+    ],
+  },
   relatives: {
     title: 'Paxos, Raft and ZAB',
     before: [

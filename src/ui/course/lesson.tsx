@@ -6,7 +6,6 @@ import { BlackBox } from './figures/black-box.tsx';
 import { Dilemma } from './figures/dilemma.tsx';
 import { Overlap } from './figures/overlap.tsx';
 import { RoundTrips } from './figures/round-trips.tsx';
-import { SavedTrip } from './figures/saved-trip.tsx';
 import { ScenarioFigure } from './figures/scenario-figure.tsx';
 import { CHINESE } from './lesson-chinese.ts';
 import { ENGLISH } from './lesson-english.ts';
@@ -29,6 +28,7 @@ const CHAPTERS = [
   'livelock',
   'log',
   'machine',
+  'clients',
   'relatives',
   'scenarios',
   'papers',
@@ -59,12 +59,10 @@ const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
     />
   ),
   log: () => (
-    <>
-      <ScenarioFigure of={[{ name: 'multi', Beside: RoundTrips }, { name: 'two-leaders' }]} />
-      <SavedTrip />
-    </>
+    <ScenarioFigure of={[{ name: 'multi', Beside: RoundTrips }, { name: 'two-leaders' }]} />
   ),
   machine: () => <ScenarioFigure of={[{ name: 'gap', Beside: StateMachines }]} />,
+  clients: () => <ScenarioFigure of={[{ name: 'saved-trip' }, { name: 'stale-read' }]} />,
   relatives: Relatives,
   scenarios: ScenarioList,
   papers: Papers,

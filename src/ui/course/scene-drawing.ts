@@ -32,6 +32,8 @@ const CHINESE_VERBS: Readonly<Record<string, string>> = {
   campaign: '发起新一轮',
   retransmit: '重发',
   ask: '询问',
+  write: '写入',
+  read: '读取',
   tick: '计时',
   crash: '崩溃',
   restart: '重启',
@@ -82,14 +84,16 @@ function eventOf(moment: Moment, scene: Cast): DrawnEvent {
 }
 
 export function markOf(moment: Moment, scene: Cast): Mark | undefined {
-  const { chosen, from = '', isSecondValue, learned, slot, to = from } = moment;
+  const { chosen, from = '', isSecondValue, learned, response, slot, to = from } = moment;
   const words = TEXT.value;
+  if (response?.isStale === true) return { kind: 'alarm', text: response.text };
   if (chosen !== undefined) {
     const where = slot === undefined ? '' : words.inSlot(slot);
     return isSecondValue === true
       ? { kind: 'alarm', text: where + words.second(chosen) }
       : { kind: 'chosen', text: where + words.chosen(chosen) };
   }
+  if (response !== undefined) return { kind: 'learned', text: response.text };
   if (learned === undefined) return undefined;
   const tell = isLog(scene) ? WORDS[language.value].executes : words.learns;
   return { kind: 'learned', text: tell(to, learned) };

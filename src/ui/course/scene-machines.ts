@@ -107,10 +107,12 @@ function processOf({ isPaused, isUp, rows, who }: Table, isPlain: boolean): Mach
 /** Derives a message's visual style from its label, such as `accept(1,'cat')`. */
 export function lookOf(text: string): Pick<Packet, 'isAnswer' | 'kind' | 'letter'> {
   const type = typeOf(text);
-  const isAnswer = /^(promise|accepted|heard|campaignChecked|fetched)$/.test(type);
+  const isAnswer =
+    /^(promise|accepted|heard|campaignChecked|fetched|leaderConfirmed|readIndexed)$/.test(type);
   if (type === 'rejected') return { kind: 'refusal', isAnswer };
-  if (type === 'heartbeat' || type === 'heard') return { kind: 'beat', isAnswer };
-  if (type === 'accept') {
+  if (/^(hear|confirmLeader|leaderConfirmed|readIndex)/.test(type))
+    return { kind: 'beat', isAnswer };
+  if (type === 'accept' || type === 'forward') {
     return { kind: 'phase2', isAnswer, letter: letterOf(valueIn(text) ?? 'NOOP') };
   }
   return { kind: /^(accepted|fetch)/.test(type) ? 'phase2' : 'phase1', isAnswer };

@@ -13,6 +13,7 @@ const TEXT = texts(
     slots: (slots: readonly number[]) => `Chosen slots: ${slots.join(', ')}.`,
     two: (first: string, second: string) => `Two values are chosen: '${first}' and '${second}'.`,
     inSlot: (slot: number) => ` Both are in slot ${slot}.`,
+    response: (text: string) => ` ${text}.`,
   },
   {
     nothing: '还没有值被选定。',
@@ -21,6 +22,7 @@ const TEXT = texts(
     slots: (slots) => `已被选定的槽位：${slots.join('、')}。`,
     two: (first, second) => `两个值都被选定了：'${first}' 和 '${second}'。`,
     inSlot: (slot) => `它们都在槽位 ${slot}。`,
+    response: (text) => `${text}。`,
   },
 );
 
@@ -50,7 +52,10 @@ function verdictOf(scene: Scene): {
   }
   if (isLog(scene)) {
     const slots = log.filter(({ chosen }) => chosen !== undefined).map(({ slot }) => slot);
-    return { kind: 'chosen', text: words.slots(slots) };
+    const stale = moments.find(({ response }) => response?.isStale === true);
+    const { response } = stale ?? moments.at(-1) ?? {};
+    const told = response === undefined ? '' : words.response(response.text);
+    return { kind: stale === undefined ? 'chosen' : 'alarm', text: words.slots(slots) + told };
   }
   const who = new Set(moments.flatMap(({ learned, to }) => (learned === value ? (to ?? []) : [])));
   return {

@@ -69,6 +69,18 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
           `${from} tells ${on} to apply slot ${slot} before it reads`,
           `${from} 告诉 ${on}，应用到槽位 ${slot} 后即可读取`,
         ],
+  confirmRead: ({ ballot, from, on }) => [
+    `Before a read, ${from} asks ${on} whether it has promised a ballot above ${ballot}`,
+    `读取之前，${from} 询问 ${on} 是否承诺过大于 ${ballot} 的编号`,
+  ],
+  readConfirmed: ({ ballot, from, on }) => [
+    `${from} confirms to ${on} that it has promised no ballot above ${ballot}`,
+    `${from} 向 ${on} 确认，自己没有承诺过大于 ${ballot} 的编号`,
+  ],
+  leaseReturned: ({ from, on }) => [
+    `${from} gives its read lease back to ${on}, so that writes need not wait for it`,
+    `${from} 把读租约交还给 ${on}，此后的写入不必再等它`,
+  ],
   handOver: ({ from, on }) => [
     `${from} asks ${on} to hand over leadership`,
     `${from} 请 ${on} 移交领导权`,

@@ -18,9 +18,6 @@ async function toEnd(figure: Locator): Promise<void> {
   await figure.getByRole('slider').press('End');
 }
 
-/** All figures but the static sequence diagram. */
-const STEPPED = 'figure:not(.course-saved)';
-
 describe.skipIf(!hasBrowser)('the course', () => {
   test('shows that only giving up the own value is safe in both pasts', async () => {
     const { tab } = await page().open('learn?at=why');
@@ -53,7 +50,7 @@ describe.skipIf(!hasBrowser)('the course', () => {
 
   test('has drawings that show what the text says', async () => {
     const { tab } = await page().open('learn');
-    const figure = (name: string) => tab.locator(`section:has(#course-${name}) ${STEPPED}`).last();
+    const figure = (name: string) => tab.locator(`section:has(#course-${name}) figure`).last();
     await figure('phases').getByRole('slider').fill('7');
     expect(await figure('phases').innerText()).toContain('Nobody knows it yet');
     await figure('why').getByRole('slider').fill('21');
@@ -99,8 +96,8 @@ describe.skipIf(!hasBrowser)('the course', () => {
 
   test('has machines and a message in every figure, each at its first step', async () => {
     const { tab } = await page().open('learn');
-    const figures = await tab.locator(`article ${STEPPED}`).all();
-    expect(figures).toHaveLength(9);
+    const figures = await tab.locator('article figure').all();
+    expect(figures).toHaveLength(10);
     for (const figure of figures) {
       expect(await figure.locator('.course-count').innerText()).toMatch(/^1 \//);
       expect(await figure.locator('.machines-machine').count()).toBeGreaterThan(2);

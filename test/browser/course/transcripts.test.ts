@@ -35,7 +35,7 @@ function readLine(line: string, names: readonly string[]) {
 
 describe.skipIf(!hasBrowser)('a scenario in the browser', () => {
   test.each(STORIES)('$name', async ({ name, script }) => {
-    // Two golden files leave lines out. The same script without `quiet` supplies them.
+    // Some golden files leave lines out. The same script without `quiet` supplies them.
     const whole = play(script.replaceAll(/^ *quiet.*$/gm, '')).text;
     const golden = readFileSync(`test/scenarios/transcripts/${name}.txt`, 'utf8');
     expect(eventLines(whole)).toEqual(expect.arrayContaining([...eventLines(golden)]));

@@ -20,8 +20,10 @@ describe('a scenario of the web UI', () => {
     const played = eventsOf(transcript.text());
     const written = eventsOf(readFileSync(`test/scenarios/transcripts/${name}.txt`, 'utf8'));
     for (const [number, line] of written) expect(played.get(number)).toBe(line);
-    // `multi` and `blackbox` leave out what a reader would not read.
-    expect(played.size > written.size).toBe(['multi', 'blackbox'].includes(name));
+    // These leave out what a reader would not read.
+    expect(played.size > written.size).toBe(
+      ['multi', 'blackbox', 'saved-trip', 'stale-read'].includes(name),
+    );
   });
 
   it.each(SCENARIOS)(

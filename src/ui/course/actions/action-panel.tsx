@@ -8,6 +8,7 @@ import { Choices } from '../choices.tsx';
 import type { Player } from '../player.ts';
 import { isLog } from '../scene-drawing.ts';
 import { MAX_STEPS, MAX_TICKS, sharedSteps } from '../timeline.ts';
+import { Clients } from './clients.tsx';
 import { Clock } from './clock.tsx';
 import { Links } from './links.tsx';
 import { Messages } from './messages.tsx';
@@ -20,6 +21,7 @@ const TEXT = texts(
     title: 'Your turn',
     messages: 'Messages',
     propose: 'Propose',
+    clients: 'Clients',
     processes: 'Processes',
     links: 'Links',
     clock: 'Clock',
@@ -34,6 +36,7 @@ const TEXT = texts(
     title: '你来操作',
     messages: '消息',
     propose: '提议',
+    clients: '客户端',
     processes: '进程',
     links: '链路',
     clock: '时钟',
@@ -46,10 +49,11 @@ const TEXT = texts(
   },
 );
 
-const NAMES = ['messages', 'propose', 'processes', 'links', 'clock', 'rules'] as const;
+const NAMES = ['messages', 'propose', 'clients', 'processes', 'links', 'clock', 'rules'] as const;
 const PANELS = {
   messages: Messages,
   propose: Proposal,
+  clients: Clients,
   processes: Processes,
   links: Links,
   clock: Clock,
@@ -60,6 +64,7 @@ export function ActionPanel({ player }: { readonly player: Player }): JSX.Elemen
   const words = TEXT.value;
   const open = useSignal(firstPanel(player));
   const Panel = PANELS[open.value];
+  const unused = player.scenario.setting.hasClients === true ? 'propose' : 'clients';
   const box = useRef<HTMLDivElement>(null);
   // Keep the focus in the panel if an action removes the button that was focused.
   const hadFocus = box.current?.contains(document.activeElement) === true;
@@ -83,7 +88,7 @@ export function ActionPanel({ player }: { readonly player: Player }): JSX.Elemen
       <Choices
         label={words.title}
         chosen={open}
-        options={NAMES.map((name) => [name, words[name]])}
+        options={NAMES.filter((name) => name !== unused).map((name) => [name, words[name]])}
       />
       {player.isFull.value && <Notice tone="bad">{words.full}</Notice>}
       <div class="course-panel" ref={box} tabIndex={-1} role="group" aria-label={words[open.value]}>

@@ -1,4 +1,4 @@
-/** A form that lets the user propose a value through a proposer or the Multi-Paxos leader. */
+/** A form that lets the user give a value to a proposer, to the leader, or to a client. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { texts } from '../../app/language.ts';
@@ -10,9 +10,9 @@ const MAX_VALUE_CHARACTERS = 12;
 
 const TEXT = texts(
   {
-    who: 'Proposer',
+    propose: { who: 'Proposer', send: 'Propose it' },
+    write: { who: 'Replica', send: 'Write it' },
     value: 'Value',
-    send: 'Propose it',
     length: `A value has 1 to ${MAX_VALUE_CHARACTERS} characters.`,
     noop: 'NOOP is the name of the empty command. Choose another value.',
     noProposer:
@@ -21,9 +21,9 @@ const TEXT = texts(
       'No replica can propose now. Start a new ballot under "Processes", and deliver the messages.',
   },
   {
-    who: '提议者',
+    propose: { who: '提议者', send: '发起提议' },
+    write: { who: '副本', send: '写入' },
     value: '值',
-    send: '发起提议',
     length: `值的长度应为 1 至 ${MAX_VALUE_CHARACTERS} 个字符。`,
     noop: 'NOOP 是空命令的名字，请换一个值。',
     noProposer: '现在没有空闲的提议者。可以退回更早的步骤，或在“进程”里让一个提议者崩溃后重启。',
@@ -31,12 +31,13 @@ const TEXT = texts(
   },
 );
 
-export function Proposal({ player, scene }: PanelProps): JSX.Element {
+export function Proposal(props: PanelProps & { readonly type?: 'propose' | 'write' }): JSX.Element {
+  const { player, scene, type = 'propose' } = props;
   const words = TEXT.value;
   const picked = useSignal('');
   const typed = useSignal('fish');
   const problem = useSignal<'length' | 'noop'>();
-  const free = scene.possible.flatMap((action) => (action.type === 'propose' ? [action.who] : []));
+  const free = scene.possible.flatMap((action) => (action.type === type ? [action.who] : []));
   const who = free.includes(picked.value) ? picked.value : free[0];
   if (who === undefined)
     return <p class="dim">{isLog(scene) ? words.noLeader : words.noProposer}</p>;
@@ -44,12 +45,12 @@ export function Proposal({ player, scene }: PanelProps): JSX.Element {
     event.preventDefault();
     const value = typed.value.trim();
     problem.value = problemOf(value);
-    if (problem.value === undefined) player.perform({ type: 'propose', who, value });
+    if (problem.value === undefined) player.perform({ type, who, value });
   };
   return (
     <form class="course-proposal" onSubmit={submit}>
       <label class="field">
-        {words.who}
+        {words[type].who}
         <select
           value={who}
           onChange={({ currentTarget }) => {
@@ -72,7 +73,7 @@ export function Proposal({ player, scene }: PanelProps): JSX.Element {
           }}
         />
       </label>
-      <button type="submit">{words.send}</button>
+      <button type="submit">{words[type].send}</button>
       {problem.value !== undefined && (
         <p class="error" role="alert">
           {words[problem.value]}

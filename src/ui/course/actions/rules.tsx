@@ -1,6 +1,6 @@
 /** Checkboxes that turn individual Paxos rules off and on. */
 import type { JSX } from 'preact';
-import { type Action, type Rule, RULES } from '../../../course/engine/run.ts';
+import { type Action, type Rule, RULES, VOTING_RULES } from '../../../course/engine/run.ts';
 import { texts } from '../../app/language.ts';
 import type { PanelProps } from './panel-props.ts';
 
@@ -12,6 +12,8 @@ const TEXT = texts(
     inherit: 'Proposers keep their own value',
     promise: 'Acceptors ignore their promises',
     bind: 'Accepting a ballot does not promise it',
+    bound: 'No read bound: reads ignore the votes that the leader has shared',
+    readHint: 'Break a rule, and then try to get a stale read.',
   },
   {
     hint: '破坏一条规则，再试着让两个值都被选定。',
@@ -20,22 +22,31 @@ const TEXT = texts(
     inherit: '提议者坚持自己的值',
     promise: '接受者不守承诺',
     bind: '接受一个编号不算承诺它',
+    bound: '关掉读屏障：读取不等领导者发出过票的槽位',
+    readHint: '破坏一条规则，再试着读到旧数据。',
   },
 );
 
 export function Rules({ player, scene }: PanelProps): JSX.Element {
-  return <RuleSwitches broken={scene.broken} perform={(action) => player.perform(action)} />;
+  return (
+    <RuleSwitches
+      broken={scene.broken}
+      hasClients={player.scenario.setting.hasClients === true}
+      perform={(action) => player.perform(action)}
+    />
+  );
 }
 
 export function RuleSwitches(props: {
   readonly broken: readonly Rule[];
+  readonly hasClients?: boolean;
   readonly perform: (action: Action) => void;
 }): JSX.Element {
-  const { broken, perform } = props;
+  const { broken, hasClients = false, perform } = props;
   return (
     <>
-      <p class="hint">{TEXT.value.hint}</p>
-      {RULES.map((rule) => (
+      <p class="hint">{hasClients ? TEXT.value.readHint : TEXT.value.hint}</p>
+      {(hasClients ? RULES : VOTING_RULES).map((rule) => (
         <div key={rule}>
           <label>
             <input
