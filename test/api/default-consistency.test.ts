@@ -105,7 +105,7 @@ test('explicit reads, checks of tokens and health, backups and undo ask a quorum
   ]) {
     expect([`${request}`, await readsOf(request)]).toEqual([`${request}`, 'linearizable']);
   }
-  expect((await client.get('a'))?.text()).toBe('1');
+  expect((await client.get('a'))?.text).toBe('1');
 });
 
 test('a lease read needs no message, and is refused once its token is removed', async () => {

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { expect, test } from 'vitest';
+import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster, startCluster } from '../support/cluster.ts';
@@ -36,7 +37,7 @@ async function read({ clientUrl, etcdUrl }: ReplicaProcess, value: string): Prom
   const stream = session.request({ ...head, ':path': '/etcdserverpb.KV/Range' }).end(RANGE);
   const [grpc] = await once(stream, 'response');
   expect(Buffer.concat(await stream.toArray()).toString()).toContain(value);
-  session.close();
+  closeSoon(session);
   const name = 'synod-consistency';
   return [...new Set([http.headers.get(name), json.headers.get(name), grpc[name]])].join();
 }

@@ -29,8 +29,12 @@ const Member = z.object({
   memory: z.enum(['ok', 'low', 'full']).describe('whether it has enough memory for more keys'),
   version: z.string(),
   reachable: z.boolean(),
-  readLeaseMs: z.int().min(0).describe('the length of its read lease; 0 if that is off'),
-  holdsReadLease: z.boolean().describe('whether it holds that lease now'),
+  readLeaseMs: z
+    .int()
+    .min(0)
+    .optional()
+    .describe('the length of its read lease; 0 if that is off, absent before 0.6.0'),
+  holdsReadLease: z.boolean().optional().describe('whether it holds that lease now'),
 });
 
 const Transfer = z.object({

@@ -192,7 +192,8 @@ describe('at a distant follower', () => {
   test.each(['Lock', 'Campaign'] as const)('an uncontended %s takes one round trip', (method) => {
     const world = distantWorld();
     const startMs = world.cluster.time.nowMs();
-    expect(world.ask(method, { name, lease: 1, value: name })).toHaveProperty('header');
+    const request = { name, lease: 1, value: name };
+    expect(world.ask(method, request)).toHaveProperty('header');
     expect(Math.round((world.cluster.time.nowMs() - startMs) / DELAY_MS)).toBe(2);
   });
 
