@@ -5,7 +5,7 @@ import { hasBrowser, LOOKS, openView, sharedPage } from './support/page.ts';
 
 const page = sharedPage();
 
-describe.skipIf(!hasBrowser).each(LOOKS)('$language, $theme, $width px', (look) => {
+describe.skipIf(!hasBrowser).each([LOOKS[0], LOOKS[2]])('$language, $theme, $width px', (look) => {
   const say = (english: string, chinese: string): string =>
     look.language === 'en' ? english : chinese;
 

@@ -77,7 +77,7 @@ const ENGLISH_RULES: Readonly<Record<Rule, readonly [string, string]>> = {
   inherit: ['a proposer gives up its value', 'a proposer keeps its own value'],
   promise: ['a promise is kept', 'promises are ignored'],
   bind: ['accepting also promises', 'accepting promises nothing'],
-  bound: ['reads wait for the read bound', 'reads ignore the read bound'],
+  bound: ['reads wait for the read bound', 'no read bound'],
 };
 
 const ENGLISH: Words = {

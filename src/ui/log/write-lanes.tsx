@@ -13,7 +13,7 @@ const TEXT = texts(
     untraced:
       'These are the votes that this replica knows of. Times come only with the response to a write that asks for “trace”, as the writes of keys in the web UI do.',
     learned: (id: number, learned: string, answered: string) =>
-      `Replica ${id} counted the votes itself, and knew ${learned} after forwarding the write that it was chosen. An ordinary write gets its response then. This one waited for the leader’s times, which came after ${answered}. The two have different clocks, so the order between their steps is an estimate.`,
+      `Replica ${id} counted the votes itself, and knew ${learned} after forwarding the write that it was chosen. An ordinary write is then executed and answered. This one waited for the leader’s times, which came after ${answered}. The two replicas have different clocks, so the order between their steps is an estimate.`,
     times: 'Times of this write',
     step: 'Step',
     at: 'After',
@@ -50,7 +50,7 @@ const TEXT = texts(
     untraced:
       '图中仅包含当前副本已知的投票。只有带 trace 参数的写入（如通过 Web UI 写入）才会返回各阶段耗时。',
     learned: (id: number, learned: string, answered: string) =>
-      `副本 ${id} 自行计票，转发后 ${learned} 即得知写入已被选定。普通写入此时即可响应；本次写入还要等领导者的耗时数据，因此到 ${answered} 才响应。两者各用各的时钟，图中双方步骤的先后为估算结果。`,
+      `副本 ${id} 自行计票，转发后 ${learned} 即得知写入已被选定。普通写入此时即可执行并响应；本次写入还要等领导者的耗时数据，因此到 ${answered} 才响应。两个副本各用各的时钟，图中双方步骤的先后为估算结果。`,
     times: '各阶段耗时',
     step: '步骤',
     at: '累计耗时',

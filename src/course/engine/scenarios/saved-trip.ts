@@ -4,9 +4,8 @@ export const SAVED_TRIP: Story = {
   name: 'saved-trip',
   title: { en: 'A round trip saved', 'zh-CN': '省下一次往返' },
   sentence: {
-    en: 'A follower counts the votes itself, and responds before the leader knows. Switch off the read bound under "Rules": can you get a stale read?',
-    'zh-CN':
-      '跟随者自己计票，领导者还不知道结果，它就回复了客户端。在“规则”里关掉读屏障，你能读到旧数据吗？',
+    en: 'A follower counts the votes itself, and responds before the leader knows. The read bound keeps reads correct all the same.',
+    'zh-CN': '跟随者自己计票，领导者还不知道结果，它就回复了客户端。有读屏障在，读取依然正确。',
   },
   script: `
   processes R1 R2 R3
