@@ -61,6 +61,11 @@ function readTwice(text: string): { readonly message: unknown; readonly isQuick:
 
 describe.each([
   { type: 'accept', field: '"bytes":"', messageOf: (bytes: Buffer) => accept(5, bytes) },
+  {
+    type: 'accept with learners and holders',
+    field: '"bytes":"',
+    messageOf: (bytes: Buffer) => ({ ...accept(5, bytes), learners: [2, 14], holders: [3] }),
+  },
   { type: 'forward', field: '"command":"', messageOf: forward },
 ])('a long $type', ({ field, messageOf }) => {
   it.each([0, 1, 2])('is read the quicker way, with %i bytes after the last three', (rest) => {
