@@ -24,6 +24,7 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   const time = isTimed ? { timeMs: clusterTimeMs(context) } : {};
   role.announcedUpTo = chosenUpTo;
   role.heartbeatIn = core.limits.heartbeatTicks;
+  renewOwnLease(context, role);
   for (const peer of peersOf(core)) {
     const fresh = freshnessFor(context, role, peer);
     const grant = grantFor(context, role, peer);

@@ -55,8 +55,10 @@ export function takeGrant(context: StepContext, { ballot, grant }: Heartbeat): v
 
 /** A leader needs no grant. It counts from its last heartbeat that a quorum has answered. */
 export function renewOwnLease(context: StepContext, { ballot, beats }: Leader): void {
-  if (!mayHold(context.core)) return;
-  const sentAtMs = beats.sentAtMs.get(confirmedBeat(context.core, beats));
+  const { core } = context;
+  if (!mayHold(core)) return;
+  const needsNobody = core.membership.quorums.phase2 === 1;
+  const sentAtMs = beats.sentAtMs.get(needsNobody ? beats.sent : confirmedBeat(core, beats));
   if (sentAtMs !== undefined) extend(context, ballot, sentAtMs, 0);
 }
 

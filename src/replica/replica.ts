@@ -228,6 +228,7 @@ export class Replica {
       ...options,
       loop: this.#loop,
       change,
+      distances,
       peers,
     });
     this.#loop.begin(effects);

@@ -177,6 +177,12 @@ describe('a lease', () => {
     expect(ticksToWrite(cores)).toBeGreaterThan(80);
   });
 
+  test('is held by the only member of a cluster', () => {
+    const cores = new Cores({ replicas: 1, level: 6, readLeasesMs: { 1: LEASE_MS } });
+    cores.run(2 * LEASE_TICKS);
+    expect(indexAt(cores, 1)).toBe(1);
+  });
+
   test('of a leader ends when it steps down', () => {
     const cores = leased({ readLeasesMs: { 1: LEASE_MS, 3: LEASE_MS } });
     expect(indexAt(cores, 1)).toBe(1);

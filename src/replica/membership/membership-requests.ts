@@ -17,6 +17,7 @@ import type {
   Probed,
 } from '../../transport/membership-request.ts';
 import { checkChange, levelProblem, reportOf } from './change-report.ts';
+import type { Distances } from '../distances.ts';
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
 import { planChange, upgradeProblem } from './membership-plan.ts';
@@ -49,6 +50,7 @@ export interface MembershipRequestsOptions {
   readonly self: ReplicaId;
   readonly loop: Loop;
   readonly change: MembershipChange;
+  readonly distances: Distances;
   readonly peers: Peers;
   readonly network: Network;
   readonly clock: Clock;
@@ -215,7 +217,10 @@ export class MembershipRequests {
 
   #leaseProblem(order: RequestedChange): string | undefined {
     if (order.type !== 'readLease' || order.readLeaseMs === 0) return undefined;
-    return this.#options.checkReadLease?.(order.readLeaseMs, 0);
+    const { checkReadLease, distances, loop, self } = this.#options;
+    const roundTripMs =
+      order.id === self ? distances.roundTripMs(loop.core) : distances.toFollowerMs(order.id);
+    return checkReadLease?.(order.readLeaseMs, roundTripMs ?? 0);
   }
 
   #check(
