@@ -3,6 +3,7 @@
  * peer for our own stream. Two replicas therefore have two streams between them, one in each
  * direction (docs/internals/wire-format.md).
  */
+import { Scratch } from '../config/scratch.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { HEARTBEAT_LANES, levelOf } from '../paxos/cluster-level.ts';
 import { type Incarnation, MAX_MEMBERS, type Membership } from '../paxos/membership.ts';
@@ -124,6 +125,8 @@ export class HttpNetwork implements Network {
   readonly #lanes = new Map<ReplicaId, HeartbeatLane>();
   /** Peers whose incoming stream has been reported to the replica as connected. */
   readonly #linkedFrom = new Map<ReplicaId, Incarnation>();
+  /** Holds the bodies of large messages until all links have sent them. */
+  #scratch = new Scratch();
   #port = 0;
   #isClosed = false;
 
@@ -146,7 +149,15 @@ export class HttpNetwork implements Network {
       () => handlers.isLost(),
     );
     this.#keys = new PeerKeys(keysFor(options));
-    this.#signer = new MessageSigner(this.#keys, this.#directory, this.#limits.lineBytes);
+    this.#signer = new MessageSigner(
+      this.#keys,
+      this.#directory,
+      this.#limits.lineBytes,
+      (bytes) => {
+        if (![...this.#links.values()].some((link) => link.hasUnsent)) this.#scratch.reset();
+        return this.#scratch.take(bytes);
+      },
+    );
     const { findAddresses, timers, tls } = options;
     this.#addresses = new AddressBook({ find: findAddresses ?? new NameLookup().find, timers });
     const { lookup } = this.#addresses;
@@ -376,6 +387,8 @@ export class HttpNetwork implements Network {
     for (const [id, link] of this.#links) {
       if (peers.get(id)?.peerUrl === link.peerUrl) continue;
       this.#links.delete(id);
+      // A closing link still sends what it has queued.
+      this.#scratch = new Scratch();
       link.close(() => {});
       this.#lanes.get(id)?.close(() => {});
       this.#lanes.delete(id);

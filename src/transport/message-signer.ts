@@ -1,6 +1,7 @@
 /** Signs messages to peers, and verifies each line from a peer before anything else sees it. */
 import { Buffer } from 'node:buffer';
 import type { KeyObject } from 'node:crypto';
+import { type Allocate, allocateNew } from '../config/scratch.ts';
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { BodyMacs } from './body-macs.ts';
@@ -25,6 +26,7 @@ export class MessageSigner {
   readonly #keys: PeerKeys;
   readonly #directory: PeerDirectory;
   readonly #maxLineBytes: number;
+  readonly #allocate: Allocate;
   readonly #bodyMacs = new BodyMacs();
   #lastSigned:
     | { readonly body: Buffer; readonly key: KeyObject; readonly bodyMac: string }
@@ -32,8 +34,17 @@ export class MessageSigner {
   #lastMessage: StreamMessage | undefined;
   #lastBody: Buffer = Buffer.alloc(0);
 
-  /** `keys` may be a single key if the secret is never rotated. */
-  constructor(keys: PeerKeys | KeyObject, directory: PeerDirectory, maxLineBytes: number) {
+  /**
+   * `keys` may be a single key if the secret is never rotated. `allocate` provides the bodies of
+   * messages, and must return another `Buffer` object each time.
+   */
+  constructor(
+    keys: PeerKeys | KeyObject,
+    directory: PeerDirectory,
+    maxLineBytes: number,
+    allocate = allocateNew,
+  ) {
+    this.#allocate = allocate;
     this.#keys = keys instanceof PeerKeys ? keys : new PeerKeys({ newest: keys });
     this.#directory = directory;
     this.#maxLineBytes = maxLineBytes;
@@ -75,13 +86,13 @@ export class MessageSigner {
     return this.#fits(body) ? this.#signInPieces(to, message.type, body) : undefined;
   }
 
-  signBodyIfFits(to: ReplicaId, type: string, body: Buffer): Buffer | undefined {
-    return this.#fits(body) ? this.signBody(to, type, body) : undefined;
+  signBodyIfFits(to: ReplicaId, type: string, body: Buffer): readonly Buffer[] | undefined {
+    return this.#fits(body) ? this.#signInPieces(to, type, body) : undefined;
   }
 
   #bodyOf(message: StreamMessage): Buffer {
     if (message !== this.#lastMessage) {
-      this.#lastBody = encodeBody(message);
+      this.#lastBody = encodeBody(message, this.#allocate);
       this.#lastMessage = message;
     }
     return this.#lastBody;

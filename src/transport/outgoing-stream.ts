@@ -8,6 +8,7 @@
  * in one write. Nothing more is passed to the socket while it is full.
  */
 import { Buffer } from 'node:buffer';
+import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import type { TransportLimits } from './limits.ts';
 import { bytesOfLine } from './line-splitter.ts';
@@ -45,6 +46,7 @@ export class OutgoingStream {
   /** The response's status and body, set only if the status is not 200. */
   #refusal: { readonly status: number; problem: string } | undefined;
   #state: 'opening' | 'linked' | 'closing' | 'ended' = 'opening';
+  #socket: Socket | undefined;
   #queue: Buffer[] = [];
   #queuedBytes = 0;
   #flushPlanned = false;
@@ -62,7 +64,10 @@ export class OutgoingStream {
       lookup,
       tls,
       body: this.#body,
-      onConnected: () => this.#awaitResponse(),
+      onConnected: (socket) => {
+        this.#socket = socket;
+        this.#awaitResponse();
+      },
       onStatus: (status) => this.#onStatus(status),
       onData: (piece) => this.#onData(piece),
       onEnd: (error) => (error === undefined ? this.#onResponseEnd() : this.#onError(error)),
@@ -85,6 +90,12 @@ export class OutgoingStream {
   /** Whether the peer has reported that one of our frames is still arriving. */
   get isBackedUp(): boolean {
     return this.#isBackedUp;
+  }
+
+  /** Whether a buffer that was given to `send` may still be read. */
+  get hasUnsent(): boolean {
+    if (this.#state === 'opening') return false;
+    return this.#queuedBytes + this.#body.readableLength + (this.#socket?.writableLength ?? 0) > 0;
   }
 
   /** Queues a whole line, or returns false if the stream is down or the queue is full. */

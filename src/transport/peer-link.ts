@@ -39,6 +39,10 @@ export class PeerLink {
     return this.#stream?.isLinked ?? false;
   }
 
+  get hasUnsent(): boolean {
+    return this.#stream?.hasUnsent ?? false;
+  }
+
   /** Whether an earlier copy of this message may still be in flight. Call it before each send. */
   isCarrying(message: PeerMessage): boolean {
     return this.#repeats.isRepeat(message) && this.#stream?.isBackedUp === true;

@@ -23,7 +23,7 @@ export interface PeerRequest extends ConnectOptions {
   /** Maximum size of the response body. A larger one fails the request. */
   readonly maxResponseBytes?: number;
   /** Called when TCP has connected, and again when the TLS handshake is done. */
-  readonly onConnected?: () => void;
+  readonly onConnected?: (socket: Socket) => void;
   readonly onStatus: (status: number) => void;
   readonly onData: (piece: Buffer) => void;
   /** The request's final callback. `error` is absent if the whole response was received. */
@@ -54,7 +54,7 @@ export function postToPeer(url: URL, request: PeerRequest): () => void {
       abort();
       onEnd(error);
     });
-  for (const step of ['connect', 'secureConnect']) socket.once(step, () => onConnected?.());
+  for (const step of ['connect', 'secureConnect']) socket.once(step, () => onConnected?.(socket));
   socket.on('error', end);
   client.dispatch(
     { method: 'POST', path: url.pathname, headers: { 'content-type': STREAM_TYPE }, body },

@@ -4,11 +4,12 @@
  */
 import { Buffer } from 'node:buffer';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type Allocate, oneAtATime } from '../config/scratch.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { MessageSigner } from './message-signer.ts';
 import { MAX_FRAMING_BYTES } from './signed-frame.ts';
 import { creditFor, type TransportLimits } from './limits.ts';
-import { lineOf, LineSplitter } from './line-splitter.ts';
+import { bytesOfLine, lineOf, LineSplitter } from './line-splitter.ts';
 import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
 import type { RequestKind } from './messages/request-kind.ts';
 import { STREAM_TYPE } from './routes.ts';
@@ -35,6 +36,8 @@ interface Admitted<Request> {
   readonly from: ReplicaId;
   readonly nonce: string;
   readonly request: Request;
+  /** Provides the bodies of its responses. Each is sent before the next one is encoded. */
+  readonly allocate: Allocate;
 }
 
 const HEADERS = { 'content-type': STREAM_TYPE, 'cache-control': 'no-store', connection: 'close' };
@@ -84,8 +87,8 @@ export class RequestServer<Request, Response> {
       const admitted = this.#admit(response, lineOf(Buffer.concat(pieces)));
       if (admitted === undefined) return;
       this.#respond(response, admitted, (line) => {
-        response.writeHead(200, { ...HEADERS, 'content-length': line.length });
-        write(line);
+        response.writeHead(200, { ...HEADERS, 'content-length': bytesOfLine(line) });
+        write(Buffer.concat(line));
       });
     });
   }
@@ -131,8 +134,9 @@ export class RequestServer<Request, Response> {
       this.#respond(response, { ...admitted, request }, (line, result) => {
         const following = this.#kind.stream?.next(request, result);
         if (!response.headersSent) response.writeHead(200, HEADERS);
-        sent += creditFor(line.length);
-        response.write(line, () => {
+        sent += creditFor(bytesOfLine(line));
+        for (const piece of line.slice(0, -1)) response.write(piece);
+        response.write(line.at(-1), () => {
           next = following;
           setImmediate(sendNext);
         });
@@ -156,29 +160,32 @@ export class RequestServer<Request, Response> {
     response.on('close', () => {
       this.#serving -= 1;
     });
-    return { from: received.frame.from, ...received.body };
+    return { from: received.frame.from, allocate: oneAtATime(), ...received.body };
   }
 
   #respond(
     response: ServerResponse,
-    { from, nonce, request }: Admitted<Request>,
-    send: (line: Buffer, result: Response) => void,
+    admitted: Admitted<Request>,
+    send: (line: readonly Buffer[], result: Response) => void,
   ): void {
-    this.#options.serve(from, request, (result) => {
+    this.#options.serve(admitted.from, admitted.request, (result) => {
       if (response.destroyed || response.writableEnded) return;
-      const line = result === undefined ? undefined : this.#seal(from, nonce, result);
+      const line = result === undefined ? undefined : this.#seal(admitted, result);
       if (result === undefined) this.#refuse(response, 'unavailable');
       else if (line === undefined) this.#refuse(response, 'lineTooLong');
       else send(line, result);
     });
   }
 
-  #seal(to: ReplicaId, nonce: string, result: Response): Buffer | undefined {
+  #seal(
+    { allocate, from, nonce }: Admitted<Request>,
+    result: Response,
+  ): readonly Buffer[] | undefined {
     const { signer, limits } = this.#options;
     const room = limits.lineBytes - 2 * MAX_FRAMING_BYTES;
-    const body = this.#kind.encodeResponse(nonce, result, room);
+    const body = this.#kind.encodeResponse(nonce, result, room, allocate);
     return signer.signBodyIfFits(
-      to,
+      from,
       this.#kind.type,
       typeof body === 'string' ? Buffer.from(body) : body,
     );

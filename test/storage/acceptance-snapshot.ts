@@ -6,6 +6,7 @@ import { COMPACTION_KEY } from '../../src/kv/revisions.ts';
 import type { Database, Entry } from '../../src/storage/database/database.ts';
 import {
   bytesOf,
+  type DigestKind,
   encodeRecords,
   firstDigest,
   nextDigest,
@@ -201,6 +202,22 @@ export function testSnapshot(makeDisk: () => Disk): void {
       expect((await openState(target, RECEIVER)).appliedUpTo).toBe(ITEMS);
     });
 
+    it.each(['sha256', 'xxh64'] as const)(
+      'with %s digests is refused if any byte differs',
+      async (digestKind) => {
+        const chunks = await chunksOf(viewOf(sender), 300, digestKind);
+        for (const chunk of chunks.slice(0, 2)) {
+          for (let at = 0; at < chunk.records.length; at += 1) {
+            const records = chunk.records.map((byte, index) => (index === at ? byte ^ 1 : byte));
+            expect(await addAll(staging, [{ ...chunk, records }])).toBe('refused');
+          }
+          expect(await addAll(staging, [chunk])).toBe('more');
+        }
+        expect(await addAll(staging, chunks.slice(2))).toBe('complete');
+        expect(await finish(staging)).toBe(true);
+      },
+    );
+
     it('cannot be continued by another replica', async () => {
       await addAll(staging, (await chunksOf(viewOf(sender), 300)).slice(0, 2));
       expect(openStaging(target, IDENTITY).progress.slot).toBe(0);
@@ -374,7 +391,11 @@ function read(view: StateView, after: Uint8Array | undefined, maxBytes: number) 
   });
 }
 
-async function chunksOf(view: StateView, maxBytes: number): Promise<SnapshotChunk[]> {
+async function chunksOf(
+  view: StateView,
+  maxBytes: number,
+  digestKind: DigestKind = 'xxh64',
+): Promise<SnapshotChunk[]> {
   const chunks: SnapshotChunk[] = [];
   let digest = firstDigest(ID, view.slot);
   let after: Uint8Array | undefined;
@@ -383,7 +404,8 @@ async function chunksOf(view: StateView, maxBytes: number): Promise<SnapshotChun
     const part = await read(view, after, maxBytes);
     ({ more } = part);
     const records = encodeRecords(part.entries);
-    digest = nextDigest(digest, records);
+    expect(records.equals(part.records ?? records)).toBe(true);
+    digest = nextDigest(digest, records, digestKind);
     after = part.entries.at(-1)?.[0];
     totals = {
       records: totals.records + part.entries.length,
@@ -398,12 +420,17 @@ async function chunksOf(view: StateView, maxBytes: number): Promise<SnapshotChun
 function chunkOf(entries: readonly Entry[], slot = ITEMS): SnapshotChunk {
   const records = encodeRecords(entries);
   const totals = { records: entries.length, bytes: bytesOf(entries) };
-  return { index: 0, records, digest: nextDigest(firstDigest(ID, slot), records), totals };
+  return {
+    index: 0,
+    records,
+    digest: nextDigest(firstDigest(ID, slot), records, 'sha256'),
+    totals,
+  };
 }
 
 function rechained([only]: readonly SnapshotChunk[], slot: number): SnapshotChunk {
   if (only === undefined) throw new Error('no chunk');
-  return { ...only, digest: nextDigest(firstDigest(ID, slot), only.records) };
+  return { ...only, digest: nextDigest(firstDigest(ID, slot), only.records, 'xxh64') };
 }
 
 async function addAll(staging: Staging, chunks: readonly SnapshotChunk[]): Promise<Added> {

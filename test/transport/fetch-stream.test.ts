@@ -5,7 +5,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
 import { FETCH_STREAMS } from '../../src/paxos/cluster-level.ts';
 import { encodeRecords } from '../../src/storage/state/snapshot-chunk.ts';
-import { DEFAULT_LIMITS, MAX_READ_AHEAD_BYTES } from '../../src/transport/limits.ts';
+import {
+  DEFAULT_LIMITS,
+  MAX_READ_AHEAD_BYTES,
+  type TransportLimits,
+} from '../../src/transport/limits.ts';
 import { encodeFetch } from '../../src/transport/messages/chosen-messages.ts';
 import type { OnProgress } from '../../src/transport/network.ts';
 import { CHOSEN_STREAM_PATH, STREAM_TYPE } from '../../src/transport/routes.ts';
@@ -63,11 +67,11 @@ class Valve {
 }
 
 /** Replica 1 reaches replica 2 through valves: for the responses to fetches, and for its stream. */
-async function pair(level = FETCH_STREAMS) {
+async function pair(level = FETCH_STREAMS, limits: Partial<TransportLimits> = {}) {
   const timers = new FetchTimers();
   const [one, two] = [new Station(1), new Station(2)];
-  await one.open({ timers });
-  await two.open();
+  await one.open({ limits, timers });
+  await two.open({ limits });
   const [responses, stream] = [new Valve(), new Valve()];
   const fetches: Socket[] = [];
   const proxy = new RawServer((near) => {
@@ -254,4 +258,27 @@ test.each([
   client.write(chunk(line));
   await client.closed;
   expect(client.status).toBe(status);
+});
+
+test('proposals that wait for a slow peer are not overwritten by later ones', async () => {
+  const { one, route, two } = await pair(FETCH_STREAMS, { silentPeriods: Infinity });
+  const sockets: Socket[] = [];
+  const proxy = new RawServer((near) => {
+    const far = connect(two.network.port, '127.0.0.1').on('error', () => {});
+    near.on('data', (bytes: Buffer) => far.write(bytes)).on('close', () => far.destroy());
+    far.pipe(near);
+    sockets.push(near);
+  });
+  onTestFinished(() => proxy.close());
+  route(await proxy.listen());
+  await until(() => one.network.isLinked(2));
+  // The proposals fill the kernel's buffers, then the socket's, and then the queue.
+  for (const socket of sockets) socket.pause();
+  for (let slot = 1; slot <= 20; slot += 1) {
+    expect(one.network.send(2, accept(slot, Buffer.alloc(400_000, slot)))).toBe(true);
+    await new Promise((done) => setImmediate(done));
+  }
+  for (const socket of sockets) socket.resume();
+  await until(() => two.heard.length + (two.network.refusals.badMac ?? 0) === 20);
+  expect(two.heard.length).toBe(20);
 });

@@ -9,6 +9,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import {
   bytesOf,
+  type DigestKind,
   encodeRecords,
   firstDigest,
   nextDigest,
@@ -28,6 +29,8 @@ export interface SnapshotSenderOptions {
   readonly watchDisk: WatchScan;
   /** Estimates a snapshot's size; `undefined` if unknown or not to be sent to this peer. */
   readonly expectedBytes?: (to: ReplicaId) => number | undefined;
+  /** The digest for a peer's chunks. Defaults to SHA-256, which all versions know. */
+  readonly digestKind?: (to: ReplicaId) => DigestKind;
   readonly clock: Clock;
   readonly limits: SnapshotLimits;
   /** Generates a snapshot id: 32 random hexadecimal digits. */
@@ -70,6 +73,7 @@ interface Sending {
   readonly to: ReplicaId;
   readonly id: string;
   readonly view: StateView;
+  readonly digestKind: DigestKind;
   readonly expectedBytes: number | undefined;
   /** Start positions of the recent chunks and the next one, keyed by chunk number. */
   readonly positions: Map<number, Position>;
@@ -229,7 +233,8 @@ export class SnapshotSender {
     const place = { positions: new Map([[0, start]]), last: start, next: start, chunk: undefined };
     const use = { usedAtMs: 0, isDone: false, isFirstLate: false, waiting: undefined };
     const expectedBytes = this.#options.expectedBytes?.(from);
-    const sending: Sending = { to: from, id, view, expectedBytes, ...place, ...use };
+    const digestKind = this.#options.digestKind?.(from) ?? 'sha256';
+    const sending: Sending = { to: from, id, view, digestKind, expectedBytes, ...place, ...use };
     this.#sendings.set(from, sending);
     this.#options.onSending('begun', from, view.slot);
     this.#queue(sending, request, done);
@@ -294,15 +299,15 @@ export class SnapshotSender {
     if (this.#progressAtMs !== undefined) this.#progressAtMs = this.#options.clock.nowMs();
   }
 
-  #chunk(sending: Sending, position: Position, { entries, more }: StatePart): SnapshotResponse {
+  #chunk(sending: Sending, position: Position, part: StatePart): SnapshotResponse {
     const { clock, limits } = this.#options;
     const { id, view } = sending;
-    const records = encodeRecords(entries);
+    const { entries, more, records = encodeRecords(entries) } = part;
     const next: Position = {
       index: position.index + 1,
       // The key is copied, because it may be part of a much larger buffer.
       after: new Uint8Array(entries.at(-1)?.[0] ?? position.after),
-      digest: nextDigest(position.digest, records),
+      digest: nextDigest(position.digest, records, sending.digestKind),
       records: position.records + entries.length,
       bytes: position.bytes + bytesOf(entries),
     };

@@ -4,8 +4,9 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { FETCH_STREAMS, levelOf } from '../../paxos/cluster-level.ts';
+import { FETCH_STREAMS, type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
+import { XXH64_CHUNKS } from '../../storage/state/snapshot-chunk.ts';
 import { StagingLock } from '../../storage/state/staged-state.ts';
 import type { StateMeta } from '../../storage/state/state-meta.ts';
 import type { State } from '../../storage/state/state.ts';
@@ -87,7 +88,8 @@ export class Snapshots {
     this.#joinedIn = membership.epoch;
     this.#sender = new SnapshotSender({
       openView: (watchScan) => store.openView(watchScan),
-      expectedBytes: (to) => (this.#knowsEstimates(to) ? expectedBytesOf(store) : undefined),
+      expectedBytes: (to) => (this.#knows(to, FETCH_STREAMS) ? expectedBytesOf(store) : undefined),
+      digestKind: (to) => (this.#knows(to, XXH64_CHUNKS) ? 'xxh64' : 'sha256'),
       watchDisk,
       clock,
       limits: limits.snapshots,
@@ -116,9 +118,9 @@ export class Snapshots {
     this.#sender?.keep(to);
   }
 
-  #knowsEstimates(peer: ReplicaId): boolean {
+  #knows(peer: ReplicaId, level: Level): boolean {
     const membership = this.#membership;
-    if (membership === undefined || levelOf(membership) < FETCH_STREAMS) return false;
+    if (membership === undefined || levelOf(membership) < level) return false;
     return memberOf(membership, peer) !== undefined;
   }
 

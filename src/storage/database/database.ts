@@ -66,6 +66,7 @@ export interface Database {
   /**
    * Applies all of the writes or none. If two of them have the same key, the later one wins. A
    * large batch takes several turns of the event loop, so its source must not change before `done`.
+   * After that, the caller may reuse its buffers.
    */
   write(writes: Iterable<DatabaseWrite>, options: WriteOptions, done: WriteDone): void;
   /** Reads a key synchronously, seeing all completed writes. Throws if the database is damaged. */

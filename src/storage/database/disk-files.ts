@@ -154,7 +154,8 @@ export class DiskFiles implements Files {
     const unread = spans.values();
     const readSpans = async (): Promise<void> => {
       for (const span of unread) {
-        const reading = this.#open.use(span.name, false, (file) => this.#readSpan(file, span));
+        const range = (span.members.length === 1 ? span.members[0]?.range : undefined) ?? span;
+        const reading = this.#open.use(span.name, false, (file) => this.#readSpan(file, range));
         distribute(span, (await unlessMissing(reading)) ?? NO_BYTES, parts);
       }
     };
@@ -206,8 +207,11 @@ function asReadError(error: Error): Error {
   return isMediaError(error.cause) ? new DamagedStateError('the state', error.message) : error;
 }
 
-async function readRange(descriptor: number, { position, length }: FileRange): Promise<Buffer> {
-  const bytes = Buffer.allocUnsafe(length);
+async function readRange(
+  descriptor: number,
+  { position, length, into }: FileRange,
+): Promise<Buffer> {
+  const bytes = into ?? Buffer.allocUnsafe(length);
   let filled = 0;
   while (filled < length) {
     const { bytesRead } = await readAt(

@@ -17,6 +17,8 @@ export interface FileRange {
   readonly name: string;
   readonly position: number;
   readonly length: number;
+  /** A buffer of this length, which a read may fill instead of allocating one. */
+  readonly into?: Buffer;
 }
 
 export type FileDone = (error: Error | undefined) => void;

@@ -1,4 +1,5 @@
 /** Reads the changes after a revision, in revision order, which is also their order on disk. */
+import type { Allocate } from '../../config/scratch.ts';
 import { MAX_SUPERSEDED_BYTES } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import { isInRange } from '../../kv/key-range.ts';
@@ -58,13 +59,15 @@ export function adjacentSpans(
  */
 export function* visitChanges(
   { segments }: Contents,
-  span: Span,
+  span: Span & { readonly allocate?: Allocate },
   after: number,
   visit: (record: StoredRecord) => boolean,
 ): Task<boolean> {
   const { offset } = span;
   const isInMemory = segments.isInMemory(offset);
-  const [bytes = Buffer.of()] = isInMemory ? [segments.peek(span)] : yield* segments.read([span]);
+  const [bytes = Buffer.of()] = isInMemory
+    ? [segments.peek(span)]
+    : yield* segments.read([span], span.allocate);
   for (let at = 0; at < bytes.length; at += lengthAt(bytes, at)) {
     if (isInMemory && revisionAt(bytes, at) <= after) continue;
     const record = readRecord(bytes, at, offset + at, segments.salt);

@@ -2,6 +2,7 @@
  * Reads and verifies everything that the manifest lists. Each record's checksum covers its offset,
  * and the manifest has each file's length, so missing data is always detected.
  */
+import { oneAtATime } from '../../config/scratch.ts';
 import type { Database } from '../database/database.ts';
 import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
@@ -36,6 +37,7 @@ export class EngineScrub implements ScrubPass {
   /** Offset at which the scrub stops. Later records were written after it began. */
   readonly #end: number;
   readonly #checkpointNumber: number;
+  readonly #allocate = oneAtATime();
   #offset = 0;
   #position = 0;
 
@@ -66,7 +68,7 @@ export class EngineScrub implements ScrubPass {
     const from = Math.max(this.#offset, segment?.offset ?? this.#end);
     if (segment !== undefined && from < this.#end) {
       const end = Math.min(this.#end, segment.offset + segment.length);
-      this.#offset = yield* segments.scan(from, end, maxBytes, ignore);
+      this.#offset = yield* segments.scan(from, end, maxBytes, ignore, this.#allocate);
       return { bytes: this.#offset - from, isLast: false };
     }
     const position = this.#position;

@@ -11,6 +11,7 @@
  * The first digest of a change covers the rest of its entry. The offset only orders the changes. A
  * backup has no history: it holds the items at the current revision, and no changes or summary.
  */
+import { type Allocate, allocateNew, oneAtATime } from '../../config/scratch.ts';
 import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
@@ -21,6 +22,7 @@ import { asBuffer, readUint64, UINT64_BYTES, writeUint64 } from '../database/byt
 import type { Entry } from '../database/database.ts';
 import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
+import { RecordWriter } from '../state/snapshot-chunk.ts';
 import { META_KEY, type StateMeta, writeMeta } from '../state/state-meta.ts';
 import type { PartDone, StatePart, StateView, ViewContent } from '../state/state-view.ts';
 import { adjacentSpans, visitChanges } from './change-feed.ts';
@@ -50,6 +52,8 @@ const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
 const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
 /** Flag in a change entry: it includes the leader's wall-clock time (from cluster level 5). */
 const DATED = 0x80;
+/** Cap on the memory that a part reserves before it has entries. */
+const MAX_RESERVED_BYTES = 2 * 1024 * 1024;
 const NOTHING: StatePart = { entries: [], more: false };
 
 /** Receives the decoded items and changes of an engine stream. */
@@ -69,9 +73,23 @@ export function checkEntry(entry: Entry): void {
 }
 
 /** Imports a stream entry other than the meta record. Throws a `DamagedStateError`. */
-export function importEntry(importer: Importer, [entryKey, stored]: Entry): void {
-  const value = asBuffer(stored);
-  if (isEngineStream(entryKey) && value.length === 0) return;
+export function importEntry(importer: Importer, entry: Entry): void {
+  if (isMarker(entry)) return;
+  const value = asBuffer(entry[1]);
+  const isWhole = value.length > DIGEST_BYTES && hasDigest(value, 0, DIGEST_BYTES, value.length);
+  if (!isWhole) throw damaged('its checksum is wrong');
+  importChecked(importer, entry);
+}
+
+function isMarker([key, value]: Entry): boolean {
+  return isEngineStream(key) && value.length === 0;
+}
+
+/** Like `importEntry`, for an entry whose checksum was verified. */
+export function importChecked(importer: Importer, entry: Entry): void {
+  if (isMarker(entry)) return;
+  const [entryKey] = entry;
+  const value = asBuffer(entry[1]);
   if (entryKey[0] === ITEM_TAG) {
     const { item, key } = contentIn(value, 0);
     if (item === undefined || !itemKey(key).equals(entryKey)) throw damaged('it has the wrong key');
@@ -84,7 +102,6 @@ export function importEntry(importer: Importer, [entryKey, stored]: Entry): void
     const wallMs = wallBytes === 0 ? 0 : value.readDoubleBE(CHANGE_PREFIX_BYTES);
     importer.importChange(change, value.readDoubleBE(DIGEST_BYTES), wallMs);
   } else if (entryKey[0] === DELETIONS_TAG && entryKey.length === 1) {
-    checkDigest(value, DIGEST_BYTES);
     importer.importDeletions?.(Buffer.from(value.subarray(DIGEST_BYTES)));
   } else {
     throw damaged('its key has an unknown format');
@@ -93,13 +110,8 @@ export function importEntry(importer: Importer, [entryKey, stored]: Entry): void
 
 function contentIn(value: Buffer, digestAt: number): Content {
   const contentAt = digestAt + DIGEST_BYTES;
-  checkDigest(value, contentAt);
+  if (value.length <= contentAt) throw damaged('it is truncated');
   return readContent(value, contentAt, value.length);
-}
-
-function checkDigest(value: Buffer, contentAt: number): void {
-  const isWhole = value.length > contentAt && hasDigest(value, 0, DIGEST_BYTES, value.length);
-  if (!isWhole) throw damaged('its checksum is wrong');
 }
 
 function damaged(problem: string): DamagedStateError {
@@ -117,33 +129,58 @@ function keyAfter(entryKey: Buffer): Key {
   return entryKey[1] === 0 ? name : systemKey(name);
 }
 
-function changeEntry(record: StoredRecord, { timeMs, wallMs }: RevisionSpan): Entry {
-  const key = Buffer.alloc(1 + UINT64_BYTES, CHANGE_TAG);
+function addChange(part: Part, record: StoredRecord, { timeMs, wallMs }: RevisionSpan): boolean {
+  const key = Buffer.allocUnsafe(1 + UINT64_BYTES);
+  key[0] = CHANGE_TAG;
   writeUint64(key, record.offset, 1);
-  const prefix = Buffer.alloc(CHANGE_PREFIX_BYTES + (wallMs > 0 ? UINT64_BYTES : 0));
-  const value = Buffer.concat([prefix, ...portableParts(record)]);
+  const prefixBytes = CHANGE_PREFIX_BYTES + (wallMs > 0 ? UINT64_BYTES : 0);
+  const value = part.add(key, portableParts(record), prefixBytes);
+  if (value === undefined) return false;
   value.writeDoubleBE(timeMs, DIGEST_BYTES);
   value[ROLE_AT] = (record.role & EXPIRED) | (wallMs > 0 ? DATED : 0);
   if (wallMs > 0) value.writeDoubleBE(wallMs, CHANGE_PREFIX_BYTES);
   writeDigest(value);
-  return [key, value];
+  return true;
 }
 
 /** Collects stream entries up to a byte limit. Always accepts the first one. */
 class Part {
-  readonly entries: Entry[] = [];
+  readonly #entries: Entry[] = [];
+  readonly #writer: RecordWriter;
+  /** Provides the buffers into which changes are read from the disk. */
+  readonly allocate: Allocate;
   left: number;
 
-  constructor(maxBytes: number) {
+  constructor(maxBytes: number, allocate: Allocate) {
     this.left = maxBytes;
+    this.allocate = allocate;
+    // The limit does not count the lengths of keys and values.
+    this.#writer = new RecordWriter(Math.min(MAX_RESERVED_BYTES, Math.ceil(1.125 * maxBytes)));
   }
 
-  /** Adds an entry, or returns false if it does not fit. */
-  add(entry: Entry): boolean {
-    this.left -= entry[0].length + entry[1].length;
-    if (this.left < 0 && this.entries.length > 0) return false;
-    this.entries.push(entry);
-    return true;
+  /**
+   * Adds an entry and returns its value: `prefixBytes` for the caller to fill in, then `pieces`.
+   * Returns `undefined` if the entry does not fit.
+   */
+  add(key: Uint8Array, pieces: readonly Uint8Array[], prefixBytes = 0): Buffer | undefined {
+    const bytes = pieces.reduce((sum, { length }) => sum + length, prefixBytes);
+    this.left -= key.length + bytes;
+    if (this.left < 0 && this.#entries.length > 0) return undefined;
+    const value = this.#writer.add(key, bytes);
+    let at = prefixBytes;
+    for (const piece of pieces) {
+      value.set(piece, at);
+      at += piece.length;
+    }
+    this.#entries.push([key, value]);
+    return value;
+  }
+
+  /** The stream's last part ends with the meta record, even beyond the limit. */
+  finish(meta: Entry | undefined): StatePart {
+    this.left = Infinity;
+    if (meta !== undefined) this.add(meta[0], [meta[1]]);
+    return { entries: this.#entries, records: this.#writer.records, more: meta === undefined };
   }
 }
 
@@ -162,6 +199,7 @@ export class EngineView implements StateView {
   /** The summary of old deletions, kept so that a part is the same when it is read again. */
   #summary: Uint8Array | undefined;
   readonly #release: () => void;
+  readonly #allocate = oneAtATime();
   #reads = 0;
   #isClosed = false;
 
@@ -187,7 +225,8 @@ export class EngineView implements StateView {
 
   read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void {
     this.#reads += 1;
-    const task = this.#part(after === undefined ? undefined : asBuffer(after), new Part(maxBytes));
+    const part = new Part(maxBytes, this.#reads === 1 ? this.#allocate : allocateNew);
+    const task = this.#part(after === undefined ? undefined : asBuffer(after), part);
     this.#readers.run(
       task,
       (outcome) => {
@@ -211,23 +250,22 @@ export class EngineView implements StateView {
     yield NEXT_TURN;
     // A peer may request another chunk after the final record; return an empty one.
     if (after !== undefined && META_KEY.equals(after)) return NOTHING;
-    if (after === undefined) part.add([Buffer.of(FIRST_TAG), Buffer.of()]);
+    if (after === undefined) part.add(Buffer.of(FIRST_TAG), []);
     const isInChanges = after?.[0] === CHANGE_TAG && after.length === 1 + UINT64_BYTES;
     const start = after?.[0] === ITEM_TAG ? keyAfter(after) : '';
     const hasRoom = isInChanges
       ? yield* this.#addChanges(readUint64(after, 1) + 1, part)
       : (yield* this.#addItems(start, part)) && (yield* this.#addChanges(0, part));
     const isLast = hasRoom && this.#addDeletions(part);
-    if (isLast) part.entries.push(this.#meta);
-    return { entries: part.entries, more: !isLast };
+    return part.finish(isLast ? this.#meta : undefined);
   }
 
   #addDeletions(part: Part): boolean {
     this.#summary ??= this.#historyMeta && this.#contents.deletions.encode(this.#historyMeta);
     if (this.#summary === undefined) return true;
-    const value = Buffer.concat([Buffer.alloc(DIGEST_BYTES), this.#summary]);
-    writeDigest(value);
-    return part.add([Buffer.of(DELETIONS_TAG), value]);
+    const value = part.add(Buffer.of(DELETIONS_TAG), [this.#summary], DIGEST_BYTES);
+    if (value !== undefined) writeDigest(value);
+    return value !== undefined;
   }
 
   *#addItems(from: Key, part: Part): Task<boolean> {
@@ -239,7 +277,7 @@ export class EngineView implements StateView {
       const range = { start, end: undefined };
       const { next, records } = yield* itemsAt(this.#contents, range, this.#oldestRevision, limits);
       const add = (it: StoredRecord): boolean =>
-        part.add([itemKey(it.key), Buffer.concat(portableParts(it))]);
+        part.add(itemKey(it.key), portableParts(it)) !== undefined;
       if (!records.every(add)) return false;
       if (next === undefined) return true;
       start = next;
@@ -252,10 +290,11 @@ export class EngineView implements StateView {
       const run = adjacentSpans(this.#contents, after, offset, part.left);
       if (run === undefined) return true;
       let isPast = false;
-      const isWhole = yield* visitChanges(this.#contents, run, after, (record) => {
+      const read = { allocate: part.allocate, ...run };
+      const isWhole = yield* visitChanges(this.#contents, read, after, (record) => {
         isPast = record.revision > this.revision;
         const span = run.spans.findLast((one) => one.offset <= record.offset) ?? run.spans[0];
-        return !isPast && (record.offset < offset || part.add(changeEntry(record, span)));
+        return !isPast && (record.offset < offset || addChange(part, record, span));
       });
       if (!isWhole) return isPast;
       offset = run.offset + run.length;

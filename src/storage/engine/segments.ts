@@ -3,6 +3,7 @@
  * record's offset is a single number that is never reused. A segment is named after its first
  * offset. Records not yet written are buffered in memory and read from there.
  */
+import type { Allocate } from '../../config/scratch.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { FileRange, Files } from '../database/files.ts';
 import {
@@ -198,7 +199,7 @@ export class Segments {
   }
 
   /** Reads byte ranges of the segments from disk. Returns one buffer per range, in order. */
-  *read(spans: readonly Span[]): Task<readonly Buffer[]> {
+  *read(spans: readonly Span[], allocate?: Allocate): Task<readonly Buffer[]> {
     const ranges: { -readonly [Field in keyof FileRange]: FileRange[Field] }[] = [];
     const slices: { readonly range: number; readonly at: number }[] = [];
     let last: Segment | undefined;
@@ -215,6 +216,7 @@ export class Segments {
       slices[number] = { range: ranges.length - 1, at: position - range.position };
       last = segment;
     }
+    if (allocate !== undefined) for (const range of ranges) range.into = allocate(range.length);
     const parts = yield ranges;
     return spans.map(({ length, offset }, number) => {
       const { at = 0, range = 0 } = slices[number] ?? {};
@@ -233,12 +235,13 @@ export class Segments {
     end: number,
     maxBytes: number,
     visit: (record: StoredRecord) => void,
+    allocate?: Allocate,
   ): Task<number> {
     const length = Math.min(end - from, Math.max(HEADER_BYTES, maxBytes));
-    let [bytes = Buffer.of()] = yield* this.read([{ offset: from, length }]);
+    let [bytes = Buffer.of()] = yield* this.read([{ offset: from, length }], allocate);
     const firstLength = Math.min(end - from, lengthAt(bytes, 0));
     if (firstLength > length)
-      [bytes = bytes] = yield* this.read([{ offset: from, length: firstLength }]);
+      [bytes = bytes] = yield* this.read([{ offset: from, length: firstLength }], allocate);
     let at = 0;
     let records = 0;
     do {

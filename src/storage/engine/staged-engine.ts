@@ -8,7 +8,7 @@ import type { SnapshotTotals } from '../state/snapshot-chunk.ts';
 import type { FinishDone, StagedState, StagingLock } from '../state/staged-state.ts';
 import type { StateIdentity, StateMeta } from '../state/state-meta.ts';
 import { scrubWhole } from '../state/whole-scrub.ts';
-import { checkEntry, importEntry } from './engine-stream.ts';
+import { checkEntry, importChecked } from './engine-stream.ts';
 import type { Engine } from './engine.ts';
 import { openEngine } from './open-engine.ts';
 
@@ -40,7 +40,7 @@ export class StagedEngine implements StagedState {
     const end = this.#lock(done);
     this.#open((error, engine) => {
       if (engine === undefined) return end(error);
-      const damage = caught(() => entries.forEach((entry) => importEntry(engine, entry)));
+      const damage = caught(() => entries.forEach((entry) => importChecked(engine, entry)));
       if (damage instanceof Error) return end(damage);
       // Leave the last chunk unflushed until `finish`, or a crash could make us import it twice.
       if (progress === undefined) return end(undefined);

@@ -13,6 +13,7 @@
  *
  * Use `openAcceptorLog` (log-recovery.ts) to open one.
  */
+import { Scratch } from '../../config/scratch.ts';
 import { assert } from '../../paxos/assert.ts';
 import { type Ballot, isAtLeast, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
@@ -98,6 +99,8 @@ export interface RecoveredLog {
 export class AcceptorLog {
   readonly #database: Database;
   readonly #seal: LogSeal;
+  /** Holds the records of the one batch that is being written. */
+  readonly #scratch = new Scratch();
   /** Epoch of the latest record. */
   #epoch: Epoch;
   readonly #starts: EpochStarts;
@@ -183,6 +186,7 @@ export class AcceptorLog {
   append(batch: LogBatch, done: (error: Error | undefined) => void): void {
     assert(this.#state === 'ready', `cannot append while the log is ${this.#state}`);
     this.#state = 'writing';
+    this.#scratch.reset();
     const writes: DatabaseWrite[] = [];
     const entries: ChainEntry[] = [];
     const floor = this.#floor.addFloorTo(writes);
@@ -304,7 +308,8 @@ export class AcceptorLog {
       const { slot, command } = record;
       assert(slot > floor, 'I19: nothing is accepted at or below the trim floor');
       const key = slotKey(epoch, slot);
-      writes.push({ key, value: encodeAccepted(this.#seal, key, ballot, command) });
+      const value = encodeAccepted(this.#seal, key, ballot, command, this.#scratch.take);
+      writes.push({ key, value });
       this.#highestSlot = Math.max(this.#highestSlot, slot);
       this.#timeMs = Math.max(this.#timeMs, command.timeMs);
       this.#starts.note(epoch, slot);

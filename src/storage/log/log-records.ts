@@ -15,6 +15,7 @@
  * followed by `XXH64_MARK`. So each record identifies its algorithm, and one log may mix both.
  */
 import { hash } from 'node:crypto';
+import { allocateNew, oneAtATime } from '../../config/scratch.ts';
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
 import { XXH64_CHECKSUMS, type Level } from '../../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
@@ -123,6 +124,7 @@ export function readBallot(bytes: Buffer, at: number): Ballot {
  */
 export class LogSeal {
   readonly #identity: Buffer;
+  readonly #allocateForCheck = oneAtATime();
   #checksum = sha256Checksum;
 
   constructor(identity: LogIdentity) {
@@ -142,10 +144,10 @@ export class LogSeal {
   }
 
   /** Builds a checksummed record of `bytes` bytes in total. `write` fills in the payload. */
-  seal(key: Buffer, bytes: number, write: (value: Buffer) => void): Buffer {
+  seal(key: Buffer, bytes: number, write: (value: Buffer) => void, allocate = allocateNew): Buffer {
     const bound = this.#identity.length + key.length;
     const room = Math.max(0, bound - CHECKSUM_BYTES);
-    const whole = Buffer.allocUnsafe(room + bytes);
+    const whole = allocate(room + bytes);
     const value = whole.subarray(room);
     write(value);
     const from = room + CHECKSUM_BYTES - bound;
@@ -159,7 +161,11 @@ export class LogSeal {
   check(key: Uint8Array, stored: Uint8Array, record: string): Buffer {
     const value = asBuffer(stored);
     if (value.length < CHECKSUM_BYTES) throw new DamagedRecordError(record, 'it is truncated');
-    const bound = Buffer.concat([this.#identity, key, value.subarray(CHECKSUM_BYTES)]);
+    const contentAt = this.#identity.length + key.length;
+    const bound = this.#allocateForCheck(contentAt + value.length - CHECKSUM_BYTES);
+    bound.set(this.#identity);
+    bound.set(key, this.#identity.length);
+    value.copy(bound, contentAt, CHECKSUM_BYTES);
     const given = value.toString('latin1', 0, CHECKSUM_BYTES);
     const checksum = given.endsWith(XXH64_MARK) ? xxh64Checksum : sha256Checksum;
     if (checksum(bound) !== given) {
@@ -203,14 +209,16 @@ export function encodeAccepted(
   key: Buffer,
   ballot: Ballot,
   command: Command,
+  allocate = allocateNew,
 ): Buffer {
   const { kind, bytes } = contentOf(command);
-  return seal.seal(key, COMMAND_AT + bytes.length, (value) => {
+  const write = (value: Buffer): void => {
     let at = writeBallot(value, ballot, CHECKSUM_BYTES);
     at = value.writeUInt8(kind, at);
     at = value.writeDoubleBE(command.timeMs, at);
     value.set(bytes, at);
-  });
+  };
+  return seal.seal(key, COMMAND_AT + bytes.length, write, allocate);
 }
 
 export function contentOf(command: Command): { readonly kind: number; readonly bytes: Uint8Array } {

@@ -1,12 +1,20 @@
 /**
  * A snapshot is sent in chunks of records: `key length, key, value length, value`, with lengths in
  * four bytes. The digest of each chunk covers the previous digest and its own bytes, so the last
- * one covers all chunks in order.
+ * one covers all chunks in order. It only has to find damage: the MAC of each frame stops forgery.
  */
 import { createHash, hash } from 'node:crypto';
+import type { Level } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
+import { xxh64 } from '../xxh64.ts';
+
+/** From this cluster level on, chunks have XXH64 digests. */
+export const XXH64_CHUNKS: Level = 6;
+const XXH64_DIGITS = 16;
+
+export type DigestKind = 'sha256' | 'xxh64';
 
 export interface SnapshotTotals {
   readonly records: number;
@@ -22,7 +30,7 @@ export interface SnapshotChunk {
   /** Zero-based position of the chunk in the snapshot. */
   readonly index: number;
   readonly records: Uint8Array;
-  /** Chained SHA-256 of this chunk and all earlier ones, in hexadecimal. */
+  /** Chained digest of this chunk and all earlier ones, in hexadecimal. */
   readonly digest: string;
   /** Totals for the whole snapshot. Present only in the last chunk. */
   readonly totals: SnapshotTotals | undefined;
@@ -33,8 +41,21 @@ export function firstDigest(id: string, slot: Slot): string {
   return hash('sha256', `synod snapshot ${id} at slot ${slot}`, 'hex');
 }
 
-export function nextDigest(previous: string, records: Uint8Array): string {
+export function nextDigest(previous: string, records: Uint8Array, kind: DigestKind): string {
+  if (kind === 'xxh64') return xxh64Hex(Buffer.from(previous + xxh64Hex(records), 'hex'));
   return createHash('sha256').update(previous, 'hex').update(records).digest('hex');
+}
+
+/** A receiver may have missed a change of level, so it goes by the digest's length. */
+export function kindOf(digest: string): DigestKind {
+  return digest.length === XXH64_DIGITS ? 'xxh64' : 'sha256';
+}
+
+function xxh64Hex(bytes: Uint8Array): string {
+  const words = new Int32Array(2);
+  xxh64(bytes, 0, bytes.length, words);
+  const [low, high] = Array.from(words, (word) => (word >>> 0).toString(16).padStart(8, '0'));
+  return `${high}${low}`;
 }
 
 export function bytesOf(entries: readonly Entry[]): number {
@@ -43,23 +64,41 @@ export function bytesOf(entries: readonly Entry[]): number {
   return bytes;
 }
 
-export function encodeRecords(entries: readonly Entry[]): Buffer {
-  const records = Buffer.allocUnsafe(bytesOf(entries) + 2 * UINT32_BYTES * entries.length);
-  let at = 0;
-  for (const entry of entries) {
-    for (const part of entry) {
-      at = records.writeUInt32BE(part.length, at);
-      records.set(part, at);
-      at += part.length;
-    }
+/** Encodes records into one buffer, which grows if they exceed the expected size. */
+export class RecordWriter {
+  #bytes: Buffer;
+  #length = 0;
+
+  constructor(expectedBytes: number) {
+    this.#bytes = Buffer.allocUnsafe(expectedBytes);
   }
-  return records;
+
+  get records(): Buffer {
+    return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** Appends a record. Returns its value, which the caller must fill in before the next call. */
+  add(key: Uint8Array, valueBytes: number): Buffer {
+    const end = this.#length + 2 * UINT32_BYTES + key.length + valueBytes;
+    if (end > this.#bytes.length) {
+      const grown = Buffer.allocUnsafe(end + this.#length);
+      grown.set(this.records);
+      this.#bytes = grown;
+    }
+    const keyAt = this.#bytes.writeUInt32BE(key.length, this.#length);
+    this.#bytes.set(key, keyAt);
+    this.#length = end;
+    return this.#bytes.subarray(this.#bytes.writeUInt32BE(valueBytes, keyAt + key.length), end);
+  }
 }
 
-/**
- * Decodes a chunk's records, or returns `undefined` if they are malformed. The entries are copies,
- * so they outlive the message.
- */
+export function encodeRecords(entries: readonly Entry[]): Buffer {
+  const writer = new RecordWriter(bytesOf(entries) + 2 * UINT32_BYTES * entries.length);
+  for (const [key, value] of entries) writer.add(key, value.length).set(value);
+  return writer.records;
+}
+
+/** Decodes a chunk's records as views of it, or returns `undefined` if they are malformed. */
 export function decodeRecords(bytes: Uint8Array): readonly Entry[] | undefined {
   const records = asBuffer(bytes);
   const entries: Entry[] = [];
@@ -70,7 +109,7 @@ export function decodeRecords(bytes: Uint8Array): readonly Entry[] | undefined {
     const end = from + records.readUInt32BE(at);
     if (end > records.length) return undefined;
     at = end;
-    return Buffer.from(records.subarray(from, end));
+    return records.subarray(from, end);
   };
   while (at < records.length) {
     const key = next();

@@ -20,6 +20,7 @@ import {
   decodeRecords,
   firstDigest,
   isSameTotal,
+  kindOf,
   nextDigest,
   type SnapshotChunk,
 } from './snapshot-chunk.ts';
@@ -134,7 +135,8 @@ export class Staging {
    */
   #verified({ digest, index, records }: SnapshotChunk): readonly Entry[] | undefined {
     const { chunks, digest: before } = this.#progress;
-    if (index !== chunks || nextDigest(before, records) !== digest) return undefined;
+    if (index !== chunks || nextDigest(before, records, kindOf(digest)) !== digest)
+      return undefined;
     const entries = decodeRecords(records);
     if (entries === undefined || entries.length === 0) return undefined;
     try {

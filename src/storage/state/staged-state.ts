@@ -7,7 +7,7 @@ export type FinishDone = (error: Error | undefined, isWhole: boolean) => void;
 
 /** Stores an incoming snapshot. Receives all entries in order, except the meta record. */
 export interface StagedState {
-  /** Validates one snapshot entry. Throws a `DamagedStateError`. */
+  /** Validates one snapshot entry, which `add` then trusts. Throws a `DamagedStateError`. */
   check(entry: Entry): void;
   /**
    * Durably stores snapshot entries together with the transfer's progress marker. The last chunk

@@ -13,6 +13,8 @@ export type ViewContent = 'history' | 'items';
 
 export interface StatePart {
   readonly entries: readonly Entry[];
+  /** The entries as the records of a snapshot chunk, if the view has them in that form. */
+  readonly records?: Uint8Array;
   readonly more: boolean;
 }
 

@@ -1,6 +1,7 @@
 /** A request to catch up, and its response. */
 import { Buffer } from 'node:buffer';
 import { z } from 'zod';
+import type { Allocate } from '../../config/scratch.ts';
 import { MAX_PROPOSALS } from '../limits.ts';
 import type { ChosenResponse, ChosenRequest } from '../network.ts';
 import { CHOSEN_PATH, CHOSEN_STREAM_PATH } from '../routes.ts';
@@ -37,7 +38,12 @@ export function encodeFetch(nonce: string, { epoch, from, maxBytes }: ChosenRequ
 }
 
 /** Includes as many proposals as fit into `maxBytes` of JSON. The requester asks for the rest. */
-export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: number): Buffer {
+export function encodeChosen(
+  nonce: string,
+  response: ChosenResponse,
+  maxBytes: number,
+  allocate?: Allocate,
+): Buffer {
   if (response.type === 'trimmed') {
     return Buffer.from(`{"type":"trimmed","nonce":"${nonce}","floor":${response.floor}}`);
   }
@@ -52,7 +58,7 @@ export function encodeChosen(nonce: string, response: ChosenResponse, maxBytes: 
     if (room < 0) break;
     pieces.push(pieces.length === 0 ? '' : ',', ...added);
   }
-  return asciiOf([`${head},"proposals":[`, ...pieces, ']}']);
+  return asciiOf([`${head},"proposals":[`, ...pieces, ']}'], allocate);
 }
 
 /** Parses a catch-up response and checks it against the request's `nonce` and `from` slot. */

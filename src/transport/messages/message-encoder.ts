@@ -3,6 +3,7 @@
  * fields.
  */
 import { Buffer } from 'node:buffer';
+import { allocateNew } from '../../config/scratch.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import type { Accept, PromiseMessage } from '../../paxos/messages.ts';
 import type { Forward, Forwarded, StreamMessage } from './messages.ts';
@@ -53,15 +54,15 @@ export function encodeMessage(message: StreamMessage): string {
 }
 
 /** Like `encodeMessage`, but returns UTF-8 bytes. */
-export function encodeBody(message: StreamMessage): Buffer {
-  if (message.type === 'forward') return asciiOf(forwardPieces(message));
+export function encodeBody(message: StreamMessage, allocate = allocateNew): Buffer {
+  if (message.type === 'forward') return asciiOf(forwardPieces(message), allocate);
   const isBatch = message.type === 'accept' && message.command.type === 'batch';
-  return isBatch ? asciiOf(acceptPieces(message)) : Buffer.from(encodeMessage(message));
+  return isBatch ? asciiOf(acceptPieces(message), allocate) : Buffer.from(encodeMessage(message));
 }
 
 /** Writes JSON fragments straight into one buffer. Joining them first would add two copies. */
-export function asciiOf(pieces: readonly Piece[]): Buffer {
-  const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + lengthOf(piece), 0));
+export function asciiOf(pieces: readonly Piece[], allocate = allocateNew): Buffer {
+  const bytes = allocate(pieces.reduce((sum, piece) => sum + lengthOf(piece), 0));
   let at = 0;
   for (const piece of pieces) {
     if (typeof piece === 'string') {

@@ -1,6 +1,7 @@
 /** Common interface of peer requests that send one frame and receive one frame in response. */
 import type { Buffer } from 'node:buffer';
 import type { z } from 'zod';
+import type { Allocate } from '../../config/scratch.ts';
 import { isObject } from '../../config/unknown-values.ts';
 import { refuse } from './json-checks.ts';
 import { HEX_128, parseWith } from './value-schemas.ts';
@@ -14,7 +15,12 @@ export interface RequestKind<Request, Response> {
   /** Throws `Malformed` if the request is invalid, as `parseResponse` does for a response. */
   parseRequest(value: unknown): { readonly nonce: string; readonly request: Request };
   /** Encodes a response, truncated to `maxBytes` if its kind allows truncation. */
-  encodeResponse(nonce: string, response: Response, maxBytes: number): string | Buffer;
+  encodeResponse(
+    nonce: string,
+    response: Response,
+    maxBytes: number,
+    allocate?: Allocate,
+  ): string | Buffer;
   parseResponse(value: unknown, nonce: string, request: Request): Response;
   /** Present if the responses can be streamed (fetch-stream.ts). */
   readonly stream?: {

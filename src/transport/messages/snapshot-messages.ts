@@ -43,7 +43,7 @@ const parseResponse = responseParser(
       id: HEX_128,
       slot: POSITIVE,
       index: z.int(),
-      digest: z.string().regex(/^[0-9a-f]{64}$/),
+      digest: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{64})$/),
       records: bytesUpTo(MAX_SNAPSHOT_BYTES),
       totals: z.strictObject({ records: POSITIVE, bytes: POSITIVE }).exactOptional(),
       expectedBytes: COUNT.exactOptional(),
@@ -59,11 +59,11 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
   encodeRequest: (nonce, { epoch, above, id, index, after, maxBytes }) =>
     JSON.stringify({ type: TYPE, nonce, epoch, above, id, index, after: base64(after), maxBytes }),
   parseRequest: requestParser(TYPE, REQUEST),
-  encodeResponse(nonce, response) {
+  encodeResponse(nonce, response, _maxBytes, allocate) {
     if (response.type !== 'snapshotChunk') return JSON.stringify({ ...response, nonce });
     const { type, id, slot, index, digest, records, totals, expectedBytes } = response;
     const head = JSON.stringify({ type, nonce, id, slot, index, digest, totals, expectedBytes });
-    return asciiOf([`${head.slice(0, -1)},"records":"`, records, '"}']);
+    return asciiOf([`${head.slice(0, -1)},"records":"`, records, '"}'], allocate);
   },
   parseResponse(value, nonce, { above, id, index }) {
     const response = parseResponse(value, nonce);

@@ -236,8 +236,8 @@ export const COMPACTION: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/state/snapshot-staging.ts',
-        find: 'if (index !== chunks || nextDigest(before, records) !== digest) return undefined;',
-        replace: '',
+        find: 'index !== chunks || nextDigest(before, records, kindOf(digest)) !== digest',
+        replace: 'false',
       },
       {
         file: 'host/snapshots/snapshot-sender.ts',

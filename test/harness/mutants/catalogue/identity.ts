@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 import { CALM, CHANGING_MEMBERS, REPLAYED_LOGS } from '../plans.ts';
 
 const SEALED = 'value.write(this.#checksum(whole.subarray(from)), 0,';
-const CHECKED = 'Buffer.concat([this.#identity, key, value.subarray(CHECKSUM_BYTES)])';
+const CHECKED = 'checksum(bound)';
 
 export const IDENTITY: readonly Mutant[] = [
   {
@@ -20,7 +20,7 @@ export const IDENTITY: readonly Mutant[] = [
       {
         file: 'storage/log/log-records.ts',
         find: CHECKED,
-        replace: 'value.subarray(CHECKSUM_BYTES)',
+        replace: 'checksum(value.subarray(CHECKSUM_BYTES))',
       },
     ],
     plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
@@ -41,7 +41,7 @@ export const IDENTITY: readonly Mutant[] = [
       {
         file: 'storage/log/log-records.ts',
         find: CHECKED,
-        replace: 'Buffer.concat([this.#identity, value.subarray(CHECKSUM_BYTES)])',
+        replace: 'checksum(Buffer.concat([this.#identity, value.subarray(CHECKSUM_BYTES)]))',
       },
     ],
     plan: { ...REPLAYED_LOGS, misplacedRecordEveryMs: 300 },
