@@ -4,7 +4,11 @@ import type { Key } from '../../kv/key.ts';
 import type { Plan, Step } from './txn-plan.ts';
 
 export function hasDuplicates({ failure, success }: Plan): boolean {
-  return writtenBy(success) === undefined || writtenBy(failure) === undefined;
+  return hasDuplicatesIn(success) || hasDuplicatesIn(failure);
+}
+
+function hasDuplicatesIn(steps: readonly Step[]): boolean {
+  return (steps.length > 1 || steps[0]?.type === 'plan') && writtenBy(steps) === undefined;
 }
 
 /** Collects the keys that a transaction branch may write. Returns `undefined` on a duplicate. */

@@ -42,14 +42,12 @@ export function* planOf(
 ): Steps<Plan | Failure> {
   const used = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (used > room) return FAILURES.tooManyOperations;
-  const guards = mapAll(request.compare, guardsOf);
+  const guards = flatMapAll(request.compare, guardsOf);
   if (guards instanceof Failure) return guards;
   const success = yield* stepsOf(request.success, limits, room - used);
   if (success instanceof Failure) return success;
   const failure = yield* stepsOf(request.failure, limits, room - used);
-  return failure instanceof Failure
-    ? failure
-    : { type: 'plan', guards: guards.flat(), success, failure };
+  return failure instanceof Failure ? failure : { type: 'plan', guards, success, failure };
 }
 
 /** Plans one branch. Yields only before nested transactions, since a flat one is always small. */
@@ -82,15 +80,15 @@ function leafOf(operation: Incoming<'RequestOp'>, limits: EtcdLimits): Leaf | Fa
     : { type: 'range', query, isSerializable: request_range.serializable };
 }
 
-function mapAll<From, To>(
+function flatMapAll<From, To>(
   all: readonly From[],
-  map: (one: From) => To | Failure,
+  map: (one: From) => readonly To[] | Failure,
 ): readonly To[] | Failure {
   const mapped: To[] = [];
   for (const one of all) {
     const result = map(one);
     if (result instanceof Failure) return result;
-    mapped.push(result);
+    mapped.push(...result);
   }
   return mapped;
 }
