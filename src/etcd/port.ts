@@ -12,6 +12,7 @@
 import type { ApiLimits } from '../api/limits.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';
+import { LooseTimers } from '../config/loose-timers.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { MemberEtcdUrl } from '../transport/messages/probe-messages.ts';
 import { MemberUrls, type UrlOptions } from './cluster/member-urls.ts';
@@ -42,6 +43,8 @@ export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOp
   /** The limits shared by both client ports, plus overrides of the etcd port's defaults. */
   readonly limits: ApiLimits & Partial<EtcdLimits> & Pick<EtcdLimits, 'leaderlessMs'>;
   readonly dataDir: string;
+  /** The replica's timers for chores, to share their wake-ups. */
+  readonly chores?: LooseTimers;
   /** Where the members' etcd URLs are kept across restarts. */
   readonly urlFile?: string;
   readonly warn?: (text: string) => void;
@@ -60,7 +63,8 @@ export class EtcdPort {
   readonly #urlFile: UrlFile | undefined;
   readonly #gate: GrpcGate;
   readonly #load = new Load();
-  #timer: NodeJS.Timeout | undefined;
+  readonly #chores: LooseTimers;
+  #stopTicks: (() => void) | undefined;
   #ticks = 0;
 
   constructor(options: EtcdPortOptions) {
@@ -70,6 +74,7 @@ export class EtcdPort {
     const port = new PortContext({ ...options, limits });
     const load = this.#load;
     this.#port = port;
+    this.#chores = options.chores ?? new LooseTimers();
     this.#gate = new GrpcGate({ clock, replica, warn, onClosed: () => this.#sendClientsAway() });
     this.#urlFile = urlFile === undefined ? undefined : new UrlFile(urlFile, warn);
     this.#urls = new MemberUrls(options, this.#urlFile);
@@ -96,7 +101,7 @@ export class EtcdPort {
   async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
     const port = await this.#listener.listen(address);
     this.#gate.check();
-    this.#timer = setInterval(() => this.#tick(), TICK_MS);
+    this.#stopTicks = this.#chores.every(TICK_MS, () => this.#tick());
     return port;
   }
 
@@ -116,7 +121,7 @@ export class EtcdPort {
       this.#port.isClosing = true;
       this.#endLongLived(FAILURES.stopped, () => true);
     });
-    clearInterval(this.#timer);
+    this.#stopTicks?.();
     await this.#urlFile?.settle();
   }
 

@@ -14,7 +14,7 @@ import { LineSplitter } from './line-splitter.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
 import { RECEIVING_LINE, STREAM_TYPE } from './routes.ts';
-import type { Timers } from './timers.ts';
+import { afterAbout, type Timers } from './timers.ts';
 
 export interface IncomingStreamOptions {
   readonly request: IncomingMessage;
@@ -183,7 +183,7 @@ export class IncomingStream {
 
   #planPeriod(): void {
     const { timers, limits } = this.#options;
-    this.#cancelTimer = timers.after(limits.keepAliveMs, () => {
+    this.#cancelTimer = afterAbout(timers, limits.keepAliveMs, () => {
       this.#silentPeriods += 1;
       if (this.#silentPeriods > limits.silentPeriods) return this.end();
       this.#report();

@@ -16,7 +16,7 @@ import { type ConnectOptions, failureText, lastingTrouble, postToPeer } from './
 import { refusalIn } from './peer-warnings.ts';
 import type { RefusalReason } from './refusal.ts';
 import { RECEIVING_LINE, STREAM_PATH } from './routes.ts';
-import type { Timers } from './timers.ts';
+import { afterAbout, type Timers } from './timers.ts';
 
 export interface OutgoingStreamOptions extends ConnectOptions {
   readonly peerUrl: string;
@@ -159,7 +159,7 @@ export class OutgoingStream {
    */
   #planPeriod(): void {
     const { timers, limits } = this.#options;
-    this.#cancelTimer = timers.after(limits.keepAliveMs, () => {
+    this.#cancelTimer = afterAbout(timers, limits.keepAliveMs, () => {
       this.#silentPeriods += 1;
       if (this.#silentPeriods > limits.silentPeriods) return this.#end('the peer is silent');
       // Send a keep-alive only if the queue is empty, or it could land inside a partly sent line.

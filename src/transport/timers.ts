@@ -1,3 +1,5 @@
+import { type After, afterExactly } from '../config/loose-timers.ts';
+
 /** Injectable timers, so that tests can control time. */
 export interface Timers {
   /**
@@ -5,14 +7,15 @@ export interface Timers {
    * is harmless.
    */
   after(delayMs: number, action: () => void): () => void;
+  /** Replaces `after` for keep-alives, which may share their wake-ups with other timers. */
+  readonly afterAbout?: After;
 }
 
-export const SYSTEM_TIMERS: Timers = {
-  after(delayMs, action) {
-    const timer = setTimeout(action, delayMs);
-    return () => clearTimeout(timer);
-  },
-};
+export const SYSTEM_TIMERS: Timers = { after: afterExactly };
+
+export function afterAbout(timers: Timers, delayMs: number, action: () => void): () => void {
+  return timers.afterAbout?.(delayMs, action) ?? timers.after(delayMs, action);
+}
 
 /** Calls `onSilence` when `restart` has not been called for `silentMs`. */
 export class SilenceTimer {

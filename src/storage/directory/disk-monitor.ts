@@ -7,6 +7,7 @@
  * it does not change the level. The startup reserve does not, because a running replica cannot
  * use it. That one exists only below the soft watermark.
  */
+import { type After, afterExactly } from '../../config/loose-timers.ts';
 import { toError } from '../../config/unknown-values.ts';
 import type { CapacityLevel } from '../../paxos/messages.ts';
 import { capacityLevelOf, type Watermarks } from '../watermarks.ts';
@@ -20,6 +21,8 @@ export interface DiskMarks extends Watermarks {
 
 export interface DiskMonitorOptions {
   readonly marks: DiskMarks;
+  /** A less exact timer, used while the disk has ample space. */
+  readonly afterAbout?: After;
   /** Measures the bytes available to this user. Defaults to the data directory's disk. */
   readonly freeBytes?: () => Promise<number>;
   /** Called if free space cannot be measured. The disk keeps its `ok`, `low` or `full` status. */
@@ -56,7 +59,7 @@ export class DiskMonitor {
   readonly #startReserve: ReserveFile;
   #level: CapacityLevel = 'ok';
   #capacityBytes = Number.MAX_SAFE_INTEGER;
-  #timer: NodeJS.Timeout | undefined;
+  #cancelPoll: (() => void) | undefined;
   #polling: Promise<void> = Promise.resolve();
   #isClosed = false;
 
@@ -100,7 +103,7 @@ export class DiskMonitor {
   /** Stops polling. The reserve files stay on disk. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#timer);
+    this.#cancelPoll?.();
     await this.#polling;
   }
 
@@ -108,10 +111,11 @@ export class DiskMonitor {
     if (this.#isClosed) return;
     const fillMs = this.spareBytes / MAX_WRITTEN_BYTES_PER_MS;
     const pollMs = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, Math.floor(fillMs)));
-    this.#timer = setTimeout(() => {
+    const { afterAbout = afterExactly } = this.#options;
+    const after = fillMs >= 2 * MAX_POLL_MS ? afterAbout : afterExactly;
+    this.#cancelPoll = after(pollMs, () => {
       this.#polling = this.#poll().then(() => this.#schedule());
-    }, pollMs);
-    this.#timer.unref();
+    });
   }
 
   async #poll(): Promise<void> {
