@@ -5,6 +5,7 @@
  * Messages may be lost, repeated or delayed at any time, even on a working link. `send` only
  * guarantees that it never blocks and that its queue is limited.
  */
+import type { Allocate } from '../config/scratch.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../paxos/command.ts';
 import type { Epoch } from '../paxos/membership.ts';
@@ -43,6 +44,8 @@ export interface SnapshotRequest {
   readonly after: Uint8Array;
   /** Maximum total size of the returned records. The first is returned even if it is larger. */
   readonly maxBytes: number;
+  /** Never sent. A fetch stream sets it, as it is done with a chunk before it asks for the next. */
+  readonly allocate?: Allocate;
 }
 
 /** Records of the state at `slot`, in the format of storage/state/snapshot-chunk.ts. */

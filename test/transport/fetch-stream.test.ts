@@ -161,7 +161,7 @@ test('each chunk of a streamed snapshot continues after the last key of the one 
     asked.push([...after]);
     const records = encodeRecords([0, 1].map((at) => [Buffer.of(index, at), Buffer.of(9)]));
     const totals = index === 2 ? { records: 6, bytes: 18 } : undefined;
-    done({ type: 'snapshotChunk', id, slot: 5, index, records, digest: id + id, totals });
+    done({ type: 'snapshotChunk', id, slot: 5, index, records, digest: id.slice(16), totals });
   };
   for (const index of [0, 1, 2]) {
     const place =

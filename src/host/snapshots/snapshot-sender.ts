@@ -16,7 +16,7 @@ import {
 } from '../../storage/state/snapshot-chunk.ts';
 import { MAX_BUFFERED_CHUNKS } from '../../storage/state/snapshot-staging.ts';
 import { MAX_READ_AHEAD_FRAMES } from '../../transport/limits.ts';
-import type { StatePart, StateView } from '../../storage/state/state-view.ts';
+import type { PartDone, StatePart, StateView } from '../../storage/state/state-view.ts';
 import type { WatchScan } from '../../storage/database/scans.ts';
 import type { SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
 import type { SendingFact } from '../replica-events.ts';
@@ -271,7 +271,7 @@ export class SnapshotSender {
     };
     this.#reader = { to: sending.to, answer };
     const maxBytes = Math.min(request.maxBytes, limits.chunkBytes);
-    sending.view.read(after, maxBytes, (error, part) => {
+    const onRead: PartDone = (error, part) => {
       this.#progressAtMs = undefined;
       this.#reader = undefined;
       if (this.#isClosed) return answer(undefined);
@@ -283,7 +283,8 @@ export class SnapshotSender {
       sending.chunk = this.#chunk(sending, position, part);
       answer(sending.chunk);
       this.#readNext(clock.nowMs());
-    });
+    };
+    sending.view.read(after, maxBytes, onRead, request.allocate);
   }
 
   #watchScan(): () => void {

@@ -147,15 +147,15 @@ function addChange(part: Part, record: StoredRecord, { timeMs, wallMs }: Revisio
 class Part {
   readonly #entries: Entry[] = [];
   readonly #writer: RecordWriter;
-  /** Provides the buffers into which changes are read from the disk. */
-  readonly allocate: Allocate;
   left: number;
 
-  constructor(maxBytes: number, allocate: Allocate) {
+  constructor(maxBytes: number, allocate: Allocate | undefined) {
     this.left = maxBytes;
-    this.allocate = allocate;
     // The limit does not count the lengths of keys and values.
-    this.#writer = new RecordWriter(Math.min(MAX_RESERVED_BYTES, Math.ceil(1.125 * maxBytes)));
+    this.#writer = new RecordWriter(
+      Math.min(MAX_RESERVED_BYTES, Math.ceil(1.125 * maxBytes)),
+      allocate,
+    );
   }
 
   /**
@@ -199,6 +199,7 @@ export class EngineView implements StateView {
   /** The summary of old deletions, kept so that a part is the same when it is read again. */
   #summary: Uint8Array | undefined;
   readonly #release: () => void;
+  /** Provides the buffer into which changes are read, unless reads of this view overlap. */
   readonly #allocate = oneAtATime();
   #reads = 0;
   #isClosed = false;
@@ -223,9 +224,9 @@ export class EngineView implements StateView {
     this.#release = contents.history.keep(oldestRevision);
   }
 
-  read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void {
+  read(after: Uint8Array | undefined, maxBytes: number, done: PartDone, allocate?: Allocate): void {
     this.#reads += 1;
-    const part = new Part(maxBytes, this.#reads === 1 ? this.#allocate : allocateNew);
+    const part = new Part(maxBytes, allocate);
     const task = this.#part(after === undefined ? undefined : asBuffer(after), part);
     this.#readers.run(
       task,
@@ -290,7 +291,7 @@ export class EngineView implements StateView {
       const run = adjacentSpans(this.#contents, after, offset, part.left);
       if (run === undefined) return true;
       let isPast = false;
-      const read = { allocate: part.allocate, ...run };
+      const read = { allocate: this.#reads === 1 ? this.#allocate : allocateNew, ...run };
       const isWhole = yield* visitChanges(this.#contents, read, after, (record) => {
         isPast = record.revision > this.revision;
         const span = run.spans.findLast((one) => one.offset <= record.offset) ?? run.spans[0];

@@ -4,6 +4,7 @@
  * one covers all chunks in order. It only has to find damage: the MAC of each frame stops forgery.
  */
 import { createHash, hash } from 'node:crypto';
+import { allocateNew } from '../../config/scratch.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
@@ -69,8 +70,8 @@ export class RecordWriter {
   #bytes: Buffer;
   #length = 0;
 
-  constructor(expectedBytes: number) {
-    this.#bytes = Buffer.allocUnsafe(expectedBytes);
+  constructor(expectedBytes: number, allocate = allocateNew) {
+    this.#bytes = allocate(expectedBytes);
   }
 
   get records(): Buffer {

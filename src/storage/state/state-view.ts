@@ -2,6 +2,7 @@
  * The state at one slot, as it was when the view was opened. Records are read in key order, and the
  * meta record comes last.
  */
+import type { Allocate } from '../../config/scratch.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -28,9 +29,9 @@ export interface StateView {
   /**
    * Reads the records after key `after`, or from the start: at least one, if any remain. Fails with
    * a `DamagedStateError` on a damaged record. Without that check, a sender would keep resending a
-   * snapshot that every peer rejects.
+   * snapshot that every peer rejects. The part may be in a buffer from `allocate`.
    */
-  read(after: Uint8Array | undefined, maxBytes: number, done: PartDone): void;
+  read(after: Uint8Array | undefined, maxBytes: number, done: PartDone, allocate?: Allocate): void;
   close(): void;
 }
 

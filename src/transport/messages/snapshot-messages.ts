@@ -3,6 +3,7 @@
  * its own checksum, which the receiver verifies.
  */
 import { z } from 'zod';
+import { oneAtATime } from '../../config/scratch.ts';
 import { lastKeyOf } from '../../storage/state/snapshot-chunk.ts';
 import { MAX_SNAPSHOT_BYTES, MAX_SNAPSHOT_KEY_BYTES } from '../limits.ts';
 import type { SnapshotResponse, SnapshotRequest } from '../network.ts';
@@ -81,7 +82,8 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
     next(request, response) {
       if (response.type !== 'snapshotChunk' || response.totals !== undefined) return undefined;
       const after = lastKeyOf(response.records);
-      return after && { ...request, id: response.id, index: response.index + 1, after };
+      const { allocate = oneAtATime() } = request;
+      return after && { ...request, id: response.id, index: response.index + 1, after, allocate };
     },
   },
 };
