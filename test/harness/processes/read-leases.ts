@@ -13,7 +13,11 @@ const LIMIT_MS = 30_000;
 
 /** Resolves when each replica holds its lease. */
 export async function giveReadLeases(holders: readonly Holder[], lengthMs: number): Promise<void> {
-  for (const { clientUrl, id } of holders) {
+  // Each change begins an epoch, and a replica refuses the next one until it knows the new leader.
+  // The last holder does, once it has its lease.
+  for (const [at, holder] of holders.entries()) {
+    const { id } = holder;
+    const { clientUrl } = holders[at - 1] ?? holder;
     const response = await fetch(`${clientUrl}/v1/cluster/members/${id}/read-lease`, {
       method: 'PUT',
       headers: { 'Content-Type': 'application/json' },
@@ -23,11 +27,14 @@ export async function giveReadLeases(holders: readonly Holder[], lengthMs: numbe
     const text = await response.text();
     if (!response.ok)
       throw new Error(`replica ${id} got no read lease: ${response.status} ${text}`);
+    await untilHeld(holder);
   }
-  for (const holder of holders) {
-    const wait = { what: `read lease at replica ${holder.id}`, limitMs: LIMIT_MS, everyMs: 50 };
-    await waitFor(async () => (await holdsReadLease(holder)) || undefined, wait);
-  }
+  await Promise.all(holders.map(untilHeld));
+}
+
+async function untilHeld(holder: Holder): Promise<void> {
+  const wait = { what: `read lease at replica ${holder.id}`, limitMs: LIMIT_MS, everyMs: 50 };
+  await waitFor(async () => (await holdsReadLease(holder)) || undefined, wait);
 }
 
 export async function holdsReadLease({ clientUrl, id }: Holder): Promise<boolean> {
