@@ -8,6 +8,7 @@ import { isClean, measureCalm } from './bench/calm.ts';
 import { measureCatchUps } from './bench/catch-up.ts';
 import { measureCli } from './bench/cli.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
+import { isFailed } from './bench/daily/costs.ts';
 import { measureDaily } from './bench/daily/daily-work.ts';
 import { measureDistance } from './bench/daily/distance.ts';
 import { describeEnvironment } from './bench/environment.ts';
@@ -91,6 +92,7 @@ class Bench {
     if (this.#wants('daily')) this.#report.daily = await measureDaily(plan);
     if (this.#wants('distance'))
       this.#report.distance = await measureDistance(plan, plan.roundTripMs);
+    if (this.#report.distance?.some(isFailed) === true) process.exitCode = 1;
   }
 
   async #usualStore(lines: readonly Line[]): Promise<void> {

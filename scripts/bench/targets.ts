@@ -1,6 +1,6 @@
 /** The performance targets, and whether a report meets them. Ratios are to etcd over gRPC. */
 import { type CatchUp, type CatchUpPart, DEFAULT_CATCH_UP, medianCatchUp } from './catch-up.ts';
-import type { Costs } from './daily/costs.ts';
+import { type Costs, isFailed } from './daily/costs.ts';
 import type { CheckResult } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
 import { idleCostsOf, type IdleCost, idleWakeUpsOf } from './idle.ts';
@@ -148,8 +148,9 @@ function snapshotRatio(measured: Measured): number {
 /** The figures include the work, so only the default distance has a target. */
 function roundTrips(row: string, most: number): Target {
   const measure = ({ distance = [], options: { roundTripMs } }: Measured): number => {
-    if (roundTripMs !== DEFAULT_CATCH_UP.roundTripMs) return Number.NaN;
-    return median(distance.find((one) => one.row === row)?.synod ?? []) / roundTripMs;
+    const costs = distance.find((one) => one.row === row);
+    if (costs === undefined || roundTripMs !== DEFAULT_CATCH_UP.roundTripMs) return Number.NaN;
+    return isFailed(costs) ? Infinity : median(costs.synod) / roundTripMs;
   };
   return [row, most, most, 'round trips', measure];
 }

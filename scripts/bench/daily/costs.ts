@@ -16,7 +16,7 @@ import type { Workload } from './workloads.ts';
 const SIDES = ['synod', 'rival'] as const;
 type Side = (typeof SIDES)[number];
 
-/** The cost of one row for each side, with a figure for each round. */
+/** The cost of one row for each side, with a figure for each round: `NaN` if it failed. */
 export interface Costs extends Record<Side, number[]> {
   readonly row: string;
 }
@@ -110,7 +110,12 @@ async function startSides(
   return sides;
 }
 
+export function isFailed({ synod }: Costs): boolean {
+  return synod.some(Number.isNaN);
+}
+
 export function cellsOf(costs: Costs, textOf: (ms: number) => string): readonly string[] {
+  if (isFailed(costs)) return [costs.row, 'FAILED', '-', '-'];
   const medians = SIDES.map((side) =>
     costs[side].length === 0 ? '-' : textOf(median(costs[side])),
   );

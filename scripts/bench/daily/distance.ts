@@ -3,11 +3,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_BY_DEFAULT } from '../../../test/harness/processes/read-leases.ts';
 import { DelayedLinks } from '../delayed-links.ts';
 import { table } from '../markdown.ts';
-import { cellsOf, type CostPlan, type Costs, measureRows, type Rows, type Setup } from './costs.ts';
+import {
+  cellsOf,
+  type CostPlan,
+  type Costs,
+  measureRows,
+  type Rows,
+  runOn,
+  type Setup,
+} from './costs.ts';
 import { LeasedFollowers } from './leased-followers.ts';
 import {
   besidePuts,
   besideWriter,
+  busyUpdates,
   eventAtFollower,
   getAt,
   getsAtRandomTimes,
@@ -59,7 +68,7 @@ function rowsOf({ name, rows }: Setting, leases?: LeasedFollowers): Rows {
   return Object.fromEntries(
     Object.entries(rows).map(([row, workload]) => [
       `${name}: ${row}`,
-      leases?.checked(`${name}: ${row}`, workload) ?? workload,
+      leases?.checked(workload) ?? workload,
     ]),
   );
 }
@@ -81,7 +90,10 @@ export async function measureDistance(
       settings: holders === 0 ? {} : LEASE_BY_DEFAULT,
       warmUpSeconds: short.seconds / 4,
       prepare: async (systems) => {
-        for (const system of systems) await leases?.give(system, leaseMs);
+        for (const system of systems) {
+          await runOn(system, busyUpdates, short.keys, plan.seconds / 2);
+          await leases?.give(system, leaseMs);
+        }
         delays.roundTripMs = roundTripMs;
         await sleep(NOTICE_MS);
       },

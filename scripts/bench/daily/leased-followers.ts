@@ -32,22 +32,21 @@ export class LeasedFollowers {
     await giveReadLeases(holders, lengthMs);
   }
 
-  checked(row: string, workload: Workload): Workload {
+  /** The cost is `NaN` if a lease was missing or not used. */
+  checked(workload: Workload): Workload {
     return async (run) => {
       if (run.system.name !== 'synod') return workload(run);
-      await this.#expectHeld(row, run.system);
+      const wereHeld = await this.#areHeld(run.system);
       this.#readRequests = 0;
       const cost = await workload(run);
-      if (this.#readRequests > 0) fail(row, 'a read was not served from the lease');
-      await this.#expectHeld(row, run.system);
-      return cost;
+      if (this.#readRequests > 0) return failed('a read was not served from the lease');
+      return wereHeld && (await this.#areHeld(run.system)) ? cost : failed('a holder had no lease');
     };
   }
 
-  async #expectHeld(row: string, system: System): Promise<void> {
-    for (const holder of await this.#holdersOf(system)) {
-      if (!(await holdsReadLease(holder))) fail(row, `follower ${holder.id} holds no lease`);
-    }
+  async #areHeld(system: System): Promise<boolean> {
+    const holders = await this.#holdersOf(system);
+    return (await Promise.all(holders.map(holdsReadLease))).every(Boolean);
   }
 
   async #holdersOf(system: System): Promise<readonly SystemReplica[]> {
@@ -57,6 +56,7 @@ export class LeasedFollowers {
   }
 }
 
-function fail(row: string, why: string): never {
-  throw new Error(`in the row "${row}", ${why}. If the machine is busy, measure on an idle one.`);
+function failed(why: string): number {
+  console.log(`FAILED: ${why}. If the machine is busy, measure this row on an idle one:`);
+  return Number.NaN;
 }

@@ -39,6 +39,13 @@ test('failed requests are shown, and one system alone has a line', () => {
   expect(linesOf([puts('etcd', 50)])).toEqual([expect.stringContaining('| - | 50/s | - |')]);
 });
 
+test('one round without its lease fails a row and its target', () => {
+  const row = '1 read lease: get at a holder';
+  const text = reportText({ ...EMPTY, distance: [{ row, synod: [1, 1, Number.NaN], rival: [] }] });
+  expect(text).toContain(`| ${row} | FAILED |`);
+  expect(text).toContain('| MISSED |');
+});
+
 test('the slowest page is that of all rounds', () => {
   const rounds = [
     [30, 2, 3],
