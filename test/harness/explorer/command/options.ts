@@ -20,6 +20,7 @@ import type { ExplorationLimits } from '../explorer.ts';
 const MODELS = ['core', 'course', 'paxos-example'] as const;
 const MEBIBYTE = 1024 ** 2;
 const OF_CORE = /^(?!model|text|paths|max-)/;
+const OF_LEASES = /^(beats|expiry|returns)$/;
 
 export interface ExplorationRequest {
   readonly model: (typeof MODELS)[number];
@@ -103,6 +104,14 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
     )
     .option('--reader <id>', 'this replica makes one read, and followers learn from votes', count)
     .option('--shared-votes', 'followers learn from votes, also without a reader')
+    .option('--learners <ids>', 'only these followers learn from votes', listOf(count))
+    .option('--collects', 'the reader collects its own quorum of confirmations')
+    .option('--settled', 'begin when replica 1 leads, its NOOP is delivered and leases are held')
+    .option('--no-commands', 'leaders propose only their NOOP')
+    .option('--holders <ids>', 'these replicas may hold a read lease', listOf(count))
+    .option('--beats <N>', 'total number of further heartbeats; a new lease takes 3', countOrZero)
+    .option('--expiry', 'leases may end: for their holders, and later for the leaders')
+    .option('--returns', 'holders may give their leases back')
     .option('--heartbeats', 'also deliver the heartbeats that a new leader sends at once')
     .option('--no-reductions', 'also visit states that are known to make no difference')
     .addOption(without.repeatable());
@@ -121,6 +130,15 @@ export function readRequest(args: readonly string[]): ExplorationRequest {
   const left = { ...ALL_REDUCTIONS, ...Object.fromEntries(without.map((name) => [name, false])) };
   const scope = { ...DEFAULT_CORE_SCOPE, ...sizes, reductions: reductions ? left : NO_REDUCTIONS };
   if (scope.reader > scope.replicas) command.error('--reader: must not exceed --replicas');
+  for (const name of ['holders', 'learners'] as const) {
+    if (scope[name].some((id) => id > scope.replicas))
+      command.error(`--${name}: must not exceed --replicas`);
+  }
+  if (scope.reader === 0) command.refuseUnused((name) => name === 'collects', 'without --reader');
+  if (scope.holders.length === 0)
+    command.refuseUnused((name) => OF_LEASES.test(name), 'without --holders');
+  if (scope.settled && scope.nonVoting.includes(1))
+    command.error('--settled: replica 1 must have a vote');
   if (scope.proposers > scope.replicas) command.error('--proposers: must not exceed --replicas');
   if (scope.phase2 > scope.replicas - scope.nonVoting.length)
     command.error('--phase2: must not exceed the number of voters');

@@ -12,9 +12,11 @@ import type { Membership } from '../../../../src/paxos/membership.ts';
 import type { Decoder, Encoder } from '../encoding.ts';
 import { distinct, withAdded, withoutOne } from '../multiset.ts';
 import type { Property, System } from '../system.ts';
+import { BEATS_FOR_LEASE } from './follower-goals.ts';
 import { newGhost } from './ghost.ts';
+import { LEASE_MS } from './lease-clock.ts';
 import { type CoreAction, describeAction, describeChange, type OwnInput } from './narration.ts';
-import { newMachine } from './machine.ts';
+import { leasedIndexOf, newMachine } from './machine.ts';
 import { reachableProperties } from './reachable.ts';
 import { type CoreScope, isVictimChosen, membershipOf, membershipsOf } from './scope.ts';
 import { type Outcome, StepTable } from './step-table.ts';
@@ -28,6 +30,7 @@ export interface CoreSystemState {
   readonly crashesLeft: number;
   readonly lossesLeft: number;
   readonly duplicatesLeft: number;
+  readonly beatsLeft: number;
   /** The numbers of all parcels in transit, possibly with duplicates. */
   readonly network: readonly number[];
 }
@@ -39,18 +42,29 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
   readonly scope: CoreScope;
   readonly table: StepTable;
   readonly reachable: readonly Property<CoreSystemState>[];
-  /** Empty, because ghost.ts and machine-step.ts check the invariants during each step. */
-  readonly invariants: readonly Property<CoreSystemState>[] = [];
+  /** Only that of leases: ghost.ts and machine-step.ts check the others during each step. */
+  readonly invariants: readonly Property<CoreSystemState>[];
   readonly #membership: Membership;
 
   constructor(scope: CoreScope) {
     this.scope = scope;
     this.table = new StepTable(scope);
     this.#membership = membershipOf(scope);
-    const ghosts = reachableProperties(scope);
-    this.reachable = ghosts.map(({ name, holds }) => ({
+    const { ghosts, machines } = this.table;
+    this.reachable = reachableProperties(scope).map(({ name, holds }) => ({
       name,
-      holds: ({ ghost }) => holds(this.table.ghosts.valueOf(ghost)),
+      holds: (state) =>
+        holds({
+          ghost: ghosts.valueOf(state.ghost),
+          machines: state.machines.map((machine) => machines.valueOf(machine)),
+        }),
+    }));
+    this.invariants = scope.holders.map((id) => ({
+      name: `I15: a lease read at replica ${id} sees every delivered slot`,
+      holds: (state) => {
+        const index = leasedIndexOf(machines.valueOf(state.machines[id - 1] ?? 0));
+        return index === undefined || index >= (ghosts.valueOf(state.ghost).deliveredUpTo ?? 0);
+      },
     }));
   }
 
@@ -63,8 +77,8 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
   }
 
   #initialState(victim: ReplicaId, isSlow: (id: ReplicaId) => boolean): CoreSystemState {
-    const { crashes, duplicates, losses } = this.scope;
-    return {
+    const { beats, crashes, duplicates, losses, settled } = this.scope;
+    const empty: CoreSystemState = {
       machines: this.#membership.members.map(({ id }) =>
         this.table.machines.numberOf(newMachine(id, this.scope, isSlow(id))),
       ),
@@ -75,8 +89,24 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
       crashesLeft: crashes,
       lossesLeft: losses,
       duplicatesLeft: duplicates,
+      beatsLeft: beats,
       network: [],
     };
+    if (!settled) return empty;
+    let state = this.#drained(this.#own(empty, 1, 'campaign'));
+    for (let beat = 0; beat < BEATS_FOR_LEASE; beat += 1) {
+      state = this.#drained(this.#own(state, 1, 'heartbeat'));
+    }
+    return state;
+  }
+
+  /** The state after all writes are durable and all messages have arrived. */
+  #drained(state: CoreSystemState): CoreSystemState {
+    const writer = state.machines.findIndex((one) => this.table.ownInputs(one).includes('sync'));
+    if (writer >= 0) return this.#drained(this.#own(state, writer + 1, 'sync'));
+    const [parcel, ...network] = state.network;
+    if (parcel === undefined) return state;
+    return this.#drained(this.#deliver(state, parcel, network) ?? { ...state, network });
   }
 
   actions(state: CoreSystemState): readonly CoreAction[] {
@@ -86,6 +116,14 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
       for (const type of this.table.ownInputs(machine)) actions.push({ type, replica });
       const mayCrash = state.victim === ANYBODY || state.victim === replica;
       if (state.crashesLeft > 0 && mayCrash) actions.push({ type: 'crash', replica });
+      if (state.beatsLeft > 0 && this.table.machines.valueOf(machine).core.role.name === 'leader') {
+        actions.push({ type: 'heartbeat', replica });
+      }
+    }
+    if (this.scope.expiry) {
+      const { nowMs } = this.table.machines.valueOf(state.machines[0] ?? 0);
+      const side = nowMs === 0 ? 'holders' : 'leaders';
+      if (nowMs < LEASE_MS) actions.push({ type: 'expire', side });
     }
     for (const parcel of distinct(state.network)) {
       actions.push({ type: 'deliver', parcel });
@@ -101,7 +139,12 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
       case 'propose':
       case 'read':
       case 'sync':
+      case 'returnLease':
         return this.#own(state, action.replica, action.type);
+      case 'heartbeat':
+        return this.#own({ ...state, beatsLeft: state.beatsLeft - 1 }, action.replica, 'heartbeat');
+      case 'expire':
+        return this.#membership.members.reduce((at, { id }) => this.#own(at, id, 'expire'), state);
       case 'crash':
         return this.#crash(state, action.replica);
       case 'deliver':
@@ -188,6 +231,7 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
     into.number(state.crashesLeft);
     into.number(state.lossesLeft);
     into.number(state.duplicatesLeft);
+    into.number(state.beatsLeft);
     into.number(state.network.length);
     for (const parcel of state.network) into.number(parcel);
   }
@@ -200,9 +244,10 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
     const crashesLeft = from.number();
     const lossesLeft = from.number();
     const duplicatesLeft = from.number();
+    const beatsLeft = from.number();
     const network: number[] = [];
     for (let left = from.number(); left > 0; left -= 1) network.push(from.number());
-    return { machines, ghost, victim, crashesLeft, lossesLeft, duplicatesLeft, network };
+    return { machines, ghost, victim, crashesLeft, lossesLeft, duplicatesLeft, beatsLeft, network };
   }
 
   describe(

@@ -25,6 +25,7 @@ import {
   isPhase2Quorum,
   isVoter,
   type Membership,
+  namesHolders,
 } from '../../../../src/paxos/membership.ts';
 import { Violation } from '../system.ts';
 import { nameProposal } from './state-names.ts';
@@ -36,7 +37,8 @@ type LogEvent = { readonly epoch: Epoch } & EventOfEpoch;
 
 type ReadEvent =
   | { readonly type: 'readStarted' }
-  | { readonly type: 'readIndexed'; readonly readIndex: Slot };
+  /** The read has its index: from the leader's quorum, or from one that the reader collected. */
+  | { readonly type: 'readIndexed' | 'readCollected'; readonly readIndex: Slot };
 
 type EventOfEpoch =
   /** An `accept` was sent. */
@@ -63,12 +65,14 @@ export interface Attempt extends Proposal {
 
 export interface Ghost {
   readonly epochs: readonly EpochGhost[];
-  readonly read?: Read;
+  readonly read: Read | undefined;
+  /** The highest slot that any replica has ever delivered. Only kept if there are lease holders. */
+  readonly deliveredUpTo: Slot | undefined;
 }
 
 /** The one read of a run. */
 interface Read {
-  readonly stage: 'before' | 'readStarted' | 'readIndexed';
+  readonly stage: 'before' | ReadEvent['type'];
   /** The highest slot that any replica had learned, and so could acknowledge, before it started. */
   readonly mustSee: Slot;
 }
@@ -87,11 +91,15 @@ export interface EpochGhost {
 export function newGhost(memberships: readonly Membership[], hasRead = false): Ghost {
   const none = { attempts: [], prepared: [], promised: new Map() };
   const epochs = memberships.map((membership) => ({ membership, ...none }));
-  return hasRead ? { epochs, read: { stage: 'before', mustSee: 0 } } : { epochs };
+  return {
+    epochs,
+    read: hasRead ? { stage: 'before', mustSee: 0 } : undefined,
+    deliveredUpTo: memberships.some(namesHolders) ? 0 : undefined,
+  };
 }
 
-export function nameGhost({ epochs, read }: Ghost): string {
-  return epochs.map(nameEpoch).join('||') + (read ? `||${read.stage} ${read.mustSee}` : '');
+export function nameGhost({ deliveredUpTo, epochs, read }: Ghost): string {
+  return [...epochs.map(nameEpoch), read?.stage, read?.mustSee, deliveredUpTo].join('||');
 }
 
 function nameEpoch({ attempts, prepared, promised }: EpochGhost): string {
@@ -104,8 +112,14 @@ function nameEpoch({ attempts, prepared, promised }: EpochGhost): string {
 
 /** Throws a `Violation` if the event breaks an invariant. */
 export function observe(ghost: Ghost, event: ObservedEvent): Ghost {
-  const after = 'epoch' in event ? observeLog(ghost, event) : ghost;
-  return ghost.read === undefined ? after : { ...after, read: observeRead(ghost.read, event) };
+  const { epochs } = 'epoch' in event ? observeLog(ghost, event) : ghost;
+  const { deliveredUpTo, read } = ghost;
+  const isDelivery = deliveredUpTo !== undefined && event.type === 'learned';
+  return {
+    epochs,
+    read: read && observeRead(read, event),
+    deliveredUpTo: isDelivery ? Math.max(deliveredUpTo, event.slot) : deliveredUpTo,
+  };
 }
 
 function observeRead(read: Read, event: ObservedEvent): Read {
@@ -113,7 +127,7 @@ function observeRead(read: Read, event: ObservedEvent): Read {
   if (event.type === 'learned' && stage === 'before') {
     return { stage, mustSee: Math.max(mustSee, event.slot) };
   }
-  if (event.type === 'readIndexed') {
+  if ('readIndex' in event) {
     check(event.readIndex >= mustSee, 'I15: a read sees every earlier write', `slot ${mustSee}`);
   }
   return 'epoch' in event ? read : { stage: event.type, mustSee };
@@ -130,7 +144,7 @@ function observeLog(ghost: Ghost, event: LogEvent): Ghost {
   if (epoch > 1) checkBegun(ghost, epoch, event);
   const after = observeInEpoch(before, event);
   if (after === before) return ghost;
-  return { epochs: ghost.epochs.map((one) => (one === before ? after : one)) };
+  return { ...ghost, epochs: ghost.epochs.map((one) => (one === before ? after : one)) };
 }
 
 function observeInEpoch(ghost: EpochGhost, event: EventOfEpoch): EpochGhost {
@@ -185,7 +199,7 @@ function checkBegun({ epochs }: Ghost, epoch: Epoch, event: ObservedEvent): void
 }
 
 /** Each slot must be chosen in some epoch. */
-function checkAnnounced({ epochs }: Ghost, upTo: Slot): void {
+function checkAnnounced({ epochs }: Pick<Ghost, 'epochs'>, upTo: Slot): void {
   for (let slot = 1; slot <= upTo; slot += 1) {
     const isChosen = epochs.some(
       (one) => chosenIn(one, slot).length > 0 && slot <= (endOf(one) ?? Infinity),

@@ -15,12 +15,15 @@ import {
 import { type Command, isSameCommand, type Slot } from '../../../../src/paxos/command.ts';
 import { step } from '../../../../src/paxos/core.ts';
 import { startNextEpoch } from '../../../../src/paxos/epochs.ts';
+import { sendHeartbeats } from '../../../../src/paxos/heartbeats.ts';
+import type { StepContext } from '../../../../src/paxos/step-context.ts';
 import type { Epoch } from '../../../../src/paxos/membership.ts';
 import type { CoreState, Leader } from '../../../../src/paxos/core-state.ts';
 import type { Effect, Input, LogRecord } from '../../../../src/paxos/effects.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
 import { Violation } from '../system.ts';
 import { check, type ObservedEvent } from './ghost.ts';
+import { HOLDERS_END_MS, LEASE_MS, tickWithoutTimeouts } from './lease-clock.ts';
 import {
   copyMachine,
   type Disk,
@@ -38,7 +41,10 @@ export type MachineInput =
   | Input
   /** Makes all pending writes durable. */
   | { readonly type: 'sync' }
-  | { readonly type: 'crash' };
+  | { readonly type: 'crash' }
+  | { readonly type: 'heartbeat' }
+  /** The next jump of the clock (lease-clock.ts). */
+  | { readonly type: 'expire' };
 
 export interface Fetch {
   readonly to: ReplicaId;
@@ -75,6 +81,9 @@ class MachineStepInProgress {
   /** For each epoch, the promise that was durable before the current write. */
   #promisedBefore: ReadonlyMap<Epoch, Ballot>;
   #hasPrepared = false;
+  #deliversHeartbeats: boolean;
+  /** Whether the input is an answer to a read whose quorum this replica collects. */
+  #isCollecting = false;
   /** Messages that the replica sent to itself and has not handled yet. */
   #own: Message[] = [];
 
@@ -82,11 +91,14 @@ class MachineStepInProgress {
     this.#machine = copyMachine(machine);
     this.#promisedBefore = promisesOf(machine.disk);
     this.#scope = scope;
+    this.#deliversHeartbeats = scope.heartbeats;
   }
 
   run(input: MachineInput): MachineStep {
     if (input.type === 'crash') this.#crash();
     else if (input.type === 'sync') this.#sync();
+    else if (input.type === 'heartbeat') this.#heartbeat();
+    else if (input.type === 'expire') this.#expire();
     else this.#step(input);
     this.#settle();
     return {
@@ -103,14 +115,41 @@ class MachineStepInProgress {
     this.#execute(effects, 0);
   }
 
+  #heartbeat(): void {
+    const { role } = this.#machine.core;
+    this.#deliversHeartbeats = true;
+    if (role.name === 'leader') this.#call((context) => sendHeartbeats(context, role));
+  }
+
+  #expire(): void {
+    const machine = this.#machine;
+    machine.nowMs = machine.nowMs === 0 ? HOLDERS_END_MS : LEASE_MS;
+    // Cluster time stands still, because the names of commands leave out their timestamps.
+    machine.core.leadingSince = { stampMs: 0, atMs: machine.nowMs };
+    this.#call(tickWithoutTimeouts);
+  }
+
+  /** Runs a part of what the core does in a tick. */
+  #call(part: (context: StepContext) => void): void {
+    const { core, nowMs } = this.#machine;
+    const before = core.learner.chosenUpTo;
+    const effects: Effect[] = [];
+    part({ core, nowMs, effects });
+    this.#execute(effects, before);
+  }
+
   #step(input: Input): void {
-    const { core } = this.#machine;
+    const { core, nowMs } = this.#machine;
     const wasLeader = core.role.name === 'leader';
     const before = core.learner.chosenUpTo;
-    if (input.type === 'read') this.#events.push({ type: 'readStarted' });
-    const effects = step(core, 0, input);
+    const { type } = input.type === 'message' ? input.message : input;
+    if (type === 'read' || type === 'collectRead') this.#events.push({ type: 'readStarted' });
+    this.#isCollecting = type === 'readConfirmed';
+    const effects = step(core, nowMs, input);
     if (!wasLeader && core.role.name === 'leader') this.#takeLeadership(core, core.role);
     this.#execute(effects, before);
+    // These messages end a lease, which the leader acts on in its next tick.
+    if (type === 'promise' || type === 'leaseReturned') this.#call(tickWithoutTimeouts);
   }
 
   /** Handles the replica's own messages. With a fast disk, also completes all writes. */
@@ -163,7 +202,10 @@ class MachineStepInProgress {
         case 'alarm':
           throw new Violation('no alarms', effect.reason);
         case 'readIndexed':
-          this.#events.push({ type: 'readIndexed', readIndex: effect.readIndex });
+          this.#events.push({
+            type: this.#isCollecting ? 'readCollected' : 'readIndexed',
+            readIndex: effect.readIndex,
+          });
           break;
         case 'roleChanged':
         case 'readRefused':
@@ -182,7 +224,7 @@ class MachineStepInProgress {
   }
 
   #startNextEpoch(): void {
-    const { core, effects } = startNextEpoch(this.#machine.core, 0);
+    const { core, effects } = startNextEpoch(this.#machine.core, this.#machine.nowMs);
     this.#machine = { ...this.#machine, core };
     this.#execute(effects, core.learner.chosenUpTo);
   }
@@ -263,7 +305,7 @@ class MachineStepInProgress {
     }
     const isOwn = to === this.#machine.core.self;
     if (isOwn && this.#scope.reductions.selfAtOnce) this.#own.push(message);
-    else if (message.type !== 'heartbeat' || this.#scope.heartbeats) {
+    else if (message.type !== 'heartbeat' || this.#deliversHeartbeats) {
       this.#sent.push({ to, message });
     }
   }

@@ -10,11 +10,18 @@ import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../../../../src/paxos/
 import type { Command, EpochProposal, Slot } from '../../../../src/paxos/command.ts';
 import { startCore } from '../../../../src/paxos/core.ts';
 import { resolveEpochs } from '../../../../src/paxos/epoch-history.ts';
-import type { CoreState, PromiseReport, Role } from '../../../../src/paxos/core-state.ts';
+import type { CoreState, Holder, PromiseReport, Role } from '../../../../src/paxos/core-state.ts';
 import type { Effect, LogRecord } from '../../../../src/paxos/effects.ts';
+import { leasedReadIndex } from '../../../../src/paxos/held-lease.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
 import type { Epoch } from '../../../../src/paxos/membership.ts';
 import { type CoreScope, isVictimChosen, limitsOf, membershipOf, membershipsOf } from './scope.ts';
+
+/**
+ * How far the nonces of a holder's next process are below those of the last. So an old nonce looks
+ * like a time in the future, which is the dangerous direction.
+ */
+const NONCE_GAP = 10_000;
 
 export interface Machine {
   readonly core: CoreState;
@@ -32,6 +39,8 @@ export interface Machine {
   campaignsLeft: number;
   commandsLeft: number;
   readsLeft: number;
+  /** The same on all machines (lease-clock.ts). */
+  nowMs: number;
   /** The last epoch in this scope, which does not end. */
   readonly lastEpoch: Epoch;
 }
@@ -72,17 +81,23 @@ export function newMachine(self: ReplicaId, scope: CoreScope, hasSlowDisk: boole
   const disk: Disk = { epochs: new Map(), chosenUpTo: 0 };
   const isProposer = self <= scope.proposers;
   return {
-    core: start(self, scope, disk).core,
+    core: start(self, scope, disk, 0, 0).core,
     disk,
     pending: [],
     held: [],
     durable: 0,
     hasSlowDisk,
     campaignsLeft: isProposer ? scope.campaigns : 0,
-    commandsLeft: isProposer ? 1 : 0,
+    commandsLeft: isProposer && scope.commands ? 1 : 0,
     readsLeft: self === scope.reader ? 1 : 0,
+    nowMs: 0,
     lastEpoch: membershipsOf(scope).length,
   };
+}
+
+/** The index of a lease read that arrives now; `undefined` without a valid lease. */
+export function leasedIndexOf({ core, nowMs }: Machine): Slot | undefined {
+  return leasedReadIndex(core, nowMs);
 }
 
 /** After a crash, only the disk is left, and the remaining campaigns and commands. */
@@ -91,7 +106,9 @@ export function restarted(
   scope: CoreScope,
 ): { readonly machine: Machine; readonly effects: readonly Effect[] } {
   const disk = copyDisk(machine.disk);
-  const { core, effects } = start(machine.core.self, scope, disk);
+  const { firstNonce, self } = machine.core;
+  const nonce = scope.holders.includes(self) ? firstNonce - NONCE_GAP : 0;
+  const { core, effects } = start(self, scope, disk, nonce, machine.nowMs);
   const hasSlowDisk = machine.hasSlowDisk && !isVictimChosen(scope);
   const fresh = { pending: [], held: [], durable: 0, hasSlowDisk };
   return { machine: { ...machine, ...fresh, core, disk }, effects };
@@ -101,6 +118,8 @@ function start(
   self: ReplicaId,
   scope: CoreScope,
   disk: Disk,
+  firstNonce: number,
+  nowMs: number,
 ): { core: CoreState; effects: Effect[] } {
   const { chosenUpTo } = disk;
   const begin = { membership: membershipOf(scope), epochFrom: 1 };
@@ -115,8 +134,9 @@ function start(
     limits: limitsOf(scope),
     recovered: { ...recovered, floor: 0, proposals },
     seed: 1,
-    firstNonce: 0,
-    nowMs: 0,
+    firstNonce,
+    // A lease that is requested in the millisecond of the start would be void.
+    nowMs: nowMs - 1,
   });
 }
 
@@ -139,19 +159,23 @@ function copyDisk(disk: Disk): Disk {
 
 /** Copies what the core modifies in place and shares what it replaces. */
 function copyCore(core: CoreState): CoreState {
-  const { acceptor, learner } = core;
+  const { acceptor, learner, quorumRead } = core;
   const accepted = new Map([...acceptor.accepted].map(([slot, entry]) => [slot, { ...entry }]));
-  const { fetching } = learner;
+  const { fetching, tally } = learner;
+  const votes = new Map([...tally.votes].map(([slot, ids]) => [slot, new Set(ids)]));
   return {
     ...core,
     acceptor: { ...acceptor, accepted },
     learner: {
       ...learner,
+      tally: { ...tally, votes, holders: new Map(tally.holders) },
       peersChosenUpTo: new Map(learner.peersChosenUpTo),
       floors: new Map(learner.floors),
       fetching: fetching === undefined ? undefined : { ...fetching },
     },
     election: { ...core.election },
+    held: { ...core.held },
+    quorumRead: quorumRead && { ...quorumRead, confirmed: new Set(quorumRead.confirmed) },
     role: copyRole(core.role),
   };
 }
@@ -183,12 +207,17 @@ function copyRole(role: Role): Role {
         },
         readQueue: [...role.readQueue],
         round: role.round && { ...role.round, confirmed: new Set(role.round.confirmed) },
+        holders: new Map([...role.holders].map(([id, holder]) => [id, copyHolder(holder)])),
         recentVotes: new Map(),
       };
     }
     default:
       return unreachable(role);
   }
+}
+
+function copyHolder(holder: Holder): Holder {
+  return { ...holder, requests: holder.requests.map((request) => ({ ...request })) };
 }
 
 function copyReport(report: PromiseReport): PromiseReport {

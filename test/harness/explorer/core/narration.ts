@@ -3,14 +3,24 @@ import { unreachable } from '../../../../src/paxos/assert.ts';
 import { formatBallot, isSame, type ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Interner } from '../interner.ts';
 import { nameParcel, type Parcel } from './parcel.ts';
-import type { Machine } from './machine.ts';
+import { leasedIndexOf, type Machine } from './machine.ts';
 import { nameCommand } from './state-names.ts';
 
 /** Actions of a machine that need no message. */
-export type OwnInput = 'campaign' | 'propose' | 'read' | 'sync' | 'crash';
+export type OwnAction =
+  | 'campaign'
+  | 'propose'
+  | 'read'
+  | 'sync'
+  | 'crash'
+  | 'heartbeat'
+  | 'returnLease';
+/** A jump of the clock is an input of all machines at once. */
+export type OwnInput = OwnAction | 'expire';
 
 export type CoreAction =
-  | { readonly type: OwnInput; readonly replica: ReplicaId }
+  | { readonly type: OwnAction; readonly replica: ReplicaId }
+  | { readonly type: 'expire'; readonly side: 'holders' | 'leaders' }
   | { readonly type: 'deliver' | 'repeat' | 'lose'; readonly parcel: number };
 
 export function describeAction(action: CoreAction, parcels: Interner<Parcel>): string {
@@ -25,6 +35,14 @@ export function describeAction(action: CoreAction, parcels: Interner<Parcel>): s
       return `the disk of replica ${action.replica} has written`;
     case 'crash':
       return `replica ${action.replica} crashes and starts again`;
+    case 'heartbeat':
+      return `replica ${action.replica} sends heartbeats`;
+    case 'returnLease':
+      return `replica ${action.replica} gives its lease back`;
+    case 'expire':
+      return action.side === 'holders'
+        ? 'the leases so far end for their holders'
+        : 'those leases end for the leaders';
     case 'deliver':
       return nameParcel(parcels.valueOf(action.parcel));
     case 'repeat':
@@ -60,5 +78,9 @@ export function describeChange(before: Machine, after: Machine): string {
   }
   const { chosenUpTo } = core.learner;
   if (chosenUpTo > before.core.learner.chosenUpTo) changes.push(`knows up to ${chosenUpTo}`);
+  const index = leasedIndexOf(after);
+  if (index !== leasedIndexOf(before)) {
+    changes.push(index === undefined ? 'has no lease' : `has a lease with read index ${index}`);
+  }
   return changes.length === 0 ? '' : `replica ${core.self} ${changes.join(', ')}`;
 }

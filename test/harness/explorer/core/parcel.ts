@@ -5,6 +5,7 @@
 import { unreachable } from '../../../../src/paxos/assert.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../../../../src/paxos/command.ts';
+import { namesHolders } from '../../../../src/paxos/membership.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
 import { diskOf, type Machine } from './machine.ts';
 import { canFetch, inEpoch, nameMessage, nameProposal } from './state-names.ts';
@@ -45,7 +46,7 @@ export function chosenFrom({ core }: Machine, from: Slot): readonly EpochProposa
 }
 
 /**
- * Whether the parcel can no longer change anything at its receiver, apart from a refusal, which
+ * Whether the parcel can no longer change anything at its receiver, apart from an answer, which
  * `isForgotten` checks. Ballots are used only once, so a role that has ended does not return.
  */
 export function isWithoutEffect(parcel: Parcel, receiver: Machine): boolean {
@@ -54,17 +55,25 @@ export function isWithoutEffect(parcel: Parcel, receiver: Machine): boolean {
   const { role, membership } = receiver.core;
   if (message.epoch !== membership.epoch) return message.epoch < membership.epoch;
   switch (message.type) {
-    // Only resets ticks and updates the age of the data, which do not matter here.
+    // Without holders, it only resets ticks and updates the age of the data.
     case 'heard':
-      return true;
+      if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return true;
+      return !namesHolders(membership) || message.beat <= (role.beats.answers.get(from)?.beat ?? 0);
+    case 'confirmRead':
+      return message.ballot.leader !== parcel.to;
+    case 'readConfirmed':
+      return receiver.core.quorumRead === undefined;
     case 'promise': {
-      const isAwaited = role.name === 'candidate' && isSame(role.ballot, message.ballot);
+      const endsLease =
+        role.name === 'leader' && (role.holders.get(from)?.inheritedUntilMs ?? 0) > receiver.nowMs;
+      const isAwaited =
+        (role.name === 'candidate' || endsLease) && isSame(role.ballot, message.ballot);
       return !isAwaited && (message.chosenUpTo === 0 || !canFetch(receiver));
     }
     case 'accepted': {
-      const isShared = from === message.ballot.leader && from !== parcel.to;
-      if (isShared) return message.slot <= receiver.core.learner.chosenUpTo;
+      if (message.ballot.leader !== parcel.to) return message.slot <= knownForGood(receiver);
       if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return true;
+      if (message.slot > (role.holders.get(from)?.votedUpTo ?? Infinity)) return false;
       const entry = role.inFlight.get(message.slot);
       return entry === undefined || entry.chosen || entry.votes.has(from);
     }
@@ -78,14 +87,20 @@ export function isWithoutEffect(parcel: Parcel, receiver: Machine): boolean {
     case 'prepare':
     case 'accept':
     case 'heartbeat':
+      if (message.type === 'heartbeat' && message.chosenUpTo > knownForGood(receiver)) return false;
       return isHigher(diskOf(receiver.disk, message.epoch).promised, message.ballot);
     default:
       return false;
   }
 }
 
+/** The chosen slots that no crash makes it forget. Only a machine with a slow disk may crash. */
+function knownForGood({ core, disk, hasSlowDisk }: Machine): Slot {
+  return hasSlowDisk ? disk.chosenUpTo : core.learner.chosenUpTo;
+}
+
 /**
- * Whether a refusal of the parcel could no longer change anything at its sender. (The answer might
+ * Whether an answer to the parcel could no longer change anything at its sender. (The answer might
  * tell the sender that its epoch has ended. That possibility is left out.)
  */
 export function isForgotten(parcel: Parcel, sender: Machine): boolean {
@@ -97,6 +112,8 @@ export function isForgotten(parcel: Parcel, sender: Machine): boolean {
     case 'accept':
     case 'heartbeat':
       return isOver(message.ballot, sender);
+    case 'confirmRead':
+      return sender.core.quorumRead === undefined;
     default:
       return true;
   }

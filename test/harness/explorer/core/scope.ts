@@ -3,6 +3,7 @@ import { type CoreLimits, DEFAULT_CORE_LIMITS } from '../../../../src/paxos/core
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { majorities, type Member, type Membership } from '../../../../src/paxos/membership.ts';
 import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
+import { LEASE_MS } from './lease-clock.ts';
 
 export interface CoreScope {
   readonly replicas: number;
@@ -39,6 +40,25 @@ export interface CoreScope {
   readonly reader: ReplicaId;
   /** Whether leaders share their votes also without a reader, which takes far fewer states. */
   readonly sharedVotes: boolean;
+  /** The followers that learn from votes. If none is named, all do wherever votes are shared. */
+  readonly learners: readonly ReplicaId[];
+  /** Whether the reader collects its own quorum of confirmations. */
+  readonly collects: boolean;
+  /** Whether proposers have their command. Without it, a leader writes only its `NOOP`. */
+  readonly commands: boolean;
+  /**
+   * Whether runs begin after the first campaign of replica 1: it leads, all have delivered its
+   * `NOOP`, the holders have their leases, and no message is in transit.
+   */
+  readonly settled: boolean;
+  /** The replicas that may hold a read lease in the first epoch. */
+  readonly holders: readonly ReplicaId[];
+  /** Total number of further heartbeats, which leaders send at any moment. */
+  readonly beats: number;
+  /** Whether leases may end (lease-clock.ts). */
+  readonly expiry: boolean;
+  /** Whether holders may give their leases back. */
+  readonly returns: boolean;
   readonly reductions: Reductions;
 }
 
@@ -95,6 +115,14 @@ export const DEFAULT_CORE_SCOPE: CoreScope = {
   heartbeats: false,
   reader: 0,
   sharedVotes: false,
+  learners: [],
+  collects: false,
+  commands: true,
+  settled: false,
+  holders: [],
+  beats: 0,
+  expiry: false,
+  returns: false,
   reductions: ALL_REDUCTIONS,
 };
 
@@ -103,13 +131,20 @@ export function limitsOf({ slots }: CoreScope): CoreLimits {
   return { ...DEFAULT_CORE_LIMITS, leaderTimeoutTicks: 0, openSlots: slots };
 }
 
+export function sharesVotes({ learners, reader, sharedVotes }: CoreScope): boolean {
+  return sharedVotes || reader !== 0 || learners.length > 0;
+}
+
 export function membershipOf(scope: CoreScope): Membership {
-  const { replicas, nonVoting, phase2, reader, sharedVotes } = scope;
+  const { replicas, nonVoting, phase2, holders } = scope;
   const ids = Array.from({ length: replicas }, (_, index) => index + 1);
-  const members = ids.map((id) => memberOf(id, nonVoting.includes(id) ? 'nonVoting' : 'voter'));
+  const members = ids.map((id) => ({
+    ...memberOf(id, nonVoting.includes(id) ? 'nonVoting' : 'voter'),
+    ...(holders.includes(id) && { readLeaseMs: LEASE_MS }),
+  }));
   const voters = replicas - nonVoting.length;
   const quorums = phase2 === 0 ? majorities(voters) : { phase1: voters - phase2 + 1, phase2 };
-  const level = reader === 0 && !sharedVotes ? {} : { level: NEWEST_LEVEL };
+  const level = sharesVotes(scope) || holders.length > 0 ? { level: NEWEST_LEVEL } : {};
   return { clusterId: '0'.repeat(32), epoch: 1, members, quorums, ...level };
 }
 

@@ -8,13 +8,14 @@ import { formatBallot } from '../../../../src/paxos/ballot.ts';
 import type { Command, Proposal, Slot } from '../../../../src/paxos/command.ts';
 import type {
   CoreState,
+  Leader,
   LearnerState,
   PromiseReport,
   Role,
 } from '../../../../src/paxos/core-state.ts';
 import type { LogRecord } from '../../../../src/paxos/effects.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
-import type { Epoch } from '../../../../src/paxos/membership.ts';
+import { type Epoch, namesHolders, readLeaseMsOf } from '../../../../src/paxos/membership.ts';
 import type { EpochDisk, Machine } from './machine.ts';
 
 export function nameMachine(machine: Machine): string {
@@ -37,6 +38,9 @@ export function nameMachine(machine: Machine): string {
     machine.campaignsLeft > 0 ? core.election.highestRound : '',
     nameLeadership(machine),
     nameReads(machine),
+    nameQuorums(core),
+    machine.nowMs,
+    nameLeases(machine),
     [...disk.epochs]
       .toSorted(([a], [b]) => a - b)
       .map(nameEpoch)
@@ -65,7 +69,7 @@ function nameLeadership({ commandsLeft, core, lastEpoch }: Machine): string {
   return mayStop && role.name === 'leader' ? `own from ${role.firstOwnSlot}` : '';
 }
 
-/** What decides how a read is served. Only scopes with a reader or shared votes have a level. */
+/** What decides how a read is served. Only scopes with a reader, shared votes or leases have a level. */
 function nameReads({ core, readsLeft }: Machine): string {
   const { election, membership, role } = core;
   if (membership.level === undefined) return '';
@@ -74,6 +78,65 @@ function nameReads({ core, readsLeft }: Machine): string {
   const { firstOwnSlot, quickest = [], readQueue, round, sharedUpTo } = role;
   const running = round && [round.nonce, round.readIndex, round.waiters, [...round.confirmed]];
   return JSON.stringify([asks, firstOwnSlot, sharedUpTo, readQueue, running, [...quickest]]);
+}
+
+/** The votes and confirmations that a follower has collected. */
+function nameQuorums({
+  learner: { chosenUpTo, tally },
+  membership,
+  quorumRead,
+}: CoreState): string {
+  if (membership.level === undefined) return '';
+  return JSON.stringify([
+    formatBallot(tally.ballot),
+    Math.max(tally.leaderUpTo, chosenUpTo),
+    byKey(tally.votes).map(([slot, ids]) => [slot, ascending(ids)]),
+    byKey(tally.holders),
+    quorumRead && { ...quorumRead, confirmed: ascending(quorumRead.confirmed) },
+  ]);
+}
+
+/** What decides about read leases. All deadlines that have passed are alike. */
+function nameLeases(machine: Machine): string {
+  const { core, nowMs } = machine;
+  const { election, firstNonce, held, membership, role, self } = core;
+  if (!namesHolders(membership)) return '';
+  const isHolder = readLeaseMsOf(membership, self) > 0;
+  const { ballot, hasStop, isReturned, untilMs, upTo } = held;
+  return JSON.stringify([
+    formatBallot(election.heard),
+    election.beat,
+    isHolder && [
+      election.leader,
+      firstNonce,
+      formatBallot(ballot),
+      Math.max(untilMs, nowMs),
+      upTo,
+      hasStop,
+      isReturned,
+    ],
+    role.name === 'leader' && [nameGrants(role, nowMs), isHolder && [...role.beats.sentAtMs]],
+  ]);
+}
+
+function nameGrants({ beats, holders }: Leader, nowMs: number): unknown {
+  return [
+    beats.sent,
+    byKey(beats.answers).map(([id, { beat }]) => [id, beat]),
+    [...holders.values()].map(({ inheritedUntilMs, requests, votedUpTo }) => [
+      Math.max(inheritedUntilMs, nowMs),
+      requests.map((request) => Object.values(request)),
+      votedUpTo,
+    ]),
+  ];
+}
+
+function byKey<Value>(map: ReadonlyMap<number, Value>): readonly [number, Value][] {
+  return [...map].toSorted(([a], [b]) => a - b);
+}
+
+function ascending(ids: ReadonlySet<number>): readonly number[] {
+  return [...ids].toSorted((a, b) => a - b);
 }
 
 function nameEpoch([epoch, { promised, accepted }]: [Epoch, EpochDisk]): string {
@@ -126,14 +189,14 @@ function nameRole(role: Role): string {
     case 'checking':
       return role.name;
     case 'candidate': {
-      const reports = [...role.reports].toSorted(([a], [b]) => a - b);
+      const reports = byKey(role.reports);
       const names = reports.map(([id, report]) => `${id}(${nameReport(report)})`);
       return `candidate ${formatBallot(role.ballot)} ${role.from} ${names.join(' ')}`;
     }
     case 'leader': {
-      const slots = [...role.inFlight].toSorted(([a], [b]) => a - b);
+      const slots = byKey(role.inFlight);
       const names = slots.map(([slot, { command, votes, chosen }]) => {
-        const voters = chosen ? 'chosen' : [...votes].toSorted((a, b) => a - b).join('.');
+        const voters = chosen ? 'chosen' : ascending(votes).join('.');
         return `${slot}=${nameCommand(command)}(${voters})`;
       });
       return `leader ${formatBallot(role.ballot)} ${role.nextSlot} ${names.join(' ')}`;
@@ -175,14 +238,24 @@ function nameInEpoch(message: Message): string {
       const which = parts === 1 ? '' : ` part ${part} of ${parts}`;
       return `promise ${formatBallot(message.ballot)}${which} [${accepted}] chosen ${chosenUpTo}`;
     }
-    case 'accept':
-      return `accept ${nameProposal(message)} chosen ${message.chosenUpTo}`;
+    case 'accept': {
+      const learners = message.learners ? ` learners ${message.learners.join(',')}` : '';
+      const holders = message.holders ? ` holders ${message.holders.join(',')}` : '';
+      return `accept ${nameProposal(message)} chosen ${message.chosenUpTo}${learners}${holders}`;
+    }
     case 'accepted':
       return `accepted ${message.slot}:${formatBallot(message.ballot)}`;
     case 'rejected':
       return `rejected ${formatBallot(message.ballot)} promised ${formatBallot(message.promised)}`;
-    case 'heartbeat':
-      return `heartbeat ${formatBallot(message.ballot)}#${message.beat} chosen ${message.chosenUpTo}`;
+    case 'heartbeat': {
+      const { ballot, beat, chosenUpTo, grant } = message;
+      const grants = grant ? ` grants lease ${grant.nonce} at slot ${grant.upTo}` : '';
+      return `heartbeat ${formatBallot(ballot)}#${beat} chosen ${chosenUpTo}${grants}`;
+    }
+    case 'heard': {
+      const wish = message.wantsLease ? ` wants lease ${message.nonce}` : '';
+      return `heard ${formatBallot(message.ballot)}#${message.beat}${wish}`;
+    }
     default:
       return JSON.stringify(message);
   }

@@ -7,17 +7,17 @@ import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { leaderOf } from '../../../../src/paxos/core-state.ts';
 import { peersOf } from '../../../../src/paxos/step-context.ts';
 import { canPropose, canStop } from '../../../../src/paxos/leader.ts';
-import type { Membership } from '../../../../src/paxos/membership.ts';
+import { type Membership, readLeaseMsOf } from '../../../../src/paxos/membership.ts';
 import { mayCampaign } from '../../../../src/paxos/suspect.ts';
 import { Interner } from '../interner.ts';
 import { type Ghost, type ObservedEvent, nameGhost, observe } from './ghost.ts';
 import { chosenFrom, isForgotten, isWithoutEffect, nameParcel, type Parcel } from './parcel.ts';
-import type { OwnInput } from './narration.ts';
+import type { OwnAction, OwnInput } from './narration.ts';
 import { PairTable } from './pair-table.ts';
 import type { Machine } from './machine.ts';
 import { nameMachine } from './state-names.ts';
 import { type MachineInput, stepMachine } from './machine-step.ts';
-import { type CoreScope, membershipsOf } from './scope.ts';
+import { type CoreScope, membershipsOf, sharesVotes } from './scope.ts';
 
 export interface Outcome {
   /** The number of the machine after the step. */
@@ -28,7 +28,16 @@ export interface Outcome {
   readonly events: number;
 }
 
-const OWN_INPUTS: readonly OwnInput[] = ['campaign', 'propose', 'read', 'sync', 'crash'];
+const OWN_INPUTS: readonly OwnInput[] = [
+  'campaign',
+  'propose',
+  'read',
+  'sync',
+  'crash',
+  'heartbeat',
+  'returnLease',
+  'expire',
+];
 
 export class StepTable {
   readonly machines = new Interner<Machine>(nameMachine);
@@ -48,26 +57,28 @@ export class StepTable {
   readonly #isForgotten = new PairTable((parcel, machine) =>
     isForgotten(this.parcels.valueOf(parcel), this.machines.valueOf(machine)),
   );
-  readonly #allowed: (readonly OwnInput[])[] = [];
+  readonly #allowed: (readonly OwnAction[])[] = [];
 
   constructor(scope: CoreScope) {
     this.#scope = scope;
     this.#next = membershipsOf(scope)[1];
   }
 
-  /** What the machine can do without a message. Crashes are decided elsewhere. */
-  ownInputs(number: number): readonly OwnInput[] {
+  /** What the machine can do without a message. Crashes and heartbeats are decided elsewhere. */
+  ownInputs(number: number): readonly OwnAction[] {
     const known = this.#allowed[number];
     if (known !== undefined) return known;
     const { campaignsLeft, commandsLeft, core, hasSlowDisk, pending, readsLeft } =
       this.machines.valueOf(number);
-    const inputs: OwnInput[] = [];
+    const inputs: OwnAction[] = [];
     const isIdle = core.role.name === 'follower' && mayCampaign(core);
     if (campaignsLeft > 0 && isIdle) inputs.push('campaign');
     const may = this.#isStopper(core.self) ? canStop(core) : canPropose(core);
     if (commandsLeft > 0 && may) inputs.push('propose');
     if (readsLeft > 0 && leaderOf(core) !== undefined) inputs.push('read');
     if (hasSlowDisk && pending.length > 0) inputs.push('sync');
+    const isHolder = readLeaseMsOf(core.membership, core.self) > 0;
+    if (this.#scope.returns && isHolder && !core.held.isReturned) inputs.push('returnLease');
     this.#allowed[number] = inputs;
     return inputs;
   }
@@ -127,14 +138,17 @@ export class StepTable {
   }
 
   #inputOf(number: number, input: OwnInput): MachineInput {
-    if (input === 'read') return { type: 'read', nonce: 1 };
+    const { collects, learners } = this.#scope;
+    if (input === 'read') return { type: collects ? 'collectRead' : 'read', nonce: 1 };
     if (input !== 'propose') return { type: input };
     const { core } = this.machines.valueOf(number);
     const { self } = core;
     if (this.#next !== undefined && this.#isStopper(self)) {
       return { type: 'stop', membership: this.#next };
     }
-    return { type: 'propose', bytes: Uint8Array.of(self), awaitedBy: peersOf(core) };
+    const peers = sharesVotes(this.#scope) ? peersOf(core) : [];
+    const awaitedBy = peers.filter((id) => learners.length === 0 || learners.includes(id));
+    return { type: 'propose', bytes: Uint8Array.of(self), awaitedBy };
   }
 
   #isStopper(replica: ReplicaId): boolean {
