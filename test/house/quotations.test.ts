@@ -9,6 +9,7 @@ import { SOURCE_LINES } from '../../src/course/engine/source-lines.ts';
 import { CORE_BUGS } from '../harness/explorer/tests/core-bugs.ts';
 import { EPOCH_BUGS } from '../harness/explorer/tests/epoch-bugs.ts';
 import { EXAMPLE_BUGS } from '../harness/explorer/tests/example-bugs.ts';
+import { FOLLOWER_BUGS } from '../harness/explorer/tests/follower-bugs.ts';
 import { CATALOGUE } from '../harness/mutants/catalogue.ts';
 import { SINGLE_DECREE_BUGS } from '../paxos/single-decree-bugs.ts';
 import { rulesOf } from '../scenarios/broken-rules.ts';
@@ -28,6 +29,7 @@ const BUGS: Readonly<Record<string, readonly Bug[]>> = {
   'test/harness/explorer/tests/core-bugs.ts': CORE_BUGS,
   'test/harness/explorer/tests/epoch-bugs.ts': EPOCH_BUGS,
   'test/harness/explorer/tests/example-bugs.ts': EXAMPLE_BUGS,
+  'test/harness/explorer/tests/follower-bugs.ts': FOLLOWER_BUGS,
   'test/paxos/single-decree-bugs.ts': SINGLE_DECREE_BUGS,
   'test/support/mutations.ts': Object.entries(MUTATIONS).map(([name, bug]) => ({
     name,

@@ -194,10 +194,14 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
     const { to } = this.table.parcels.valueOf(parcel);
     const machine = state.machines[to - 1] ?? 0;
     const outcome = this.table.delivered(machine, parcel);
-    if (outcome.machine === machine && outcome.sent.length === 0) return undefined;
+    // A read index need not change its receiver, but the observer must check it.
+    const isSame =
+      outcome.machine === machine &&
+      this.table.observed(state.ghost, outcome.events) === state.ghost;
+    if (isSame && outcome.sent.length === 0) return undefined;
     const left = this.table.comesTooEarly(machine, parcel) ? state.network : network;
     const after = this.#after(state, to, outcome, left);
-    const isIdle = outcome.machine === machine && after.network.length <= left.length;
+    const isIdle = isSame && after.network.length <= left.length;
     return isIdle ? undefined : after;
   }
 

@@ -9,6 +9,7 @@ import type * as explorer from '../explorer.ts';
 import { importMutant } from '../../../support/mutant.ts';
 import { CORE_BUGS } from './core-bugs.ts';
 import { EPOCH_BUGS } from './epoch-bugs.ts';
+import { FOLLOWER_BUGS } from './follower-bugs.ts';
 
 type Modules = typeof explorer & typeof core;
 
@@ -17,9 +18,10 @@ const MODULES = [
   '../test/harness/explorer/core/core-system.ts',
 ];
 const FOLDERS = ['../test/harness/explorer', '../test/harness/checkers', 'paxos'];
+const BUGS = [...CORE_BUGS, ...EPOCH_BUGS, ...FOLLOWER_BUGS];
 
 describe('the explorer finds the planted bug', () => {
-  test.each([...CORE_BUGS, ...EPOCH_BUGS])('$name', async ({ scope, found, depth, mutations }) => {
+  test.each(BUGS)('$name', async ({ scope, found, depth, mutations }) => {
     const { CoreSystem, explore } = await importMutant<Modules>(mutations, MODULES, FOLDERS);
     const report = explore(new CoreSystem(scope), { limits: { maxStates: 2_000_000 } });
     expect(report.violation?.property).toMatch(new RegExp(`^${found}\\b`));

@@ -33,21 +33,25 @@ export const CORE_BUGS: readonly CoreBug[] = [
     name: 'a follower counts its own vote before it is durable',
     scope: { ...DEFAULT_CORE_SCOPE, proposers: 1, reader: 3 },
     found: 'I11',
-    depth: 9,
+    depth: 8,
     mutations: [
-      { file: 'paxos/shared-votes.ts', find: 'context, core.writes, ', replace: 'context, 0, ' },
+      {
+        file: 'paxos/shared-votes.ts',
+        find: 'core.writes, core.self, ',
+        replace: '0, core.self, ',
+      },
     ],
   },
   {
     name: "a member without a vote learns from the leader's vote",
     scope: { ...CALM, proposers: 1, reader: 3, nonVoting: [3] },
     found: 'I11',
-    depth: 13,
+    depth: 9,
     mutations: [
       {
         file: 'paxos/shared-votes.ts',
-        find: ' || !isQuorumWith(core, ballot.leader)',
-        replace: '',
+        find: '!isPhase2Quorum(membership, voted)',
+        replace: 'voted.size < membership.quorums.phase2',
       },
     ],
   },
@@ -59,8 +63,8 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/shared-votes.ts',
-        find: 'isPhase2Quorum(membership, new Set([self, peer]))',
-        replace: 'membership.members.length <= 3',
+        find: '!isPhase2Quorum(membership, voted)',
+        replace: '2 * voted.size <= membership.members.length',
       },
     ],
   },
@@ -155,10 +159,10 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: '  if (!isPhase2Quorum(core.membership, entry.votes)) return;',
+        find: '  entry.chosen = isPhase2Quorum(core.membership, entry.votes);',
         replace: `  const counter: { count?: number } = entry;
   counter.count = (counter.count ?? 0) + 1;
-  if (counter.count < core.membership.quorums.phase2) return;`,
+  entry.chosen = counter.count >= core.membership.quorums.phase2;`,
       },
     ],
   },
@@ -234,9 +238,9 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 4,
     mutations: [
       {
-        file: 'paxos/voting.ts',
-        find: "sendAfter(context, core.writes, from, { type: 'accepted', epoch, ballot, slot });",
-        replace: "sendAfter(context, 0, from, { type: 'accepted', epoch, ballot, slot });",
+        file: 'paxos/shared-votes.ts',
+        find: 'sendAfter(context, core.writes, to, vote);',
+        replace: 'sendAfter(context, 0, to, vote);',
       },
     ],
   },
@@ -317,10 +321,11 @@ export const CORE_BUGS: readonly CoreBug[] = [
     mutations: [
       {
         file: 'paxos/leader.ts',
-        find: '  entry.chosen = true;\n  advanceLeader(context, role);',
-        replace: `  entry.chosen = true;
-  context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
-  advanceLeader(context, role);`,
+        find: '  advanceLeader(context, role);\n  if (from === core.self)',
+        replace: `  const entry = role.inFlight.get(message.slot);
+  if (entry?.chosen) context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
+  advanceLeader(context, role);
+  if (from === core.self)`,
       },
     ],
   },

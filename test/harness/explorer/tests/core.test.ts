@@ -6,17 +6,37 @@ import { describe, expect, test } from 'vitest';
 import { step } from '../../../../src/paxos/core.ts';
 import type {
   AcceptorState,
+  Beats,
   Candidate,
   CoreState,
   ElectionState,
+  HeldLease,
+  Holder,
   InFlight,
   Leader,
   LearnerState,
+  Tally,
 } from '../../../../src/paxos/core-state.ts';
 import { CoreSystem } from '../core/core-system.ts';
 import { newMachine } from '../core/machine.ts';
 import { type CoreScope, DEFAULT_CORE_SCOPE } from '../core/scope.ts';
 import { explore, isClean } from '../explorer.ts';
+import {
+  ALL_HOLD,
+  ALL_VOTES,
+  FIVE,
+  GRANT_AND_RIVAL,
+  HOLDER_LEADS,
+  LEASE_AND_CRASH,
+  LEASE_AND_RIVAL,
+  LEASE_AND_STOP,
+  READ_AND_RIVAL,
+  READ_AND_STOP,
+  RENEWAL,
+  RESTART,
+  SLOW_LEADER,
+  TWO_HOLDERS,
+} from './follower-scopes.ts';
 
 const CALM: CoreScope = { ...DEFAULT_CORE_SCOPE, crashes: 0 };
 const ONE_SLOT: CoreScope = { ...CALM, slots: 1 };
@@ -65,6 +85,7 @@ describe('the core at small scope', () => {
     ['shared votes, where two of four choose', { ...READ, replicas: 4, phase2: 2 }, 100_261],
     ['shared votes, and two proposers', { ...CALM, sharedVotes: true }, 130_112],
     ['a stop, and two proposers', STOP, 139_167],
+    ['a read lease, and heartbeats of a replaced leader', GRANT_AND_RIVAL, 153_886],
   ])('%s', { tags: 'long' }, (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
   });
@@ -73,6 +94,38 @@ describe('the core at small scope', () => {
     const report = explore(new CoreSystem({ ...ONE_SLOT, campaigns: 0 }));
     expect(report).toMatchObject({ verdict: 'complete', states: 1 });
     expect(isClean(report)).toBe(false);
+  });
+});
+
+describe('where leader and follower are not a quorum', () => {
+  test.each([
+    ['five voters, a write and a read', FIVE, 48_764],
+    ['a quorum of all three, and a crash', { ...ALL_VOTES, crashes: 1 }, 4_308],
+    ['a learner without a vote, and a crash', SLOW_LEADER, 8_434],
+    ['a reader without a vote, and a rival', READ_AND_RIVAL, 4_248],
+    ['a reader that a stop removes', READ_AND_STOP, 758],
+  ])('%s', (_, scope, states) => {
+    expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
+  });
+});
+
+describe('read leases', () => {
+  test.each([
+    ['two holders that learn from votes and return their leases', TWO_HOLDERS, 7_258],
+    ['a crash of the leader, the holder or a learner', LEASE_AND_CRASH, 1_120],
+    ['a stop that removes the holder', LEASE_AND_STOP, 1_065],
+    ['a rival that the holder does not hear', LEASE_AND_RIVAL, 357],
+    ['a holder that leads, and a rival', HOLDER_LEADS, 3_436],
+    [
+      'a holder that leads and is a quorum alone',
+      { ...HOLDER_LEADS, phase2: 1, proposers: 1, commands: true },
+      1,
+    ],
+    ['three holders, and a rival', ALL_HOLD, 18_059],
+    ['a lease that ends and is renewed', RENEWAL, 15_272],
+    ['a holder that returns its lease, restarts and gets another', RESTART, 93_469],
+  ])('%s', (_, scope, states) => {
+    expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
   });
 });
 
@@ -94,8 +147,10 @@ const CORE: Treatments<CoreState> = {
   acceptor: 'named',
   learner: 'named',
   election: 'named',
-  // Leases are off here.
-  grants: 'constant',
+  // `leaseReads` is off here.
+  grants: 'decides nothing',
+  held: 'named',
+  quorumRead: 'named',
   incarnation: 'constant',
   isNamed: 'constant',
   isSuspect: 'constant',
@@ -103,11 +158,11 @@ const CORE: Treatments<CoreState> = {
   extraTicks: 'constant',
   role: 'named',
   writes: 'named',
-  firstNonce: 'constant',
+  firstNonce: 'named',
   nextNonce: 'decides nothing',
   stampMs: 'constant',
   stampBallot: 'decides nothing',
-  leadingSince: 'constant',
+  leadingSince: 'decides nothing',
 };
 const ACCEPTOR: Treatments<AcceptorState> = {
   promised: 'named',
@@ -122,6 +177,7 @@ const LEARNER: Treatments<LearnerState> = {
   chosenUpTo: 'named',
   appliedUpTo: 'constant',
   announced: 'named',
+  tally: 'named',
   peersChosenUpTo: 'named',
   behindTicks: 'constant',
   fetching: 'named',
@@ -136,8 +192,9 @@ const LEARNER: Treatments<LearnerState> = {
 const ELECTION: Treatments<ElectionState> = {
   heard: 'named',
   leader: 'named',
-  beat: 'decides nothing',
-  known: 'constant',
+  // Only with lease holders, like `beats`.
+  beat: 'named',
+  known: 'decides nothing',
   ticksSinceLeader: 'decides nothing',
   isLeaderGone: 'decides nothing',
   timeoutTicks: 'decides nothing',
@@ -165,33 +222,67 @@ const LEADER: Treatments<Leader> = {
   // Only the input `announce` reads it.
   announcedUpTo: 'decides nothing',
   sharedUpTo: 'named',
-  ticksSinceHeard: 'constant',
+  ticksSinceHeard: 'decides nothing',
   unlinked: 'constant',
-  beats: 'decides nothing',
+  beats: 'named',
   heartbeatIn: 'constant',
   round: 'named',
   readQueue: 'named',
   quickest: 'named',
   lease: 'constant',
+  holders: 'named',
   transfer: 'constant',
   recentVotes: 'decides nothing',
 };
 const IN_FLIGHT: Treatments<InFlight> = {
   command: 'named',
   votes: 'named',
-  // All followers for a slot above `firstOwnSlot`, and otherwise none.
+  // The scope's learners for a slot above `firstOwnSlot`, and otherwise none.
   awaitedBy: 'named',
   chosen: 'named',
   wasRepeated: 'constant',
-  ticks: 'constant',
+  ticks: 'decides nothing',
+};
+const TALLY: Treatments<Tally> = {
+  ballot: 'named',
+  leaderUpTo: 'named',
+  votes: 'named',
+  holders: 'named',
+};
+const HELD: Treatments<HeldLease> = {
+  ballot: 'named',
+  untilMs: 'named',
+  upTo: 'named',
+  hasStop: 'named',
+  // It precedes all requests of this process, and those of earlier ones seem to be in the future.
+  voidUpToMs: 'decides nothing',
+  isReturned: 'named',
+};
+const HOLDER: Treatments<Holder> = {
+  forMs: 'constant',
+  inheritedUntilMs: 'named',
+  requests: 'named',
+  votedUpTo: 'named',
+  timed: 'constant',
+  pauseMs: 'constant',
+  pausedUntilMs: 'constant',
+};
+const BEATS: Treatments<Beats> = {
+  sent: 'named',
+  sentAtMs: 'named',
+  // Only the age of local reads depends on it.
+  bounds: 'decides nothing',
+  answers: 'named',
 };
 
 test('every part of the core is in the name or has no influence here', () => {
-  const { core } = newMachine(1, ONE_SLOT, false);
+  const { core } = newMachine(1, TWO_HOLDERS, false);
   expect(Object.keys(CORE).toSorted()).toEqual(Object.keys(core).toSorted());
   expect(Object.keys(ACCEPTOR).toSorted()).toEqual(Object.keys(core.acceptor).toSorted());
   expect(Object.keys(LEARNER).toSorted()).toEqual(Object.keys(core.learner).toSorted());
   expect(Object.keys(ELECTION).toSorted()).toEqual(Object.keys(core.election).toSorted());
+  expect(Object.keys(TALLY).toSorted()).toEqual(Object.keys(core.learner.tally).toSorted());
+  expect(Object.keys(HELD).toSorted()).toEqual(Object.keys(core.held).toSorted());
   step(core, 0, { type: 'campaign' });
   expect(Object.keys(CANDIDATE).toSorted()).toEqual(Object.keys(core.role).toSorted());
   const promise = { epoch: 1, ballot: core.acceptor.promised, chosenUpTo: 0, part: 0, parts: 1 };
@@ -200,6 +291,12 @@ test('every part of the core is in the name or has no influence here', () => {
     step(core, 0, { type: 'message', from, message });
   }
   expect(Object.keys(LEADER).toSorted()).toEqual(Object.keys(core.role).toSorted());
-  const [entry] = core.role.name === 'leader' ? core.role.inFlight.values() : [];
-  expect(Object.keys(IN_FLIGHT).toSorted()).toEqual(Object.keys(entry ?? {}).toSorted());
+  const leader = core.role.name === 'leader' ? core.role : undefined;
+  expect(Object.keys(IN_FLIGHT).toSorted()).toEqual(
+    Object.keys(leader?.inFlight.get(1) ?? {}).toSorted(),
+  );
+  expect(Object.keys(HOLDER).toSorted()).toEqual(
+    Object.keys(leader?.holders.get(2) ?? {}).toSorted(),
+  );
+  expect(Object.keys(BEATS).toSorted()).toEqual(Object.keys(leader?.beats ?? {}).toSorted());
 });

@@ -21,12 +21,30 @@ import type * as coreSystem from '../core/core-system.ts';
 import type * as explorer from '../explorer.ts';
 import { importMutant } from '../../../support/mutant.ts';
 import { WHOLE_NAMES } from '../../../support/mutations.ts';
+import {
+  ALL_VOTES,
+  HOLDER_LEADS,
+  LEASE_AND_CRASH,
+  LEASE_AND_RIVAL,
+  READ_AND_RIVAL,
+  RENEWAL,
+  TWO_HOLDERS,
+} from './follower-scopes.ts';
 
 type Modules = typeof coreSystem & typeof explorer;
 
 const CALM: CoreScope = { ...DEFAULT_CORE_SCOPE, crashes: 0 };
 const ONE_SLOT: CoreScope = { ...CALM, slots: 1 };
 const COMES_BACK: CoreScope = { ...ONE_SLOT, proposers: 1, campaigns: 2, crashes: 1 };
+const OF_FOLLOWERS: readonly CoreScope[] = [
+  { ...ALL_VOTES, crashes: 1 },
+  READ_AND_RIVAL,
+  TWO_HOLDERS,
+  LEASE_AND_CRASH,
+  LEASE_AND_RIVAL,
+  HOLDER_LEADS,
+  { ...RENEWAL, beats: 2 },
+];
 
 describe('the reductions', () => {
   test('only remove messages that have no effect, now or later', () => {
@@ -39,7 +57,7 @@ describe('the reductions', () => {
   });
 
   test('reach the same replica states without dead messages', () => {
-    for (const scope of [ONE_SLOT, COMES_BACK]) {
+    for (const scope of [ONE_SLOT, COMES_BACK, ...OF_FOLLOWERS]) {
       const reductions = { ...ALL_REDUCTIONS, deadMessages: false };
       const reduced = reachedBy(scope, placesOf);
       expect(reduced.size).toBeGreaterThan(100);
@@ -73,12 +91,13 @@ describe('the reductions', () => {
       ['../test/harness/explorer/core/core-system.ts', '../test/harness/explorer/explorer.ts'],
       ['../test/harness/explorer', '../test/harness/checkers', 'paxos'],
     );
-    for (const scope of [COMES_BACK, ONE_SLOT]) {
+    for (const scope of [COMES_BACK, ONE_SLOT, ...OF_FOLLOWERS]) {
       const system = new Plain(scope);
       const seen = new Set<string>();
       const report = search(system, { onState: (state) => seen.add(placesOf(system, state)) });
       expect(differences(seen, reachedBy(scope, placesOf))).toEqual([]);
-      expect(report.states).toBeGreaterThan(2 * explore(new CoreSystem(scope)).states);
+      const factor = scope.settled ? 1 : 2;
+      expect(report.states).toBeGreaterThan(factor * explore(new CoreSystem(scope)).states);
     }
   });
 

@@ -22,6 +22,19 @@ describe('npm run explore accepts', () => {
     });
   });
 
+  test('a scope with read leases', () => {
+    const text = '--settled --no-commands --holders 2,3 --beats 3 --expiry --returns';
+    expect(readRequest(text.split(' ')).scope).toEqual({
+      ...DEFAULT_CORE_SCOPE,
+      settled: true,
+      commands: false,
+      holders: [2, 3],
+      beats: 3,
+      expiry: true,
+      returns: true,
+    });
+  });
+
   test('reductions to turn off', () => {
     const args = ['--without', 'selfAtOnce', '--without', 'deadMessages'];
     expect(readRequest(args)).toMatchObject({
@@ -41,6 +54,11 @@ describe('npm run explore accepts', () => {
     [['--proposers', '4']],
     [['--phase2', '4']],
     [['--without', 'haste']],
+    [['--holders', '4']],
+    [['--learners', '2,4']],
+    [['--collects']],
+    [['--expiry']],
+    [['--settled', '--non-voting', '1']],
     [['--speed']],
     [['more']],
   ])('but rejects %s', (args) => expect(() => readRequest(args)).toThrow(/./));
