@@ -72,7 +72,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     name: 'the read bound ignores shared votes',
     scope: { ...CALM, proposers: 1, reader: 3 },
     found: 'I15',
-    depth: 12,
+    depth: 11,
     mutations: [{ file: 'paxos/core-state.ts', find: '? role.sharedUpTo :', replace: '? 0 :' }],
   },
   {

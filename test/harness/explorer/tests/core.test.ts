@@ -60,19 +60,19 @@ describe('the core at small scope', () => {
     ['one proposer that crashes and restarts', COMES_BACK, 1_155],
     ['a stop that removes a replica', { ...STOP, proposers: 1 }, 233],
     ['a stop that adds a replica', { ...STOP, ...FOUR, proposers: 1 }, 29_364],
-    ['a read, and two proposers', { ...ONE_SLOT, reader: 3 }, 27_967],
-    ['a read at a member without a vote', { ...READ, nonVoting: [3] }, 3_169],
+    ['a read, and two proposers', { ...ONE_SLOT, reader: 3 }, 29_727],
+    ['a read at a member without a vote', { ...READ, nonVoting: [3] }, 7_581],
     ['a read at a replica that a stop removes', { ...STOP, proposers: 1, reader: 3 }, 2_517],
     ['a read at a replica that a stop keeps', { ...STOP, proposers: 1, reader: 2 }, 2_771],
     [
       'shared votes, and two replicas that both propose',
       { ...CALM, replicas: 2, reader: 2 },
-      3_146,
+      3_239,
     ],
     ['two proposers, where one vote chooses', { ...ONE_SLOT, phase2: 1 }, 252],
     ['two proposers, where one promise elects', { ...ONE_SLOT, phase2: 3 }, 3_445],
     ['a read, where one vote chooses', { ...READ, phase2: 1 }, 119],
-    ['a read, where only all votes choose', { ...READ, phase2: 3 }, 3_309],
+    ['a read, where only all votes choose', { ...READ, phase2: 3 }, 27_645],
     ['four slots, one proposer', { ...CALM, slots: 4, proposers: 1 }, 236],
   ])('%s', (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
@@ -80,10 +80,10 @@ describe('the core at small scope', () => {
 
   test.each([
     ['two slots', CALM, 89_910],
-    ['shared votes, a crash, and a read at a follower', { ...ONE_LEADER, reader: 3 }, 136_633],
-    ['shared votes, a crash, and a read at the leader', { ...ONE_LEADER, reader: 1 }, 167_424],
-    ['shared votes, where two of four choose', { ...READ, replicas: 4, phase2: 2 }, 100_261],
-    ['shared votes, and two proposers', { ...CALM, sharedVotes: true }, 130_112],
+    ['shared votes, a crash, and a read at a follower', { ...ONE_LEADER, reader: 3 }, 155_283],
+    ['shared votes, a crash, and a read at the leader', { ...ONE_LEADER, reader: 1 }, 183_840],
+    ['shared votes, where two of four choose', { ...READ, replicas: 4, phase2: 2 }, 118_845],
+    ['shared votes, and two proposers', { ...CALM, sharedVotes: true }, 173_144],
     ['a stop, and two proposers', STOP, 139_167],
     ['a read lease, and heartbeats of a replaced leader', GRANT_AND_RIVAL, 153_886],
   ])('%s', { tags: 'long' }, (_, scope, states) => {
@@ -101,7 +101,7 @@ describe('where leader and follower are not a quorum', () => {
   test.each([
     ['five voters, a write and a read', FIVE, 48_764],
     ['a quorum of all three, and a crash', { ...ALL_VOTES, crashes: 1 }, 4_308],
-    ['a learner without a vote, and a crash', SLOW_LEADER, 8_434],
+    ['a learner without a vote, and a crash', SLOW_LEADER, 9_332],
     ['a reader without a vote, and a rival', READ_AND_RIVAL, 4_248],
     ['a reader that a stop removes', READ_AND_STOP, 758],
   ])('%s', (_, scope, states) => {
@@ -119,7 +119,7 @@ describe('read leases', () => {
     [
       'a holder that leads and is a quorum alone',
       { ...HOLDER_LEADS, phase2: 1, proposers: 1, commands: true },
-      1,
+      669,
     ],
     ['three holders, and a rival', ALL_HOLD, 18_059],
     ['a lease that ends and is renewed', RENEWAL, 15_272],

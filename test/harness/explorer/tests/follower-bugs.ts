@@ -196,10 +196,10 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     mutations: [{ file: 'paxos/lease-holders.ts', find: 'nextBeat <= confirmed', replace: 'true' }],
   },
   {
-    name: 'a leader counts its own lease from the answer to its heartbeat',
+    name: 'a leader counts its own lease from now, not from its confirmed heartbeat',
     scope: HOLDER_LEADS,
     found: STALE_LEASE,
-    depth: 10,
+    depth: 8,
     mutations: [
       {
         file: 'paxos/held-lease.ts',
