@@ -21,7 +21,7 @@ import {
 } from '../../src/storage/state/state-meta.ts';
 import { type Added, Staging } from '../../src/storage/state/snapshot-staging.ts';
 import { StagingLock } from '../../src/storage/state/staged-state.ts';
-import type { StateView } from '../../src/storage/state/state-view.ts';
+import type { StatePart, StateView } from '../../src/storage/state/state-view.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import { engineStatus } from '../../src/storage/engine/open-engine.ts';
 import { flush, openState, page, write } from './calls.ts';
@@ -383,7 +383,7 @@ function viewOf(store: State): StateView {
 }
 
 function read(view: StateView, after: Uint8Array | undefined, maxBytes: number) {
-  return new Promise<{ entries: readonly Entry[]; more: boolean }>((resolve, reject) => {
+  return new Promise<StatePart>((resolve, reject) => {
     view.read(after, maxBytes, (error, part) => {
       if (error === undefined) resolve(part);
       else reject(error);
