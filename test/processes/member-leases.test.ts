@@ -52,8 +52,8 @@ function leased(replica: ReplicaProcess, value: string): Promise<boolean> {
 test('holders serve reads on both ports, and give their leases back when they stop', async () => {
   const cluster = await layOutCluster({ replicas: 4, founders: 3, etcd: true, settings: SETTINGS });
   const reader = cluster.replica(4);
-  reader.start();
   await cluster.startOnly([1, 2, 3]);
+  reader.start();
   const member = { ...addressOf(cluster, 4), role: 'nonVoting' };
   await until(
     'replica 4',

@@ -112,12 +112,12 @@ export function ReplicaCard(props: CardProps): JSX.Element {
       <div class="row">
         <h3>{text.name(id)}</h3>
         <RoleBadge {...props} />
-        <ReadLeaseBadge {...props} />
         {reachable && (
           <p class="fine dim">{isOwn ? text.own : <a href={webUiAt(clientUrl)}>{text.open}</a>}</p>
         )}
       </div>
       <Figures figures={figuresOf(member, report ?? undefined)} />
+      <ReadLeaseBadge {...props} />
       {catchUp !== undefined && <CatchUpProgress catchUp={catchUp} />}
       {!reachable && silentSinceMs !== undefined && <Silence sinceMs={silentSinceMs} />}
       {reachable && told?.missing !== undefined && <p class="fine">{text[told.missing]}</p>}
@@ -139,7 +139,11 @@ export function ReadLeaseBadge({
   const { holdsReadLease = false, readLeaseMs = 0 } = member;
   if (readLeaseMs === 0 || isLost) return null;
   const text = TEXT.value[holdsReadLease ? 'held' : 'notHeld'](readLeaseMs / 1000);
-  return <span class={`badge ${holdsReadLease ? 'good' : 'warn'}`}>{text}</span>;
+  return (
+    <div>
+      <span class={`badge ${holdsReadLease ? 'good' : 'warn'}`}>{text}</span>
+    </div>
+  );
 }
 
 function roleText({ isLeader, isLost, member }: RoleProps): string {

@@ -143,7 +143,7 @@ function MemberTable({ status }: { readonly status: ClusterStatus }): JSX.Elemen
                 member={member}
                 isLeader={member.id === leader}
                 isLost={member.id === lost}
-              />{' '}
+              />
               <ReadLeaseBadge member={member} isLost={member.id === lost} />
             </td>
             <td data-label={text.clientUrl} class="long">
@@ -155,7 +155,7 @@ function MemberTable({ status }: { readonly status: ClusterStatus }): JSX.Elemen
             <td data-label={text.lag}>{member.lag}</td>
             {mayChange && (
               <td>
-                <div class="row row-actions">
+                <div class="row row-actions members-actions">
                   {changesFor(member, leader).map((type) => (
                     <ChangeButton key={type} type={type} replica={member.id} look="small" />
                   ))}
