@@ -43,7 +43,7 @@ async function holder() {
     client,
     revision,
     user: { endpoints: http.url, tokenFile },
-    async status(target: string, token = ADMIN_TOKEN): Promise<number> {
+    status: async (target: string, token = ADMIN_TOKEN): Promise<number> => {
       const response = await fetch(http.url + target, {
         headers: { authorization: `Bearer ${token}` },
       });
@@ -51,7 +51,7 @@ async function holder() {
       return response.status;
     },
     /** The consistencies other than `local` that a request asks of the replica. */
-    async readsOf(request: () => Promise<unknown>): Promise<string> {
+    readsOf: async (request: () => Promise<unknown>): Promise<string> => {
       read.mockClear();
       await request();
       const asked = read.mock.calls.map(([{ consistency }]) => consistency);
@@ -77,7 +77,7 @@ test('reads of data with a valid token ask for the lease and nothing else', asyn
     () => ask('LeaseTimeToLive', { ID: 1 }, ADMIN),
     () => ask('Leader', { name: bytes('job') }, ADMIN).catch(String),
   ]) {
-    expect([`${request}`, await readsOf(request)]).toEqual([`${request}`, 'lease']);
+    expect([String(request), await readsOf(request)]).toEqual([String(request), 'lease']);
   }
 });
 
@@ -103,7 +103,7 @@ test('explicit reads, checks of tokens and health, backups and undo ask a quorum
     () => run(user, undo, `${revision + 1}`, { dryRun: true }),
     () => run(user, rollback, 'a', { to: `${revision}` }),
   ]) {
-    expect([`${request}`, await readsOf(request)]).toEqual([`${request}`, 'linearizable']);
+    expect([String(request), await readsOf(request)]).toEqual([String(request), 'linearizable']);
   }
   expect((await client.get('a'))?.text).toBe('1');
 });

@@ -194,8 +194,9 @@ function setReadLease(membership: Membership, id: ReplicaId, lengthMs: number): 
   return withMember(membership, withReadLease(member, lengthMs));
 }
 
-function withReadLease({ readLeaseMs: _, ...member }: Member, readLeaseMs = 0): Member {
-  return readLeaseMs === 0 ? member : { ...member, readLeaseMs };
+function withReadLease(member: Member, readLeaseMs = 0): Member {
+  const { readLeaseMs: _, ...rest } = member;
+  return readLeaseMs === 0 ? rest : { ...rest, readLeaseMs };
 }
 
 function raise(membership: Membership, level: Level): Changed | Refusal {
