@@ -31,6 +31,7 @@ import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from './replica/limits.ts'
 import { usableBytesOf } from './replica/memory-shares.ts';
 import type { Clock, Scheduler } from './replica/ports.ts';
 import { maxConnectionsOf } from './config/connection-limit.ts';
+import { LooseTimers } from './config/loose-timers.ts';
 import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
 import { memoryWarnings } from './config/memory-warnings.ts';
 import { readLeaseProblem } from './config/read-lease-length.ts';
@@ -84,10 +85,17 @@ const REVIEW_MS = 500;
 
 const CLOCK: Clock = { nowMs: () => performance.now() };
 
+const CHORES = new LooseTimers();
+/** Faster timers run only under load, where wake-ups are not worth saving. */
+const MIN_SHARED_MS = 50;
+
 const SCHEDULER: Scheduler = {
   defer: (run) => void setImmediate(run),
   every(intervalMs, run) {
-    const timer = setInterval(run, intervalMs);
+    const timer = setInterval(() => {
+      run();
+      if (intervalMs >= MIN_SHARED_MS) CHORES.fireDue();
+    }, intervalMs);
     return () => clearInterval(timer);
   },
 };
@@ -142,7 +150,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     const stopMs = STOP_SHARE * config.timing.closeMs;
     opened.push(() => new Promise((done) => host.close(stopMs, done)));
     let logged: readonly string[] = [];
-    const stopReviews = SCHEDULER.every(REVIEW_MS, () => {
+    const stopReviews = CHORES.every(REVIEW_MS, () => {
       const status = host.status();
       events.review(status.members);
       missingLeases.review(status, CLOCK.nowMs());
@@ -245,6 +253,7 @@ async function openEtcdPort(
     clock: CLOCK,
     version: config.listen.etcd.version,
     dataDir: parts.directory.path,
+    chores: CHORES,
     urlFile: join(parts.directory.path, 'etcd-urls.json'),
     warn: (text) => parts.options.logger.warn(text),
     tls: credentials.tls.client,
@@ -319,7 +328,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
       if (isOver) logger.info(`resolved: ${text}`);
       else logger.warn(text);
     },
-    timers: SYSTEM_TIMERS,
+    timers: { ...SYSTEM_TIMERS, afterAbout: CHORES.after },
     random: Math.random,
     limits: { queueBytes: config.limits.peerQueueBytes },
   });
@@ -334,7 +343,7 @@ function watchDisk({ config, logger }: ServerOptions, { path }: DataDirectory) {
   };
   const onFailed = (err: Error): void =>
     logger.warn({ err }, 'could not measure the free disk space');
-  return openDiskMonitor(path, { marks, onFailed });
+  return openDiskMonitor(path, { marks, onFailed, afterAbout: CHORES.after });
 }
 
 function reviewedWarnings({ api, host, missingLeases, options }: Parts): readonly string[] {
