@@ -1,6 +1,6 @@
 /** Generates the tables of the performance page from the saved run of the benchmark. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { chartOf } from '../pictures/chart.ts';
+import { chartOf } from './chart.ts';
 import { table } from './markdown.ts';
 import { reportParts } from './report.ts';
 import { readRun, type SavedRun, withRowsOf } from './saved-run.ts';

@@ -1,7 +1,7 @@
 /** The pictures of the READMEs, which `npm run pictures` makes. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { chartOf } from '../../scripts/pictures/chart.ts';
+import { chartOf } from '../../scripts/bench/chart.ts';
 
 const files = readdirSync('docs/pictures').map((name) => `docs/pictures/${name}`);
 
