@@ -4,9 +4,8 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { FETCH_STREAMS, type Level, levelOf } from '../../paxos/cluster-level.ts';
+import { FETCH_STREAMS, type Level, levelOf, XXH64_CHUNKS } from '../../paxos/cluster-level.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
-import { XXH64_CHUNKS } from '../../storage/state/snapshot-chunk.ts';
 import { StagingLock } from '../../storage/state/staged-state.ts';
 import type { StateMeta } from '../../storage/state/state-meta.ts';
 import type { State } from '../../storage/state/state.ts';

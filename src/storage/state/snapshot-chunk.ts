@@ -5,14 +5,11 @@
  */
 import { createHash, hash } from 'node:crypto';
 import { allocateNew } from '../../config/scratch.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
 import { xxh64 } from '../xxh64.ts';
 
-/** From this cluster level on, chunks have XXH64 digests. */
-export const XXH64_CHUNKS: Level = 6;
 const XXH64_DIGITS = 16;
 
 export type DigestKind = 'sha256' | 'xxh64';
