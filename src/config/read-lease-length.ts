@@ -21,7 +21,7 @@ export function readLeaseProblem(
   if (lengthMs < renewableMs) {
     const trips = roundTripMs === 0 ? '' : ` and two round trips of ${roundTripMs} ms`;
     return (
-      `${lease} would end before it is renewed, which takes three heartbeats of ` +
+      `${lease} could end before it is renewed, which takes up to three heartbeats of ` +
       `${heartbeatMs} ms${trips}: use at least ${renewableMs} ms`
     );
   }

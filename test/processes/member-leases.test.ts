@@ -67,7 +67,7 @@ test('holders serve reads on both ports, and give their leases back when they st
 
   const synod = new SynodCommand([follower.clientUrl]);
   const on = ['members', 'read-lease', '4', 'on', '--length'];
-  expect((await synod.run([...on, '10ms'])).stderr).toContain('would end before it is renewed');
+  expect((await synod.run([...on, '10ms'])).stderr).toContain('could end before it is renewed');
   expect(await synod.run([...on, `${LEASE_MS}ms`])).toMatchObject({ status: 0 });
   const lease = `members/${follower.id}/read-lease`;
   await done(() => order(cluster, first.id, 'PUT', lease, { lengthMs: LEASE_MS }));

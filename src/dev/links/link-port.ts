@@ -3,12 +3,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { isFromBrowser } from '../../transport/browser-requests.ts';
 import { sendProblem } from '../../transport/refusal.ts';
 import {
-  CHOSEN_PATH,
   CHOSEN_STREAM_PATH,
-  MEMBERSHIP_PATH,
-  PROBE_PATH,
-  SNAPSHOT_PATH,
+  HEARTBEATS_PATH,
   SNAPSHOT_STREAM_PATH,
+  STREAM_PATH,
 } from '../../transport/routes.ts';
 import { ExchangeRelay } from './exchange-relay.ts';
 import { FetchRelay } from './fetch-relay.ts';
@@ -17,12 +15,6 @@ import { StreamRelay } from './stream-relay.ts';
 import { Exchanges } from './upstream.ts';
 
 const MAX_CONNECTIONS = 1_024;
-const EXCHANGES: readonly (string | undefined)[] = [
-  CHOSEN_PATH,
-  SNAPSHOT_PATH,
-  PROBE_PATH,
-  MEMBERSHIP_PATH,
-];
 
 export class LinkPort {
   readonly #target: LinkTarget;
@@ -84,7 +76,8 @@ export class LinkPort {
     };
     const isFetch = request.url === CHOSEN_STREAM_PATH || request.url === SNAPSHOT_STREAM_PATH;
     if (isFetch) return void this.#relays.add(new FetchRelay(options));
-    const isExchange = request.method === 'POST' && EXCHANGES.includes(request.url);
+    const isStream = request.url === STREAM_PATH || request.url === HEARTBEATS_PATH;
+    const isExchange = request.method === 'POST' && !isStream;
     const relay = isExchange
       ? new ExchangeRelay(options, this.#exchanges)
       : new StreamRelay(options);

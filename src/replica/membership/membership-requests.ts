@@ -149,7 +149,7 @@ export class MembershipRequests {
     const { core } = loop;
     if (core.role.name !== 'leader') return done({ type: 'notApplied', reason: 'noLeader' });
     if (isInEffect(core.membership, order)) {
-      return done({ type: dryRun ? 'planned' : 'changed', report: this.#unchanged() });
+      return done({ type: dryRun ? 'planned' : 'changed', report: this.#unchanged(order) });
     }
     const incarnation = missing === undefined ? probed?.incarnation : UNKNOWN;
     const next = planChange(core.membership, order, incarnation);
@@ -208,11 +208,13 @@ export class MembershipRequests {
   }
 
   /** Reports a no-op for a change that is already in effect, so that retries succeed. */
-  #unchanged(): ChangeReport {
+  #unchanged(order: RequestedChange): ChangeReport {
     const { loop, peers } = this.#options;
     const { core } = loop;
     const report = reportOf(core.membership, peers.members(core));
-    return { epoch: core.membership.epoch, before: report, after: report, warnings: [] };
+    const problem = this.#leaseProblem(order);
+    const warnings = problem === undefined ? [] : [problem];
+    return { epoch: core.membership.epoch, before: report, after: report, warnings };
   }
 
   #leaseProblem(order: RequestedChange): string | undefined {

@@ -1,10 +1,13 @@
 /** Requests of one frame, with an answer of one frame. */
 import { afterEach, expect, it } from 'vitest';
+import * as routes from '../../../src/transport/routes.ts';
 import { closeAll, FakePeer, frame, openSetting, soon } from './link-kit.ts';
 
 const ASKED = frame(1, 2, 'fetchChosen');
 const ANSWER = `${frame(2, 1, 'answer')}\n`;
-const PATHS = ['chosen', 'snapshot', 'probe', 'order'].map((name) => `/paxos/v1/${name}`);
+const PATHS = Object.values(routes).filter((path) =>
+  /^\/paxos\/(?!.*(stream|heartbeats)$)/.test(path),
+);
 const CHOSEN = '/paxos/v1/chosen';
 
 afterEach(closeAll);

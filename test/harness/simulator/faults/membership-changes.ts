@@ -183,9 +183,10 @@ export function drawHolders(
       const { membership, role } = replica.core;
       if (role.name !== 'leader' || levelOf(membership) < FOLLOWER_LEASES) continue;
       if (namesHolders(membership) && !isDue) continue;
-      const members = membership.members.map(({ readLeaseMs: _, ...member }) =>
-        holders.has(member.id) ? { readLeaseMs, ...member } : member,
-      );
+      const members = membership.members.map((before) => {
+        const { readLeaseMs: _, ...member } = before;
+        return holders.has(member.id) ? { readLeaseMs, ...member } : member;
+      });
       const next = { ...membership, epoch: membership.epoch + 1, members };
       replica.change.start({ membership: next, deadlineMs: DEADLINE_MS, done: () => undefined });
     }
