@@ -37,9 +37,9 @@ export function publish(files: readonly string[]): void {
 }
 
 function setupTable({ environment, options, updates = [] }: SavedRun): string {
-  const lengths = [options, ...updates.map((one) => one.options)].map(
-    ({ rounds, seconds }) => `${rounds} of ${seconds} s each`,
-  );
+  const lengths = [options, ...updates.map((one) => one.options)]
+    .filter(({ measures }) => measures.some((name) => name !== 'catch-up'))
+    .map(({ rounds, seconds }) => `${rounds} of ${seconds} s each`);
   const { cores, etcd, memoryMiB, node, processor } = environment;
   const rows = [
     ['hardware', `${cores} cores (${processor}), ${Math.round(memoryMiB / 1024)} GiB`],
