@@ -234,7 +234,8 @@ test('the links of a local cluster relay a stream, and show that a slow frame is
   });
   onTestFinished(() => links.close());
   route(`http://127.0.0.1:${links.portTo(2)}`);
-  for (const slot of [1, 2, 3]) expect(await fetch(slot)).toBe(slot);
+  // This stream runs to its end, or a frame that it reads ahead could occupy the slow link.
+  for (const slot of [SLOTS - 2, SLOTS - 1, SLOTS]) expect(await fetch(slot)).toBe(slot);
   links.setRules(2, 1, { bytesPerSecond: 10_000 });
   let pieces = 0;
   const slow = fetch(SLOTS, () => (pieces += 1) > 0);
