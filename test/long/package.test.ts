@@ -246,7 +246,8 @@ test.for([
 
     run(project, 'npm init -y');
     run(project, readmeCommand(/npm install [^`]*git\+URL/).replace('URL', `file://${source}`));
-    const files = 'find node_modules/synod -type f | sort';
+    // Some dependencies publish a changelog that their `files` lacks, so `npm pack` leaves it out.
+    const files = `find node_modules/synod -type f ! -path '*/node_modules/*/CHANGELOG.md' | sort`;
     expect(run(project, files)).toBe(run(`${prefix}/lib`, files));
     expect(run(prefix, 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
     for (const folder of [project, `${prefix}/lib`]) {
