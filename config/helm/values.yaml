@@ -1,7 +1,7 @@
 # docs/guide/containers.md has the commands. NAME is the name of the release, followed by "-synod"
 # unless it contains that word. It has at most 47 characters.
 
-# Required: the image that you have built, such as registry.example/synod:0.6.0.
+# Required: the image that you have built, such as registry.example/synod:0.7.0.
 image: ''
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
