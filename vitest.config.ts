@@ -7,7 +7,7 @@ const LONG_MS = 600_000;
  * Each of these fills two cores and has a time limit. The upgrade has 64 clients, and the guides
  * install the package on several machines.
  */
-const ALONE = 'test/long/{rolling-upgrade,package-servers,backup-guide}.test.ts';
+const ALONE = 'test/{upgrade,package}/**/*.test.ts';
 
 /** The layers that replicate and store data, below the APIs. */
 const CORE = 'test/{paxos,kv,storage,transport,replica,host}/**/*.test.ts';
@@ -113,7 +113,7 @@ export default defineConfig({
             'test/http/**',
             'test/processes/**',
             'test/harness/simulator/tests/**',
-            'test/long/**',
+            'test/{search,cluster,commands,compatibility,docker,upgrade,package}/**',
             'test/browser/**',
           ],
         },
@@ -148,7 +148,7 @@ export default defineConfig({
         test: {
           ...slow,
           name: 'long',
-          include: ['test/long/**/*.test.ts', 'test/browser/**/*.test.ts'],
+          include: ['test/{search,cluster,commands,compatibility,docker,upgrade,package}/**/*.test.ts', 'test/browser/**/*.test.ts'],
           exclude: [...common.exclude, ALONE],
           maxWorkers: 2,
           sequence: { groupOrder: 2 },

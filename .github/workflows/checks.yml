@@ -82,4 +82,4 @@ jobs:
         with:
           node-version: 26
       - run: npm ci --ignore-scripts --no-audit --no-fund
-      - run: npx vitest run test/long/docker.test.ts
+      - run: npx vitest run test/docker/docker.test.ts

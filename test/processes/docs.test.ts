@@ -109,7 +109,7 @@ describe('on a local cluster', () => {
   });
 });
 
-/** test/long/package-servers.test.ts runs the other commands of this page, on a secured cluster. */
+/** test/package/package-servers.test.ts runs the other commands of this page, on a secured cluster. */
 describe('docs/guide/operations.md', () => {
   const PAGE = 'docs/guide/operations.md';
 

@@ -1,4 +1,4 @@
-/** What `npm pack` puts into the package. `test/long/package.test.ts` installs it. */
+/** What `npm pack` puts into the package. `test/package/package.test.ts` installs it. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,

@@ -58,7 +58,7 @@ describe('the README', () => {
   test('has no commands that this test does not run', () => {
     const needs = blocks.map((block) => block.needs).toSorted();
     expect(needs).toEqual(['', '', '', '', 'checks', 'docker', 'install', 'replicas']);
-    // test/long/package-servers.test.ts installs the package, and embed.test.ts runs the program.
+    // test/package/package-servers.test.ts installs the package, and embed.test.ts runs the program.
     expect([...readme.matchAll(/^```/gm)]).toHaveLength(2 * (blocks.length + 1));
   });
 

@@ -30,15 +30,15 @@
  * Results of 0.5.0:
  * - etcd watches got progress notifications that they had not asked for
  *   (test/etcd/watch/watch-stream.test.ts).
- * - A key of 1,025 bytes was too long even to read (test/long/long-keys.test.ts).
+ * - A key of 1,025 bytes was too long even to read (test/cluster/long-keys.test.ts).
  * - A replica that could not serve took gRPC calls (test/etcd/listener/grpc-gate.test.ts), kept
  *   watches with `require-leader` (test/http/outage.test.ts), and passed `synod health` and
- *   `etcdctl endpoint health --cluster` (test/long/sick-replica/synod.test.ts).
+ *   `etcdctl endpoint health --cluster` (test/cluster/sick-replica/synod.test.ts).
  * - A removed replica kept its clients' connections (test/http/removed-replica.test.ts), and failed
  *   gRPC calls that are now resent (test/etcd/listener/grpc-gate.test.ts).
  * - A burst was refused instead of queued (test/api/request-queues.test.ts).
  * - A state that came into doubt was still sent as a backup (test/host/backup.test.ts).
- * - A replica that had diverged kept its watches open (test/long/copied-directory.test.ts).
+ * - A replica that had diverged kept its watches open (test/cluster/copied-directory.test.ts).
  * - `--keep` and `--retain` deleted good backups, `--to TIME` restored the wrong moment, and a folder
  *   with several clusters was a source (test/harness/simulator/tests/backups.test.ts).
  * - An archive won over a newer backup beside it, and could be begun with recipients that nobody can
@@ -48,13 +48,13 @@
  * - An ambiguous time was resolved silently (test/cli/prefix-history.test.ts,
  *   test/cli/moment-argument.test.ts).
  * - An interrupted restore left its files (test/processes/restore.test.ts). A restored cluster, or a
- *   backup from the future, was not overdue (test/package/alerts.test.ts).
+ *   backup from the future, was not overdue (test/config/alerts.test.ts).
  * - An S3 quota, a 501 and an invalid proxy had other statuses (test/backup/s3-providers.test.ts).
  * - `putJson` wrote bytes as an object, and values such as a `RegExp` or an invalid `Date` as `{}` or
  *   `null` (test/client/arguments.test.ts).
  * - A JSON body with a byte order mark was refused (test/http/strict-json.test.ts).
  * - In Bun and Deno, a write was sent twice or wrongly reported as not applied, if its connection broke
- *   (test/long/client-runtimes.test.ts).
+ *   (test/package/client-runtimes.test.ts).
  * - `synod access` changed a token although it could not write `--output` (test/cli/access.test.ts).
  * - `synod watch` passed on an inherited `SYNOD_VALUE` (test/processes/command.test.ts).
  * - Clock and disk faults reported success without taking effect (test/dev/shim/preload.test.ts).
