@@ -3,11 +3,25 @@ import { defineConfig, type Plugin } from 'vitest/config';
 
 const LONG_MS = 600_000;
 
-/**
- * Each of these fills two cores and has a time limit. The upgrade has 64 clients, and the guides
- * install the package on several machines.
- */
-const ALONE = 'test/{upgrade,package}/**/*.test.ts';
+/** The suites that have a folder in `test`, and how many of their files run at a time. */
+const FOLDERS = {
+  setup: 2,
+  search: 2,
+  commands: 2,
+  cluster: 2,
+  browser: 2,
+  compatibility: 2,
+  package: 1,
+  upgrade: 1,
+  torture: 1,
+  docker: 1,
+};
+
+/** Each of these fills two cores, and would cause elections in a cluster beside it. */
+const ALONE = 'test/cluster/{large-deletes,memory-limit,rolling-restart}.test.ts';
+
+/** A tag moves a slow test from its file's suite to the suite of that name. */
+const TAGS = ['search', 'commands', 'cluster', 'torture', 'upgrade', 'package'];
 
 /** The layers that replicate and store data, below the APIs. */
 const CORE = 'test/{paxos,kv,storage,transport,replica,host}/**/*.test.ts';
@@ -24,7 +38,7 @@ const HEAVY = [
 const HOUSE = ['test/house/**/*.test.ts', 'test/scripts/entries.test.ts'];
 
 /** Real clusters that serve clients, and whose leader is killed or paused. */
-const CLUSTER = 'test/processes/{any-replica,crash,paused-leader}.test.ts';
+const FAILOVER = 'test/processes/{any-replica,crash,paused-leader}.test.ts';
 
 /** Models that own the clock and `Math.random`, which clients left by other files would use too. */
 const ISOLATED = 'test/client/model.test.ts';
@@ -48,13 +62,7 @@ const common = {
   // A worker keeps what it loaded: to load all anew for each file cost half of the time of `unit`.
   // So no module may remember what one file did; what a file must do once is a setup file.
   isolate: false,
-  tags: [
-    {
-      name: 'long',
-      description: 'run only by `npm run test:long`',
-      timeout: LONG_MS,
-    },
-  ],
+  tags: TAGS.map((name) => ({ name, timeout: LONG_MS })),
 };
 
 const processes = {
@@ -75,12 +83,8 @@ const slow = {
 
 /**
  * Each test file is in exactly one project: `unit` takes those that no other project includes.
- * `http` checks every response against the OpenAPI document. scripts/check.mjs assigns the projects
- * to the npm scripts.
- *
- * `npm run test:long` runs what is slow and rarely finds anything: the projects `long` and
- * `alone`, and the tests of the other projects that have the tag `long`. A test or a suite gets it
- * by `{ tags: 'long' }`, and a whole file by the line `@module-tag` with that name in a comment.
+ * `http` checks every response against the OpenAPI document. scripts/check/suites.mjs assigns the
+ * projects and the tags to suites.
  */
 export default defineConfig({
   test: {
@@ -113,8 +117,7 @@ export default defineConfig({
             'test/http/**',
             'test/processes/**',
             'test/harness/simulator/tests/**',
-            'test/{search,cluster,commands,compatibility,docker,upgrade,package}/**',
-            'test/browser/**',
+            ...Object.keys(FOLDERS).map((name) => `test/${name}/**`),
           ],
         },
       },
@@ -135,32 +138,32 @@ export default defineConfig({
           testTimeout: 120_000,
         },
       },
-      { test: { ...processes, name: 'cluster', include: [CLUSTER] } },
+      { test: { ...processes, name: 'failover', include: [FAILOVER] } },
       {
         test: {
           ...processes,
           name: 'processes',
           include: ['test/processes/**/*.test.ts'],
-          exclude: [...common.exclude, CLUSTER],
+          exclude: [...common.exclude, FAILOVER],
         },
       },
-      {
+      ...Object.entries(FOLDERS).map(([name, maxWorkers], at) => ({
         test: {
           ...slow,
-          name: 'long',
-          include: ['test/{search,cluster,commands,compatibility,docker,upgrade,package}/**/*.test.ts', 'test/browser/**/*.test.ts'],
+          name,
+          include: [`test/${name}/**/*.test.ts`],
           exclude: [...common.exclude, ALONE],
-          maxWorkers: 2,
-          sequence: { groupOrder: 2 },
+          maxWorkers,
+          sequence: { groupOrder: 3 + at },
         },
-      },
+      })),
       {
         test: {
           ...slow,
-          name: 'alone',
+          name: 'cluster-alone',
           include: [ALONE],
           maxWorkers: 1,
-          sequence: { groupOrder: 3 },
+          sequence: { groupOrder: 2 },
         },
       },
     ].map(({ test }) => ({ test, plugins: [seededFastCheck] })),

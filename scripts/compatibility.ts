@@ -24,6 +24,7 @@ import { HAPROXY, NGINX } from '../test/harness/compatibility/proxies.ts';
 import { PYTHON } from '../test/harness/compatibility/python.ts';
 import { Sandbox, type SandboxOptions } from '../test/harness/compatibility/sandbox.ts';
 import { TRAEFIK } from '../test/harness/compatibility/traefik.ts';
+import { addFetchedTools } from '../test/harness/processes/fetched-tools.ts';
 
 const NAMES = [
   'etcdctl',
@@ -79,7 +80,7 @@ Exit status: 0 if no check failed, 1 if one did, 2 for wrong usage.`;
 const command = scriptCommand(
   'npm run compatibility --',
   'Runs clients of etcd against three replicas with the etcd port. A part is skipped if its programs ' +
-    'are not in PATH. Without a part, all of them run.',
+    'are neither in PATH nor in runs/tools. Without a part, all of them run, but pods only with --image.',
   EPILOGUE,
 )
   .addArgument(new Argument('[part...]').choices(NAMES))
@@ -114,9 +115,11 @@ async function run(): Promise<number> {
     if (asked.length === 0 || asked.includes(part)) continue;
     command.refuseUnused((name) => names.some((one) => one === name), `without the part ${part}`);
   }
+  addFetchedTools(process.env);
   const checks = new Checks(console.log);
   const directory = mkdtempSync(join(tmpdir(), 'synod-compatibility-'));
-  for (const name of NAMES.filter((one) => asked.length === 0 || asked.includes(one))) {
+  const usual = NAMES.filter((one) => one !== 'pods' || options.image !== undefined);
+  for (const name of asked.length === 0 ? usual : NAMES.filter((one) => asked.includes(one))) {
     await runPart(name, { ...options, checks, directory });
   }
   if (checks.hasFailed) console.log(`The logs are in ${directory}`);

@@ -188,7 +188,7 @@ describe('uploads', () => {
 
   test(
     '1,000 parts hold 31 GiB, and a server that takes no more is explained',
-    { tags: 'long' },
+    { tags: 'commands' },
     async () => {
       const { requests, store } = await provider(({ query }) =>
         Number(query.get('partNumber')) > 1_000 ? refusal(400, 'InvalidArgument') : undefined,

@@ -163,7 +163,7 @@ test('undo and rollback write what the model does, and say "ok" only if that is 
   await expect(fc.assert(await propertyOf(REAL), options)).resolves.toBeUndefined();
 });
 
-test('undo and rollback match the model in many more histories', { tags: 'long' }, async () => {
+test('undo and rollback match the model in many more histories', { tags: 'search' }, async () => {
   await expect(fc.assert(await propertyOf(REAL), { numRuns: 400 })).resolves.toBeUndefined();
 });
 
@@ -178,7 +178,7 @@ test.for([
     bug: UNDO_IGNORES_RIGHTS,
     shown: { prefix: '' },
   },
-])('the model finds $name', { tags: 'long' }, async ({ bug, shown }) => {
+])('the model finds $name', { tags: 'search' }, async ({ bug, shown }) => {
   const modules = [
     'cli/session.ts',
     'cli/keys/undo/undo.ts',

@@ -70,21 +70,6 @@ describe('--check', () => {
   });
 });
 
-function checkWith(option: string) {
-  return spawnSync(process.execPath, ['scripts/check.mjs', option], { encoding: 'utf8' });
-}
-
-test('npm run check prints its help without a build', () => {
-  expect(checkWith('--help')).toMatchObject({
-    status: 0,
-    stdout: expect.stringMatching(/^usage: /),
-  });
-  expect(checkWith('--lnog')).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining('--long'),
-  });
-});
-
 describe('a restore', () => {
   test.each([
     [['--config', 'config/replica-1.json'], '--file: name the backup'],

@@ -74,7 +74,7 @@ test('the holder is the short text of an election, if the token may read its key
 
 test(
   'a page with long queues ends early, and the next one continues it',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const { replica, store } = await startStore();
     for (let at = 10; at < 27; at += 1) {

@@ -38,7 +38,7 @@ test('a replica rejoins on an empty disk, and again on its old one, whose data i
 
 test(
   'without autoRejoin, a replica warns that its disk was replaced',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const cluster = await startCluster({ replicas: 3 });
     const replica = cluster.replica(3);

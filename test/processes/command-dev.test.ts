@@ -11,7 +11,7 @@ const LIMIT_MS = 30_000;
 
 test(
   'a cluster in an empty folder, a fault, a backup, and a new cluster from it',
-  { tags: 'long' },
+  { tags: 'commands' },
   async () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'synod-dev-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));

@@ -1,6 +1,6 @@
 /**
- * `synod import --from-etcd`, with the etcd port of another Synod as the source. test/long has the
- * tests with a real etcd and a real Consul.
+ * `synod import --from-etcd`, with the etcd port of another Synod as the source. test/compatibility
+ * has the tests with a real etcd and a real Consul.
  */
 import { expect, test } from 'vitest';
 import { freePorts } from '../../src/dev/processes/ports.ts';
@@ -29,7 +29,7 @@ function both(prefix: string) {
 
 test(
   'copies, catches up, and leaves alone what clients of Synod wrote',
-  { tags: 'long' },
+  { tags: 'commands' },
   async () => {
     const { copy, etcd, store } = both('a/');
     await etcd.putMany('a/', 100);
@@ -93,7 +93,7 @@ test('does not attach keys to another lease that has the same id', async () => {
   expect(await store.count('taken/')).toBe(0);
 });
 
-test('says what is wrong with the source or the options', { tags: 'long' }, async () => {
+test('says what is wrong with the source or the options', { tags: 'commands' }, async () => {
   const { url } = both('');
   const [port] = await freePorts(1);
   const cases: readonly (readonly [line: string, status: number, text: string])[] = [

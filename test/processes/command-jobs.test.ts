@@ -1,4 +1,4 @@
-/** The programs that `lock`, `elect` and `watch` run. Those that take long are in test/long. */
+/** The programs that `lock`, `elect` and `watch` run. The slow cases are in test/commands. */
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { processesOfPs } from '../../src/cli/coordination/process-family.ts';

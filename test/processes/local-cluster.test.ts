@@ -27,7 +27,7 @@ function leaderOf(port: number): Promise<number> {
 
 test(
   'prints examples, keeps its data over a restart, and deletes it with --fresh',
-  { tags: 'long' },
+  { tags: 'commands' },
   async () => {
     const folder = makeFolder();
     const port = await freeBasePort();
@@ -95,7 +95,7 @@ test('restarts a replica that crashed, but not one that a fault killed', async (
   expect(await get(urlOf(port, leader))).toBe('before');
 });
 
-test('pauses and resumes replicas, and stops even a paused one', { tags: 'long' }, async () => {
+test('pauses and resumes replicas, and stops even a paused one', { tags: 'commands' }, async () => {
   const folder = makeFolder();
   const port = await freeBasePort();
   const launcher = await new LauncherProcess(folder, '--port', String(port)).ready();
@@ -122,7 +122,7 @@ test('pauses and resumes replicas, and stops even a paused one', { tags: 'long' 
 
 test(
   'replicas end when their launcher is killed, and the next launcher takes over',
-  { tags: 'long' },
+  { tags: 'commands' },
   async () => {
     const folder = makeFolder();
     const port = await freeBasePort();
@@ -143,7 +143,7 @@ test(
   },
 );
 
-test('reports what is wrong before it starts anything', { tags: 'long' }, async () => {
+test('reports what is wrong before it starts anything', { tags: 'commands' }, async () => {
   const folder = makeFolder();
   const port = await freeBasePort();
   const server = net.createServer().listen(port + 11, '127.0.0.1');

@@ -100,7 +100,7 @@ test('an election is counted and logged, and the old leader has the same sizes a
 
 test.skipIf(missing !== undefined)(
   'a slow disk is logged, and `synod health` names it',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const slow = await layOutCluster({ replicas: 1 });
     const replica = slow.replica(1);
@@ -126,7 +126,7 @@ test.skipIf(missing !== undefined)(
 
 test(
   'a write to a frozen leader is counted, and `synod health` names that replica',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const frozen = await cluster().leader();
     const others = await cluster().followers();

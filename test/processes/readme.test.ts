@@ -136,7 +136,7 @@ describe('the README', () => {
     expect(await isReady(urlOf(1))).toBe(true);
   });
 
-  test('each file in config/ starts a replica', { tags: 'long' }, async () => {
+  test('each file in config/ starts a replica', { tags: 'commands' }, async () => {
     const port = await freeBasePort();
     const folder = makeFolder();
     const members = IDS.map((id) => ({
@@ -163,7 +163,7 @@ describe('the README', () => {
 
   test(
     'the commands for Docker, here and in docs/guide/containers.md, work with a fake docker',
-    { tags: 'long' },
+    { tags: 'commands' },
     async () => {
       const { folder, port, urlOf } = clusterOf();
       const { env, calls } = fakeDocker(folder, port);

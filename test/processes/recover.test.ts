@@ -38,7 +38,7 @@ function inDirectory(cluster: ReplicaCluster, id: number, dataDir: string): Repl
 
 it(
   'begins a new epoch with the only remaining directory, and fences the old one',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const cluster = await startCluster();
     const clients = clientsOf(cluster);

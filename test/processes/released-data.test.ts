@@ -208,7 +208,7 @@ describe('the archive of release ed42f289', () => {
 
 it.each(['1af4307', '73bd81f6', 'fe121f92', 'ed42f289'])(
   'two restores of %s give out no number twice',
-  { tags: 'long' },
+  { tags: 'upgrade' },
   async (release) => {
     const first = await numbersAfterRestore(release);
     expect(Math.min(...first)).toBeGreaterThan(1_000_000_000);

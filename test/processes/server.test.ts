@@ -51,12 +51,9 @@ test('a replica keeps its data after SIGKILL', async () => {
   expect(await (await fetch(`${second.clientUrl}/v1/kv/a`)).text()).toBe('b');
 });
 
-const storesCode = 'flushCompileCache' in nodeModule;
-if (!storesCode) console.error('SKIPPED: this version of Node stores no compiled code');
-
-test.runIf(storesCode)(
-  'a killed replica has stored its compiled code for the next start',
-  async () => {
+// Node 20 has no compile cache, so there is nothing to test or to skip.
+if ('flushCompileCache' in nodeModule) {
+  test('a killed replica has stored its compiled code for the next start', async () => {
     const cache = makeFolder();
     const options = { env: { NODE_COMPILE_CACHE: cache } };
     const replica = await new SingleReplica(makeFolder(), await freeBasePort(), options).ready();
@@ -69,8 +66,8 @@ test.runIf(storesCode)(
     replica.signal('SIGKILL');
     await replica.child.ended;
     expect(found()).toBeDefined();
-  },
-);
+  });
+}
 
 test('values and secrets appear neither in the log nor in the command line', async () => {
   const replica = await (await startReplica('--log-level', 'trace')).ready();
@@ -111,7 +108,7 @@ test('a wrong configuration is refused with the name of the setting and status 2
 
 test(
   'a port in use, or the directory of another replica, is reported in one line',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const folder = makeFolder();
     const port = await freeBasePort();
@@ -170,7 +167,7 @@ test('a second signal ends the process at once', async () => {
 
 test(
   'a client that never finishes its request cannot keep the process alive',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const replica = await (await startReplica('--timing-close-ms', '2000')).ready();
     await sendHalf(replica, '/v1/kv/never');

@@ -27,7 +27,7 @@ test('a replica with a full log disk serves, counts dropped lines, and ends norm
   expect(await replica.child.ended).toBe(0);
 });
 
-test('a replica whose log is not read serves, and ends normally', { tags: 'long' }, async () => {
+test('a replica whose log is not read serves, and ends normally', { tags: 'cluster' }, async () => {
   const pipe = openPipe();
   fill(pipe.writer);
   const replica = new SingleReplica(makeFolder(), await freeBasePort(), {
@@ -41,7 +41,7 @@ test('a replica whose log is not read serves, and ends normally', { tags: 'long'
 
 test(
   'the audit reaches a reader that only begins to read during the shutdown',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const [pipe, token, count] = [openPipe(), 'the-admin-token-of-this-test', 400];
     const options = { logFile: pipe.path, env: { SYNOD_ADMIN_TOKEN: token } };

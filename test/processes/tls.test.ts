@@ -58,7 +58,7 @@ async function isWell(cluster: ReplicaCluster): Promise<void> {
 
 test(
   'a running cluster moves to TLS one replica at a time, and back, without lost writes',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const cluster = await startCluster();
     const folder = path.dirname(cluster.replica(1).plan.configFile);
@@ -146,7 +146,7 @@ function validTo(socket: object): unknown {
 
 test(
   'a replica takes a new certificate on SIGHUP or by itself, and keeps the old one if the new is wrong',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const folder = path.join(makeFolder(), '..');
     const made = await makeCertificates(folder, { hosts: [], days: 3 });
@@ -218,7 +218,7 @@ test('a client port that is open to other machines is reported once in the log, 
 
 test(
   'the secret of a running cluster is changed by writing it into the file of each replica',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const cluster = await startCluster();
     const clients = clientsOf(cluster);

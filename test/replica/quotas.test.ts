@@ -50,7 +50,7 @@ test('above a lowered quota, keys can be overwritten, renamed, shrunk and delete
 
 test(
   'one quota too many is refused, while the others can still change',
-  { tags: 'long' },
+  { tags: 'cluster' },
   async () => {
     const { apply } = await replicaAt(6);
     for (let at = 0; at < MAX_QUOTAS; at += 1) await apply(quota(`${at}`));

@@ -144,7 +144,7 @@ test('builds only new or changed source, and explains what to run without a comp
 
 test(
   'after npm ci, builds where there is a compiler, and otherwise does nothing',
-  { tags: 'long' },
+  { tags: 'package' },
   () => {
     const { postprepare } = JSON.parse(readFileSync('package.json', 'utf8')).scripts;
     expect(postprepare).toMatch(/scripts\/build\.mjs.* --if-possible$/);
@@ -160,7 +160,7 @@ test(
 
 test(
   'never mistakes a build of version 0.1.0 for its own after an upgrade or downgrade',
-  { tags: 'long' },
+  { tags: 'package' },
   () => {
     const checkout = new Checkout();
     checkout.writeSource('src/main.ts', 'released');
@@ -185,7 +185,7 @@ test(
 
 test(
   'a failed build does not leave the server of an earlier version behind',
-  { tags: 'long' },
+  { tags: 'package' },
   () => {
     const checkout = new Checkout();
     checkout.writeSource('src/main.ts', 'first');

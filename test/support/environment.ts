@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
+import { addFetchedTools } from '../harness/processes/fetched-tools.ts';
 
 const PROXY = /_PROXY$/i;
 const CLOUD = /^(AWS|OTEL)_/;
@@ -25,7 +26,7 @@ export function isolate(env: NodeJS.ProcessEnv, home: string): void {
   });
 }
 
-/** With the user's home and proxy, for the package managers that some long tests run. */
+/** With the user's home and proxy, for the package managers that some tests run. */
 export function installEnvironment(): NodeJS.ProcessEnv {
   return { ...process.env, ...JSON.parse(process.env['TEST_INSTALL_VARIABLES'] ?? '{}') };
 }
@@ -33,5 +34,6 @@ export function installEnvironment(): NodeJS.ProcessEnv {
 export function setup(): () => void {
   const home = mkdtempSync(path.join(tmpdir(), 'synod-home-'));
   isolate(process.env, home);
+  addFetchedTools(process.env);
   return () => rmSync(home, { recursive: true, force: true, maxRetries: 5 });
 }

@@ -129,7 +129,7 @@ esac
 
 test(
   'the first link fault opens the links and moves the members there; heal moves them back',
-  { tags: 'long' },
+  { tags: 'commands' },
   async () => {
     const cluster = composeCluster(CHECKOUT);
     const lines: string[] = [];

@@ -1,7 +1,7 @@
 /**
  * A simulated power cut loses only data that was not synced, or that a lying disk did not sync.
  *
- * @module-tag long
+ * @module-tag torture
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
  * Makes file operations of Node and of LevelDB fail, hang, or kill the process.
  *
- * @module-tag long
+ * @module-tag torture
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

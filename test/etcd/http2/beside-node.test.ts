@@ -210,6 +210,6 @@ test('with one damaged frame they differ only in known ways', async () => {
   expect(await unexplained(150)).toEqual([]);
 });
 
-test('the same with many seeds', { tags: 'long' }, async () => {
+test('the same with many seeds', { tags: 'search' }, async () => {
   expect(await unexplained(5000)).toEqual([]);
 });

@@ -46,7 +46,7 @@ export class Checks {
 
   skip(name: string, why: string): void {
     this.#skipped.push(name);
-    this.#say(`skipped  ${name}: ${why}`);
+    this.#say(`SKIPPED  ${name}: ${why}`);
   }
 
   note(text: string): void {

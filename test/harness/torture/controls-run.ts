@@ -40,7 +40,7 @@ export async function runControls(options: TortureOptions, say: Say): Promise<bo
     say(describeTried(tried));
     const { skipped } = tried.verdict;
     if (skipped === null) note(control.name, whatIsWrong(control, tried.verdict));
-    else say(`control ${control.name}: SKIPPED: ${skipped}`);
+    else say(`control ${control.name}: not run`);
   }
   if (only === undefined || only === DAMAGED) {
     for (const [workload, wrong] of await runDamaged(options, say)) {

@@ -15,7 +15,7 @@ const unwatched = (): void => undefined;
 test.each([
   { name: 'although many short scans must skip newer keys', newer: 15, ms: 10 },
   { name: 'although one scan must skip many deleted keys', newer: 0, ms: 3_000 },
-])('a state is sent completely $name', { tags: 'long' }, async ({ newer, ms }) => {
+])('a state is sent completely $name', { tags: 'cluster' }, async ({ newer, ms }) => {
   const time = new VirtualTime();
   const database = new MemoryDatabase();
   const scan = database.scan.bind(database);

@@ -46,7 +46,7 @@ describe('the four tests of the source', () => {
     }
   });
 
-  it('three proposers compete in three instances', { tags: 'long' }, async () => {
+  it('three proposers compete in three instances', { tags: 'cluster' }, async () => {
     const outcomes = await duel(await start({ ...ONE, proposers: 3 }));
     for (const { values, learned } of outcomes) {
       expect(learned).toEqual(Array(5).fill(learned[0]));
@@ -56,7 +56,7 @@ describe('the four tests of the source', () => {
 
   it(
     'three proposers compete in three instances while 30 % of the connections are dropped',
-    { tags: 'long' },
+    { tags: 'cluster' },
     async () => {
       const actors = await start({ ...ONE, proposers: 3, drop: 30 });
       for (const { values, learned } of await duel(actors)) {

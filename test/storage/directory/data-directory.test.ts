@@ -364,11 +364,18 @@ describe('a data directory', () => {
     });
   });
 
-  it('does not open a directory that it has no permission to read', async ({ skip }) => {
-    skip(process.getuid?.() === 0, 'root can read a file without permission');
-    await createIt();
-    chmodSync(join(path, 'identity.json'), 0o000);
-    await expect(openIt()).rejects.toThrow(/cannot use .*identity.json/);
+  it('does not open a directory that it has no permission to read', async () => {
+    // Root can read a file without permission, so it acts as another user.
+    const user = process.geteuid?.();
+    chmodSync(root, 0o777);
+    if (user === 0) process.seteuid?.('nobody');
+    try {
+      await createIt();
+      chmodSync(join(path, 'identity.json'), 0o000);
+      await expect(openIt()).rejects.toThrow(/cannot use .*identity.json/);
+    } finally {
+      if (user === 0) process.seteuid?.(0);
+    }
   });
 });
 

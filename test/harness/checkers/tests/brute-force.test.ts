@@ -1,7 +1,7 @@
 /**
  * Compares the checker with a slow one that tries every order, on many small histories.
  *
- * @module-tag long
+ * @module-tag search
  */
 import { describe, expect, it } from 'vitest';
 import { attemptsOf } from '../attempt.ts';

@@ -10,12 +10,17 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { startChild } from '../../../../src/dev/processes/child.ts';
 import { freePorts } from '../../../../src/dev/processes/ports.ts';
+import { FETCHED_TOOLS } from '../../processes/fetched-tools.ts';
 import { ReplicaCluster } from '../../processes/replica-cluster.ts';
 import { bareEnvironment, findProgram } from '../programs.ts';
 import { type Part, type Sandbox, urlsOf } from '../sandbox.ts';
 
-const GOPATH = process.env['GOPATH'] ?? '/usr/share/gocode';
 const PACKAGE = 'k8s.io/apiserver/pkg/storage/etcd3';
+const DEBIAN_GOPATH = '/usr/share/gocode';
+const GOPATH =
+  [process.env['GOPATH'], join(FETCHED_TOOLS, 'kubernetes-source', DEBIAN_GOPATH)].find(
+    (folder) => folder !== undefined && existsSync(join(folder, 'src', PACKAGE)),
+  ) ?? DEBIAN_GOPATH;
 const REPLACED = join(GOPATH, 'src', PACKAGE, 'testserver', 'test_server.go');
 
 export const STORAGE_TESTS: Part = {

@@ -1,7 +1,7 @@
 /**
  * The explorer finds each planted bug by the named invariant, on a path of the known length.
  *
- * @module-tag long
+ * @module-tag search
  */
 import { describe, expect, test } from 'vitest';
 import type * as core from '../core/core-system.ts';

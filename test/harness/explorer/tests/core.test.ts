@@ -86,7 +86,7 @@ describe('the core at small scope', () => {
     ['shared votes, and two proposers', { ...CALM, sharedVotes: true }, 173_144],
     ['a stop, and two proposers', STOP, 139_167],
     ['a read lease, and heartbeats of a replaced leader', GRANT_AND_RIVAL, 153_886],
-  ])('%s', { tags: 'long' }, (_, scope, states) => {
+  ])('%s', { tags: 'search' }, (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
   });
 

@@ -34,7 +34,7 @@ test('followed to the letter, the rules of each text choose only one value', () 
 
 test(
   'if a promise reports the last vote and accepting promises nothing, two values are chosen',
-  { tags: 'long' },
+  { tags: 'search' },
   () => {
     const path = without('voteBinds', 'reportsHighest').violation?.path ?? [];
     expect(path.slice(-7)).toEqual([
@@ -51,7 +51,7 @@ test(
 
 test.each<Clause>(['voteBinds', 'reportsHighest'])(
   '%s alone may be left out',
-  { tags: 'long' },
+  { tags: 'search' },
   (clause) => {
     expect(isClean(without(clause))).toBe(true);
   },
@@ -65,6 +65,6 @@ test.each<readonly Clause[]>([
   ['quorumPromises'],
   ['quorumChooses'],
   ['remembers'],
-])('without %s, two values are chosen', { tags: 'long' }, (...clauses) => {
+])('without %s, two values are chosen', { tags: 'search' }, (...clauses) => {
   expect(without(...clauses).violation?.property).toBe('only one value is chosen');
 });

@@ -26,7 +26,7 @@ describe("Stateright's example", () => {
   });
 });
 
-describe('a broken rule is noticed', { tags: 'long' }, () => {
+describe('a broken rule is noticed', { tags: 'search' }, () => {
   test.each(EXAMPLE_BUGS)('$name', async ({ file, find, replace, shows }) => {
     const { explore, PaxosExample } = await importMutant<Modules>(
       [{ file, find, replace }],

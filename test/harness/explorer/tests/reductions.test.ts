@@ -2,7 +2,7 @@
  * Shows that the reductions hide nothing. Explorations with and without them are compared, in
  * scopes that take a second or two.
  *
- * @module-tag long
+ * @module-tag search
  */
 import { describe, expect, test } from 'vitest';
 import { CoreSystem, type CoreSystemState } from '../core/core-system.ts';

@@ -28,7 +28,7 @@ describe('the catalogue', () => {
   });
 
   // A bug with a type error does something else than its title says.
-  test('has no type errors', { tags: 'long' }, async () => {
+  test('has no type errors', { tags: 'search' }, async () => {
     const directory = await layOutSource(`types-${process.pid}`);
     onTestFinished(() => removeCopy({ directory }));
     for (const mutations of groupsOf(CATALOGUE)) {

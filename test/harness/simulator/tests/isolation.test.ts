@@ -60,7 +60,7 @@ function hashOf(seed: number): string {
 describe('a simulated world', () => {
   afterEach(() => vi.restoreAllMocks());
 
-  test('runs to its end without using the machine', { tags: 'long' }, () => {
+  test('runs to its end without using the machine', { tags: 'search' }, () => {
     const hashes: string[] = [];
     // This reads code, as an import does.
     loadXxh64();

@@ -238,7 +238,7 @@ describe('the index of keys', () => {
     expect(() => holdAgainstMap(25)).not.toThrow();
   });
 
-  it('behaves like a sorted map in many more random runs', { tags: 'long' }, () => {
+  it('behaves like a sorted map in many more random runs', { tags: 'search' }, () => {
     expect(() => holdAgainstMap(600)).not.toThrow();
   });
 

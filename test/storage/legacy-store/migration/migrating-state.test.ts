@@ -97,7 +97,7 @@ test('the migration resumes after a power cut', () => {
   expect(cutAtWrites(1, 7)).toBeGreaterThan(1);
 });
 
-test.for([1, 2, 3, 4, 5, 6])('so it does at every write (%i)', { tags: 'long' }, (seed) => {
+test.for([1, 2, 3, 4, 5, 6])('so it does at every write (%i)', { tags: 'search' }, (seed) => {
   expect(cutAtWrites(seed, 1)).toBeGreaterThan(10);
 });
 

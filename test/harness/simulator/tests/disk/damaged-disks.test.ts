@@ -2,7 +2,7 @@
  * Worlds in which one kind of disk damage is frequent. The damaged replica is excluded, because it
  * or the others notice the damage. The rest continues, and a suspect rejoins.
  *
- * @module-tag long
+ * @module-tag search
  */
 import { describe, expect, test } from 'vitest';
 import type { ChoiceKind } from '../../choices.ts';

@@ -13,7 +13,7 @@ test('there is no gap without replicas', () => {
 
 test(
   'worlds with a healed core repeat old messages, freeze together, and fill gaps',
-  { tags: 'long' },
+  { tags: 'search' },
   () => {
     const reached = new Set<string>();
     const plan = { frozen: 1, quorums: undefined, loss: 0.2, cutEveryMs: 500 };

@@ -36,12 +36,16 @@ describe('probes', () => {
     expect(withPeers.filter((name) => calm.has(name))).toEqual([]);
   });
 
-  test('without the choices of some kinds, their probes are not reached', { tags: 'long' }, () => {
-    const kept = Object.fromEntries(PROBES_OF.map(([kind]) => [kind, []]));
-    const names = PROBES_OF.flatMap(([, probes]) => probes);
-    const left = reachedBy(SEEDS, { kept });
-    expect(names.filter((name) => left.has(name))).toEqual([]);
-  });
+  test(
+    'without the choices of some kinds, their probes are not reached',
+    { tags: 'search' },
+    () => {
+      const kept = Object.fromEntries(PROBES_OF.map(([kind]) => [kind, []]));
+      const names = PROBES_OF.flatMap(([, probes]) => probes);
+      const left = reachedBy(SEEDS, { kept });
+      expect(names.filter((name) => left.has(name))).toEqual([]);
+    },
+  );
 
   test('the probe of a fault is reached if the fault struck, and not if it was left out', () => {
     const probes = new Probes();

@@ -1,7 +1,7 @@
 /**
  * Shrinks a real world whose replicas have a planted bug.
  *
- * @module-tag long
+ * @module-tag search
  */
 import { beforeAll, describe, expect, test } from 'vitest';
 import type * as caseModule from '../../case.ts';

@@ -1,4 +1,4 @@
-/** The file of a report. test/processes/report.test.ts opens it in a browser. */
+/** The file of a report. test/browser/report.test.ts opens it in a browser. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { renderReport } from '../../report/render.ts';

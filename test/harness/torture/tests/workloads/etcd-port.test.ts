@@ -1,7 +1,7 @@
 /**
  * The checkers judge the etcd port too: they pass the real one, and report one that is wrong.
  *
- * @module-tag long
+ * @module-tag torture
  */
 import { expect, test } from 'vitest';
 import { checkPortUse } from '../../etcd/share.ts';

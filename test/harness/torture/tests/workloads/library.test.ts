@@ -1,7 +1,7 @@
 /**
  * The checkers judge the client library too: they report what it loses.
  *
- * @module-tag long
+ * @module-tag torture
  */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { watchWorkload } from '../../workloads/watch.ts';

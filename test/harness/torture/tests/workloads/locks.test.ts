@@ -1,7 +1,7 @@
 /**
  * The workload reports leases and locks that expire too early, or never.
  *
- * @module-tag long
+ * @module-tag torture
  */
 import { expect, test } from 'vitest';
 import { locksWorkload } from '../../workloads/locks.ts';

@@ -1,7 +1,7 @@
 /**
  * The workload reports keys that expire too early, and history that is deleted too early.
  *
- * @module-tag long
+ * @module-tag torture
  */
 import { expect, test } from 'vitest';
 import { watchWorkload } from '../../workloads/watch.ts';

@@ -1,8 +1,4 @@
-/**
- * `synod members apply` and priorities on real replicas, while a client writes.
- *
- * @module-tag long
- */
+/** `synod members apply` and priorities on real replicas, while a client writes. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
@@ -13,7 +9,7 @@ import { layOutCluster, startCluster } from '../support/cluster.ts';
 import { startLoadBalancer } from '../support/load-balancer.ts';
 import { addressOf, votersAt } from '../support/members.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { type Ended, SynodCommand } from './synod-command.ts';
+import { type Ended, SynodCommand } from '../processes/synod-command.ts';
 
 const LIMIT_MS = 120_000;
 const THREE = [1, 2, 3];

@@ -1,8 +1,4 @@
-/**
- * Tokens by command, on a cluster with access control.
- *
- * @module-tag long
- */
+/** Tokens by command, on a cluster with access control. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,8 +6,8 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
-import { runPage } from './command-page.ts';
-import { MAIN, SynodCommand } from './synod-command.ts';
+import { runPage } from '../processes/command-page.ts';
+import { MAIN, SynodCommand } from '../processes/synod-command.ts';
 
 const LIMIT_MS = 30_000;
 

@@ -1,8 +1,6 @@
 /**
  * A replica that was down for too long gets a snapshot from a peer, which continues to serve.
  * Afterwards both have the same data.
- *
- * @module-tag long
  */
 import { describe, expect, it } from 'vitest';
 import { statusOf } from '../support/cluster.ts';

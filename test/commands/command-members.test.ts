@@ -1,12 +1,8 @@
-/**
- * A replica joins, gets a vote, and leaves again, all with the command.
- *
- * @module-tag long
- */
+/** A replica joins, gets a vote, and leaves again, all with the command. */
 import { expect, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
-import { SynodCommand } from './synod-command.ts';
+import { SynodCommand } from '../processes/synod-command.ts';
 
 const LIMIT_MS = 60_000;
 

@@ -1,8 +1,4 @@
-/**
- * A short run of `npm run torture`: it creates a report, and it can fail.
- *
- * @module-tag long
- */
+/** A short run of `npm run torture`: it creates a report, and it can fail. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';

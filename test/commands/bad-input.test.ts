@@ -1,8 +1,4 @@
-/**
- * Sends all the bad input of the table to a real leader and to a real follower.
- *
- * @module-tag long
- */
+/** Sends all the bad input of the table to a real leader and to a real follower. */
 import { expect, it } from 'vitest';
 
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';

@@ -1,8 +1,6 @@
 /**
  * Leases and locks while the leader is killed. Nothing expires early, everything expires in the
  * end, and of two clients that both believe they hold a lock, only one can write.
- *
- * @module-tag long
  */
 import { expect, it } from 'vitest';
 import { z } from 'zod';

@@ -1,8 +1,4 @@
-/**
- * A replica runs once on its files, however long a step of its start or shutdown takes.
- *
- * @module-tag long
- */
+/** A replica runs once on its files, however long a step of its start or shutdown takes. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

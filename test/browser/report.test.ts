@@ -1,8 +1,4 @@
-/**
- * Opens the HTML report of a run in a real browser.
- *
- * @module-tag long
- */
+/** Opens the HTML report of a run in a real browser. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';

@@ -2,8 +2,6 @@
  * A leader loses its connection to the cluster under the load of 64 clients, which still talk to
  * it. It is paused and resumed, or cut off without a closed connection. It must not answer anything
  * that the cluster did not choose.
- *
- * @module-tag long
  */
 import { describe, expect, it } from 'vitest';
 

@@ -1,8 +1,6 @@
 /**
  * Watches while replicas are killed. A client that resumes after the last event it received gets
  * every change exactly once and in order. So its events add up to the content of the store.
- *
- * @module-tag long
  */
 import { get, type ClientRequest } from 'node:http';
 import { expect, it, onTestFinished } from 'vitest';

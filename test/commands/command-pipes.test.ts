@@ -1,8 +1,4 @@
-/**
- * The CLI with paths that are not regular files, with readers that leave, and with full disks.
- *
- * @module-tag long
- */
+/** The CLI with paths that are not regular files, with readers that leave, and with full disks. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +9,7 @@ import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { sharedCluster } from '../support/cluster.ts';
-import { type Ended, MAIN, SynodCommand } from './synod-command.ts';
+import { type Ended, MAIN, SynodCommand } from '../processes/synod-command.ts';
 import { WITHOUT_DEV_FULL } from '../support/platform.ts';
 
 const clusterOf = sharedCluster({ replicas: 1 });

@@ -1,8 +1,6 @@
 /**
  * A replica whose disk lost the end of its log must not vote, and says why. When a quorum of the
- * others is healthy, it rejoins by itself. `npm run test:long` has more cases.
- *
- * @module-tag long
+ * others is healthy, it rejoins by itself. `suspect.test.ts` has more cases.
  */
 import { describe, expect, it } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';

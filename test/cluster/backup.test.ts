@@ -1,8 +1,4 @@
-/**
- * A backup is taken under load, and restored as a new cluster.
- *
- * @module-tag long
- */
+/** A backup is taken under load, and restored as a new cluster. */
 import { createHash } from 'node:crypto';
 import { createWriteStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';

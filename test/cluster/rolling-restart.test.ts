@@ -1,8 +1,4 @@
-/**
- * After SIGTERM, a leader hands over and answers open requests, so that clients hardly notice.
- *
- * @module-tag long
- */
+/** After SIGTERM, a leader hands over and answers open requests, so that clients hardly notice. */
 import { expect, it, onTestFinished } from 'vitest';
 
 import { caughtUp, clientsOf, sharedCluster } from '../support/cluster.ts';

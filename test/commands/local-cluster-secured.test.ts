@@ -1,13 +1,9 @@
-/**
- * `npm run cluster` with an admin token and with TLS.
- *
- * @module-tag long
- */
+/** `npm run cluster` with an admin token and with TLS. */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { fetchWith } from '../../src/client/tls.ts';
 import { TestCa } from '../support/certificates.ts';
-import { freeBasePort, LauncherProcess, makeFolder, runScript } from './launcher.ts';
+import { freeBasePort, LauncherProcess, makeFolder, runScript } from '../processes/launcher.ts';
 
 const ADMIN = 'the-admin-token-of-this-test';
 

@@ -1,15 +1,11 @@
-/**
- * `scripts/fault` on real replicas.
- *
- * @module-tag long
- */
+/** `scripts/fault` on real replicas. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { askLauncher } from '../../src/dev/local-cluster/control.ts';
-import { startFaulty, IDS } from './faulty-cluster.ts';
-import { LauncherProcess } from './launcher.ts';
+import { startFaulty, IDS } from '../processes/faulty-cluster.ts';
+import { LauncherProcess } from '../processes/launcher.ts';
 
 const LIMIT_MS = 30_000;
 

@@ -1,8 +1,4 @@
-/**
- * The output and the exit status of `npm run simulate`.
- *
- * @module-tag long
- */
+/** The output and the exit status of `npm run simulate`. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

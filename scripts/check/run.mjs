@@ -1,0 +1,63 @@
+/** Prepares what the chosen suites need, runs them one after the other, and prints the summary. */
+import { runSteps, sum } from './steps.mjs';
+
+/**
+ * Resolves with whether nothing failed.
+ *
+ * @param {Readonly<Record<string, import('./suites.mjs').Suite>>} suites
+ * @param {{ isStrict: boolean, installsPackages: boolean }} options
+ * @returns {Promise<boolean>}
+ */
+export async function runSuites(suites, { isStrict, installsPackages }) {
+  const setup = setupSteps(Object.values(suites), installsPackages);
+  const results = setup.length === 0 ? [] : [await timed('set-up', setup)];
+  // The suites run after a failed set-up too, because most of their tests do not depend on it.
+  for (const [name, { steps }] of Object.entries(suites)) results.push(await timed(name, steps));
+  return summarize(isStrict ? results.map(withSkipsFailed) : results);
+}
+
+function setupSteps(suites, installsPackages) {
+  const needed = (field) => [...new Set(suites.flatMap((suite) => suite[field] ?? []))];
+  const tools = needed('tools');
+  const files = needed('setup').map((name) => `test/setup/${name}.test.ts`);
+  const fetch = ['scripts/fetch-tools', ...(installsPackages ? ['--install-packages'] : [])];
+  return [
+    ...(tools.length === 0 ? [] : [{ name: 'tools', command: [...fetch, ...tools] }]),
+    ...(files.length === 0 ? [] : [{ name: 'test/setup', projects: ['setup'], files }]),
+  ];
+}
+
+async function timed(name, steps) {
+  console.log(`=== ${name}`);
+  const startMs = performance.now();
+  const count = await runSteps(steps);
+  return { name, ms: performance.now() - startMs, ...count };
+}
+
+function withSkipsFailed({ failed, skipped, ...rest }) {
+  const refused = skipped.map((name) => `${name} (skipped, which --strict does not allow)`);
+  return { failed: [...failed, ...refused], skipped: [], ...rest };
+}
+
+function summarize(results) {
+  const total = {
+    name: 'total',
+    ms: results.reduce((all, { ms }) => all + ms, 0),
+    ...sum(results),
+  };
+  console.log('=== summary');
+  for (const name of total.skipped) console.log(`SKIPPED: ${name}`);
+  for (const name of total.failed) console.log(`FAILED: ${name}`);
+  printRow('suite', 'passed', 'failed', 'skipped', 'minutes');
+  for (const { name, ms, passed, failed, skipped } of results.length > 1
+    ? [...results, total]
+    : results) {
+    printRow(name, passed, failed.length, skipped.length, (ms / 60_000).toFixed(1));
+  }
+  console.log(`${total.passed} passed, ${total.failed.length} failed`);
+  return total.failed.length === 0;
+}
+
+function printRow(name, ...cells) {
+  console.log(name.padEnd(14) + cells.map((cell) => String(cell).padStart(9)).join(''));
+}
