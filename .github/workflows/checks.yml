@@ -7,6 +7,7 @@ on:
   schedule:
     - cron: '17 2 * * *'
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
@@ -31,13 +32,37 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
+          # The upgrade tests build earlier releases.
+          fetch-depth: 0
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       # Git refuses a checkout that belongs to another user.
       - run: chown -R root:root .
-      - run: .ci/run
+      - run: .ci/run --strict
+
+  all:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: node:26-bookworm
+      options: --privileged --init --shm-size 1g --cgroupns host
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: chown -R root:root .
+      - run: npm ci --ignore-scripts --no-audit --no-fund
+      # Tests set memory limits. With cgroup v2, only the root can have both processes and such children.
+      - run: |
+          echo $$ > /sys/fs/cgroup/cgroup.procs
+          npm run test:all -- --strict --install-packages
 
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -46,20 +71,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [long, properties, simulator, backups, fuzz]
+        part: [properties, simulator, backups, fuzz]
     container:
       image: node:26-bookworm
       options: --privileged --init --shm-size 1g
     steps:
       - uses: actions/checkout@v6
         with:
-          # The upgrade tests build earlier releases.
-          fetch-depth: 0
           persist-credentials: false
-      - if: matrix.part == 'long'
-        uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: chown -R root:root .
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: .ci/nightly ${{ matrix.part }}
@@ -69,9 +88,9 @@ jobs:
           name: failed-worlds
           path: runs/simulate
 
-  # This long test needs Docker, which the container above lacks.
+  # This suite needs Docker, which the container above lacks.
   compose:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -82,4 +101,4 @@ jobs:
         with:
           node-version: 26
       - run: npm ci --ignore-scripts --no-audit --no-fund
-      - run: npx vitest run test/docker/docker.test.ts
+      - run: npm run test:all -- --strict docker

@@ -10,10 +10,13 @@ import { runSteps, sum } from './steps.mjs';
  */
 export async function runSuites(suites, { isStrict, installsPackages }) {
   const setup = setupSteps(Object.values(suites), installsPackages);
-  const results = setup.length === 0 ? [] : [await timed('set-up', setup)];
+  const prepared = setup.length === 0 ? [] : [await timed('set-up', setup)];
   // The suites run after a failed set-up too, because most of their tests do not depend on it.
-  for (const [name, { steps }] of Object.entries(suites)) results.push(await timed(name, steps));
-  return summarize(isStrict ? results.map(withSkipsFailed) : results);
+  const ran = [];
+  for (const [name, { steps }] of Object.entries(suites)) ran.push(await timed(name, steps));
+  const { passed, failed } = sum(ran);
+  if (passed + failed.length === 0) ran[0].failed = ['every test was skipped'];
+  return summarize([...prepared, ...ran].map((one) => (isStrict ? withSkipsFailed(one) : one)));
 }
 
 function setupSteps(suites, installsPackages) {

@@ -1,4 +1,7 @@
 /** The suites of `npm run test:all`, in the order in which they run. */
+import { createRequire } from 'node:module';
+
+const { version } = createRequire(import.meta.url)('../../package.json');
 
 /**
  * @typedef {object} Suite
@@ -13,7 +16,7 @@
 const CORE = ['house', 'core', 'simulation', 'failover'];
 const UNIT = ['heavy', 'isolated', 'unit', 'http'];
 const PROCESSES = ['processes'];
-export const TAGS = ['search', 'commands', 'cluster', 'torture', 'upgrade', 'package'];
+const TAGS = ['search', 'commands', 'cluster', 'torture', 'upgrade', 'package'];
 
 const CHECKS = [
   { name: 'types', command: ['tsc', '--noEmit'] },
@@ -28,7 +31,7 @@ const CHECKS = [
 
 const untagged = (projects) => ({ name: 'tests', projects, withoutTags: TAGS });
 const tagged = (tag) => ({ name: `tag ${tag}`, projects: [...CORE, ...UNIT, ...PROCESSES], tag });
-const folder = (name) => ({ name: `test/${name}`, projects: [name, `${name}-*`] });
+const folder = (name, ...more) => ({ name: `test/${name}`, projects: [name, ...more] });
 
 function script(line) {
   const [name, ...args] = line.split(' ');
@@ -67,7 +70,7 @@ export const SUITES = {
     proves: 'real clusters survive crashes, bad disks, full memory and slow links',
     tools: ['etcd', 'gcc', 'strace'],
     setup: ['upgrade'],
-    steps: [folder('cluster'), tagged('cluster')],
+    steps: [folder('cluster', 'cluster-alone'), tagged('cluster')],
   },
   commands: {
     proves: 'the CLI, the scripts and the examples work in a shell',
@@ -130,7 +133,7 @@ export const SUITES = {
     proves: 'the Helm chart works on a kubelet, with the image that .ci/release has saved',
     onlyIfNamed: true,
     tools: ['age', 'containerd', 'coredns', 'helm', 'ip', 'iptables', 'kubernetes', 'rclone'],
-    steps: [script('compatibility pods')],
+    steps: [script(`compatibility pods --image runs/release/synod-image-${version}.tar.gz`)],
   },
   soak: {
     proves: 'a cluster survives an hour of all faults, and torture notices a broken one',

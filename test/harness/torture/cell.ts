@@ -51,6 +51,7 @@ export async function tryCell(cell: Cell, write: (line: string) => void): Promis
     await folder.close();
     return { verdict, folder: folder.path };
   }
+  for (const { name, text } of skipped) write(`SKIPPED ${name}: ${text}`);
   const log = new RunLog(`${cell.name}  `, write);
   const network = await openNetwork(cell.network, cell.replicas + SPARES);
   log.say(`seed ${cell.seed}, ${cell.minutes} min, ${network.type}, in ${folder.path}`);

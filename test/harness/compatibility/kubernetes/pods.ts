@@ -42,6 +42,7 @@ export const PODS: Part = {
     ...(existsSync(join(CNI_PLUGINS, 'bridge')) ? [] : ['containernetworking-plugins']),
     ...(process.getuid?.() === 0 ? [] : ['the rights of root']),
     ...(image === undefined ? ['an image (--image)'] : []),
+    ...(image === undefined || existsSync(image) ? [] : [`the image ${image}`]),
   ],
   async run(sandbox) {
     if (process.env['SYNOD_IS_UNSHARED'] === '1' && process.pid === 1) return runPods(sandbox);
