@@ -81,6 +81,15 @@ const METRICS = [
   'process_resident_memory_bytes',
 ];
 
+const PROBES = [
+  '/livez?verbose',
+  '/readyz?verbose',
+  '/readyz/non_learner',
+  '/health?serializable=true',
+  '/version',
+];
+const NON_LEARNER = '[+]non_learner ok';
+
 export const ETCD_TOOLS: Part = {
   missing: () => ['etcd', 'etcdctl', 'promtool'].filter((name) => findProgram(name) === undefined),
   async run(sandbox) {
@@ -94,7 +103,7 @@ export const ETCD_TOOLS: Part = {
       async () => {
         assert.deepEqual(
           await transcriptOf(addressesOf(cluster).join()),
-          await transcriptOf(etcd.url),
+          (await transcriptOf(etcd.url)).map(withGuardedCompaction),
         );
         return `${USER_COMMANDS.length} commands`;
       },
@@ -106,22 +115,7 @@ export const ETCD_TOOLS: Part = {
     await checks.run('etcdctl snapshot save, synod backup verify and synod restore', () =>
       saveAndRestore(sandbox, url),
     );
-    await checks.run('the probes respond as those of etcd', async () => {
-      for (const path of [
-        '/livez?verbose',
-        '/readyz?verbose',
-        '/readyz/non_learner',
-        '/health?serializable=true',
-        '/version',
-      ]) {
-        const linesAt = async (origin: string) =>
-          (await (await fetch(origin + path)).text())
-            .replace(/3\.5\.\d+/, '')
-            .split('\n')
-            .toSorted();
-        assert.deepEqual(await linesAt(url), await linesAt(etcd.url));
-      }
-    });
+    await checks.run('the probes respond as those of etcd', () => compareProbes(url, etcd.url));
     await checks.run(
       "/metrics has the names of etcd's dashboard and alerts, and promtool reads it",
       async () => {
@@ -139,6 +133,33 @@ export const ETCD_TOOLS: Part = {
     );
   },
 };
+
+/** etcd 3.5.16, which Debian 13 has, lets any user compact. Synod must refuse, as 3.5.30 does. */
+function withGuardedCompaction(line: string): string {
+  return line.replace(
+    /^(anna compaction 1:) compacted .*/,
+    '$1 Error: etcdserver: permission denied',
+  );
+}
+
+async function compareProbes(synod: string, etcd: string): Promise<void> {
+  // etcd 3.5.16 lacks the check non_learner. Then Synod must respond as 3.5.30 does.
+  const isOld = !(await linesAt(`${etcd}/readyz?verbose`)).includes(NON_LEARNER);
+  for (const path of PROBES) {
+    let expected = await linesAt(etcd + path);
+    if (isOld && path === '/readyz?verbose') expected = [...expected, NON_LEARNER].toSorted();
+    if (isOld && path === '/readyz/non_learner') expected = ['', 'ok'];
+    assert.deepEqual(await linesAt(synod + path), expected);
+  }
+}
+
+async function linesAt(url: string): Promise<readonly string[]> {
+  const text = await (await fetch(url)).text();
+  return text
+    .replace(/3\.5\.\d+/, '')
+    .split('\n')
+    .toSorted();
+}
 
 async function transcriptOf(endpoints: string): Promise<readonly string[]> {
   const printed: string[] = [];
