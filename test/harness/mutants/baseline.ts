@@ -15,23 +15,27 @@ export interface Worlds {
 
 /** Describes the first seed that fails without a planted bug. Undefined: all pass. */
 export async function baselineProblem(
-  { seeds, plan = {} }: Worlds,
+  worlds: readonly Worlds[],
   { jobs, seedMs }: Options,
   copies: SourceCopies,
 ): Promise<string | undefined> {
   let found: string | undefined;
-  const mutant = { id: 'baseline', expected: [], plan };
-  const copy = () => copies.make('baseline', () => Promise.resolve([]));
-  const task = { mutant, seeds, copy };
+  const tasks = worlds
+    .filter(({ seeds }) => seeds.length > 0)
+    .map(({ seeds, plan = {} }) => ({
+      mutant: { id: 'baseline', expected: [], plan },
+      seeds,
+      copy: () => copies.unchanged(),
+    }));
   const options: SearchPoolOptions = {
     jobs,
     seedMs,
-    keepsCopies: false,
+    keepsCopies: true,
     onOutcome: ({ search, problem }) => {
-      found = problem ?? failureOf(search);
+      found ??= problem ?? failureOf(search);
     },
   };
-  if (seeds.length > 0) await new SearchPool([task], options).run();
+  await new SearchPool(tasks, options).run();
   return found;
 }
 

@@ -25,14 +25,12 @@ async function judge(
   copies: SourceCopies,
 ): Promise<number> {
   const first = seedRange(options.from, options.baseline);
-  const before = await baselineProblem({ seeds: first }, options, copies);
+  const before = await baselineProblem([{ seeds: first }], options, copies);
   if (before !== undefined) return refuse(before);
   const rows = await search(mutants, options, copies);
   process.stdout.write(`${formatTable(rows)}\n`);
-  for (const worlds of killingWorlds(mutants, rows)) {
-    const after = await baselineProblem(worlds, options, copies);
-    if (after !== undefined) return refuse(after);
-  }
+  const after = await baselineProblem(killingWorlds(mutants, rows), options, copies);
+  if (after !== undefined) return refuse(after);
   await writeFiles(rows, options);
   if (options.isQuick) process.stdout.write(formatStaleHints(mutants, rows));
   return conclude(rows);

@@ -44,12 +44,12 @@ async function judge(
   copies: SourceCopies,
 ): Promise<number> {
   const first = seedRange(options.from, options.baseline);
-  const problem = await baselineProblem({ seeds: first }, options, copies);
+  const problem = await baselineProblem([{ seeds: first }], options, copies);
   if (problem !== undefined) return refuse(problem);
   const outcomes = await search(mutants, options);
   const all = [...outcomes.values()];
   const killing = all.flatMap((outcome) => outcome.search.kill?.seed ?? []);
-  const twin = await baselineProblem({ seeds: [...new Set(killing)] }, options, copies);
+  const twin = await baselineProblem([{ seeds: [...new Set(killing)] }], options, copies);
   if (twin !== undefined) return refuse(twin);
   if (all.some((outcome) => outcome.problem !== undefined)) return 2;
   return all.every(({ search: { kill } }) => kill !== undefined) ? 0 : 1;

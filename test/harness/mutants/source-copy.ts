@@ -85,9 +85,14 @@ export async function withCopies<T>(work: (copies: SourceCopies) => Promise<T>):
 export class SourceCopies {
   #base: Promise<SourceCopy> | undefined;
 
-  async make(name: string, plant: PlantFiles): Promise<SourceCopy> {
+  /** The copy without any change. Only `close` may remove it. */
+  unchanged(): Promise<SourceCopy> {
     this.#base ??= copySource(`base-${process.pid}`, () => Promise.resolve());
-    const base = join((await this.#base).directory, 'dist');
+    return this.#base;
+  }
+
+  async make(name: string, plant: PlantFiles): Promise<SourceCopy> {
+    const base = join((await this.unchanged()).directory, 'dist');
     const directory = await emptyDirectory(name);
     return orRemove(directory, async () => {
       const files = await plant(directory);
