@@ -50,6 +50,7 @@ function summarize(results) {
   };
   console.log('=== summary');
   for (const name of total.skipped) console.log(`SKIPPED: ${name}`);
+  for (const reason of new Set(total.reasons)) console.log(`SKIPPED because ${reason}`);
   for (const name of total.failed) console.log(`FAILED: ${name}`);
   printRow('suite', 'passed', 'failed', 'skipped', 'minutes');
   for (const { name, ms, passed, failed, skipped } of results.length > 1

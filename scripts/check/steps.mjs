@@ -20,6 +20,7 @@ import path from 'node:path';
  * @property {number} passed
  * @property {readonly string[]} failed
  * @property {readonly string[]} skipped
+ * @property {readonly string[]} [reasons] Why tests, or parts of them, were skipped.
  */
 
 const REPORTER = path.join(import.meta.dirname, '../../test/support/progress-reporter.ts');
@@ -29,6 +30,7 @@ export const sum = (counts) => ({
   passed: counts.reduce((all, { passed }) => all + passed, 0),
   failed: counts.flatMap(({ failed }) => failed),
   skipped: counts.flatMap(({ skipped }) => skipped),
+  reasons: counts.flatMap(({ reasons = [] }) => reasons),
 });
 
 /** @type {(steps: readonly Step[]) => Promise<Count>} */
@@ -67,7 +69,7 @@ async function countTests(step) {
   const filter = tag ?? withoutTags.map((one) => `!${one}`).join(' && ');
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-check-'));
   const file = path.join(folder, 'report.json');
-  const { isOk } = await run([
+  const { isOk, output } = await run([
     'vitest',
     'run',
     ...(tag === undefined ? (step.files ?? []) : filesWithTag(tag)),
@@ -87,18 +89,19 @@ async function countTests(step) {
   const passed = tests.length - failed.length - skipped.length;
   if (tests.length === 0) failed.push(`${name}: no test ran`);
   else if (!isOk && failed.length === 0) failed.push(`${name}: an error outside of a test`);
-  return { passed, failed, skipped: skipped.map(({ title }) => title) };
+  const reasons = Array.from(output.matchAll(/^SKIPPED because (.+)/gm), ([, reason]) => reason);
+  const titles = skipped.map(({ title }) => title);
+  if (titles.length === 0 && reasons.length > 0) titles.push(`${name}: a part of a test`);
+  return { passed, failed, skipped: titles, reasons };
 }
 
 /** vitest would load every file to see its tags. A file too many does no harm. */
 function filesWithTag(tag) {
+  const mark = new RegExp(`@module-tag ${tag}|\\btags\\b[^}]*${tag}`);
   return readdirSync('test', { recursive: true })
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => path.join('test', name))
-    .filter((file) => {
-      const text = readFileSync(file, 'utf8');
-      return text.includes(`@module-tag ${tag}`) || (/\btags\b/.test(text) && text.includes(tag));
-    });
+    .filter((file) => mark.test(readFileSync(file, 'utf8')));
 }
 
 function readTests(file) {

@@ -68,7 +68,7 @@ export const SUITES = {
   },
   cluster: {
     proves: 'real clusters survive crashes, bad disks, full memory and slow links',
-    tools: ['etcd', 'gcc', 'strace'],
+    tools: ['chromium', 'etcd', 'gcc', 'promtool', 'strace'],
     setup: ['upgrade'],
     steps: [folder('cluster', 'cluster-alone'), tagged('cluster')],
   },

@@ -71,6 +71,16 @@ test('a skip is named, and is a failure with --strict', () => {
   expect(run(folder, suites, true)).toMatchObject({ status: 1, last: '2 passed, 2 failed' });
 });
 
+test('--strict also refuses a test that passes without one of its parts', () => {
+  const folder = projectWith({
+    'test/own/a.test.ts': `console.error('SKIPPED: no etcdctl'); ${PASSES}`,
+  });
+  expect(run(folder, { one: { steps: [TESTS] } }, true)).toMatchObject({
+    status: 1,
+    last: '1 passed, 1 failed',
+  });
+});
+
 test.each([
   ['a test fails', `${PASSES} test('b', () => expect(1).toBe(2));`, 'test/own/a.test.ts > b'],
   ['a file cannot be loaded', `import 'missing';`, 'tests: no test ran'],
