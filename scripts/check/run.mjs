@@ -1,6 +1,8 @@
 /** Prepares what the chosen suites need, runs them one after the other, and prints the summary. */
 import { runSteps, sum } from './steps.mjs';
 
+const BUILD = { name: 'build', command: [process.execPath, 'scripts/build.mjs', '--if-needed'] };
+
 /**
  * Resolves with whether nothing failed.
  *
@@ -12,8 +14,13 @@ export async function runSuites(suites, { isStrict, installsPackages }) {
   const setup = setupSteps(Object.values(suites), installsPackages);
   const prepared = setup.length === 0 ? [] : [await timed('set-up', setup)];
   // The suites run after a failed set-up too, because most of their tests do not depend on it.
+  const started = Object.values(suites).map(({ background = [] }) =>
+    runSteps(background.map(inBackground)),
+  );
   const ran = [];
-  for (const [name, { steps }] of Object.entries(suites)) ran.push(await timed(name, steps));
+  for (const [at, [name, { steps }]] of Object.entries(suites).entries()) {
+    ran.push(await timed(name, steps, started[at]));
+  }
   const { passed, failed } = sum(ran);
   if (passed + failed.length === 0) ran[0].failed = ['every test was skipped'];
   return summarize([...prepared, ...ran].map((one) => (isStrict ? withSkipsFailed(one) : one)));
@@ -26,14 +33,24 @@ function setupSteps(suites, installsPackages) {
   const fetch = ['scripts/fetch-tools', ...(installsPackages ? ['--install-packages'] : [])];
   return [
     ...(tools.length === 0 ? [] : [{ name: 'tools', command: [...fetch, ...tools] }]),
+    // Otherwise a background step would build, at its low priority, while the others wait for it.
+    ...(needed('background').length === 0 ? [] : [BUILD]),
     ...(files.length === 0 ? [] : [{ name: 'test/setup', projects: ['setup'], files }]),
   ];
 }
 
-async function timed(name, steps) {
+function inBackground({ name, command }) {
+  return {
+    name: `${name}, in the background`,
+    command: ['nice', '-n', '19', ...command],
+    isQuiet: true,
+  };
+}
+
+async function timed(name, steps, background = Promise.resolve(sum([]))) {
   console.log(`=== ${name}`);
   const startMs = performance.now();
-  const count = await runSteps(steps);
+  const count = sum([await runSteps(steps), await background]);
   return { name, ms: performance.now() - startMs, ...count };
 }
 

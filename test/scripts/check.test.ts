@@ -32,6 +32,7 @@ function evaluate(code: string, cwd = '.') {
   return spawnSync(process.execPath, ['--input-type=module', '-e', code], {
     cwd,
     env,
+    timeout: 50_000,
     encoding: 'utf8',
   });
 }
@@ -96,6 +97,16 @@ test('a command that is killed fails, whatever it printed', () => {
   expect(run(projectWith({}), { one: { steps } })).toMatchObject({
     status: 1,
     last: '3 passed, 1 failed',
+  });
+});
+
+test('a background step runs beside earlier suites, and counts for its own', () => {
+  const first = { steps: [shell('until [ -e begun ]; do sleep 0.1; done')] };
+  const second = { background: [shell('touch begun; false')], steps: [] };
+  const ran = run(projectWith({ 'scripts/build.mjs': '' }), { first, second });
+  expect(ran).toMatchObject({
+    status: 1,
+    stdout: expect.stringMatching(/^first +1 +0 .*\nsecond +0 +1 /m),
   });
 });
 
