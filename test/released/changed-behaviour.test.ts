@@ -134,6 +134,17 @@ test('etcd port: a lease id beyond 2^53 was an invalid argument, and the version
   expect((await ask('Status', {})).version).toBe('3.5.30');
 });
 
+test('etcd port: `RangeStream` sent its revision, `count` and `more` after the last keys', async () => {
+  const { all, put } = await servePort();
+  await put('a');
+  const { header } = await put('b');
+  expect(
+    await all('RangeStream', { key: bytes('a'), range_end: bytes('c'), limit: 1 }),
+  ).toMatchObject([
+    { range_response: { header, kvs: [{ key: bytes('a') }], count: 2, more: true } },
+  ]);
+});
+
 test('etcd port: the admin could not authenticate while access control was off', async () => {
   const { ask, write } = await servePort({ isGuarded: true });
   await write({ type: 'accessSwitch', isOn: false });

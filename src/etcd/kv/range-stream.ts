@@ -1,7 +1,9 @@
 /**
  * Serves `RangeStream`: streams a range at one revision, one page per message, with backpressure.
- * Only the last message has the header and count. One page is in memory at a time, so the range may
- * be of any size.
+ * One page is in memory at a time, so the range may be of any size.
+ *
+ * The header, `count` and `more` come with the last keys, and no message follows them. Kubernetes
+ * stops at the message that reaches its limit, and takes a further one to mean that more keys exist.
  */
 import { auditedRange } from '../../api/access/audited-names.ts';
 import { RangeScan, type ScanStop } from '../../api/range-scan.ts';
@@ -11,6 +13,7 @@ import type { Key } from '../../kv/key.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 import type { CallOf } from '../handlers.ts';
 import { keyValueOf } from '../keys.ts';
+import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import { queryOf, type RangeQuery } from './range-query.ts';
 import { failureOf } from './reading.ts';
@@ -41,13 +44,16 @@ function sendPages(call: CallOf<'RangeStream'>, query: RangeQuery, latest: numbe
   const { api, replica } = call.port;
   const revision = query.revision > 0 ? query.revision : latest;
   const scan = new RangeScan({ capacity: api.capacity, replica, isAbandoned: () => call.isOver });
-  let sent = 0;
+  let taken = 0;
+  let lastKvs: readonly Outgoing<'KeyValue'>[] = [];
   let rest: Key | undefined = range.start;
   const finish = (others: number | ScanStop): void => {
     if (typeof others !== 'number')
       return call.fail(others.type === 'compacted' ? FAILURES.compacted : failureOf(others));
     const more = limit > 0 && others > 0;
-    call.send({ range_response: { header: call.header(latest), more, count: sent + others } });
+    call.send({
+      range_response: { header: call.header(latest), kvs: lastKvs, more, count: taken + others },
+    });
     call.end();
   };
   const countRest = (stop?: ScanStop): void => {
@@ -61,16 +67,20 @@ function sendPages(call: CallOf<'RangeStream'>, query: RangeQuery, latest: numbe
       revision,
       keptIn: call.share,
       keysOnly,
-      pageLimit: () => limit - sent,
+      pageLimit: () => limit - taken,
       take({ entries, next }) {
         const kvs = entries.map(({ item, key }) =>
           keyValueOf(key, keysOnly ? withoutValue(item) : item),
         );
-        if (kvs.length > 0) call.send({ range_response: { kvs } });
-        call.share.release();
-        sent += kvs.length;
+        taken += kvs.length;
         rest = next;
-        return sent < limit ? next : undefined;
+        if (next === undefined || taken >= limit) {
+          lastKvs = kvs;
+          return undefined;
+        }
+        call.send({ range_response: { kvs } });
+        call.share.release();
+        return next;
       },
       afterPage: (resume) => call.whenRoom(resume),
     },
