@@ -259,8 +259,9 @@ export class Connection {
       }
       const before = this.#lastStreamId;
       this.#onFrame(this.#frame);
-      // Only a new stream is a reason to hold: other frames help the open ones to end.
-      const mayHold = this.#lastStreamId > before && !this.#hasTurn && this.isBusy;
+      // Only a new call is a reason to hold: other frames help the open ones to end.
+      const isNewCall = this.#lastStreamId > before && this.#finalStreamId === undefined;
+      const mayHold = isNewCall && !this.#hasTurn && this.isBusy;
       if (mayHold && this.#options.holds?.() === true) {
         this.#input = 'held';
         return this.#setPaused(true);

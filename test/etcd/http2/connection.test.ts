@@ -17,7 +17,7 @@ import {
   WHOLE,
   windowUpdate,
 } from '../../harness/http2/client-frames.ts';
-import { fuzz } from '../../harness/http2/fuzzer.ts';
+import { fuzz, STATES } from '../../harness/http2/fuzzer.ts';
 import { echo, LIMITS, OK, Rig } from '../../harness/http2/rig.ts';
 import { CASES, outcomeOf } from './cases.ts';
 
@@ -77,9 +77,12 @@ test.each(Object.entries(CASES))('%s', (_, { frames, outcome, why = /^/ }) => {
   expect(textOf(new Rig(echo).ask(...singly, bytes.subarray(300)))).toBe(textOf(whole));
 });
 
-test('the fuzzer finds nothing, and comes to many kinds of errors', () => {
-  const endings = Array.from({ length: 300 }, (_, seed) => fuzz(seed));
-  expect(endings.filter((ending) => ending === 'served').length).toBeGreaterThan(100);
+test('the fuzzer finds nothing, and comes to each state and many kinds of errors', () => {
+  const outcomes = Array.from({ length: 600 }, (_, seed) => fuzz(seed));
+  const endings = outcomes.map(({ ending }) => ending);
+  const reached = outcomes.flatMap(({ states }) => states);
+  expect(STATES.filter((state) => reached.filter((one) => one === state).length < 20)).toEqual([]);
+  expect(endings.filter((ending) => ending === 'served').length).toBeGreaterThan(200);
   expect(new Set(endings).size).toBeGreaterThan(15);
 });
 
@@ -133,6 +136,30 @@ describe('the start and the end', () => {
     expect([outcomeOf(frames), streams.length]).toEqual(['1 ok', 1]);
     const notices = ofType(FRAME.goAway, [...frames, ...rig.ask(ping('a'))]);
     expect(notices.map(({ payload }) => payload.readUInt32BE())).toEqual([1, 1]);
+  });
+
+  test('a request that crosses the final GOAWAY is known to be safe to retry before the socket ends', () => {
+    const { rig, streams } = opened(echo);
+    const sweep = (): string => {
+      rig.connection.sweep(0);
+      return rig.isDestroyed ? 'destroyed' : rig.isEnded ? 'ended' : 'open';
+    };
+    // The GOAWAY finds stream 1 open, 3 in the middle of its headers, and 5 on its way.
+    rig.ask(headers(1, 0), frame(FRAME.headers, END, 3, literals(POST)));
+    rig.connection.goAway('stopping');
+    const frames = rig.ask(frame(FRAME.continuation, WHOLE, 3));
+    expect(frames.map(({ payload, type }) => [type, payload.readUInt32BE()])).toEqual([
+      [FRAME.goAway, 1],
+    ]);
+    expect(sweep()).toBe('open');
+    rig.send(data(1, END));
+    expect(sweep()).toBe('open');
+    expect(outcomeOf(rig.ask())).toBe('1 ok');
+    expect(sweep()).toBe('ended');
+    // Late bytes are drained: closing over them would reset the socket, and could lose the GOAWAY.
+    expect([rig.ask(headers(5, END), ping(), settings()), rig.inbox]).toEqual([[], []]);
+    expect([sweep(), sweep(), sweep()]).toEqual(['ended', 'ended', 'destroyed']);
+    expect(streams.map(({ id }) => id)).toEqual([1]);
   });
 
   test('the reply to a PING between calls waits for the next response, but not for ever', () => {
@@ -219,6 +246,17 @@ describe('streams', () => {
     rig.send(times(100, (id) => headers(id, END)));
     expect(rig.writes).toHaveLength(1);
     expect(rig.readOne()).toHaveLength(300);
+  });
+
+  test('a busy connection is held at a new call, but not at one that crosses the GOAWAY', () => {
+    const { rig, streams } = opened(echo);
+    rig.holds = () => true;
+    rig.ask(times(10, (id) => headers(id, 0)));
+    expect([streams.length, rig.isPaused]).toEqual([HTTP2_LIMITS.busyStreams, true]);
+    rig.connection.takeTurn();
+    expect([streams.length, rig.isPaused]).toEqual([10, false]);
+    rig.connection.goAway('stopping');
+    expect(outcomeOf(rig.ask(headers(21, END), data(1, END)))).toBe('1 ok');
   });
 
   test('a turn without time stops the reading until the next', () => {

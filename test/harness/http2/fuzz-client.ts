@@ -38,12 +38,15 @@ export interface Request {
   state: 'waiting' | 'answered' | 'complete' | 'cancelled' | 'reset';
 }
 
+const MAX_STREAM_ID = 2 ** 31 - 1;
 const WIDE_BYTES = 2 ** 24;
 
 export class FuzzClient {
   readonly requests = new Map<number, Request>();
   /** The last stream that the server serves, if it has said so. */
-  finalId = Infinity;
+  finalId = MAX_STREAM_ID;
+  /** Whether a GOAWAY has left out a request that was already on its way. */
+  hasCrossed = false;
   readonly #random: Random;
   readonly #send: (frame: Buffer) => void;
   readonly #headers: HeaderWriter;
@@ -66,6 +69,10 @@ export class FuzzClient {
 
   get open(): readonly Request[] {
     return [...this.requests.values()].filter((one) => isOpen(one) && one.id <= this.finalId);
+  }
+
+  get isSentAway(): boolean {
+    return this.finalId < MAX_STREAM_ID;
   }
 
   get isAnswered(): boolean {
@@ -119,10 +126,15 @@ export class FuzzClient {
     const { flags, id, payload, type } = one;
     if (id !== 0) return this.#onStreamFrame(one);
     if (type === FRAME.windowUpdate) this.#toServer.connection += payload.readUInt32BE();
+    else if (type === FRAME.ping && flags !== FLAG.ack)
+      this.#send(frame(type, FLAG.ack, 0, payload));
     else if (type === FRAME.ping) assert.equal(payload.toString('latin1'), this.#pings.shift());
     else if (type === FRAME.goAway) {
       assert.equal(errorIn(one), 'none', payload.toString('latin1', 8));
-      this.finalId = payload.readUInt32BE();
+      const finalId = payload.readUInt32BE();
+      assert(finalId <= this.finalId, 'no GOAWAY takes back an earlier one');
+      this.hasCrossed ||= this.open.some((request) => request.id > finalId);
+      this.finalId = finalId;
     } else if (flags === FLAG.ack)
       this.#fromServer.stream = this.#proposed.shift() ?? assert.fail('an ACK too many');
     else {

@@ -9,6 +9,7 @@ export class FuzzOwner {
   /** Whether it has ended or reset the stream before it had echoed all of it. */
   isCutShort = false;
   isClosed = false;
+  receivedChunks = 0;
   readonly #stream: Stream;
   readonly #random: Random;
   readonly #chunks: Buffer[];
@@ -33,8 +34,13 @@ export class FuzzOwner {
     if (random.chance(0.2)) this.act();
   }
 
+  get isOpenCall(): boolean {
+    return !this.isClosed && !this.#stream.isLongLived;
+  }
+
   onData(chunk: Buffer, isLast: boolean): void {
     assert(!this.#hasRequest && !this.isClosed, 'nothing arrives after the end');
+    this.receivedChunks += 1;
     this.#hasRequest = isLast;
     if (chunk.length > 0) this.#chunks.push(chunk);
     if (this.#bytesInPause !== undefined) this.#bytesInPause += chunk.length;

@@ -11,6 +11,7 @@ import { type Random, RandomStreams } from '../simulator/random.ts';
 import { errorIn, type Frame, OPENING } from './client-frames.ts';
 import { damagedBytes } from './damage.ts';
 import { FuzzClient } from './fuzz-client.ts';
+import { FuzzCrowd } from './fuzz-crowd.ts';
 import { FuzzOwner } from './fuzz-owner.ts';
 import { Rig, shownPairs } from './rig.ts';
 
@@ -18,8 +19,24 @@ import { Rig, shownPairs } from './rig.ts';
 const MAX_UNSENT_BYTES = HTTP2_LIMITS.unsentBytes + FRAME_BYTES;
 const MAX_ROUNDS = 10_000;
 
-/** Throws if the server does wrong. Returns how the connection has ended. */
-export function fuzz(seed: number): string {
+/** A series of seeds must reach each of these, or it proves nothing about them. */
+export const STATES = [
+  'held, and given its turn',
+  'GOAWAY while held',
+  'a request crosses the GOAWAY',
+  'a request is served after the GOAWAY',
+  'ended as idle while the client waits for a reply',
+] as const;
+type State = (typeof STATES)[number];
+
+interface Outcome {
+  readonly ending: string;
+  /** Empty if the connection was damaged or cut, because its responses are then not checked. */
+  readonly states: readonly State[];
+}
+
+/** Throws if the server does wrong. */
+export function fuzz(seed: number): Outcome {
   return new Run(new RandomStreams(seed).of('http2')).toEnd();
 }
 
@@ -28,6 +45,8 @@ class Run {
   readonly #rig: Rig;
   readonly #client: FuzzClient;
   readonly #owners = new Map<number, FuzzOwner>();
+  readonly #crowd: FuzzCrowd;
+  readonly #states = new Set<State>();
   #unsent: Buffer[] = [];
   #damageChance: number;
   #isDamaged = false;
@@ -36,19 +55,36 @@ class Run {
   constructor(random: Random) {
     this.#random = random;
     this.#damageChance = random.pick([0, 0, 0, 0.003, 0.02, 0.2]);
-    this.#rig = new Rig((stream) => this.#owners.set(stream.id, new FuzzOwner(stream, random)));
+    let hasOpened = false;
+    this.#rig = new Rig((stream) => {
+      hasOpened = true;
+      this.#owners.set(stream.id, new FuzzOwner(stream, random));
+    });
     const timeChance = random.pick([1, 0.9, 0.5]);
-    this.#rig.hasTime = () => random.chance(timeChance);
+    // The connection asks this between any two frames.
+    this.#rig.hasTime = () => {
+      hasOpened = false;
+      return random.chance(timeChance);
+    };
+    const crowdChance = random.pick([0, 0.3, 1]);
+    this.#crowd = new FuzzCrowd(this.#rig, this.#owners);
+    this.#rig.holds = () => {
+      assert(hasOpened || this.#isDamaged, 'only a new call is a reason to hold');
+      return this.#crowd.holds(random.chance(crowdChance));
+    };
     this.#client = new FuzzClient(random, (frame) => this.#send(frame));
     this.#send(OPENING);
   }
 
-  toEnd(): string {
+  toEnd(): Outcome {
     const random = this.#random;
     const rig = this.#rig;
     const readChance = random.pick([0, 0.1, 1]);
+    const stopChance = random.pick([0, 0, 0.003, 0.1]);
     for (let steps = random.pick([10, 100, 500]); steps > 0; steps -= 1) {
-      this.#step(readChance);
+      if (random.chance(rig.connection.isHeld ? 0.03 : stopChance)) this.#stop();
+      else this.#step(readChance);
+      this.#crowd.check();
       assert(rig.writableLength <= MAX_UNSENT_BYTES, 'unsent bytes have a limit');
     }
     this.#damageChance = 0;
@@ -57,7 +93,19 @@ class Run {
     rig.connection.end();
     rig.ask();
     for (const [id, owner] of this.#owners) assert(owner.isClosed, `stream ${id} is closed`);
-    return this.#ending ?? (isCut ? 'cut' : this.#isDamaged ? 'damaged, and served' : 'served');
+    const ending =
+      this.#ending ?? (isCut ? 'cut' : this.#isDamaged ? 'damaged, and served' : 'served');
+    return { ending, states: ending === 'served' ? [...this.#states] : [] };
+  }
+
+  #stop(): void {
+    const { connection } = this.#rig;
+    if (this.#random.chance(0.3)) return void connection.warnOfStop('the end is near');
+    if (connection.isHeld) this.#states.add('GOAWAY while held');
+    connection.goAway('the end');
+    if (this.#random.chance(0.5)) return;
+    while (this.#rig.writes.length > 0) this.#read();
+    connection.sweep(0);
   }
 
   #step(readChance: number): void {
@@ -68,9 +116,9 @@ class Run {
     else if (draw < 700) this.#rig.endTurn();
     else if (draw < 850 && this.#owners.size > 0)
       random.pick([...this.#owners.values()].slice(-8)).act();
-    else if (draw < 990 && random.chance(readChance)) this.#read();
-    else if (draw === 990) this.#rig.connection.goAway('the end');
-    else if (draw > 990) this.#rig.connection.sweep(0);
+    else if (draw >= 980) this.#crowd.giveTurn();
+    else if (draw >= 950) this.#rig.connection.sweep(0);
+    else if (random.chance(readChance)) this.#read();
   }
 
   #send(frame: Buffer): void {
@@ -93,7 +141,11 @@ class Run {
   #read(): void {
     for (const frame of this.#rig.readOne()) {
       this.#checkForm(frame);
-      if (!this.#isDamaged) this.#client.onFrame(frame);
+      if (this.#isDamaged) continue;
+      assert(!this.#rig.isDestroyed, 'a socket is not destroyed with unsent bytes');
+      if (this.#client.isSentAway && frame.type === FRAME.data)
+        this.#states.add('a request is served after the GOAWAY');
+      this.#client.onFrame(frame);
     }
   }
 
@@ -108,27 +160,46 @@ class Run {
     this.#ending = why.replaceAll(/\b\d+\b/g, 'N');
   }
 
-  /** All take part until everything is answered. */
+  /** All take part until everything is answered, or the client has read the end of the socket. */
   #finish(): void {
     const [client, rig] = [this.#client, this.#rig];
     client.openWindows();
+    const isOver = (): boolean => rig.writes.length === 0 && (client.isAnswered || rig.isEnded);
     for (
       let round = 0;
-      rig.isBusy || (this.#isDamaged ? round < 5 : !client.isAnswered);
+      rig.isBusy || rig.connection.isHeld || (this.#isDamaged ? round < 5 : !isOver());
       round += 1
     ) {
       assert(round < MAX_ROUNDS, 'the connection is not stuck');
       for (const request of client.open) client.continueBody(request);
       this.#transmit();
+      this.#crowd.giveTurn();
       rig.send();
       for (const owner of this.#owners.values()) if (!owner.isClosed) owner.work();
       rig.endTurn();
       while (rig.writes.length > 0) this.#read();
+      rig.connection.sweep(0);
     }
     if (this.#isDamaged) return;
+    this.#checkRequests();
+    assert.equal(
+      rig.isEnded,
+      client.isSentAway,
+      'an idle connection ends only after its GOAWAY, and then does',
+    );
+    if (this.#crowd.turns > 0) this.#states.add('held, and given its turn');
+    if (client.hasCrossed) this.#states.add('a request crosses the GOAWAY');
+    if (!client.isAnswered) this.#states.add('ended as idle while the client waits for a reply');
+  }
+
+  /** Each request is served, or a GOAWAY has truly said that it is safe to retry (RFC 9113, 6.8). */
+  #checkRequests(): void {
+    const client = this.#client;
     for (const { body, id, pairs, response, state } of client.requests.values()) {
       const owner = this.#owners.get(id);
-      assert(id <= client.finalId || owner === undefined, 'no stream is served after GOAWAY');
+      const isServed = state === 'complete' || (state === 'reset' && owner?.isCutShort === true);
+      if (id > client.finalId) assert(owner === undefined, `stream ${id} is safe to retry`);
+      else assert(isServed || state === 'cancelled', `stream ${id} is served`);
       const [got, all] = [Buffer.concat(response), Buffer.concat([shownPairs(pairs), body])];
       const isWhole = state === 'complete' && owner?.isCutShort === false;
       assert(

@@ -22,6 +22,9 @@ export class Rig implements Link {
   isDestroyed = false;
   /** Whether the turn of the event loop has time for another frame. */
   hasTime = (): boolean => true;
+  /** Whether a busy connection must wait for its turn. */
+  holds = (): boolean => false;
+  deliveredChunks = 0;
   #steps: (() => void)[] = [];
 
   /** In the next turn, unless a test holds it back. */
@@ -41,6 +44,7 @@ export class Rig implements Link {
       later,
       soon: (step) => this.soon(step),
       onStream,
+      holds: () => this.holds(),
       explain: ({ why }) => encodeHeaders({ ':status': 400, why }),
     });
   }
@@ -52,7 +56,9 @@ export class Rig implements Link {
   /** Gives the server one chunk, unless it has paused the socket. */
   deliver(): void {
     const chunk = this.isPaused ? undefined : this.inbox.shift();
-    if (chunk !== undefined) this.connection.receive(chunk);
+    if (chunk === undefined) return;
+    this.deliveredChunks += 1;
+    this.connection.receive(chunk);
   }
 
   endTurn(): void {
