@@ -201,6 +201,8 @@ export class Call<Response = never> implements Requester {
     if (this.#isOver || this.#isLongLived) return !this.#isOver;
     // Unauthenticated streams get half the stream limit, to leave room for authenticated ones.
     const streams = port.limits.streams / (this.#isPublicStream ? 2 : 1);
+    if (port.longLived.size >= port.limits.streams / 2)
+      port.spent.values().next().value?.fail(FAILURES.busy);
     if (port.isClosing) this.fail(FAILURES.stopped);
     else if (this.hasLostAccess()) this.fail(FAILURES.invalidToken);
     else if (port.longLived.size >= streams) {

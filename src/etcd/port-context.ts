@@ -7,6 +7,7 @@ import type { Clock } from '../api/deadline.ts';
 import type { Failure } from './failures.ts';
 import { type EtcdLimits, LEADERLESS_TIMEOUTS } from './limits.ts';
 import type { Outgoing } from './protocol/messages.ts';
+import type { MethodName } from './protocol/methods.ts';
 
 export interface EtcdReplica extends ReplicaApi {
   briefStatus(): BriefStatus | undefined;
@@ -23,6 +24,7 @@ export interface PortOptions {
 
 /** A long-lived call: a stream, or a call that waits for a lock or an election. */
 export interface LongLivedCall {
+  readonly method: MethodName;
   readonly needsLeader: boolean;
   readonly isOverdue: boolean;
   hasLostAccess(): boolean;
@@ -39,6 +41,8 @@ export class PortContext {
   readonly api: ApiContext;
   readonly version: string;
   readonly longLived = new Set<LongLivedCall>();
+  /** Open streams that can carry nothing more. From half the limit, new streams replace them. */
+  readonly spent = new Set<LongLivedCall>();
   /** Calls in flight that are not long-lived. */
   requests = 0;
   isClosing = false;

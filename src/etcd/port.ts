@@ -115,11 +115,15 @@ export class EtcdPort {
     this.#urls.onLink(peer);
   }
 
-  /** Ends all streams, lets other calls finish for at most `drainMs`, and closes the connections. */
+  /** Ends open-ended calls, lets others finish for at most `drainMs`, and closes the connections. */
   async close(): Promise<void> {
     await this.#listener.close(() => {
       this.#port.isClosing = true;
-      this.#endLongLived(FAILURES.stopped, () => true);
+      // Go's client does not retry these two streams after their first message.
+      this.#endLongLived(
+        FAILURES.stopped,
+        ({ method }) => method !== 'RangeStream' && method !== 'Snapshot',
+      );
     });
     this.#stopTicks?.();
     await this.#urlFile?.settle();

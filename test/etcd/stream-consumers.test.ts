@@ -47,8 +47,8 @@ test.each([
 });
 
 /** Parses each HTTP chunk on its own, as Python's etcd3gw does. */
-async function* jsonChunks({ number }: ServedPort, path: string, request: object) {
-  const body = JSON.stringify(request);
+async function* jsonChunks({ number }: ServedPort, path: string, ...requests: object[]) {
+  const body = requests.map((request) => JSON.stringify(request)).join('');
   const socket = connect(number, '127.0.0.1').setEncoding('latin1');
   onTestFinished(() => void socket.destroy());
   socket.write(
@@ -99,4 +99,18 @@ test('in JSON, each message of each stream is one HTTP chunk', async () => {
   const parts = await whole('maintenance/snapshot', {});
   expect(parts.map(({ blob }) => atob(blob)).join('').length % 512).toBe(32);
   expect(parts.findIndex((part) => !part.remaining_bytes)).toBe(parts.length - 1);
+});
+
+test('a watch that is closed as jetcd does, by a cancel and a half-close, makes room for another', async () => {
+  const port = await servePort({ limits: { streams: 2 } });
+  const create = { create_request: { key: btoa('a') } };
+  const kept = jsonChunks(port, 'watch', create);
+  await kept.next();
+  for (let count = 0; count < 3; count += 1) {
+    const closed = jsonChunks(port, 'watch', create, { cancel_request: {} });
+    expect((await closed.next()).value).toMatchObject({ created: true });
+    expect((await closed.next()).value).toMatchObject({ canceled: true });
+    await port.put('a');
+    expect((await kept.next()).value).toMatchObject({ events: [{}] });
+  }
 });

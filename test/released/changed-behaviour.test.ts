@@ -58,6 +58,10 @@
  * - `synod access` changed a token although it could not write `--output` (test/cli/access.test.ts).
  * - `synod watch` passed on an inherited `SYNOD_VALUE` (test/processes/command.test.ts).
  * - Clock and disk faults reported success without taking effect (test/dev/shim/preload.test.ts).
+ *
+ * Results of 0.6.0 on the etcd port:
+ * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/listener/go-client.test.ts).
+ * - Half-closed streams without a watch used up the limit of streams (test/etcd/stream-consumers.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

@@ -47,6 +47,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
   readonly #progress: WatchProgress;
   #arrived: Request[] = [];
   #isBusy = false;
+  #isHalfClosed = false;
   #nextId = 0;
 
   constructor(call: CallOf<'Watch'>, totals: WatchTotals) {
@@ -55,6 +56,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     this.#output = new WatchOutput(call);
     this.#progress = new WatchProgress(this.#output, this.#watches);
     call.onEnd(() => {
+      call.port.spent.delete(call);
       const steps = mapInSteps([...this.#watches.values()], (watch) => this.#remove(watch));
       call.port.api.capacity.turns.run(steps, () => undefined);
     });
@@ -69,7 +71,16 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
   }
 
   /** Watches survive a half-close, because a JSON client must end its body to send a request. */
-  onHalfClose(): void {}
+  onHalfClose(): void {
+    this.#isHalfClosed = true;
+    this.#noteIfSpent();
+  }
+
+  /** jetcd cancels its watch and half-closes, but never ends the stream. Neither does etcd. */
+  #noteIfSpent(): void {
+    if (this.#isHalfClosed && !this.#isBusy && this.#watches.size === 0 && !this.#call.isOver)
+      this.#call.port.spent.add(this.#call);
+  }
 
   /** Processes the pending requests as a batch that shares one round trip to the leader. */
   #takeArrived(): void {
@@ -83,6 +94,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
       queue.add(() => {
         this.#isBusy = false;
         this.#takeArrived();
+        this.#noteIfSpent();
       });
     };
     if (requests.some(({ type }) => type === 'create' || type === 'progress'))

@@ -245,6 +245,25 @@ test('calls that come while the replica starts wait for it, and the health check
   await events?.cancel();
 });
 
+test.each(['RangeStream', 'Snapshot'] as const)(
+  'a stop lets a %s finish, which is not retried after its first message',
+  async (name) => {
+    const port = await servePort();
+    for (const key of ['a', 'b', 'c']) await port.put(key, LARGE);
+    const [finite, watch] = [open(port, name), open(port, 'Watch')];
+    finite.stream.end(
+      binaryCodecOf('RangeRequest').frame({ key: bytes('a'), range_end: bytes('d') }),
+    );
+    await once(finite.stream, 'response');
+    await port.untilMetric('streams', 2);
+    const closed = port.close();
+    expect(await watch.ended()).toSatisfy(reopensStream);
+    expect(await finite.ended()).toMatchObject({ code: CODE.ok });
+    watch.stream.end();
+    await closed;
+  },
+);
+
 test('the call that gets the token for a stream is retried under overload', async () => {
   const port = await servePort({ isGuarded: true, limits: { inFlightRequests: 0 } });
   await expect(port.ask('Authenticate', {})).rejects.toThrow(`14 ${FAILURES.busy.text}`);

@@ -44,7 +44,10 @@ function promisesOf({ responses }: Stream, id: number): (number | undefined)[] {
     .map(({ header }) => header?.revision);
 }
 
-/** Headers never go back, and no event comes after a promise that covers it. */
+/**
+ * Headers never go back, and no event comes after a promise that covers it. Go's client also drops
+ * events that precede their `created`, and loses whatever comes between the fragments of a response.
+ */
 function expectHonest({ responses }: Stream): void {
   const revisions = responses.map(({ header }) => header?.revision ?? 0);
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
@@ -55,6 +58,13 @@ function expectHonest({ responses }: Stream): void {
     return events?.some(({ kv }) => (kv?.mod_revision ?? 0) <= covered);
   });
   expect(late).toEqual([]);
+  const known = new Set<number | undefined>([-1]);
+  const lost = responses.filter(({ created, watch_id: id }, at) => {
+    if (created) known.add(id);
+    const before = responses[at - 1];
+    return !known.has(id) || (before?.fragment === true && before.watch_id !== id);
+  });
+  expect(lost).toEqual([]);
 }
 
 test('an oversized revision comes as adjacent fragments, but only to watches of much of it', () => {
