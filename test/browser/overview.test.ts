@@ -63,8 +63,9 @@ describe.skipIf(!hasBrowser)('the overview', () => {
   });
 
   test('shows the figures of version 0.3.0 as unknown, and does not ask it', async ({ skip }) => {
-    const built = whyNoRelease('73bd81f6') ?? buildRelease('73bd81f6');
-    const upgrade = await beginUpgrade(typeof built === 'string' ? skip(built) : built);
+    const reason = whyNoRelease('73bd81f6');
+    if (reason !== undefined) skip(reason);
+    const upgrade = await beginUpgrade(buildRelease('73bd81f6'));
     const { cluster } = upgrade;
     await cluster.replica(1).stop();
     install(upgrade, resolve('.'), cluster.replica(1));

@@ -135,27 +135,24 @@ it('deletes 1,000 values of 70 kB at once, and gives watches each previous value
   expect(await events).toEqual([1000, 1000]);
 });
 
-it.skipIf(whyNoRelease(LEVEL_4))(
-  'deletes them in steps from a cluster at level 4',
-  { timeout: 600_000 },
-  async () => {
-    const build = buildRelease(LEVEL_4);
-    if (typeof build === 'string') throw new Error(build);
-    const main = join(build.folder, 'dist/src/main.js');
-    const cluster = await startCluster({
-      main,
-      replicas: 1,
-      wrap: (_, [, ...args]) => [build.node, ...args],
-    });
-    const replica = await cluster.leader();
-    await fill(replica, 1000, 'x'.repeat(70_000));
-    expect(await del(replica)).toMatchObject({
-      stderr: expect.stringContaining('in steps'),
-      status: 0,
-    });
-    expect(await countAt(replica)).toBe(0);
-  },
-);
+it('deletes them in steps from a cluster at level 4', { timeout: 600_000 }, async ({ skip }) => {
+  const reason = whyNoRelease(LEVEL_4);
+  if (reason !== undefined) skip(reason);
+  const build = buildRelease(LEVEL_4);
+  const main = join(build.folder, 'dist/src/main.js');
+  const cluster = await startCluster({
+    main,
+    replicas: 1,
+    wrap: (_, [, ...args]) => [build.node, ...args],
+  });
+  const replica = await cluster.leader();
+  await fill(replica, 1000, 'x'.repeat(70_000));
+  expect(await del(replica)).toMatchObject({
+    stderr: expect.stringContaining('in steps'),
+    status: 0,
+  });
+  expect(await countAt(replica)).toBe(0);
+});
 
 function del({ clientUrl }: ReplicaProcess) {
   return new SynodCommand([clientUrl]).run(['del', '--prefix', 'big/', '--yes']);

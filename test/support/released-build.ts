@@ -20,8 +20,18 @@ export interface ReleasedBuild {
   readonly node: string;
 }
 
-/** The reason why the release cannot be built here, or `undefined`. */
+/** The folder of a Node that the release supports. */
+function nodeFolderFor(commit: string): string | undefined {
+  const isTooNew = UP_TO_NODE_24.has(commit) && Number.parseInt(process.versions.node, 10) > 24;
+  return isTooNew ? folderOfNode(24) : dirname(process.execPath);
+}
+
+/** What this machine lacks to build the release, as the reason for a skip, or `undefined`. */
 export function whyNoRelease(commit: string): string | undefined {
+  // With micromamba, a missing Node is a failed installation, which `buildRelease` reports.
+  if (nodeFolderFor(commit) === undefined && spawnSync('micromamba', ['--version']).error) {
+    return `${commit} needs Node 24: install micromamba, or name its folder in TEST_NODES`;
+  }
   if (existsSync(join(KEPT, commit))) return undefined;
   const { status } = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`]);
   return status === 0
@@ -29,11 +39,10 @@ export function whyNoRelease(commit: string): string | undefined {
     : `git has no commit ${commit} here: a whole clone has it, a shallow one does not`;
 }
 
-/** Returns the build, or the reason why its Node or its packages could not be installed. */
-export function buildRelease(commit: string): ReleasedBuild | string {
-  const isTooNew = UP_TO_NODE_24.has(commit) && Number.parseInt(process.versions.node, 10) > 24;
-  const bin = isTooNew ? folderOfNode(24) : dirname(process.execPath);
-  if (bin === undefined) return 'install micromamba, or name the folder of Node 24 in TEST_NODES';
+/** Returns the kept build, or makes it. Throws if that fails. */
+export function buildRelease(commit: string): ReleasedBuild {
+  const bin = nodeFolderFor(commit);
+  if (bin === undefined) throw new Error(`could not install Node 24, which ${commit} needs`);
   const node = join(bin, 'node');
   const folder = join(KEPT, commit);
   if (existsSync(folder)) return { folder, node };
@@ -45,11 +54,11 @@ export function buildRelease(commit: string): ReleasedBuild | string {
     execFileSync('git', ['checkout-index', '--all', `--prefix=${making}/`], { env: index });
     const options = { cwd: making, encoding: 'utf8', timeout: INSTALL_LIMIT_MS } as const;
     const install = ['ci', '--ignore-scripts', '--no-audit', '--no-fund'];
-    const { status, stderr } = spawnSync('npm', install, { env: installEnvironment(), ...options });
-    if (status !== 0) return `npm ci failed for ${commit}: ${stderr.trim().slice(0, 500)}`;
+    execFileSync('npm', install, { env: installEnvironment(), ...options });
     const env = { ...process.env, PATH: `${bin}:${process.env['PATH']}` };
     execFileSync('npm', ['run', '--silent', 'build'], { ...options, env, stdio: 'inherit' });
-    renameSync(making, folder);
+    // Another test file may have built it meanwhile.
+    if (!existsSync(folder)) renameSync(making, folder);
     return { folder, node };
   } finally {
     rmSync(making, { recursive: true, force: true });

@@ -29,10 +29,8 @@ const LIMIT_MS = 60_000;
 const UNFINISHED = 'the upgrade is unfinished';
 
 function buildOf(commit: string, skip: (reason: string) => never): ReleasedBuild {
-  const built = whyNoRelease(commit) ?? buildRelease(commit);
-  if (typeof built !== 'string') return built;
-  console.error(`SKIPPED: no rolling upgrade: ${built}`);
-  return skip(built);
+  const reason = whyNoRelease(commit);
+  return reason === undefined ? buildRelease(commit) : skip(reason);
 }
 
 async function raiseLevel({ clientUrl }: ReplicaProcess, query = '') {
