@@ -8,13 +8,14 @@ COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY tsconfig.json tsconfig.build.json tsconfig.client.json ./
 COPY src src
-COPY scripts/*.mjs scripts/
-RUN npm pack --silent && tar -xzf synod-*.tgz
+COPY scripts/*.mjs scripts/package.ts scripts/
+COPY scripts/package scripts/package
+RUN npm run package && tar -xzf runs/release/synod-*.tgz
 
 FROM ${NODE_IMAGE}
 ENV NODE_ENV=production
 WORKDIR /app
-# The packed file includes the run-time dependencies.
+# The npm file includes the run-time dependencies.
 COPY --from=build /app/package/node_modules node_modules
 COPY --from=build /app/package/dist dist
 COPY config/install.sh config/synod.service config/

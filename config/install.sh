@@ -4,8 +4,10 @@
 #
 #   sudo sh FOLDER/install.sh [--restore] [PACKED_FILE]
 #
-# Given the `npm pack` tarball, it also installs Synod. It restarts a running replica for a new
-# version, setting, admin token or unit; certificates and the secret only need a reload.
+# Given a file of `npm run package`, with or without its own Node, it also installs Synod: it unpacks
+# the file beside the running version, checks the configuration with it, and then switches the link
+# /opt/synod/current. It restarts a running replica for a new version, setting, admin token or unit;
+# certificates and the secret only need a reload.
 # With --restore, it replaces the replica's data by what `synod init --restore` put in the folder.
 set -eu
 # Make installed files readable by the service, and restore directories that sudo may drop from PATH.
@@ -14,12 +16,51 @@ PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin
 
 fail() {
   echo "install.sh: $1" >&2
-  exit 1
+  exit "${2:-1}"
+}
+
+# Unpacks the file $1 into the folder $unpacked, so that it has bin/synod and config.
+unpack() {
+  names=$(tar -tzf "$1") ||
+    fail "$1 is truncated or is not a packed file, so nothing was changed: copy it again"
+  top=$(printf '%s\n' "$names" | sed -n '1s|/.*||p')
+  case $top in
+    synod-*-linux-*) unpack_standalone "$1" "${top##*-}" ;;
+    package) unpack_npm "$1" ;;
+  esac
+  [ -e "$unpacked/bin/synod" ] ||
+    fail "$1 does not contain Synod, so nothing was changed: give a file of \"npm run package\""
+}
+
+unpack_standalone() {
+  arch=$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/; s/armv.*/arm/; s/ppc64le/ppc64/')
+  [ "$2" = "$arch" ] ||
+    fail "$1 is for $2, but this machine is $arch, so nothing was changed: give the file for linux-$arch, or the npm file"
+  tar -xzf "$1" -C "$unpacked" --strip-components=1 --no-same-owner ||
+    fail "$1 could not be unpacked, so nothing was changed: check the free space in $releases"
+  problem=$("$unpacked/libexec/node" --version 2>&1) || case $problem in
+    *libatomic*) fail "the Node in $1 needs libatomic, so nothing was changed: run \"apt-get install libatomic1\" or \"dnf install libatomic\"" ;;
+    *) fail "the Node in $1 does not run here ($problem), so nothing was changed: install this system's Node, and give the npm file" ;;
+  esac
+}
+
+unpack_npm() {
+  command -v npm > /dev/null ||
+    fail 'Node and npm are missing, so nothing was changed: give synod-VERSION-linux-ARCH.tar.gz, which has its own Node, or install them for all users'
+  npm install --global --prefix "$unpacked" --no-audit --no-fund "$1" ||
+    fail "npm could not install $1, so nothing was changed: see its message above"
+  ln -s lib/node_modules/synod/config "$unpacked/config"
+}
+
+# Makes $2 a link to $1, in one step.
+switch_link() {
+  ln -sfn "$1" "$2.new"
+  mv -T "$2.new" "$2"
 }
 
 # Waits up to $2 seconds for a 200 from /$1 of the replica. Probes need no TLS.
 probe() {
-  node -e '
+  "$node" -e '
     const [, name, seconds] = process.argv;
     const settings = JSON.parse(fs.readFileSync("/etc/synod/config.json", "utf8").trim());
     const { host: bound = "127.0.0.1", port = 7600 } = settings.listen?.client ?? {};
@@ -32,12 +73,13 @@ probe() {
 }
 
 here=$(dirname "$0")
+releases=/opt/synod
 restore=no
 for word; do
   shift
   if [ "$word" = --restore ]; then restore=yes; else set -- "$@" "$word"; fi
 done
-[ $# -le 1 ] || fail 'it takes one argument at most, besides --restore: the file of npm pack'
+[ $# -le 1 ] || fail 'it takes one argument at most, besides --restore: the packed file'
 [ -e "$here/config.json" ] || fail 'run the copy in a folder of "synod init"'
 [ "$(id -u)" = 0 ] || fail 'it needs root: run it with sudo'
 command -v systemctl > /dev/null ||
@@ -63,11 +105,22 @@ if [ -e /etc/synod/config.json ]; then
 fi
 if [ $# = 1 ]; then
   [ -f "$1" ] || fail "$1 is not a file"
-  command -v npm > /dev/null || fail 'Node and npm are missing: install them for all users'
-  npm install --global --no-audit --no-fund "$(realpath "$1")"
+  mkdir -p $releases
+  unpacked=$(mktemp -d "$releases/release-$(date -u +%Y%m%dT%H%M%SZ)-XXX")
+  trap 'rm -rf "$unpacked"; rmdir $releases 2> /dev/null || true' EXIT
+  trap 'exit 1' HUP INT TERM
+  chmod 755 "$unpacked"
+  unpack "$(realpath "$1")"
+  synod=$unpacked/bin/synod
+else
+  # systemd also prefers /usr/local/bin to a copy that npm has put into /usr/bin.
+  synod=$(PATH=/usr/local/bin:$PATH && command -v synod) ||
+    fail 'Synod is not installed: give a file of "npm run package" as an argument'
 fi
-command -v synod > /dev/null || fail 'Synod is not installed: give the file of npm pack as an argument'
-synod serve --config "$here/config.json" --check
+node=$(dirname "$(realpath "$synod")")/../libexec/node
+[ -x "$node" ] || node=node
+"$synod" serve --config "$here/config.json" --check ||
+  fail "the check of $here/config.json failed, so nothing was changed: correct what it names above" $?
 
 # The units need the group synod, which not every system's useradd creates by default.
 if getent group synod > /dev/null; then group=--gid=synod; else group=--user-group; fi
@@ -76,10 +129,10 @@ if ! id synod > /dev/null 2>&1; then
 elif [ $group = --user-group ]; then
   groupadd --system synod
 fi
-node -e '
+"$node" -e '
   const [, uid, gid] = process.argv.map(Number);
-  process.exit(child_process.spawnSync("synod", ["version"], { uid, gid, cwd: "/" }).status ?? 1);
-' "$(id -u synod)" "$(id -g synod)" ||
+  process.exit(child_process.spawnSync(process.argv[3], ["version"], { uid, gid, cwd: "/" }).status ?? 1);
+' "$(id -u synod)" "$(id -g synod)" "$synod" ||
   fail 'the user synod cannot run Synod: make Node and the package readable for all users'
 install -d -m 755 /etc/synod
 if [ $restore = yes ]; then
@@ -110,6 +163,15 @@ pending=/etc/synod/restart-pending
 if [ -e $pending ] && systemctl is-active --quiet synod && probe readyz 2; then echo readyz > $pending; fi
 if [ -s $pending ]; then goal=readyz; else goal=livez; fi
 if cmp -s "$here/secret" /etc/synod/secret; then secret=same; else secret=new; fi
+if [ $# = 1 ]; then
+  previous=$(readlink $releases/current || true)
+  # A power cut must not leave a link to files that are not on the disk.
+  sync -f "$unpacked"
+  trap - EXIT
+  switch_link "$unpacked" $releases/current
+  mkdir -p /usr/local/bin
+  switch_link $releases/current/bin/synod /usr/local/bin/synod
+fi
 install -m 600 -o synod "$here/secret" "$here/admin-token" "$here/replica.key" /etc/synod
 install -m 644 "$here/config.json" "$here/ca.crt" "$here/replica.crt" /etc/synod
 ln -sfn /var/lib/synod /etc/synod/data
@@ -136,4 +198,10 @@ if { [ $# = 1 ] || [ $restore = yes ]; } && systemctl is-enabled --quiet synod-b
   systemctl restart synod-backup
   [ $restore = no ] || echo 'If it keeps an archive, give it a new path in /etc/synod/client.env, and restart it again.'
 fi
-echo "The replica runs, and \"journalctl -u synod\" shows its log. You can delete $here."
+# The previous version stays, because a command that still runs may load more of its files.
+if [ $# = 1 ]; then
+  for old in "$releases"/release-*Z-???; do
+    [ "$old" = "$unpacked" ] || [ "$old" = "$previous" ] || rm -rf "$old"
+  done
+fi
+echo "The replica runs Synod $("$synod" version), and \"journalctl -u synod\" shows its log. You can delete $here."

@@ -30,7 +30,7 @@ export async function runDemo(name: string, data: string): Promise<void> {
 /** Runs a demo's shell script, which calls `fault`. Resolves to its exit status. */
 function tell(name: string, options: readonly string[]): Promise<number> {
   const story = path.join(STORIES, `${name}.sh`);
-  const env = { ...process.env, FAULT_PROGRAM: FAULT };
+  const env = { ...process.env, FAULT_NODE: process.execPath, FAULT_PROGRAM: FAULT };
   const child = spawn('sh', [story, ...options], { stdio: 'inherit', env });
   return new Promise((resolve, reject) => {
     child.once('error', reject);

@@ -3,7 +3,7 @@
 # src/dev/stories/clock-disk-power.sh [--data DIR]: needs a running cluster of three replicas (npm run cluster)
 set -eu
 # "synod learn" names the built program.
-fault() { if test -n "${FAULT_PROGRAM-}"; then node "$FAULT_PROGRAM" "$@"; else "$(dirname "$0")/../../../scripts/fault" "$@"; fi; }
+fault() { if test -n "${FAULT_PROGRAM-}"; then "$FAULT_NODE" "$FAULT_PROGRAM" "$@"; else "$(dirname "$0")/../../../scripts/fault" "$@"; fi; }
 trap 'test $? = 0 || fault heal "$@"' EXIT
 
 leader=$(fault leader "$@")

@@ -3,7 +3,7 @@
 # src/dev/stories/one-way.sh [--data DIR | --compose]: needs a running cluster of three replicas
 set -eu
 # "synod learn" names the built program.
-fault() { if test -n "${FAULT_PROGRAM-}"; then node "$FAULT_PROGRAM" "$@"; else "$(dirname "$0")/../../../scripts/fault" "$@"; fi; }
+fault() { if test -n "${FAULT_PROGRAM-}"; then "$FAULT_NODE" "$FAULT_PROGRAM" "$@"; else "$(dirname "$0")/../../../scripts/fault" "$@"; fi; }
 trap 'test $? = 0 || fault heal "$@"' EXIT
 
 # The first fault puts the links in place, which may change the leader. So it comes before the question who leads.
