@@ -41,6 +41,36 @@ export function page(keys: readonly string[], more = ''): Reply {
   return [200, `<ListBucketResult>${more}${rows.join('')}</ListBucketResult>`];
 }
 
+export const HOUR_MS = 3_600_000;
+
+/** Responds like STS, SSO or the endpoint of a container, with credentials for an hour. */
+export function issue({ body, key }: Asked, id: string): Reply {
+  const expiration = Date.now() + HOUR_MS;
+  const fields = {
+    AccessKeyId: id,
+    SecretAccessKey: 'secret',
+    Expiration: new Date(expiration).toISOString(),
+  };
+  if (key === '/container') return [200, JSON.stringify({ Token: 'session', ...fields })];
+  if (key === '/federation/credentials') {
+    const roleCredentials = {
+      accessKeyId: id,
+      secretAccessKey: 'secret',
+      sessionToken: 'session',
+      expiration,
+    };
+    return [200, JSON.stringify({ roleCredentials })];
+  }
+  const action = new URLSearchParams(String(body)).get('Action');
+  const xml = Object.entries({ SessionToken: 'session', ...fields }).map(
+    ([name, value]) => `<${name}>${value}</${name}>`,
+  );
+  return [
+    200,
+    `<${action}Response><${action}Result><Credentials>${xml.join('')}</Credentials></${action}Result></${action}Response>`,
+  ];
+}
+
 export async function mockS3(quirk: Quirk = () => undefined): Promise<MockS3> {
   const objects = new Map<string, Buffer>();
   const requests: Asked[] = [];

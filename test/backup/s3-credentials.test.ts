@@ -11,48 +11,21 @@ import { S3_KEYS } from '../support/s3-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import {
   type Asked,
+  HOUR_MS,
+  issue,
   mockS3,
   openS3,
   type Quirk,
   refusal,
-  type Reply,
   setVariables,
 } from './mock-s3.ts';
 
-const HOUR_MS = 3_600_000;
 const ROLE = 'arn:aws:iam::123456789012:role/backup';
 const INSTANCE_ROLE = `role_arn=${ROLE}\ncredential_source=Ec2InstanceMetadata`;
 
 const keys = (id: string): string => `aws_access_key_id=${id}\naws_secret_access_key=secret\n`;
 const signerOf = (asked?: Asked) =>
   /Credential=([^/]+)/.exec(asked?.headers.authorization ?? '')?.[1];
-
-function issue({ body, key }: Asked, id: string): Reply {
-  const expiration = Date.now() + HOUR_MS;
-  const fields = {
-    AccessKeyId: id,
-    SecretAccessKey: 'secret',
-    Expiration: new Date(expiration).toISOString(),
-  };
-  if (key === '/container') return [200, JSON.stringify({ Token: 'session', ...fields })];
-  if (key === '/federation/credentials') {
-    const roleCredentials = {
-      accessKeyId: id,
-      secretAccessKey: 'secret',
-      sessionToken: 'session',
-      expiration,
-    };
-    return [200, JSON.stringify({ roleCredentials })];
-  }
-  const action = new URLSearchParams(String(body)).get('Action');
-  const xml = Object.entries({ SessionToken: 'session', ...fields }).map(
-    ([name, value]) => `<${name}>${value}</${name}>`,
-  );
-  return [
-    200,
-    `<${action}Response><${action}Result><Credentials>${xml.join('')}</Credentials></${action}Result></${action}Response>`,
-  ];
-}
 
 function freezeClock(): void {
   vi.useFakeTimers({ toFake: ['Date'] });

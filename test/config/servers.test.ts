@@ -21,9 +21,9 @@ function settingOf(unit: string, name: string): string | undefined {
 
 describe('for systemd,', () => {
   const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
-  if (!hasSystemd) console.error('SKIPPED: systemd-analyze is missing, so no unit was checked');
 
-  test.skipIf(!hasSystemd).each(['synod', 'synod-backup'])('%s.service is valid', (unit) => {
+  test.for(['synod', 'synod-backup'])('%s.service is valid', (unit, { skip }) => {
+    skip(!hasSystemd, 'systemd-analyze is not installed');
     const folder = makeFolder();
     const file = path.join(folder, `${unit}.service`);
     // It looks for the command, which is not installed here.

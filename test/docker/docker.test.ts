@@ -6,7 +6,7 @@
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { addressesOf } from '../../src/dev/local-cluster/data-folder.ts';
 import { portsInUse } from '../../src/dev/local-cluster/ports-in-use.ts';
 import { runProgram, type Ended } from '../processes/launcher.ts';
@@ -33,9 +33,8 @@ async function findObstacle(): Promise<string | undefined> {
 }
 
 const obstacle = await findObstacle();
-if (obstacle !== undefined) console.error(`SKIPPED: docker-compose.yml was not run: ${obstacle}`);
 
-describe.skipIf(obstacle !== undefined)('docker-compose.yml on a real engine', () => {
+describe('docker-compose.yml on a real engine', () => {
   const folder = path.join(tmpdir(), `synod-compose-${process.pid}`);
   const override = path.join(folder, 'build.yml');
   // Compose reads the `.env` beside its file, which must not be the developer's.
@@ -74,7 +73,10 @@ describe.skipIf(obstacle !== undefined)('docker-compose.yml on a real engine', (
   const fault = (words: string): Promise<Ended> => sh(`scripts/fault ${words} --compose`);
   const volumes = async () => (await succeeds('docker volume ls --quiet')).trim().split('\n');
 
+  beforeEach(({ skip }) => skip(obstacle !== undefined, obstacle));
+
   beforeAll(async () => {
+    if (obstacle !== undefined) return;
     // The build may use the network of the machine, which the containers do not need.
     const build = { context: process.cwd(), network: 'host' };
     const source = JSON.stringify({ build, image: IMAGE });
@@ -87,6 +89,7 @@ describe.skipIf(obstacle !== undefined)('docker-compose.yml on a real engine', (
   }, LIMIT_MS);
 
   afterAll(async () => {
+    if (obstacle !== undefined) return;
     await sh('docker compose down --volumes');
     rmSync(folder, { recursive: true });
   }, LIMIT_MS);

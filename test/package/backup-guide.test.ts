@@ -48,6 +48,7 @@ const SCRIPT = `
   ${page('archive')}
   eventually grep -q 'new base' home/10.0.0.1/synod-backup.log
   ${page('single')}
+  scp synod-*.tgz 10.0.0.1:
   ssh 10.0.0.1 sudo sh 10.0.0.1/install.sh synod-*.tgz | grep 'Restarting the backup service'
   synod access add late --read keys:web/ --output late.token
 

@@ -1,6 +1,6 @@
 /** The packed client in Bun and Deno, whose HTTP clients differ from Node's. */
 // oxlint-disable unicorn/consistent-function-scoping -- functions are sent as source
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createPlainServer, type RequestListener, type Server } from 'node:http';
@@ -8,11 +8,12 @@ import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import type * as Library from '../../src/client/client.ts';
 import { type CertificateOptions, TestCa } from '../support/certificates.ts';
 import { TOUR_RESULT, tour } from '../support/client-tour.ts';
 import { layOutCluster } from '../support/cluster.ts';
+import { clientProject, copyOf } from '../support/packed-release.ts';
 
 /** It is sent to the runtime as source, so it may use only its argument and globals. */
 type Program = (library: typeof Library) => Promise<unknown>;
@@ -32,11 +33,7 @@ const COUNTED = '{"revision":1,"count":7}';
 let folder = '';
 beforeAll(() => {
   folder = mkdtempSync(path.join(tmpdir(), 'synod-runtimes-'));
-  const pack = ['pack', '--silent', '--pack-destination', folder];
-  const packed = execFileSync('npm', pack, { cwd: 'src/client', encoding: 'utf8' });
-  writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
-  const flags = ['--offline', '--no-audit', '--no-fund', '--silent'];
-  execFileSync('npm', ['install', ...flags, `./${packed.trim()}`], { cwd: folder });
+  copyOf(clientProject(), folder);
   return () => rmSync(folder, { recursive: true, force: true });
 });
 
@@ -62,7 +59,6 @@ async function startMock(
 for (const { flags, name } of RUNTIMES) {
   const version = spawnSync(name, ['--version'], { env: OFFLINE, encoding: 'utf8' });
   const isMissing = version.error !== undefined || /^deno (1|2\.[0-7])\./.test(version.stdout);
-  if (isMissing) console.error(`SKIPPED: there is no recent ${name} for the client library`);
 
   /** Returns the program's result. The process must end by itself. */
   const run = async (program: Program | string, variables: Variables): Promise<unknown> => {
@@ -80,7 +76,9 @@ for (const { flags, name } of RUNTIMES) {
     return JSON.parse(stdout);
   };
 
-  describe.skipIf(isMissing)(`in ${name}`, () => {
+  describe(`in ${name}`, () => {
+    beforeEach(({ skip }) => skip(isMissing, `no recent ${name} is installed`));
+
     test('the client works without TLS, and with a private CA and its own certificate', async () => {
       const ca = await TestCa.create();
       const own = await ca.certify({ purpose: 'clientAuth' });

@@ -17,8 +17,6 @@ test('the guides lead from bare machines to a secured cluster, and through its r
   skip,
 }) => {
   const why = whyNoMachines();
-  if (why !== undefined)
-    console.error(`SKIPPED: docs/guide/deployment.md was not followed: ${why}`);
   skip(why !== undefined, why);
   // The rule of the runbook: one change at a time. No machine is 10.0.0.9, so that move is a dry run.
   const settle = `eventually sh -c 'synod context sync && synod health && ! synod members | grep joining'`;

@@ -1,71 +1,28 @@
 /**
- * Synod in an empty folder, as a user installs it: from the file that `npm pack` makes, and from a
- * git repository, which builds itself.
+ * Synod in an empty folder, as a user installs it: from the npm file, and from a git repository,
+ * which builds itself.
  */
-import { execFileSync } from 'node:child_process';
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { isLeftOut } from '../../scripts/package/npm-file.ts';
 import { startChild } from '../../src/dev/processes/child.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { freeBasePort } from '../processes/launcher.ts';
-import { installEnvironment } from '../support/environment.ts';
-import { folderOfNode } from '../support/node-versions.ts';
+import { folderOfNode, NODES, NPMS, pathWithNpm, withoutNode } from '../support/node-versions.ts';
+import {
+  copyOf,
+  installedByNpm,
+  installedProject,
+  NPM_FILE,
+  repository,
+  toolsProject,
+} from '../support/packed-release.ts';
+import { sh } from '../support/prepared.ts';
 
 const READY_MS = 60_000;
-/** What npm says when it cannot reach its registry. */
-const UNREACHABLE = /EAI_AGAIN|ECONNREFUSED|ENOTCACHED|ENOTFOUND|ETIMEDOUT/;
 
-/** Outside of this project, so that nothing is found in its `node_modules`. */
-function emptyFolder(): string {
-  const folder = mkdtempSync(path.join(tmpdir(), 'synod-installed-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
-  return folder;
-}
-
-function sh(cwd: string, command: string, variables: NodeJS.ProcessEnv = {}): string {
-  // What npm tells its own children would lead npm back to this project.
-  const own = Object.entries(installEnvironment()).filter(
-    ([name]) => !/^(npm_|NODE_(?!EXTRA_CA_CERTS)|SYNOD_)/i.test(name),
-  );
-  const env = { ...Object.fromEntries(own), ...variables };
-  return execFileSync('sh', ['-euc', command], { cwd, env, encoding: 'utf8' });
-}
-
-function failureOf(work: () => unknown): string {
-  try {
-    work();
-    return '';
-  } catch (error) {
-    return String(error);
-  }
-}
-
-/** A repository with the files of this checkout as they are now. */
-function repository(): string {
-  const folder = emptyFolder();
-  const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '-z'], {
-    encoding: 'utf8',
-  });
-  for (const file of files.split('\0').filter((name) => name !== '')) {
-    mkdirSync(path.dirname(path.join(folder, file)), { recursive: true });
-    cpSync(file, path.join(folder, file), { recursive: true, verbatimSymlinks: true });
-  }
-  const author = '-c user.name=test -c user.email=test@localhost';
-  sh(folder, `git init -q && git add . && git ${author} commit -qm all`);
-  return folder;
-}
-
-async function isUsable(folder: string, variables: NodeJS.ProcessEnv = {}): Promise<void> {
+async function isUsable(folder: string, variables: NodeJS.ProcessEnv): Promise<void> {
   const port = await freeBasePort();
   const lines: string[] = [];
   // What `npx synod dev` runs. npx itself would not pass a signal on.
@@ -154,41 +111,24 @@ async function servesSecured(folder: string, given: NodeJS.ProcessEnv): Promise<
   );
 }
 
-let packed: { readonly name: string; readonly content: Buffer } | undefined;
-
-/** Packing is slow, so it is done once. */
-function packInto(folder: string): void {
-  if (packed !== undefined) return writeFileSync(path.join(folder, packed.name), packed.content);
-  const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder];
-  const name = execFileSync('npm', pack, { encoding: 'utf8' }).trim();
-  packed = { name, content: readFileSync(path.join(folder, name)) };
-}
+test('the npm file installs alone, and scanners see its dependencies', () => {
+  const folder = copyOf(installedProject());
+  expect(sh(folder, 'ls node_modules').trim()).toBe('synod');
+  sh(folder, 'npm pkg set name=app version=1.0.0');
+  expect(sh(folder, 'npm ls --all')).toContain('fastify@');
+  expect(sh(folder, 'npm sbom --sbom-format cyclonedx')).toContain('pkg:npm/fastify@');
+});
 
 describe('installed in an empty folder, a cluster starts, takes a write and returns it', () => {
-  test('from the file of npm pack, offline and without scripts', async () => {
-    const folder = emptyFolder();
-    packInto(folder);
-    const install = 'npm install --offline --ignore-scripts --no-audit --no-fund ./synod-*.tgz';
-    sh(folder, install, { NODE_ENV: 'production', npm_config_cache: path.join(folder, 'cache') });
-    expect(sh(folder, 'ls node_modules').trim()).toBe('synod');
-    sh(folder, 'npm pkg set name=app version=1.0.0');
-    expect(sh(folder, 'npm ls --all')).toContain('fastify@');
-    expect(sh(folder, 'npm sbom --sbom-format cyclonedx')).toContain('pkg:npm/fastify@');
-    await isUsable(folder);
-  });
-
-  test.for([20, 22, 24, 26])('on Node %i', async (major, { skip }) => {
-    const bin = folderOfNode(major);
-    skip(
-      bin === undefined,
-      `install micromamba, or name the folder of Node ${major} in TEST_NODES`,
-    );
-    const variables = { PATH: `${bin}:${process.env['PATH']}` };
-    const folder = emptyFolder();
-    packInto(folder);
-    sh(folder, 'npm install --offline --no-audit --no-fund ./synod-*.tgz', variables);
+  const majors = new Set([...NODES, Number.parseInt(process.versions.node, 10)]);
+  test.for([...majors])('on Node %i', async (major, { skip }) => {
+    skip(...withoutNode(major));
+    const variables = { PATH: `${folderOfNode(major)}:${process.env['PATH']}` };
+    const folder = copyOf(installedProject());
     expect(sh(folder, 'node -v', variables)).toContain(`v${major}.`);
     await isUsable(folder, variables);
+    // The install scripts of the dependencies were not needed, and pass if they are run.
+    sh(folder, 'npm rebuild --offline', variables);
   });
 });
 
@@ -198,55 +138,34 @@ await cluster.client.put('greeting', 'hello');
 console.log((await cluster.client.get('greeting')).text);
 await cluster.close();`;
 
-test.for([
-  { npm: 10, node: 20 },
-  { npm: 11, node: 26 },
-  { npm: 12, node: 26 },
-])(
+test.for(NPMS)(
   'npm $npm installs the same working package from a file and from git',
   ({ node, npm }, { skip }) => {
-    const bin = folderOfNode(node);
-    skip(bin === undefined, `install micromamba, or name the folder of Node ${node} in TEST_NODES`);
-    const [tools, prefix, project] = [emptyFolder(), emptyFolder(), emptyFolder()];
-    const variables = {
-      PATH: `${prefix}/bin:${tools}/node_modules/.bin:${bin}:${process.env['PATH']}`,
-      npm_config_prefer_offline: 'true',
-      npm_config_audit: 'false',
-    };
-    const run = (cwd: string, command: string) => sh(cwd, command, variables);
-    const failure = failureOf(() => run(tools, `npm install --prefix . npm@${npm}`));
-    skip(UNREACHABLE.test(failure), 'the npm registry cannot be reached');
-    expect(failure).toBe('');
-    expect(run(tools, 'npm --version').split('.')[0]).toBe(`${npm}`);
+    skip(...withoutNode(node));
+    const folder = copyOf(installedByNpm(npm, node));
+    const variables = { PATH: `${folder}/global/bin:${pathWithNpm(npm, node)}` };
+    const run = (place: string, command: string) =>
+      sh(path.join(folder, place), command, variables);
+    expect(run('.', 'npm --version').split('.')[0]).toBe(`${npm}`);
+    expect(run('.', 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
 
-    // The installation from git fetches the packages and builds, so the file reuses this build.
-    const source = repository();
-    run(source, 'npm ci --dry-run --ignore-scripts');
-    run('.', `npm pack --loglevel=error --pack-destination ${prefix}`);
-    run(prefix, `${readmeCommand(/npm install --global \S+/)} --offline --prefix ${prefix}`);
-
-    run(project, 'npm init -y');
-    run(project, readmeCommand(/npm install [^`]*git\+URL/).replace('URL', `file://${source}`));
     // Some dependencies publish a changelog that their `files` lacks, so `npm pack` leaves it out.
-    const files = `find node_modules/synod -type f ! -path '*/node_modules/*/CHANGELOG.md' | sort`;
-    expect(run(project, files)).toBe(run(`${prefix}/lib`, files));
-    expect(run(prefix, 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
-    for (const folder of [project, `${prefix}/lib`]) {
-      expect(run(folder, 'ls node_modules')).toBe('synod\n');
-      writeFileSync(path.join(folder, 'app.mjs'), PROGRAM);
-      expect(run(folder, 'node app.mjs')).toBe('hello\n');
+    const filesOf = (place: string, list = 'find . -type f') =>
+      run(place, `${list} | grep -v 'node_modules/.*/CHANGELOG.md$' | cut -d/ -f2- | sort`).split(
+        '\n',
+      );
+    const fromGit = filesOf('project/node_modules/synod');
+    expect(filesOf('.', `tar -tzf ${NPM_FILE}`)).toEqual(fromGit);
+    expect(filesOf('global/lib/node_modules/synod')).toEqual(
+      fromGit.filter((file) => !isLeftOut(file)),
+    );
+    for (const place of ['project', 'global/lib']) {
+      expect(run(place, 'ls node_modules')).toBe('synod\n');
+      writeFileSync(path.join(folder, place, 'app.mjs'), PROGRAM);
+      expect(run(place, 'node app.mjs')).toBe('hello\n');
     }
   },
 );
-
-function readmeCommand(pattern: RegExp): string {
-  const [english, chinese] = ['README.md', 'README.zh-CN.md'].map(
-    (page) => pattern.exec(readFileSync(page, 'utf8'))?.[0],
-  );
-  if (english === undefined || english !== chinese)
-    throw new Error(`the READMEs must have the same ${pattern}`);
-  return english;
-}
 
 test('a checkout accepts an installation without its development packages', () => {
   const folder = repository();
@@ -278,16 +197,8 @@ test('all three imports work', async () => {
   await expect(late).rejects.toBeInstanceOf(Unavailable);
 }, 60000);`;
 
-test('Jest loads the package with its defaults, and esbuild is told to leave it out', ({
-  skip,
-}) => {
-  const folder = emptyFolder();
-  sh('.', `npm pack --silent --ignore-scripts --pack-destination ${folder}`);
-  const install =
-    'npm init -y && npm install --ignore-scripts --no-audit ./synod-*.tgz jest@30 esbuild';
-  const failure = failureOf(() => sh(folder, install));
-  skip(UNREACHABLE.test(failure), 'the npm registry cannot be reached');
-  expect(failure).toBe('');
+test('Jest loads the package with its defaults, and esbuild is told to leave it out', () => {
+  const folder = copyOf(installedProject(), copyOf(toolsProject()));
   writeFileSync(path.join(folder, 'synod.test.js'), JEST_TEST);
   expect(JSON.parse(sh(folder, 'npx jest --json'))).toMatchObject({ numPassedTests: 1 });
   const program = `import { startCluster } from 'synod';

@@ -1,5 +1,4 @@
 /** The client library as its users have it: packed alone, and against real replicas that fail. */
-import { execFileSync } from 'node:child_process';
 import {
   mkdirSync,
   mkdtempSync,
@@ -15,6 +14,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type Client, connect } from '../../src/client/client.ts';
 import { sharedCluster } from '../support/cluster.ts';
+import { clientProject, copyOf } from '../support/packed-release.ts';
 import { runProgram } from './launcher.ts';
 
 const clusterOf = sharedCluster();
@@ -72,13 +72,7 @@ describe('packed alone, in an empty folder', () => {
   let folder = '';
   beforeAll(() => {
     folder = mkdtempSync(path.join(tmpdir(), 'synod-client-'));
-    const packed = execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], {
-      cwd: path.join('src', 'client'),
-      encoding: 'utf8',
-    });
-    writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
-    const flags = ['--offline', '--no-audit', '--no-fund', '--silent'];
-    execFileSync('npm', ['install', ...flags, `./${packed.trim()}`], { cwd: folder });
+    copyOf(clientProject(), folder);
   });
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

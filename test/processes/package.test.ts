@@ -1,10 +1,11 @@
-/** What `npm pack` puts into the package. `test/package/package.test.ts` installs it. */
+/** What `npm run package` puts into the npm file. `test/package/package.test.ts` installs it. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -13,15 +14,12 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { isLeftOut } from '../../scripts/package/npm-file.ts';
 import { startCollector } from '../support/otlp-collector.ts';
+import { NPM_FILE, packedFolder } from '../support/packed-release.ts';
 import { eventually } from '../support/until.ts';
 import { freeBasePort, makeFolder } from './launcher.ts';
 import { SingleReplica } from './single-replica.ts';
-
-interface Packed {
-  readonly filename: string;
-  readonly files: readonly { readonly path: string }[];
-}
 
 const IMPORTED_PACKAGE = /(?<=(?:^import .*|\bimport\()['"])(?:@[\w.-]+\/)?\w[\w.-]*(?=['"/])/gm;
 
@@ -37,14 +35,10 @@ function run(program: string, ...args: readonly string[]) {
   return { status, output: stdout + stderr };
 }
 
-// The build is current: build.ts made it for all tests of this folder.
-const pack = ['pack', '--json', '--ignore-scripts', '--pack-destination', folder];
-const report = JSON.parse(execFileSync('npm', pack, { encoding: 'utf8', maxBuffer: Infinity }));
-// npm 12 reports by name, and earlier versions in a list.
-const packed: Packed = report.synod ?? report[0];
-const tarball = path.join(folder, packed.filename);
+const tarball = path.join(packedFolder(), NPM_FILE);
 const unpacked = path.join(folder, 'package');
-const files = packed.files.map((file) => file.path);
+const files: readonly string[] =
+  run('tar', '-tzf', tarball).output.match(/(?<=^package\/).+/gm) ?? [];
 execFileSync('tar', ['-xzf', tarball, '-C', folder]);
 const manifest = JSON.parse(readFileSync(path.join(unpacked, 'package.json'), 'utf8'));
 
@@ -56,6 +50,33 @@ test('it has nothing for development', () => {
   const tools = Object.keys(manifest.devDependencies).filter(isPacked);
   // fastify depends on ajv.
   expect(tools).toEqual(['ajv']);
+});
+
+test('it has at most 4,500 files', () => {
+  expect(files.length).toBeLessThanOrEqual(4500);
+});
+
+/** The files to which `exports` can lead Node, with `import` or with `require`. */
+function targetsOf(exports: unknown, how: string): readonly string[] {
+  if (typeof exports === 'string') return [exports];
+  const entries = Object.entries(exports ?? {});
+  const chosen = entries.find(([key]) => ['node', 'module-sync', how, 'default'].includes(key));
+  const open = chosen === undefined ? entries.filter(([key]) => /^[.\d]/.test(key)) : [chosen];
+  return open.flatMap(([, target]) => targetsOf(target, how));
+}
+
+test('each dependency keeps its manifest, its licence and its entry points', () => {
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
+  const places = Object.keys(packages).filter((place) => packages[place].inBundle === true);
+  expect(places.length).toBeGreaterThan(100);
+  for (const place of places) {
+    const inside = (name: string): string => path.join(place, name);
+    const legal = readdirSync(place).filter((name) => /^(licen[cs]e|notice)\b/i.test(name));
+    expect(legal.map(inside).filter((file) => !files.includes(file))).toEqual([]);
+    const own = JSON.parse(readFileSync(path.join(unpacked, place, 'package.json'), 'utf8'));
+    const entries = ['import', 'require'].flatMap((how) => targetsOf(own.exports ?? own.main, how));
+    expect(entries.map(inside).filter(isLeftOut)).toEqual([]);
+  }
 });
 
 function isPacked(name: string): boolean {

@@ -28,7 +28,6 @@ const blockWith = (text: string) => {
 let hasCurl = true;
 beforeAll(async () => {
   hasCurl = (await sh('curl --version')).status === 0;
-  if (!hasCurl) console.error('SKIPPED: curl is missing, so no curl line was run');
 });
 
 function sh(script: string, env: NodeJS.ProcessEnv = process.env): Promise<Ended> {
@@ -58,7 +57,7 @@ describe('the README', () => {
   test('has no commands that this test does not run', () => {
     const needs = blocks.map((block) => block.needs).toSorted();
     expect(needs).toEqual(['', '', '', '', 'checks', 'docker', 'install', 'replicas']);
-    // test/package/package-servers.test.ts installs the package, and embed.test.ts runs the program.
+    // test/package/package.test.ts installs the package, and embed.test.ts runs the program.
     expect([...readme.matchAll(/^```/gm)]).toHaveLength(2 * (blocks.length + 1));
   });
 

@@ -1,12 +1,13 @@
 /**
- * Runs the commands of the guides on five machines, with the packed file at hand. Each machine is a
- * namespace of Linux with an address and a `/etc`, `/usr` and `/var` of its own, so the commands
+ * Runs the commands of the guides on five machines, with the packed files at hand. Each machine is a
+ * namespace of Linux with an address and system folders of its own, so the commands
  * run as they are written, and nothing of them stays. `sudo`, `ssh`, `scp` and `systemctl` are
  * replaced by small scripts, because there is no systemd in a namespace.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { NPM_FILE, packedFolder, STANDALONE, whyNoStandalone } from './packed-release.ts';
 
 const NAMESPACES = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 const TRIAL = `
@@ -59,6 +60,29 @@ const REPLACED = {
     echo $! > "$HOME/$3.pid"`,
 };
 
+/** Gives a machine this system's files, and the Node of the tests where all users can run it. */
+const LIKE_THIS_SYSTEM = `
+  npm=$(realpath "$(command -v npm)")
+  for part in bin lib; do
+    mkdir -p "$disk/node/$part"
+    [ ! -d "$NODE_PREFIX/$part" ] || mount --bind "$NODE_PREFIX/$part" "$disk/node/$part"
+  done
+  for place in etc opt usr var; do overlay "/$place" "/$place"; done
+  for bin in /usr/bin /usr/local/bin; do
+    ln -sf "$disk/node/bin/node" $bin/node
+    [ "$npm" = $bin/npm ] || ln -sf "$npm" $bin/npm
+  done`;
+
+/** Gives a machine only the files of another system, and the test's folder. */
+const OTHER_SYSTEM = `
+  mkdir "$disk/root"
+  overlay "$SYSTEM_ROOT" "$disk/root"
+  cd "$disk/root"
+  mkdir -p ".$FOLDER" old-root
+  for place in /dev /proc "$FOLDER"; do mount --bind "$place" ".$place"; done
+  pivot_root . old-root
+  umount --lazy /old-root`;
+
 /** The machines are connected by a bridge, where this one is too. */
 const MACHINES = `
   eventually() {
@@ -77,11 +101,12 @@ const MACHINES = `
     unshare --net --mount --propagation private sh -euc '
       disk="$FOLDER/disk/$1"
       mount -t tmpfs none "$disk"
-      for place in etc usr var; do
-        mkdir -p "$disk/$place/new" "$disk/$place/work"
-        mount -t overlay overlay "/$place" \\
-          -o "lowerdir=/$place,upperdir=$disk/$place/new,workdir=$disk/$place/work"
-      done
+      overlay() {
+        layer=$(mktemp -d -p "$disk")
+        mkdir "$layer/new" "$layer/work"
+        mount -t overlay overlay "$2" -o "lowerdir=$1,upperdir=$layer/new,workdir=$layer/work"
+      }
+      if [ -z "$SYSTEM_ROOT" ]; then ${LIKE_THIS_SYSTEM}; else ${OTHER_SYSTEM}; fi
       touch "$FOLDER/home/$1/is-up"
       exec sleep infinity' - "$machine" &
     pid=$!
@@ -97,24 +122,38 @@ const MACHINES = `
 
 export function whyNoMachines(): string | undefined {
   const tried = spawnSync('unshare', [...NAMESPACES, 'sh', '-c', TRIAL]);
-  if (tried.status !== 0) return 'this user cannot make namespaces with a network and mounts';
-  // The user of the service must be able to run it.
-  return process.execPath.startsWith('/usr/') ? undefined : 'Node is not installed in /usr';
+  return tried.status === 0
+    ? undefined
+    : 'this user cannot make namespaces with a network and mounts';
 }
 
-/** The blocks with one of these labels, as they stand on the page. */
+/**
+ * The blocks with one of these labels, as they stand on the page, but for this architecture. If this
+ * Node makes no standalone file, the npm file takes its place.
+ */
 export function blocksOf(page: string, ...labels: readonly string[]): readonly string[] {
-  const text = readFileSync(`docs/guide/${page}.md`, 'utf8');
+  const file = `${STANDALONE}.tar.gz`;
+  const text = readFileSync(`docs/guide/${page}.md`, 'utf8')
+    .replaceAll('-linux-x64', `-linux-${process.arch}`)
+    .replaceAll(file, whyNoStandalone() === undefined ? file : NPM_FILE);
   const blocks = [...text.matchAll(/^( *)```sh ?(.*)\n([^]*?)^ *```$/gm)];
   return blocks.flatMap(([, indent = '', label = '', lines = '']) =>
     labels.includes(label) ? lines.replaceAll(new RegExp(`^${indent}`, 'gm'), '') : [],
   );
 }
 
-/** Runs shell commands in `folder`, as the operator. Throws if one fails. */
-export function runOnMachines(folder: string, commands: readonly string[], limitMs: number) {
+/**
+ * Runs shell commands in `folder`, as the operator. Throws if one fails. `systemRoot` is the root
+ * folder of the machines' system, if that is not this one.
+ */
+export function runOnMachines(
+  folder: string,
+  commands: readonly string[],
+  limitMs: number,
+  systemRoot = '',
+): { readonly output: string; readonly stdout: string } {
   chmodSync(folder, 0o755);
-  execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]);
+  cpSync(packedFolder(), folder, { recursive: true });
   mkdirSync(path.join(folder, 'bin'));
   for (const [name, text] of Object.entries(REPLACED)) {
     writeFileSync(path.join(folder, 'bin', name), `#!/bin/sh\nset -eu\n${text}\n`, { mode: 0o755 });
@@ -123,6 +162,8 @@ export function runOnMachines(folder: string, commands: readonly string[], limit
   const env = {
     PATH: `${folder}/bin:${folder}/global/bin:${process.env['PATH']}`,
     MACHINE_PATH: process.env['PATH'],
+    NODE_PREFIX: path.resolve(process.execPath, '..', '..'),
+    SYSTEM_ROOT: systemRoot,
     HOME: folder,
     FOLDER: folder,
     npm_config_prefix: `${folder}/global`,

@@ -1,0 +1,177 @@
+/** The standalone file: on a Debian without Node, and in place of an installation by npm. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { inspectNode } from '../../scripts/package/standalone-file.ts';
+import { blocksOf, runOnMachines, whyNoMachines } from '../support/machines.ts';
+import { minimalDebian, whyNoDebian } from '../support/minimal-debian.ts';
+import {
+  NPM_FILE,
+  NPM_ONLY_RELEASE,
+  packedRelease,
+  STANDALONE,
+  VERSION,
+  whyNoStandalone,
+} from '../support/packed-release.ts';
+import { buildRelease, whyNoRelease } from '../support/released-build.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+
+const LIMIT_MS = 580_000;
+const FILE = `${STANDALONE}.tar.gz`;
+const OLD_FILE = 'synod-0.6.0.tgz';
+
+/** Without an archive, the service takes hourly backups. */
+const BACKUP_SERVICE = blocksOf('backup', 'archive')
+  .join('')
+  .replaceAll(/^.*age-keygen.*\n/gm, '');
+
+/** `refused FILE PATTERN`: install.sh on 10.0.0.1 fails with that message, and changes nothing. */
+const REFUSED = `
+  state() {
+    ssh 10.0.0.1 'ls -l /opt/synod /usr/local/bin; cksum /etc/synod/* *.pid' 2>&1 || true
+  }
+  refused() {
+    state > before
+    scp "$1" 10.0.0.1:
+    if ssh 10.0.0.1 sudo sh 10.0.0.1/install.sh "$1" 2> refusal; then exit 1; fi
+    cat refusal
+    grep -q "$2" refusal
+    state | diff before -
+  }`;
+
+/** The operator's commands, on a fourth Debian. */
+const ON_DEBIAN = `
+  ${REFUSED}
+  ${blocksOf('deployment', 'unpack').join('')}
+  if command -v node || command -v npm; then exit 1; fi
+  ${blocksOf('deployment', '')
+    .join('')
+    .replace(/^npm .*/, '')}
+  ${BACKUP_SERVICE}
+  [ "$(synod lock job -- printenv PATH)" = "$PATH" ]
+  grep -q '^Node.js is licensed' ${STANDALONE}/libexec/LICENSE
+
+  refused ${NPM_FILE} 'Node and npm are missing.*has its own Node'
+  head -c 5000000 ${FILE} > cut.tar.gz
+  refused cut.tar.gz 'is truncated.*copy it again'
+  tar -czf other.tar.gz web.token
+  refused other.tar.gz 'does not contain Synod.*npm run package'
+  tar -czf foreign.tar.gz --transform s/${process.arch}/s390x/ ${STANDALONE}/bin
+  refused foreign.tar.gz 'is for s390x.*give the file for linux-${process.arch}'
+  mkdir -p fake/${STANDALONE}/libexec
+  echo 'echo libatomic.so.1: cannot open shared object file >&2; exit 127' > fake/${STANDALONE}/libexec/node
+  tar -czf atomic.tar.gz --mode=755 -C fake ${STANDALONE}
+  refused atomic.tar.gz 'needs libatomic.*apt-get install libatomic1'
+  ssh 10.0.0.1 sed -i s/dataDir/dataDri/ 10.0.0.1/config.json
+  refused ${FILE} 'config.json failed, so nothing was changed'
+  grep dataDri refusal
+
+  synod init --renew certificates
+  scp -rp synod-cluster/10.0.0.1 10.0.0.1:
+  ssh 10.0.0.1 sudo sh 10.0.0.1/install.sh
+  synod status
+  synod get web/greeting`;
+
+test("a minimal Debian without Node runs the guide's cluster, and bad files change nothing", ({
+  skip,
+}) => {
+  const why = whyNoDebian() ?? whyNoStandalone();
+  skip(why !== undefined, why);
+  const folder = temporaryFolder();
+  writeFileSync(path.join(folder, 'operator.sh'), ON_DEBIAN);
+  const script = `
+    if ldd '${process.execPath}' | grep libatomic; then
+      for id in 1 2 3 4; do ssh 10.0.0.$id 'sudo dpkg -i /var/cache/apt/archives/libatomic1_*'; done
+    fi
+    scp operator.sh ${FILE} ${NPM_FILE} 10.0.0.4:
+    ssh 10.0.0.4 sh -eux operator.sh
+    eventually grep -q verified home/10.0.0.1/synod-backup.log`;
+  const { output, stdout } = runOnMachines(folder, [script], LIMIT_MS, minimalDebian());
+  expect(output).toContain('3 of 3 voters answer');
+  expect(stdout).toMatch(/\nhello$/);
+});
+
+/** `synod` is the command of 0.6.0, so the folders have its install.sh. */
+const THERE_AND_BACK = `
+  ${REFUSED}
+  # runs ID UNIT VERSION NODE: what the service's process was started from.
+  runs() {
+    process=/proc/$(cat home/10.0.0.$1/$2.pid)
+    readlink $process/exe | grep -q "/$4$" &&
+      [ "$(ssh 10.0.0.$1 $process/exe "$(cut -d '' -f 2 $process/cmdline)" version)" = $3 ]
+  }
+  all_run() {
+    for id in 1 2 3; do runs $id synod "$@"; done
+    eventually runs 1 synod-backup "$@"
+    eventually synod health
+  }
+  synod init 10.0.0.1 10.0.0.2 10.0.0.3
+  installs=
+  # Where npm installs depends on the system.
+  for place in 10.0.0.1/usr/local 10.0.0.2/usr 10.0.0.3/usr; do
+    host=\${place%%/*}
+    scp -rp synod-cluster/$host ${OLD_FILE} $host:
+    ssh $host npm_config_prefix=/\${place#*/} sudo sh $host/install.sh ${OLD_FILE} &
+    installs="$installs $!"
+  done
+  for install in $installs; do wait $install; done
+  eventually synod health
+  ${BACKUP_SERVICE.replace('/opt/synod/current', '/usr/local/lib/node_modules/synod')}
+  all_run 0.6.0 bin/node
+  synod put before 1
+  refused ${FILE} 'with the config/install.sh that is inside it'
+
+  ${blocksOf('upgrading', 'install').join('')}
+  all_run ${VERSION} libexec/node
+  ssh 10.0.0.2 sudo sh 10.0.0.2/install.sh | grep 'runs Synod ${VERSION}'
+  synod put between 2
+  scp ${NPM_FILE} 10.0.0.3:
+  ssh 10.0.0.3 sudo sh 10.0.0.3/install.sh ${NPM_FILE}
+  runs 3 synod ${VERSION} bin/node
+
+  for id in 1 2 3; do ssh 10.0.0.$id sudo sh 10.0.0.$id/install.sh ${OLD_FILE}; done
+  all_run 0.6.0 bin/node
+  [ "$(ssh 10.0.0.3 ls /opt/synod | grep -c release-)" = 2 ]
+  synod put after 3
+  for key in before between after; do synod get $key; done`;
+
+test('a cluster from the npm file of 0.6.0 moves to the standalone file and back', ({ skip }) => {
+  const why = whyNoMachines() ?? whyNoStandalone() ?? whyNoRelease(NPM_ONLY_RELEASE);
+  skip(why !== undefined, why);
+  const folder = temporaryFolder();
+  cpSync(packedRelease(NPM_ONLY_RELEASE), folder, { recursive: true });
+  const link = `ln -s '${buildRelease(NPM_ONLY_RELEASE).folder}/dist/cli/synod.cjs' global/bin/synod`;
+  const { stdout } = runOnMachines(folder, ['mkdir -p global/bin', link, THERE_AND_BACK], LIMIT_MS);
+  expect(stdout).toMatch(/\n123$/);
+});
+
+/** A script that claims to be this version of Node, and to be the file `program`. */
+function fakeNode(version: string, program: string): string {
+  const file = path.join(temporaryFolder(), 'node');
+  writeFileSync(file, `#!/bin/sh\necho ${version} x64 ${program}\n`, { mode: 0o755 });
+  return file;
+}
+
+test('a named Node is refused if it does not run or is too old', () => {
+  for (const [node, message] of [
+    [temporaryFolder(), 'is not a Node that runs on this machine'],
+    [fakeNode('20.9.0', 'node'), 'is Node 20.9.0, but Synod needs'],
+  ] as const) {
+    const args = ['dist/scripts/package.js', '--node', node];
+    expect(spawnSync(process.execPath, args, { encoding: 'utf8' })).toMatchObject({
+      status: 2,
+      stderr: expect.stringContaining(message),
+    });
+  }
+});
+
+test('a Node is unfit if it needs other libraries, or has no licence', ({ skip }) => {
+  skip(process.platform !== 'linux', 'only Linux makes the standalone file');
+  const alone = path.join(temporaryFolder(), 'bin', 'node');
+  cpSync('/bin/true', alone, { dereference: true });
+  expect(['/bin/bash', alone].map((program) => inspectNode(fakeNode('26.0.0', program)))).toEqual([
+    { type: 'unfit', why: expect.stringContaining('is not self-contained, as it needs lib') },
+    { type: 'unfit', why: expect.stringContaining("lacks Node's LICENSE") },
+  ]);
+});

@@ -1,0 +1,136 @@
+/** The packed files and their installations. Each is made once for each state of what ships. */
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { inspectNode } from '../../scripts/package/standalone-file.ts';
+import { pathWithNpm } from './node-versions.ts';
+import { prepared, sh } from './prepared.ts';
+import { buildRelease } from './released-build.ts';
+import { temporaryFolder } from './temporary-folder.ts';
+
+/** Version 0.6.0, the last whose install.sh installed with `npm install --global`. */
+export const NPM_ONLY_RELEASE = '7c04b8f4';
+
+const manifest: { readonly version: string; readonly files: readonly string[] } = JSON.parse(
+  readFileSync('package.json', 'utf8'),
+);
+export const VERSION = manifest.version;
+export const NPM_FILE = `synod-${VERSION}.tgz`;
+export const STANDALONE = `synod-${VERSION}-linux-${process.arch}`;
+
+/** What decides the packed files, besides `files` in package.json. */
+const INPUTS = [
+  ...['package.json', 'package-lock.json', 'LICENSE', 'README.md', 'README.zh-CN.md'],
+  ...['build.mjs', 'bundle.mjs', 'package.ts', 'package'].map((name) => `scripts/${name}`),
+  ...['package.json', 'tsconfig.json'].map((name) => `src/client/${name}`),
+];
+
+let shippedHash: string | undefined;
+
+function filesOf(place: string): readonly string[] {
+  if (!statSync(place).isDirectory()) return [place];
+  return readdirSync(place).flatMap((name) => filesOf(path.join(place, name)));
+}
+
+function hashOfShipped(): string {
+  execFileSync(process.execPath, ['scripts/build.mjs', '--if-needed']);
+  const hash = createHash('sha256').update(process.execPath + process.version);
+  for (const file of [...manifest.files.filter(existsSync), ...INPUTS].flatMap(filesOf))
+    hash.update(`${file}\0`).update(readFileSync(file));
+  return hash.digest('hex').slice(0, 16);
+}
+
+function fromShipped(name: string, fill: (folder: string) => void): string {
+  return prepared(name, (shippedHash ??= hashOfShipped()), fill);
+}
+
+/** The reason why `packedFolder` has no standalone file, or `undefined`. */
+export function whyNoStandalone(): string | undefined {
+  const node = inspectNode(process.execPath);
+  return node.type === 'unfit' ? `there is no standalone file: ${node.why}` : undefined;
+}
+
+/** The folder with the files of `npm run package`. */
+export function packedFolder(): string {
+  return fromShipped('packed', (folder) => sh('.', `npm run package -- --output '${folder}'`));
+}
+
+/** A project that has installed the npm file: offline, without a cache, and without scripts. */
+export function installedProject(): string {
+  return fromShipped('installed', (folder) => {
+    cpSync(path.join(packedFolder(), NPM_FILE), path.join(folder, NPM_FILE));
+    const install = `npm install --offline --ignore-scripts --cache cache ./${NPM_FILE}`;
+    sh(folder, `echo {} > package.json; ${install}; rm -r cache`, { NODE_ENV: 'production' });
+  });
+}
+
+/** A project that has installed the package `synod-client`. */
+export function clientProject(): string {
+  return fromShipped('client', (folder) => {
+    sh('.', `npm pack --silent --pack-destination '${folder}' ./src/client`);
+    sh(folder, `echo '{ "type": "module" }' > package.json; npm install --offline ./*.tgz`);
+  });
+}
+
+/** A project with Jest and esbuild. */
+export function toolsProject(): string {
+  return prepared('tools', 'jest-30', (folder) =>
+    sh(folder, 'echo {} > package.json; npm install --ignore-scripts jest@30 esbuild'),
+  );
+}
+
+/** Run a prepared project only as a copy: in `runs`, Node would find this checkout's packages. */
+export function copyOf(project: string, target: string = temporaryFolder()): string {
+  execFileSync('cp', ['-RP', `${project}/.`, target]);
+  return target;
+}
+
+/**
+ * What one version of npm makes: `global` has the README's installation of the npm file, `project`
+ * that from git, and beside them is the file of plain `npm pack`.
+ */
+export function installedByNpm(npm: number, node: number): string {
+  return fromShipped(`by-npm-${npm}`, (folder) => {
+    const variables = { PATH: pathWithNpm(npm, node) };
+    const source = repository();
+    sh(source, 'npm ci --dry-run --ignore-scripts', variables);
+    sh('.', `npm pack --loglevel=error --pack-destination '${folder}'`, variables);
+    cpSync(path.join(packedFolder(), NPM_FILE), path.join(source, 'runs/release', NPM_FILE));
+    const fromFile = readmeCommand(/npm install --global \S+/);
+    sh(source, `${fromFile} --offline --prefix '${folder}/global'`, variables);
+    const fromGit = readmeCommand(/npm install [^`]*git\+URL/).replace('URL', `file://${source}`);
+    sh(folder, `mkdir project; cd project; echo {} > package.json; ${fromGit}`, variables);
+  });
+}
+
+function readmeCommand(pattern: RegExp): string {
+  const [english, chinese] = ['README.md', 'README.zh-CN.md'].map(
+    (page) => pattern.exec(readFileSync(page, 'utf8'))?.[0],
+  );
+  if (english === undefined || english !== chinese)
+    throw new Error(`the READMEs must have the same ${pattern}`);
+  return english;
+}
+
+/** A temporary repository with the files of this checkout as they are now. */
+export function repository(): string {
+  const folder = temporaryFolder();
+  for (const file of sh('.', 'git ls-files -co --exclude-standard -z')
+    .split('\0')
+    .filter(existsSync))
+    cpSync(file, path.join(folder, file), { recursive: true, verbatimSymlinks: true });
+  const author = '-c user.name=test -c user.email=test@localhost';
+  sh(folder, `git init -q && git add . && git ${author} commit -qm all`);
+  return folder;
+}
+
+/** The folder with the npm file of an earlier release. */
+export function packedRelease(commit: string): string {
+  return prepared(`packed-${commit}`, 'npm', (folder) =>
+    sh(
+      buildRelease(commit).folder,
+      `npm pack --loglevel=error --ignore-scripts --pack-destination '${folder}'`,
+    ),
+  );
+}
