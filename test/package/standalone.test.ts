@@ -14,7 +14,7 @@ import {
   VERSION,
   whyNoStandalone,
 } from '../support/packed-release.ts';
-import { buildRelease, whyNoRelease } from '../support/released-build.ts';
+import { whyNoRelease } from '../support/released-build.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const LIMIT_MS = 580_000;
@@ -81,7 +81,8 @@ test("a minimal Debian without Node runs the guide's cluster, and bad files chan
   const folder = temporaryFolder();
   writeFileSync(path.join(folder, 'operator.sh'), ON_DEBIAN);
   const script = `
-    if ldd '${process.execPath}' | grep libatomic; then
+    tar -xzf ${FILE} --strip-components=2 ${STANDALONE}/libexec/node
+    if ldd node | grep libatomic; then
       for id in 1 2 3 4; do ssh 10.0.0.$id 'sudo dpkg -i /var/cache/apt/archives/libatomic1_*'; done
     fi
     scp operator.sh ${FILE} ${NPM_FILE} 10.0.0.4:
@@ -107,15 +108,13 @@ const THERE_AND_BACK = `
     eventually synod health
   }
   synod init 10.0.0.1 10.0.0.2 10.0.0.3
-  installs=
   # Where npm installs depends on the system.
   for place in 10.0.0.1/usr/local 10.0.0.2/usr 10.0.0.3/usr; do
     host=\${place%%/*}
-    scp -rp synod-cluster/$host ${OLD_FILE} $host:
-    ssh $host npm_config_prefix=/\${place#*/} sudo sh $host/install.sh ${OLD_FILE} &
-    installs="$installs $!"
+    scp -rp synod-cluster/$host "$released/${OLD_FILE}" $host:
+    ssh $host cp -RP "$released/global/." /\${place#*/}
+    ssh $host sudo sh $host/install.sh
   done
-  for install in $installs; do wait $install; done
   eventually synod health
   ${BACKUP_SERVICE.replace('/opt/synod/current', '/usr/local/lib/node_modules/synod')}
   all_run 0.6.0 bin/node
@@ -130,7 +129,12 @@ const THERE_AND_BACK = `
   ssh 10.0.0.3 sudo sh 10.0.0.3/install.sh ${NPM_FILE}
   runs 3 synod ${VERSION} bin/node
 
-  for id in 1 2 3; do ssh 10.0.0.$id sudo sh 10.0.0.$id/install.sh ${OLD_FILE}; done
+  # All at once, because npm is slow with this file.
+  for id in 1 2 3; do
+    ssh 10.0.0.$id sudo sh 10.0.0.$id/install.sh ${OLD_FILE} &
+    set -- "$@" $!
+  done
+  for install; do wait $install; done
   all_run 0.6.0 bin/node
   [ "$(ssh 10.0.0.3 ls /opt/synod | grep -c release-)" = 2 ]
   synod put after 3
@@ -139,10 +143,8 @@ const THERE_AND_BACK = `
 test('a cluster from the npm file of 0.6.0 moves to the standalone file and back', ({ skip }) => {
   const why = whyNoMachines() ?? whyNoStandalone() ?? whyNoRelease(NPM_ONLY_RELEASE);
   skip(why !== undefined, why);
-  const folder = temporaryFolder();
-  cpSync(packedRelease(NPM_ONLY_RELEASE), folder, { recursive: true });
-  const link = `ln -s '${buildRelease(NPM_ONLY_RELEASE).folder}/dist/cli/synod.cjs' global/bin/synod`;
-  const { stdout } = runOnMachines(folder, ['mkdir -p global/bin', link, THERE_AND_BACK], LIMIT_MS);
+  const start = `released='${packedRelease(NPM_ONLY_RELEASE)}'; ln -s "$released/global" .`;
+  const { stdout } = runOnMachines(temporaryFolder(), [start, THERE_AND_BACK], LIMIT_MS);
   expect(stdout).toMatch(/\n123$/);
 });
 

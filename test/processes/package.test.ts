@@ -56,9 +56,9 @@ test('it has at most 4,500 files', () => {
   expect(files.length).toBeLessThanOrEqual(4500);
 });
 
-/** The files to which `exports` can lead Node, with `import` or with `require`. */
+/** The modules to which `exports` can lead Node, with `import` or with `require`. */
 function targetsOf(exports: unknown, how: string): readonly string[] {
-  if (typeof exports === 'string') return [exports];
+  if (typeof exports === 'string') return /\.(?:md|d\.[cm]?ts)$/.test(exports) ? [] : [exports];
   const entries = Object.entries(exports ?? {});
   const chosen = entries.find(([key]) => ['node', 'module-sync', how, 'default'].includes(key));
   const open = chosen === undefined ? entries.filter(([key]) => /^[.\d]/.test(key)) : [chosen];

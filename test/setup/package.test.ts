@@ -32,7 +32,7 @@ test.for([
 test('the npm file of 0.6.0', SLOW, ({ skip }) => {
   const why = whyNoRelease(NPM_ONLY_RELEASE);
   skip(why !== undefined, why);
-  expect(readdirSync(packedRelease(NPM_ONLY_RELEASE))).toEqual(['synod-0.6.0.tgz']);
+  expect(readdirSync(packedRelease(NPM_ONLY_RELEASE))).toEqual(['global', 'synod-0.6.0.tgz']);
 });
 
 test('a minimal Debian', SLOW, ({ skip }) => {

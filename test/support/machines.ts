@@ -36,7 +36,9 @@ const REPLACED = {
       daemon-reload) exit ;;
       enable) [ "$2" = --now ] || exit 0 ;;
       is-active) exec test -e "$HOME/$3.pid" ;;
-      reload) exec kill -HUP "$(cat "$HOME/$2.pid")" ;;
+      reload)
+        reload=$(sed -n 's/^ExecReload=//p' "/etc/systemd/system/$2.service")
+        exec env MAINPID="$(cat "$HOME/$2.pid")" sh -c "$reload" ;;
       is-enabled) exec test -e "/etc/systemd/system/$3.service" ;;
       stop)
         [ -e "$HOME/$2.pid" ] || exit 0

@@ -125,12 +125,11 @@ export function repository(): string {
   return folder;
 }
 
-/** The folder with the npm file of an earlier release. */
+/** The folder with the npm file of an earlier release, and in `global` its installation by npm. */
 export function packedRelease(commit: string): string {
-  return prepared(`packed-${commit}`, 'npm', (folder) =>
-    sh(
-      buildRelease(commit).folder,
-      `npm pack --loglevel=error --ignore-scripts --pack-destination '${folder}'`,
-    ),
-  );
+  return prepared(`packed-${commit}`, 'installed', (folder) => {
+    const pack = `npm pack --loglevel=error --ignore-scripts --pack-destination '${folder}'`;
+    sh(buildRelease(commit).folder, pack);
+    sh(folder, 'npm install --offline --global --prefix global ./*.tgz');
+  });
 }
