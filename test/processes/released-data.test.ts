@@ -12,9 +12,11 @@ import {
   ADMIN_TOKEN,
   bearer,
   contentsOf,
+  expectedAfterRestore,
   expectedOf,
   guardedContentsOf,
 } from '../released/contents.ts';
+import { RELEASES } from '../released/releases.ts';
 import { clientOf, clientsOf, layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
@@ -118,6 +120,7 @@ describe.each([
   { release: '73bd81f6', keys: 271, migrates: true },
   { release: 'fe121f92', keys: 218, migrates: false },
   { release: 'ed42f289', keys: 221, migrates: false },
+  { release: '7c04b8f4', keys: 222, migrates: false },
 ])('release $release', ({ release, keys, migrates }) => {
   const expected = expectedOf(release);
   const metrics = readFileSync(`test/released/${release}/metrics.txt`, 'utf8').trim().split('\n');
@@ -156,32 +159,28 @@ describe.each([
 
   it('a backup can be restored', async () => {
     const { replica } = await restored(release, environment);
-    // A restore leaves out the history.
-    const history = expect.anything();
-    expect(await guardedContentsOf(release, replica)).toEqual({ ...expected, history });
+    expect(await guardedContentsOf(release, replica)).toEqual(expectedAfterRestore(release));
     expect(await putAt(replica)).toBe(201);
   });
 });
 
-describe('the archive of release ed42f289', () => {
-  const RELEASE = 'ed42f289';
+describe.each(['ed42f289', '7c04b8f4'])('the archive of release %s', (release) => {
   const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
 
   function unpacked(): string {
     const folder = makeFolder();
-    unpack(`test/released/${RELEASE}/archive.tar.br`, folder);
+    unpack(`test/released/${release}/archive.tar.br`, folder);
     return join(folder, 'archive');
   }
 
   it('can be restored', async () => {
-    const { replica } = await restored(RELEASE, environment, unpacked());
-    const expected = { ...expectedOf(RELEASE), history: expect.anything() };
-    expect(await guardedContentsOf(RELEASE, replica)).toEqual(expected);
+    const { replica } = await restored(release, environment, unpacked());
+    expect(await guardedContentsOf(release, replica)).toEqual(expectedAfterRestore(release));
   });
 
   it('continues through the upgrade', async () => {
     const [folder, archive] = [makeFolder(), unpacked()];
-    unpack(`test/released/${RELEASE}/closed.tar.br`, folder);
+    unpack(`test/released/${release}/closed.tar.br`, folder);
     const urls = (await startReplicas(folder, environment)).map(({ clientUrl }) => clientUrl);
     const tokenFile = join(folder, 'token');
     writeFileSync(tokenFile, ADMIN_TOKEN, { mode: 0o600 });
@@ -206,7 +205,7 @@ describe('the archive of release ed42f289', () => {
   });
 });
 
-it.each(['1af4307', '73bd81f6', 'fe121f92', 'ed42f289'])(
+it.each(RELEASES.map(({ commit }) => commit))(
   'two restores of %s give out no number twice',
   { tags: 'long' },
   async (release) => {

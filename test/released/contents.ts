@@ -1,6 +1,7 @@
 /** Everything that clients can read from the store, in the format of `expected.json`. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { expect } from 'vitest';
 import { z } from 'zod';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 
@@ -16,7 +17,15 @@ const LEASE = z.object({ id: z.string(), keys: z.array(z.unknown()) });
 const HISTORY = z.object({ items: z.array(z.unknown()).optional() });
 const LOCK = z.object({ fence: z.number() });
 
-const TOKENS = z.object({ admin: z.string(), web: z.string(), revoked: z.string() });
+const TOKENS = z.object({
+  admin: z.string(),
+  web: z.string(),
+  revoked: z.string(),
+  /** An old secret in its overlap. */
+  expiring: z.string().optional(),
+  expired: z.string().optional(),
+});
+const ROWS = z.array(z.record(z.string(), z.unknown()));
 
 function tokensOf(release: string): z.infer<typeof TOKENS> {
   return TOKENS.parse(JSON.parse(readFileSync(`test/released/${release}/tokens.json`, 'utf8')));
@@ -29,10 +38,19 @@ export interface Contents {
   readonly count: number;
   readonly items: readonly unknown[];
   readonly lease: unknown;
+  /** The id, priority and read lease of each member, since version 0.6.0. */
+  readonly members?: unknown;
 }
 
 export function expectedOf(release: string): Contents {
   return JSON.parse(readFileSync(`test/released/${release}/expected.json`, 'utf8'));
+}
+
+/** A restore leaves out the history, and makes a cluster of one without priority or read lease. */
+export function expectedAfterRestore(release: string): object {
+  const expected = expectedOf(release);
+  const members = expected.members === undefined ? undefined : [[1, 0, 0]];
+  return { ...expected, history: expect.anything(), members };
 }
 
 /** Of the data of release 1af4307. */
@@ -52,6 +70,10 @@ export async function guardedContentsOf(
   const ask = (path: string, token = tokens.admin) => fetch(url + path, { headers: bearer(token) });
   const json = async (path: string): Promise<unknown> => (await ask(path)).json();
   const statusOf = async (path: string, token?: string) => (await ask(path, token)).status;
+  const tableOf = async (path: string, list: string, fields: readonly string[]) => {
+    const rows = z.object({ [list]: ROWS }).parse(await json(path))[list];
+    return rows?.map((row) => fields.map((field) => row[field]));
+  };
   const items = await itemsOf(url, bearer(tokens.admin));
   const history: Record<string, unknown> = {};
   for (const key of ['busy', 'long/busy', 'gone']) {
@@ -75,6 +97,20 @@ export async function guardedContentsOf(
     ],
     replayed: (await replayed.text()).trim(),
     user: 'user' in expectedOf(release) ? await readsOfUser(replica) : undefined,
+    ...('quotas' in expectedOf(release) && {
+      expiry: [
+        await statusOf('/v1/kv/app/name', tokens.expiring),
+        await statusOf('/v1/kv/app/name', tokens.expired),
+      ],
+      quotas: await tableOf('/v1/quotas', 'quotas', [
+        'prefix',
+        'maxKeys',
+        'maxBytes',
+        'keys',
+        'bytes',
+      ]),
+      members: await tableOf('/v1/cluster', 'members', ['id', 'priority', 'readLeaseMs']),
+    }),
   };
 }
 

@@ -5,6 +5,7 @@ import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import { describeApi } from '../../src/http/openapi/document.ts';
 import { ROUTES } from '../http/all-routes.ts';
 import { narrowings } from './narrowings.ts';
+import { RELEASES } from './releases.ts';
 
 /** The routes that need no token, and the statuses of their answers. */
 const PUBLIC_ROUTES = {
@@ -25,13 +26,9 @@ const NAMED_CHANGES: ReadonlyMap<string, string> = new Map(
   ),
 );
 
-test.each([
-  ['1af4307', NAMED_CHANGES],
-  ['73bd81f6', new Map<string, string>()],
-  ['fe121f92', new Map<string, string>()],
-  ['ed42f289', new Map<string, string>()],
-])('the API offers everything that release %s did', (release, changes) => {
-  const released = JSON.parse(readFileSync(`test/released/${release}/openapi.json`, 'utf8'));
+test.each(RELEASES)('the API offers everything that version $version did', ({ commit }) => {
+  const changes = commit === '1af4307' ? NAMED_CHANGES : new Map<string, string>();
+  const released = JSON.parse(readFileSync(`test/released/${commit}/openapi.json`, 'utf8'));
   const today = JSON.parse(JSON.stringify(describeApi(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0')));
   const found = narrowings(released, today);
   expect(found.filter((line) => !changes.has(line))).toEqual([]);

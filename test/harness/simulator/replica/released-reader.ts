@@ -23,6 +23,8 @@ const STATE_TAGS: ReadonlySet<number | undefined> = new Set([0x68, 0x69, 0x6a, 0
 const LONG_ITEM_TAG = 0x76;
 /** The entries of an engine's snapshot: its start, items, and changes. */
 const ENGINE_TAGS: ReadonlySet<number | undefined> = new Set([0x61, 0x62, 0x63]);
+/** The summary of old deletions in an engine's snapshot, since version 0.6.0. */
+const DELETIONS_TAG = 0x64;
 
 /** Undefined for the present version. */
 export function readerOf(version: string): ReleasedReader | undefined {
@@ -71,6 +73,7 @@ export class ReleasedReader {
       if (META_KEY.equals(key)) this.meta(value);
       if (key[0] === LONG_ITEM_TAG && this.#version !== '0.1.0') continue;
       if (this.knowsEngine && ENGINE_TAGS.has(key[0])) continue;
+      if (key[0] === DELETIONS_TAG && newestLevelOf(this.#version) >= 6) continue;
       if (!STATE_TAGS.has(key[0])) refused(`a record of a state that begins with ${key[0]}`);
     }
   }

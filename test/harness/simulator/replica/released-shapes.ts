@@ -7,6 +7,8 @@
  */
 export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;
 export type ReleasedVersion = (typeof RELEASED_VERSIONS)[number];
+/** Version 0.6.0 has the newest level, so no world upgrades from it until there is a higher one. */
+type FrozenVersion = ReleasedVersion | '0.6.0';
 
 /** Version 0.1.0. */
 const SHAPES = `
@@ -265,6 +267,38 @@ ticket: position waiter
 operation recordBackup: wallMs everyMs
 `;
 
+/** What version 0.6.0 knows besides. */
+const SHAPES_OF_LEVEL_6 = `
+message accept: epoch ballot slot command chosenUpTo learners? holders?
+message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh? timeMs? grant
+message heard: epoch ballot beat nonce lease? wantsLease
+message confirmRead: epoch ballot nonce
+message readConfirmed: epoch ballot nonce bound?
+message leaseReturned: epoch firstNonce lastNonce
+message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk memory? responseMemory? slowDiskMs? subscribed? roundTripMs? holdsLease? known
+grant: nonce upTo
+bound: readIndex chosenUpTo
+members: id incarnation role peerUrl clientUrl replaces? readLeaseMs? priority?
+order readLease: id readLeaseMs
+order priority: id priority
+
+knownWrites: sequence witnessed history
+history: lineage hasMajority
+lineage: slot hash runs origin?
+runs: slot hash
+answer chosenSlots: chosenUpTo proposals lineage
+meta: clusterId replicaId incarnation appliedUpTo revision timeMs ballot membership? epochFrom oldestRevision historyBytes contentSum base waiting? lineage
+
+answer quotaChanged: revision
+answer quotaAbsent: revision
+answer tooManyQuotas: revision
+answer quotaExceeded: revision prefix unit max actual
+operation quotaSet: prefix maxKeys? maxBytes?
+operation quotaDelete: prefix
+operation tokenCreate: name rules hash ratePerSecond? ttlMs
+operation tokenRenew: name hash ttlMs? overlapMs?
+`;
+
 /** The lowest and highest values of some fields. */
 type Bounds = ReadonlyMap<string, readonly [number, number]>;
 
@@ -287,7 +321,7 @@ interface Shape {
   readonly allowed: ReadonlySet<string>;
 }
 
-const KNOWN: Readonly<Record<ReleasedVersion, { shapes: Shapes; bounds: Bounds }>> = {
+const KNOWN: Readonly<Record<FrozenVersion, { shapes: Shapes; bounds: Bounds }>> = {
   '0.1.0': { shapes: readShapes(SHAPES), bounds: FIRST_BOUNDS },
   '0.2.0': { shapes: readShapes(SHAPES + SHAPES_OF_LEVEL_2), bounds: FIRST_BOUNDS },
   '0.3.0': {
@@ -304,13 +338,24 @@ const KNOWN: Readonly<Record<ReleasedVersion, { shapes: Shapes; bounds: Bounds }
     ),
     bounds: new Map([...BOUNDS_OF_LEVEL_3, ['level', [2, 5]]]),
   },
+  '0.6.0': {
+    shapes: readShapes(
+      SHAPES +
+        SHAPES_OF_LEVEL_2 +
+        SHAPES_OF_LEVEL_3 +
+        SHAPES_OF_LEVEL_4 +
+        SHAPES_OF_LEVEL_5 +
+        SHAPES_OF_LEVEL_6,
+    ),
+    bounds: new Map([...BOUNDS_OF_LEVEL_3, ['level', [2, 6]]]),
+  },
 };
 
 /** What a version would refuse in a value at this place. Undefined: nothing. */
 export function unknownIn(
   place: string,
   value: unknown,
-  version: ReleasedVersion,
+  version: FrozenVersion,
 ): string | undefined {
   if (typeof value === 'number')
     return isInBounds(place, value, version) ? undefined : `${place} ${value}`;
@@ -326,7 +371,7 @@ export function unknownIn(
   return firstOf(fields, ([field, held]) => unknownIn(field, held, version));
 }
 
-function isInBounds(place: string, value: number, version: ReleasedVersion): boolean {
+function isInBounds(place: string, value: number, version: FrozenVersion): boolean {
   const bounds = KNOWN[version].bounds.get(place);
   return bounds === undefined || (value >= bounds[0] && value <= bounds[1]);
 }

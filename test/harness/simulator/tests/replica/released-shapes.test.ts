@@ -2,12 +2,14 @@
 import { describe, expect, test } from 'vitest';
 import { encodeBatch } from '../../../../../src/kv/batch-codec.ts';
 import { encodeCommand } from '../../../../../src/kv/command-codec.ts';
+import { NEWEST_LEVEL } from '../../../../../src/paxos/cluster-level.ts';
 import type { Membership } from '../../../../../src/paxos/membership.ts';
 import type { Accept, Heartbeat } from '../../../../../src/paxos/messages.ts';
 import { META_KEY, sealRecord } from '../../../../../src/storage/state/state-meta.ts';
 import { EMPTY_META } from '../../../../../src/storage/state/state-meta.ts';
+import { CalmWorld } from '../../../../replica/calm-world.ts';
 import { ReleasedReader } from '../../replica/released-reader.ts';
-import { unknownIn } from '../../replica/released-shapes.ts';
+import { RELEASED_VERSIONS, unknownIn } from '../../replica/released-shapes.ts';
 
 const ballot = { round: 1, leader: 2 };
 const heartbeat: Heartbeat = { type: 'heartbeat', epoch: 1, ballot, beat: 1, chosenUpTo: 0 };
@@ -85,4 +87,19 @@ describe('a replica of version 0.3.0', () => {
     expect(readMeta(meta)).not.toThrow();
     expect(readMeta({ ...meta, later: 1 })).toThrow(/^I27: .*"meta" with .*later/);
   });
+});
+
+test('version 0.6.0 knows the messages of a cluster at its level, and 0.5.0 does not', () => {
+  const world = new CalmWorld(5, {}, 0, '0.6.0').start();
+  world.changeMembers((id) => (id === 2 ? { readLeaseMs: 1_000, priority: 1 } : {}));
+  world.answered(...world.followers.map((id) => world.read(id)));
+  world.runMs(1_000);
+  const unknownTo = (version: '0.5.0' | '0.6.0') =>
+    world.sent.flatMap(({ message }) => unknownIn('message', message, version) ?? []);
+  expect(unknownTo('0.6.0')).toEqual([]);
+  expect(unknownTo('0.5.0')).not.toEqual([]);
+});
+
+test('worlds upgrade from each level below the newest', () => {
+  expect(RELEASED_VERSIONS).toHaveLength(NEWEST_LEVEL - 1);
 });
