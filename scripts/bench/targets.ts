@@ -86,6 +86,7 @@ const TARGETS: readonly Target[] = [
   ['wake-ups of three idle replicas', 120, 120, 'a second', idleWakeUps],
   ['etcdctl check datascale, time', 1, 0.5, 'x', datascaleRatio],
   ['leader killed, slowest failover', 150, 50, 'ms', slowestFailover(['killed'])],
+  ['leader shut down, slowest handover', 150, 50, 'ms', slowestFailover(['ended'])],
   ['leader stopped or cut off, slowest', 600, 400, 'ms', slowestFailover(['stopped', 'cut off'])],
   ['catch-up of 160 MiB at 50 ms, from the log', 12_000, 4_000, 'ms', catchUp('log')],
   ['catch-up of 160 MiB at 50 ms, by snapshot', 12_000, 4_000, 'ms', catchUp('snapshot')],

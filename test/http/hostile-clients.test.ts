@@ -341,9 +341,9 @@ test('closing responds to the requests in flight, and closes idle connections', 
 test('closing does not wait for ever', async () => {
   http = await startHttp({ drainMs: 200 });
   http.replica.isHeld = true;
-  await open('PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nv');
+  const busy = await open('PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\nv');
+  const received = receiveAll(busy);
   await until(() => http.replica.writes === 1);
-  const startMs = performance.now();
   await http.server.close();
-  expect(performance.now() - startMs).toBeLessThan(5000);
+  expect(await received).toBe('');
 });

@@ -66,13 +66,12 @@ test.for([false, true])(
   },
 );
 
-test('finish waits for a slow reader, but not for long', () => {
+test('finish waits for a slow reader, but not for ever', () => {
   const pipe = openPipe();
   const output = new LogOutput({ fd: pipe.writer, blocks: false }, report, SMALL_BYTES);
   for (let line = 0; line < LINES; line += 1) output.write(lineOf(line));
-  const startedAt = performance.now();
   output.finish(50);
-  expect(performance.now() - startedAt).toBeLessThan(1000);
+  expect(output.unwritten).toBeGreaterThan(0);
   const written = pipe.read().split('\n').length - 1;
   expect(written + output.unwritten).toBe(LINES);
 });

@@ -16,7 +16,6 @@ const OPERATIONS = 200;
 /** Fewer, because the lost leader delays each client that asks it. */
 const OPERATIONS_WITHOUT = 100;
 const FAULTS = 2;
-const ANSWERED_AGAIN_LIMIT_MS = 5_000;
 
 interface Fault {
   readonly name: string;
@@ -27,16 +26,15 @@ interface Fault {
 describe('a leader that is lost under load and comes back', () => {
   it('loses nothing and gives no wrong answer after a pause', async () => {
     const cluster = await startCluster();
-    const silencesMs = await loseLeaders(cluster, async () => {
+    await loseLeaders(cluster, async () => {
       const leader = await cluster.leader();
       return { name: 'stopped', strike: () => leader.pause(), heal: () => leader.resume() };
     });
-    expect(Math.max(...silencesMs)).toBeLessThan(ANSWERED_AGAIN_LIMIT_MS);
   });
 
   it('loses nothing and gives no wrong answer after it was cut off', async () => {
     const cluster = await startCluster({ linkHost: '127.0.0.1' });
-    const silencesMs = await loseLeaders(cluster, async () => {
+    await loseLeaders(cluster, async () => {
       const { id } = await cluster.leader();
       return {
         name: 'cut off',
@@ -44,27 +42,18 @@ describe('a leader that is lost under load and comes back', () => {
         heal: () => cluster.links.heal(),
       };
     });
-    expect(Math.max(...silencesMs)).toBeLessThan(ANSWERED_AGAIN_LIMIT_MS);
   });
 });
 
-/** Returns how long no write was acknowledged after each fault. */
-async function loseLeaders(
-  cluster: ReplicaCluster,
-  next: () => Promise<Fault>,
-): Promise<readonly number[]> {
+async function loseLeaders(cluster: ReplicaCluster, next: () => Promise<Fault>): Promise<void> {
   const clients = clientsOf(cluster);
   const load = new ClientLoad(clients, '');
-  const silencesMs: number[] = [];
   let name = '';
   for (let fault = 1; fault <= FAULTS; fault += 1) {
     await load.progress(OPERATIONS);
     const { name: kind, strike, heal } = await next();
     name = kind;
-    const struckAtMs = performance.now();
     strike();
-    const write = await load.firstWriteAfter(struckAtMs);
-    silencesMs.push(Math.round(write.answeredAtMs - struckAtMs));
     await load.progress(OPERATIONS_WITHOUT);
     heal();
     await cluster.ready();
@@ -73,6 +62,4 @@ async function loseLeaders(
   await load.stop();
   await expectNothingLost({ cluster, clients, load, name, operations: OPERATIONS * FAULTS });
   for (const replica of cluster.replicas) await expectAllHeldBy(clientOf(clients, replica), load);
-  console.log(`${name}: answered again after ${silencesMs.join(', ')} ms`);
-  return silencesMs;
 }

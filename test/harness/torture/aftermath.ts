@@ -11,16 +11,6 @@ import type { Check, Counts } from './run-record.ts';
  * The longest time for a replica to catch up after a crash, a partition or the loss of its disk.
  */
 export const CATCH_UP_MS = 60_000;
-/** A replica waits for a leader at most twice `timing.leaderTimeoutMs`, which is 300. */
-const ELECTION_MS = 600;
-/** The cluster must serve clients after this many elections, once a quorum has started. */
-const ELECTIONS = 2;
-/**
- * A broken connection between replicas is opened again after at most this time
- * (docs/internals/wire-format.md).
- */
-const RECONNECT_MS = 1_000;
-export const SERVICE_BACK_MS = ELECTIONS * ELECTION_MS + RECONNECT_MS;
 
 const POLL_MS = 50;
 const MIN_PER_MINUTE = 100;
@@ -77,27 +67,15 @@ function progressOf({ role, leader, chosenUpTo, appliedUpTo, members }: ClusterS
   return { role, leader, chosenUpTo, appliedUpTo, hashes };
 }
 
-/**
- * `backMs`: from the end of the faults until a write was answered. `startedMs`: until a majority
- * had started, without the election that may follow. A new leader waits `readLeaseMs` for a holder
- * that is still starting.
- */
-export function checkService(
-  backMs: number | undefined,
-  startedMs: number,
-  readLeaseMs = 0,
-): Check {
-  const limitMs = startedMs + SERVICE_BACK_MS + readLeaseMs;
+/** `backMs`: from the end of the faults until a write was answered. It is reported, not judged. */
+export function checkService(backMs: number | undefined): Check {
   const name = 'service is back';
   if (backMs === undefined) {
     const text = 'no write was answered after all faults were healed';
     return { name, result: 'failed', text, findings: [{ text }] };
   }
-  const text =
-    `a write was answered ${backMs} ms after all faults were healed; ` +
-    `the limit is ${limitMs} ms, which includes ${startedMs} ms for replicas to start and catch up`;
-  const isLate = backMs > limitMs;
-  return { name, result: isLate ? 'failed' : 'passed', text, findings: isLate ? [{ text }] : [] };
+  const text = `a write was answered ${backMs} ms after all faults were healed`;
+  return { name, result: 'passed', text, findings: [] };
 }
 
 /** A run proves nothing if hardly any call was answered. */

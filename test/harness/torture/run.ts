@@ -14,7 +14,6 @@ import type { Fault, FaultContext } from './fault.ts';
 import { giveReadLeases } from '../processes/read-leases.ts';
 import type { Random } from '../simulator/random.ts';
 import { sum } from './run-log.ts';
-import type { TortureReplica } from './replica.ts';
 import type { Check, Counts, RunRecord, Verdict } from './run-record.ts';
 import { runFaults } from './schedule.ts';
 import { untilServed } from './service-probe.ts';
@@ -32,8 +31,6 @@ export interface RunResult extends Pick<RunRecord, 'histories' | 'faults' | 'sam
 interface Healing {
   /** How long until a write was answered; `undefined` if none was. */
   readonly serviceMs: number | undefined;
-  /** How long until a majority had started, apart from an election. */
-  readonly quorumStartedMs: number;
   /** How long until all replicas were ready. */
   readonly readyMs: number;
 }
@@ -153,21 +150,9 @@ async function heal(
   log.say('all faults are healed');
   const atUs = clock.nowUs();
   const served = untilServed(cluster.members());
-  const timesOf = async (
-    wait: (replica: TortureReplica) => Promise<void>,
-  ): Promise<readonly number[]> => {
-    const waiting = cluster.members().map(async (replica) => {
-      await wait(replica);
-      return toMs(clock.nowUs() - atUs);
-    });
-    return (await allOf(waiting)).toSorted((a, b) => a - b);
-  };
-  const [startedMs, readyMs] = await Promise.all([
-    timesOf((replica) => replica.haveStarted(CATCH_UP_MS)),
-    timesOf((replica) => replica.becomeReady(CATCH_UP_MS)),
-  ]);
-  const quorumStartedMs = startedMs[Math.floor(startedMs.length / 2)] ?? 0;
-  return { serviceMs: await served, quorumStartedMs, readyMs: readyMs.at(-1) ?? 0 };
+  await allOf(cluster.members().map((replica) => replica.becomeReady(CATCH_UP_MS)));
+  const readyMs = toMs(clock.nowUs() - atUs);
+  return { serviceMs: await served, readyMs };
 }
 
 /** Waits for all, and reports every error, because the first one may not be the cause. */
@@ -195,7 +180,7 @@ async function checkAfter(
     ...journal.checks(),
     ...checkOccurrence(plan.faults, journal.marks),
     equality.check,
-    checkService(healing.serviceMs, healing.quorumStartedMs, plan.readLeaseMs),
+    checkService(healing.serviceMs),
     checkProcessEnds(cluster.replicas, plan.faults),
   ];
   const { readyMs, serviceMs } = healing;

@@ -32,8 +32,12 @@ describe('the targets', () => {
   it('are judged by the slowest failover', () => {
     const failovers: Report['failovers'] = [
       { system: 'synod', fault: 'killed', timesMs: [20, 30, 501] },
+      { system: 'synod', fault: 'ended', timesMs: [20, 120] },
     ];
-    expect(verdicts({ failovers })).toEqual(['leader killed, slowest failover: MISSED']);
+    expect(verdicts({ failovers })).toEqual([
+      'leader killed, slowest failover: MISSED',
+      'leader shut down, slowest handover: must met',
+    ]);
   });
 
   it('count a check of etcdctl that fails as missed, however soon it ends', () => {

@@ -1,10 +1,19 @@
 /** Checks that a majority continues while a fault separates it from the others. */
-import { SERVICE_BACK_MS } from '../aftermath.ts';
 import type { FaultContext } from '../fault.ts';
 import { type Probed, untilServed } from '../service-probe.ts';
 import { namesOf } from './targets.ts';
 import { expectAlone } from './recovery.ts';
 
+/** A replica waits for a leader at most twice `timing.leaderTimeoutMs`, which is 300. */
+const ELECTION_MS = 600;
+/** The cluster must serve clients after this many elections, once a quorum has started. */
+const ELECTIONS = 2;
+/**
+ * A broken connection between replicas is opened again after at most this time
+ * (docs/internals/wire-format.md).
+ */
+const RECONNECT_MS = 1_000;
+const SERVICE_BACK_MS = ELECTIONS * ELECTION_MS + RECONNECT_MS;
 /** How long a write may take after an election: a few attempts, on a slow machine. */
 const RESPONSE_MS = 2_000;
 
