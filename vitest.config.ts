@@ -148,7 +148,10 @@ export default defineConfig({
         test: {
           ...slow,
           name: 'long',
-          include: ['test/{search,cluster,commands,compatibility,docker,upgrade,package}/**/*.test.ts', 'test/browser/**/*.test.ts'],
+          include: [
+            'test/{search,cluster,commands,compatibility,docker,upgrade,package}/**/*.test.ts',
+            'test/browser/**/*.test.ts',
+          ],
           exclude: [...common.exclude, ALONE],
           maxWorkers: 2,
           sequence: { groupOrder: 2 },

@@ -33,8 +33,14 @@ export class SynodCommand {
   /** As `SYNOD_ENDPOINTS` has them. */
   readonly endpoints: string;
   readonly #env: NodeJS.ProcessEnv;
+  readonly #program: { readonly node: string; readonly main: string };
 
-  constructor(endpoints: readonly string[], env: NodeJS.ProcessEnv = {}) {
+  constructor(
+    endpoints: readonly string[],
+    env: NodeJS.ProcessEnv = {},
+    program = { node: process.execPath, main: MAIN },
+  ) {
+    this.#program = program;
     const { PATH, HOME, TMPDIR, XDG_CONFIG_HOME, AWS_EC2_METADATA_DISABLED } = process.env;
     this.endpoints = endpoints.join(',');
     this.#env = {
@@ -61,7 +67,7 @@ export class SynodCommand {
   }
 
   start(args: readonly string[], { cwd, env, input = '' }: RunOptions = {}): Running {
-    const child = spawn(process.execPath, [MAIN, ...args], {
+    const child = spawn(this.#program.node, [this.#program.main, ...args], {
       env: { ...this.#env, ...env },
       ...(cwd !== undefined && { cwd }),
     });

@@ -1,4 +1,4 @@
-/** 64 clients under load: half of them write new keys, the others share registers. */
+/** Clients under load: half of them write new keys, the others share registers. */
 import { onTestFinished } from 'vitest';
 
 import { toError } from '../../src/runtime/errors.ts';
@@ -8,8 +8,6 @@ import { History } from './history.ts';
 import { RegisterWorkload } from './register-workload.ts';
 import { type Acknowledged, WriteWorkload } from './write-workload.ts';
 
-const WRITERS = 32;
-const REGISTER_CLIENTS = 32;
 const PROGRESS_LIMIT_MS = 20_000;
 
 export class ClientLoad {
@@ -24,17 +22,17 @@ export class ClientLoad {
    * Starts at once, and ends with the test at the latest. A second load on the same cluster needs
    * another prefix.
    */
-  constructor(clients: readonly KvClient[], prefix: string) {
-    this.writes = new WriteWorkload(clients, `${prefix}w/`);
+  constructor(clients: readonly KvClient[], prefix: string, count = 64) {
+    this.writes = new WriteWorkload(clients, `w/${prefix}`);
     this.registers = new RegisterWorkload({
       clients,
       history: this.history,
-      prefix: `${prefix}r/`,
+      prefix: `r/${prefix}`,
     });
     const isOver = (): boolean => this.#over;
     const works = [
-      ...Array.from({ length: WRITERS }, () => this.writes.run(isOver)),
-      ...Array.from({ length: REGISTER_CLIENTS }, () => this.registers.run(isOver)),
+      ...Array.from({ length: count / 2 }, () => this.writes.run(isOver)),
+      ...Array.from({ length: count / 2 }, () => this.registers.run(isOver)),
     ];
     for (const work of works) this.#clients.push(this.#watch(work));
     onTestFinished(() => this.#end());

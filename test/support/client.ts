@@ -19,12 +19,23 @@ export interface Conditions {
   readonly ifNoneMatch?: '*';
 }
 
+/** For a cluster with TLS and access control. */
+export interface Access {
+  readonly ca: string;
+  readonly token: string;
+}
+
 const CONNECTIONS = 64;
 const REQUEST_LIMIT_MS = 1_500;
+/** A client that gives up must connect again, and handshakes would swamp a slow replica. */
+const TLS_REQUEST_LIMIT_MS = 30_000;
 
 export class KvClient extends ReplicaClient {
-  constructor(replica: number, url: string) {
-    super(replica, url, REQUEST_LIMIT_MS, CONNECTIONS);
+  readonly #headers: Request['headers'];
+
+  constructor(replica: number, url: string, access?: Access) {
+    super(replica, url, access ? TLS_REQUEST_LIMIT_MS : REQUEST_LIMIT_MS, CONNECTIONS, access?.ca);
+    this.#headers = access && { authorization: `Bearer ${access.token}` };
   }
 
   put(key: string, value: string, conditions: Conditions = {}): Promise<Outcome> {
@@ -39,8 +50,8 @@ export class KvClient extends ReplicaClient {
     return this.#request({ method: 'PUT', path: pathOf(key), headers, body: value });
   }
 
-  get(key: string, query = ''): Promise<Outcome> {
-    return this.#request({ method: 'GET', path: pathOf(key) + query });
+  get(key: string, query = '', limit: Pick<Request, 'limitMs'> = {}): Promise<Outcome> {
+    return this.#request({ method: 'GET', path: pathOf(key) + query, ...limit });
   }
 
   delete(key: string, conditions: Conditions = {}): Promise<Outcome> {
@@ -53,7 +64,10 @@ export class KvClient extends ReplicaClient {
 
   /** Stricter than torture: these tests expect no error status but 404, 412 and 503. */
   async #request(request: Request): Promise<Outcome> {
-    const outcome = await this.ask(request);
+    const outcome = await this.ask({
+      ...request,
+      headers: { ...this.#headers, ...request.headers },
+    });
     if (outcome.type === 'ok') {
       const { status, headers, body } = outcome;
       const revision = Number(/^"([0-9]+)"$/.exec(headers['etag'] ?? '')?.[1]);

@@ -11,7 +11,7 @@ import { type ClusterOptions, ReplicaCluster } from '../harness/processes/replic
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import type { ClusterStatus } from '../../src/client/routes/cluster.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { KvClient } from './client.ts';
+import { type Access, KvClient } from './client.ts';
 
 export type TestClusterOptions = Partial<Omit<ClusterOptions, 'directory'>> & {
   /** The caller creates and deletes it. */
@@ -78,8 +78,8 @@ export function sharedCluster(
 }
 
 /** The clients are in the order of the replicas, and close with the test. */
-export function clientsOf(cluster: ReplicaCluster): readonly KvClient[] {
-  const clients = cluster.replicas.map((replica) => new KvClient(replica.id, replica.clientUrl));
+export function clientsOf(cluster: ReplicaCluster, access?: Access): readonly KvClient[] {
+  const clients = cluster.replicas.map(({ id, clientUrl }) => new KvClient(id, clientUrl, access));
   onTestFinished(async () => {
     await Promise.all(clients.map((client) => client.close()));
   });

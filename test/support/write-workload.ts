@@ -11,10 +11,11 @@ export interface Acknowledged {
   readonly revision: number;
   /** By `performance.now()`. */
   readonly invokedAtMs: number;
-  readonly answeredAtMs: number;
 }
 
 const READERS = 32;
+/** Above the server's own deadline, because a slow read is not a lost write. */
+const READ_LIMIT_MS = 20_000;
 /** The search stops at this number, because each lost write may take as long as a timeout. */
 const MAX_LOSSES = 50;
 
@@ -41,8 +42,7 @@ export class WriteWorkload {
       const outcome = await client.put(key, value);
       if (outcome.type !== 'ok') continue;
       const { revision } = outcome;
-      const answeredAtMs = performance.now();
-      this.acknowledged.push({ key, value, revision, invokedAtMs, answeredAtMs });
+      this.acknowledged.push({ key, value, revision, invokedAtMs });
     }
   }
 
@@ -64,7 +64,7 @@ export async function findLosses(
     while (losses.length < MAX_LOSSES) {
       const write = left.pop();
       if (write === undefined) return;
-      const seen = await client.get(write.key, query);
+      const seen = await client.get(write.key, query, { limitMs: READ_LIMIT_MS });
       const kept =
         seen.type === 'ok' && seen.body === write.value && seen.revision === write.revision;
       if (!kept) losses.push(`${write.key} in revision ${write.revision}: ${JSON.stringify(seen)}`);

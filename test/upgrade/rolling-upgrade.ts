@@ -1,106 +1,117 @@
 /**
- * A cluster is upgraded from each release to this version, one replica at a time and under load.
- * It is downgraded and upgraded again. Then an operator finishes the upgrade under load, which makes it
- * permanent.
+ * A cluster is upgraded from a release to this version, one replica at a time and while it is in
+ * use. It is downgraded and upgraded again. Then an operator finishes the upgrade, which makes it
+ * permanent if this version has a higher level.
  */
-import { resolve } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
-import { waitFor } from '../../src/dev/processes/wait.ts';
+import { BACKUP_RECORD, NEWEST_LEVEL, STATE_ENGINE } from '../../src/paxos/cluster-level.ts';
+import type { Release } from '../released/releases.ts';
 import { statusOf } from '../support/cluster.ts';
-import { buildRelease, type ReleasedBuild, whyNoRelease } from '../support/released-build.ts';
-import {
-  beginUpgrade,
-  change,
-  expectAllKept,
-  hasMoved,
-  install,
-  underLoad,
-} from '../support/upgrade.ts';
+import { type ReleasedBuild, whyNoRelease } from '../support/released-build.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
+import { install } from '../support/upgrade.ts';
+import { followInto } from './archive.ts';
+import { callerOf } from './caller.ts';
+import { LIMIT_MS, manifestOf, openSite, type Site, TODAY } from './site.ts';
+import { OPERATIONS, Usage } from './usage.ts';
 
-const RELEASES = [
-  { commit: '1af4307', version: '0.1.0', level: 1, rangeDeletion: { code: 'level_too_low' } },
-  { commit: '73bd81f6', version: '0.3.0', level: 3, rangeDeletion: { deleted: 0 } },
-  { commit: 'fe121f92', version: '0.4.0', level: 4, rangeDeletion: { deleted: 0 } },
-  { commit: 'ed42f289', version: '0.5.0', level: 5, rangeDeletion: { deleted: 0 } },
-];
-const TODAY = resolve('.');
-const LIMIT_MS = 60_000;
 const UNFINISHED = 'the upgrade is unfinished';
+const MIGRATION_NEEDS = /needs about \d+ MiB of disk space and \d+ MiB of memory/;
 
-function buildOf(commit: string, skip: (reason: string) => never): ReleasedBuild {
-  const reason = whyNoRelease(commit);
-  return reason === undefined ? buildRelease(commit) : skip(reason);
-}
+export async function expectRollingUpgrade(
+  release: Release,
+  skip: (reason: string) => never,
+): Promise<void> {
+  const reason = whyNoRelease(release.commit);
+  if (reason !== undefined) skip(reason);
+  const site = await openSite(release);
+  const { cluster, old } = site;
+  const hasNewLevel = release.level < NEWEST_LEVEL;
+  const usage = new Usage(site);
+  await usage.extendTo(release.level);
+  const archive = temporaryFolder();
+  const endOldBackup = release.level < BACKUP_RECORD ? undefined : followInto(archive, site, old);
 
-async function raiseLevel({ clientUrl }: ReplicaProcess, query = '') {
-  const answer = await fetch(`${clientUrl}/v1/cluster/level${query}`, { method: 'POST' });
-  return { status: answer.status, text: await answer.text() };
-}
+  async function change(replica: ReplicaProcess, build: ReleasedBuild): Promise<void> {
+    await usage.during(replica, async (load) => {
+      expect(await replica.stop()).toBe(0);
+      install(site, build.folder, replica);
+      await load.progress(OPERATIONS);
+      replica.start();
+    });
+    const { members } = await statusOf(replica);
+    expect(members.find(({ id }) => id === replica.id)?.version).toBe(manifestOf(build).version);
+    if (build === TODAY) await usage.expectLaterFeaturesRefused(replica);
+  }
 
-/** A command of level 3, which release 1af4307 could not decode. */
-async function deleteRange({ clientUrl }: ReplicaProcess) {
-  const answer = await fetch(`${clientUrl}/v1/kv?start=none/a&end=none/b`, { method: 'DELETE' });
-  return answer.json();
+  for (const build of [TODAY, old]) {
+    const leader = await cluster.leader();
+    for (const replica of cluster.replicas) if (replica !== leader) await change(replica, build);
+    await change(leader, build);
+  }
+  for (const replica of cluster.replicas) {
+    if (replica.id === 3 && hasNewLevel) await expectTooEarly(site);
+    await change(replica, TODAY);
+  }
+
+  await endOldBackup?.();
+  const endBackup = followInto(archive, site, TODAY);
+  await expectDryRun(site);
+  await usage.during(cluster.replica(2), () => finish(site));
+  await usage.extendTo(NEWEST_LEVEL);
+  const last = cluster.replica(3);
+  if (hasNewLevel) await usage.during(last, () => expectNoWayBack(site, last));
+  else await change(last, old);
+  await usage.expectAllKept();
+  await endBackup();
 }
 
 async function warningsOf(replica: ReplicaProcess): Promise<string> {
   return (await statusOf(replica)).warnings.join('\n');
 }
 
-it.for(RELEASES)(
-  'version $version can be upgraded, and back until the end',
-  async (release, { skip }) => {
-    const built = buildOf(release.commit, skip);
-    const old = built.folder;
-    const upgrade = await beginUpgrade(built);
-    const { cluster } = upgrade;
-    for (const build of [TODAY, old]) {
-      const order = [...(await cluster.followers()), await cluster.leader()];
-      for (const replica of order) await change(upgrade, build, replica);
-    }
-
-    const [first, second, third] = cluster.replicas;
-    if (first === undefined || second === undefined || third === undefined) throw new Error('none');
-    for (const replica of [first, second]) await change(upgrade, TODAY, replica);
-    expect(await warningsOf(first)).toContain(UNFINISHED);
-    expect(await deleteRange(first)).toMatchObject(release.rangeDeletion);
-    for (const query of ['?dryRun', '']) {
-      expect(await raiseLevel(first, query)).toMatchObject({
-        status: 409,
-        text: expect.stringContaining(`replica 3 runs version ${release.version}`),
-      });
-    }
-    await change(upgrade, TODAY, third);
-    const migrates = release.level < 4;
-    const needs = (migrates ? expect : expect.not).stringMatching(
-      /needs about \d+ MiB of disk space and \d+ MiB of memory/,
+async function expectTooEarly(site: Site): Promise<void> {
+  const replica = site.cluster.replica(1);
+  expect(await warningsOf(replica)).toContain(UNFINISHED);
+  for (const query of ['?dryRun', '']) {
+    const { detail } = await callerOf(site, replica)(
+      `POST cluster/level${query}`,
+      '409 membership_refused',
     );
-    expect(await raiseLevel(first, '?dryRun')).toEqual({ status: 200, text: needs });
-    expect(await warningsOf(first)).toContain(UNFINISHED);
-    expect([await warningsOf(first), first.wholeLog()]).toEqual([needs, needs]);
-    expect(await statusOf(first)).toMatchObject({ level: release.level });
-    await underLoad(upgrade, async (load) => {
-      expect(await raiseLevel(second)).toMatchObject({ status: 200 });
-      if (migrates) for (const replica of cluster.replicas) await hasMoved(replica);
-      await load.progress(100);
-    });
-    for (const replica of cluster.replicas) {
-      const isFinished = async () => !(await warningsOf(replica)).includes(UNFINISHED) || undefined;
-      await waitFor(isFinished, { what: 'the end of the upgrade', limitMs: LIMIT_MS });
-      expect(await statusOf(replica)).toMatchObject({ level: 6 });
-    }
-    expect(await deleteRange(first)).toMatchObject({ deleted: 0 });
+    expect(detail).toContain(`replica 3 runs version ${site.release.version}`);
+  }
+}
 
-    expect(await third.stop()).toBe(0);
-    install(upgrade, old, third);
-    third.start();
-    expect(await third.child.ended).toBe(1);
-    expect(third.logTail()).toMatch(/has format version 10, and this server reads/);
-    install(upgrade, TODAY, third);
-    third.start();
-    await cluster.ready();
-    await change(upgrade, TODAY, first);
-    await expectAllKept(upgrade);
-  },
-);
+async function expectDryRun(site: Site): Promise<void> {
+  const [replica, { level }] = [site.cluster.replica(1), site.release];
+  const report = await callerOf(site, replica)('POST cluster/level?dryRun', 200);
+  const warnings = await warningsOf(replica);
+  expect(warnings.includes(UNFINISHED)).toBe(level < NEWEST_LEVEL);
+  for (const text of [JSON.stringify(report), warnings, replica.wholeLog()]) {
+    expect(MIGRATION_NEEDS.test(text)).toBe(level < STATE_ENGINE);
+  }
+  expect(await statusOf(replica)).toMatchObject({ level });
+}
+
+async function finish(site: Site): Promise<void> {
+  await callerOf(site, site.cluster.replica(2))('POST cluster/level', 200);
+  for (const replica of site.cluster.replicas) {
+    await until(async () => !(await warningsOf(replica)).includes(UNFINISHED), LIMIT_MS);
+    expect(await statusOf(replica)).toMatchObject({ level: NEWEST_LEVEL });
+    if (site.release.level >= STATE_ENGINE) continue;
+    const hasMigrated = () => replica.wholeLog().includes('old copy of the state is deleted');
+    await expect.poll(hasMigrated, { timeout: LIMIT_MS }).toBe(true);
+  }
+}
+
+async function expectNoWayBack(site: Site, replica: ReplicaProcess): Promise<void> {
+  expect(await replica.stop()).toBe(0);
+  install(site, site.old.folder, replica);
+  replica.start();
+  expect(await replica.child.ended).toBe(1);
+  expect(replica.logTail()).toMatch(/has format version \d+, and this server reads/);
+  install(site, TODAY.folder, replica);
+  replica.start();
+}

@@ -1,7 +1,12 @@
 /** A cluster of real replicas on this machine, for the benchmark and the tests. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Links } from '../../../src/dev/links/links.ts';
-import { layOutReplicas, type LayoutOptions } from '../../../src/dev/processes/cluster-layout.ts';
+import {
+  layOutReplicas,
+  type LayoutOptions,
+  type ReplicaPlan,
+} from '../../../src/dev/processes/cluster-layout.ts';
 import { ReplicaProcess } from '../../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
 
@@ -10,6 +15,8 @@ export interface ClusterOptions extends Omit<LayoutOptions, 'hostOf' | 'logDirec
   readonly main?: string;
   /** Runs a replica's command under another program, such as a tracer. */
   readonly wrap?: (id: number, command: readonly string[]) => readonly string[];
+  /** Gives the members `https://` URLs. The certificates belong in `settings`. */
+  readonly https?: boolean;
 }
 
 export const READY_LIMIT_MS = 20_000;
@@ -31,7 +38,10 @@ export class ReplicaCluster {
     const main = resolve(options.main ?? join('dist', 'src', 'main.js'));
     const replicas = plans.map((plan) => {
       const command = [process.execPath, main, '--config', plan.configFile];
-      return new ReplicaProcess(plan, options.wrap?.(plan.id, command) ?? command);
+      return new ReplicaProcess(
+        options.https === true ? withHttps(plan) : plan,
+        options.wrap?.(plan.id, command) ?? command,
+      );
     });
     return new ReplicaCluster(replicas, links);
   }
@@ -95,4 +105,13 @@ export class ReplicaCluster {
   logTails(): string {
     return this.replicas.map((one) => `--- replica ${one.id}\n${one.logTail()}`).join('\n');
   }
+}
+
+function withHttps(plan: ReplicaPlan): ReplicaPlan {
+  writeFileSync(plan.configFile, toHttps(readFileSync(plan.configFile, 'utf8')));
+  return { ...plan, clientUrl: toHttps(plan.clientUrl), peerUrl: toHttps(plan.peerUrl) };
+}
+
+export function toHttps(text: string): string {
+  return text.replaceAll('http://', 'https://');
 }

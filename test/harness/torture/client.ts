@@ -81,14 +81,20 @@ export class ReplicaClient implements Respondent {
   readonly #pool: Pool;
   readonly #limitMs: number;
 
-  constructor(replica: number, url: string, limitMs = DEFAULT_LIMIT_MS, connections = CONNECTIONS) {
+  constructor(
+    replica: number,
+    url: string,
+    limitMs = DEFAULT_LIMIT_MS,
+    connections = CONNECTIONS,
+    ca?: string,
+  ) {
     this.replica = replica;
     this.url = url;
     this.#limitMs = limitMs;
     this.#pool = new Pool(url, {
       connections,
       pipelining: 1,
-      connect: { timeout: CONNECT_MS },
+      connect: ca === undefined ? { timeout: CONNECT_MS } : { timeout: limitMs, ca },
       factory: (origin, options) => new Client(origin, options),
     });
   }

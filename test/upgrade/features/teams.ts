@@ -1,0 +1,90 @@
+/** Tokens and quotas. */
+import { expect } from 'vitest';
+import { ACCESS_CONTROL, TEAMS } from '../../../src/paxos/cluster-level.ts';
+import { bearer } from '../../released/contents.ts';
+import { until } from '../../support/until.ts';
+import type { Call } from '../caller.ts';
+import { LIMIT_MS } from '../site.ts';
+import type { Feature } from './feature.ts';
+
+const rules = [{ allow: 'write', keys: 'app/' }];
+
+async function issue(call: Call, name: string, ttl?: string) {
+  return bearer((await call('POST access/tokens', 201, { name, rules, ttl })).token);
+}
+
+const tokens: Feature = {
+  level: ACCESS_CONTROL,
+  isSecured: true,
+  async begin(call) {
+    const [web, revoked] = [await issue(call, 'web'), await issue(call, 'revoked')];
+    await call('DELETE access/tokens/revoked', 200);
+    return {
+      async atEach({ call, name }) {
+        const put = `PUT kv/app/${name}`;
+        await call(put, 201, 'x', web);
+        await call('PUT kv/foreign', '403 forbidden', 'x', web);
+        await call(put, '401 unauthorized', 'x', revoked);
+        const own = await issue(call, name);
+        await call(put, 200, 'x', own);
+        await call(`PUT access/tokens/${name}`, 200, { rules: [{ allow: 'read', keys: 'app/' }] });
+        await call(put, '403 forbidden', 'x', own);
+        await call(`DELETE access/tokens/${name}`, 200);
+      },
+    };
+  },
+};
+
+const expiringTokens: Feature = {
+  level: TEAMS,
+  isSecured: true,
+  refusal: (call) =>
+    call('POST access/tokens', '409 access_refused', { name: 'job', rules, ttl: '1h' }),
+  async begin(call) {
+    const expired = await issue(call, 'past', '1s');
+    const secrets = [await issue(call, 'job', '1h')];
+    await until(
+      async () => JSON.stringify(await call('GET access', 200)).includes('"expired":true'),
+      LIMIT_MS,
+    );
+    return {
+      async atEach({ call }) {
+        await call('GET kv/app/none', '401 unauthorized', undefined, expired);
+        for (const secret of secrets.slice(-3)) {
+          await call('GET kv/app/none', '404 key_not_found', undefined, secret);
+        }
+      },
+      async atChanged({ call }) {
+        secrets.push(bearer((await call('POST access/tokens/job/renew?overlap=30m', 200)).token));
+      },
+    };
+  },
+};
+
+/** A quota is full, and each step makes room for one more key. */
+const quotas: Feature = {
+  level: TEAMS,
+  isSecured: true,
+  refusal: (call) =>
+    call('PUT quotas?prefix=shop/', '409 level_too_low', { maxKeys: 1, maxBytes: null }),
+  async begin(call) {
+    let [keys, bytes] = [0, 0];
+    const grow = async (at: Call): Promise<void> => {
+      keys += 1;
+      bytes += `shop/${keys}`.length + 1;
+      await at('PUT quotas?prefix=shop/', 200, { maxKeys: keys, maxBytes: 1_000 });
+      await at(`PUT kv/shop/${keys}`, 201, 'x');
+    };
+    await grow(call);
+    return {
+      async atEach({ call }) {
+        await call('PUT kv/shop/more', '422 quota_exceeded', 'x');
+        const quota = { prefix: 'shop/', maxKeys: keys, maxBytes: 1_000, keys, bytes };
+        expect(await call('GET quotas', 200)).toMatchObject({ quotas: [quota] });
+      },
+      atChanged: ({ call }) => grow(call),
+    };
+  },
+};
+
+export const TEAM_FEATURES = [tokens, expiringTokens, quotas];
