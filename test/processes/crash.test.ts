@@ -3,7 +3,7 @@
  * history is linearizable, and the killed replicas catch up. Set `CRASH_RUNS=20` for more than two
  * runs of each test.
  */
-import { describe, expect, it } from 'vitest';
+import { describe, it } from 'vitest';
 
 import { expectAllHeldBy, expectNothingLost } from '../support/load-checks.ts';
 import { ClientLoad } from '../support/client-load.ts';

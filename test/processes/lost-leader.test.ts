@@ -5,7 +5,7 @@
  *
  * @module-tag long
  */
-import { describe, expect, it } from 'vitest';
+import { describe, it } from 'vitest';
 
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { expectAllHeldBy, expectNothingLost } from '../support/load-checks.ts';
@@ -26,7 +26,7 @@ interface Fault {
 describe('a leader that is lost under load and comes back', () => {
   it('loses nothing and gives no wrong answer after a pause', async () => {
     const cluster = await startCluster();
-    await loseLeaders(cluster, async () => {
+    await expectSurvival(cluster, async () => {
       const leader = await cluster.leader();
       return { name: 'stopped', strike: () => leader.pause(), heal: () => leader.resume() };
     });
@@ -34,7 +34,7 @@ describe('a leader that is lost under load and comes back', () => {
 
   it('loses nothing and gives no wrong answer after it was cut off', async () => {
     const cluster = await startCluster({ linkHost: '127.0.0.1' });
-    await loseLeaders(cluster, async () => {
+    await expectSurvival(cluster, async () => {
       const { id } = await cluster.leader();
       return {
         name: 'cut off',
@@ -45,7 +45,7 @@ describe('a leader that is lost under load and comes back', () => {
   });
 });
 
-async function loseLeaders(cluster: ReplicaCluster, next: () => Promise<Fault>): Promise<void> {
+async function expectSurvival(cluster: ReplicaCluster, next: () => Promise<Fault>): Promise<void> {
   const clients = clientsOf(cluster);
   const load = new ClientLoad(clients, '');
   let name = '';

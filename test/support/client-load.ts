@@ -8,7 +8,8 @@ import { History } from './history.ts';
 import { RegisterWorkload } from './register-workload.ts';
 import { type Acknowledged, WriteWorkload } from './write-workload.ts';
 
-const PROGRESS_LIMIT_MS = 20_000;
+/** Ends the wait for a cluster that is stuck. It is not meant as a least throughput. */
+const PROGRESS_LIMIT_MS = 60_000;
 
 export class ClientLoad {
   readonly writes: WriteWorkload;

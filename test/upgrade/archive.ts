@@ -13,7 +13,7 @@ export function followInto(folder: string, site: Site, build: ReleasedBuild): ()
   return async () => {
     follower.signal('SIGTERM');
     const { status, stderr } = await follower.ended;
-    expect(status, stderr).toBe(0);
+    expect(status, `the backup printed: ${stderr}`).toBe(0);
     expect(await exported('--from', folder)).toEqual(await exported());
   };
 }

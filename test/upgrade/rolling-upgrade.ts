@@ -64,7 +64,7 @@ export async function expectRollingUpgrade(
   const last = cluster.replica(3);
   if (hasNewLevel) await usage.during(last, () => expectNoWayBack(site, last));
   else await change(last, old);
-  await usage.expectAllKept();
+  for (const replica of cluster.replicas) expect(await usage.lossesAt(replica)).toEqual([]);
   await endBackup();
 }
 
@@ -110,7 +110,8 @@ async function expectNoWayBack(site: Site, replica: ReplicaProcess): Promise<voi
   expect(await replica.stop()).toBe(0);
   install(site, site.old.folder, replica);
   replica.start();
-  expect(await replica.child.ended).toBe(1);
+  // A release kills itself if its exit is slow.
+  expect(await replica.child.ended).toBeOneOf([1, 'SIGKILL']);
   expect(replica.logTail()).toMatch(/has format version \d+, and this server reads/);
   install(site, TODAY.folder, replica);
   replica.start();

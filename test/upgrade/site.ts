@@ -123,6 +123,6 @@ export async function withEtcd<T>(
   try {
     return await use(etcd);
   } finally {
-    await closeSoon(etcd);
+    closeSoon(etcd);
   }
 }

@@ -78,17 +78,14 @@ export class Usage {
     await Promise.all([this.#expectWatched(), expectEqualStates(cluster)]);
   }
 
-  /** Each replica has every write that was acknowledged in any step. */
-  async expectAllKept(): Promise<void> {
-    for (const replica of this.#site.cluster.replicas) {
-      const store = await libraryOf(this.#site, TODAY, [replica]);
-      const items = await store.list('w/', { consistency: 'local' }).toArray();
-      const held = new Set(items.map(({ key, revision, text }) => `${key} ${revision} ${text}`));
-      const lost = this.#acknowledged.filter(
-        ({ key, revision, value }) => !held.has(`${key} ${revision} ${value}`),
-      );
-      expect(lost).toEqual([]);
-    }
+  /** The acknowledged writes of all steps that the replica lacks. */
+  async lossesAt(replica: ReplicaProcess): Promise<readonly Acknowledged[]> {
+    const store = await libraryOf(this.#site, TODAY, [replica]);
+    const items = await store.list('w/', { consistency: 'local' }).toArray();
+    const held = new Set(items.map(({ key, revision, text }) => `${key} ${revision} ${text}`));
+    return this.#acknowledged.filter(
+      ({ key, revision, value }) => !held.has(`${key} ${revision} ${value}`),
+    );
   }
 
   async #useFeatures(changed: ReplicaProcess, step: string): Promise<void> {

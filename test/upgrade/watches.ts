@@ -47,10 +47,10 @@ export async function startWatches(site: Site): Promise<() => Promise<void>> {
     for (const watch of watches) {
       await until(() => watch.revision >= last || watch.failure !== undefined, LIMIT_MS);
       const name = `the watch on the ${watch.port} port of replica ${watch.replica.id}`;
-      expect(watch.failure, name).toBeUndefined();
+      expect(watch.failure, `the end of ${name}`).toBeUndefined();
       // A write whose client gave up may still be applied after the list.
       const events = watch.events.filter((event) => Number.parseInt(event, 10) <= last);
-      expect(events, name).toEqual(expected);
+      expect(events, `the events of ${name}`).toEqual(expected);
     }
   };
 }
