@@ -40,6 +40,7 @@ unpack_standalone() {
     fail "$1 could not be unpacked, so nothing was changed: check the free space in $releases"
   problem=$("$unpacked/libexec/node" --version 2>&1) || case $problem in
     *libatomic*) fail "the Node in $1 needs libatomic, so nothing was changed: run \"apt-get install libatomic1\" or \"dnf install libatomic\"" ;;
+    *denied*) fail "programs in $releases may not run, so nothing was changed: mount it without noexec" ;;
     *) fail "the Node in $1 does not run here ($problem), so nothing was changed: install this system's Node, and give the npm file" ;;
   esac
 }
@@ -52,13 +53,29 @@ unpack_npm() {
   ln -s lib/node_modules/synod/config "$unpacked/config"
 }
 
+# Checks the folder's configuration, with the variables that systemd gives an installed replica.
+check_configuration() {
+  "$node" -e '
+    const [, synod, config] = process.argv;
+    const file = "/etc/synod/replica.env";
+    const isUsed = fs.existsSync(file) && fs.existsSync("/etc/synod/config.json");
+    const assignment = /^[ \t]*(SYNOD_\w+)[ \t]*=[ \t]*(?:\x27([^\x27]*)\x27|"((?:\\[^]|[^"\\])*)"|((?:\\[^]|.)*))/gm;
+    const unescaped = (text, escape) => text?.replace(escape, (_, next) => next.replace("\n", ""));
+    const lines = isUsed ? fs.readFileSync(file, "utf8").matchAll(assignment) : [];
+    for (const [, name, single, double, bare] of lines)
+      process.env[name] = single ?? unescaped(double, /\\(["\\\x60$\n])/g) ?? unescaped(bare.trim(), /\\([^])/g);
+    const args = ["serve", "--config", config, "--check"];
+    process.exit(child_process.spawnSync(synod, args, { stdio: "inherit" }).status ?? 1);
+  ' "$synod" "$here/config.json"
+}
+
 # Makes $2 a link to $1, in one step.
 switch_link() {
   ln -sfn "$1" "$2.new"
   mv -T "$2.new" "$2"
 }
 
-# Waits up to $2 seconds for a 200 from /$1 of the replica. Probes need no TLS.
+# Waits up to $2 seconds for a 200 from /$1 of the replica, unless its unit fails. Probes need no TLS.
 probe() {
   "$node" -e '
     const [, name, seconds] = process.argv;
@@ -69,6 +86,8 @@ probe() {
     const judge = (response) => (response.resume().statusCode === 200 ? process.exit(0) : again());
     const ask = () => http.get({ host, port, path: "/" + name }, judge).on("error", again);
     setTimeout(() => process.exit(1), seconds * 1000);
+    const hasFailed = () => child_process.spawnSync("systemctl", ["is-failed", "--quiet", "synod"]).status === 0;
+    setInterval(() => hasFailed() && process.exit(1), 1000);
     ask();' "$1" "$2"
 }
 
@@ -77,13 +96,20 @@ releases=/opt/synod
 restore=no
 for word; do
   shift
-  if [ "$word" = --restore ]; then restore=yes; else set -- "$@" "$word"; fi
+  case $word in
+    --restore) restore=yes ;;
+    --help | -h) sed -n '2,/^set/s/^# \{0,1\}//p' "$0" && exit ;;
+    *) set -- "$@" "$word" ;;
+  esac
 done
 [ $# -le 1 ] || fail 'it takes one argument at most, besides --restore: the packed file'
 [ -e "$here/config.json" ] || fail 'run the copy in a folder of "synod init"'
 [ "$(id -u)" = 0 ] || fail 'it needs root: run it with sudo'
 command -v systemctl > /dev/null ||
   fail "this machine has no systemd; let its service manager run: synod serve --config $here/config.json"
+# Two installs at once would delete each other's version.
+exec 9> /run/synod-install.lock
+flock -n 9 || fail 'another install.sh is running, so nothing was changed: wait until it has ended'
 # Restored data is installed only once. A second time, the replica would forget its votes.
 cluster=$(cat "$here/restored" 2> /dev/null || true)
 data=/var/lib/synod/replica
@@ -119,8 +145,8 @@ else
 fi
 node=$(dirname "$(realpath "$synod")")/../libexec/node
 [ -x "$node" ] || node=node
-"$synod" serve --config "$here/config.json" --check ||
-  fail "the check of $here/config.json failed, so nothing was changed: correct what it names above" $?
+check_configuration ||
+  fail "the check of $here/config.json failed, so nothing was changed: correct what it names above, there or in /etc/synod/replica.env" $?
 
 # The units need the group synod, which not every system's useradd creates by default.
 if getent group synod > /dev/null; then group=--gid=synod; else group=--user-group; fi
@@ -135,6 +161,10 @@ fi
 ' "$(id -u synod)" "$(id -g synod)" "$synod" ||
   fail 'the user synod cannot run Synod: make Node and the package readable for all users'
 install -d -m 755 /etc/synod
+head -c 131072 /dev/zero > /etc/synod/room && room=yes || room=no
+rm -f /etc/synod/room
+[ $room = yes ] || fail 'there is no room in /etc/synod, so nothing was changed: free some space there'
+if [ $restore = no ] && [ -e $data/genesis.json ]; then served=yes; else served=no; fi
 if [ $restore = yes ]; then
   install -d -m 700 -o synod -g synod /var/lib/synod
   rm -rf $data-new
@@ -163,6 +193,9 @@ pending=/etc/synod/restart-pending
 if [ -e $pending ] && systemctl is-active --quiet synod && probe readyz 2; then echo readyz > $pending; fi
 if [ -s $pending ]; then goal=readyz; else goal=livez; fi
 if cmp -s "$here/secret" /etc/synod/secret; then secret=same; else secret=new; fi
+backup_pending=/etc/synod/backup-restart-pending
+[ $# = 0 ] && [ $restore = no ] || touch $backup_pending
+previous=
 if [ $# = 1 ]; then
   previous=$(readlink $releases/current || true)
   # A power cut must not leave a link to files that are not on the disk.
@@ -189,15 +222,21 @@ elif [ -e $pending ]; then
 else
   systemctl reload synod
 fi
-probe $goal 120 || fail "/$goal of the replica still fails after two minutes: see \"journalctl -u synod\""
+probe $goal 120 ||
+  fail "the replica has ended, or its /$goal has failed for two minutes: see \"journalctl -u synod\"${previous:+. The new version is installed. To go back, run: ln -sfn $previous $releases/current && systemctl restart synod}"
+# This is no failure, because the first replica of a stopped cluster has to wait for the others.
+if [ $served = yes ] && [ $goal = livez ] && ! probe readyz 5; then
+  echo 'Warning: the replica is not ready. Restart no running replica until "synod health" passes.' >&2
+fi
 rm -f $pending
 # A backup process of the old version cannot read the backups of an upgraded cluster, and one
 # that met another cluster may have ended for good.
-if { [ $# = 1 ] || [ $restore = yes ]; } && systemctl is-enabled --quiet synod-backup 2> /dev/null; then
+if [ -e $backup_pending ] && systemctl is-enabled --quiet synod-backup 2> /dev/null; then
   echo 'Restarting the backup service.'
   systemctl restart synod-backup
   [ $restore = no ] || echo 'If it keeps an archive, give it a new path in /etc/synod/client.env, and restart it again.'
 fi
+rm -f $backup_pending
 # The previous version stays, because a command that still runs may load more of its files.
 if [ $# = 1 ]; then
   for old in "$releases"/release-*Z-???; do

@@ -20,12 +20,19 @@ const SYSTEM_LIBRARY = /^lib(?:c|m|dl|rt|pthread|stdc\+\+|gcc_s|atomic)\.so/;
 /** From the folder of `node`: in an unpacked build from nodejs.org, and in a system's package. */
 const LICENCES = ['../LICENSE', '../share/doc/nodejs/LICENSE', '../share/doc/node/LICENSE'];
 
-/** Node is outside `bin`, so that a PATH with that folder gains no `node`. */
-const LAUNCHER = `#!/bin/sh
+/**
+ * Node is outside `bin`, so that a PATH with that folder gains no `node`. Programs that Synod starts
+ * get the user's variables: the script sets none, and bash passes on names like `a.b`, which dash
+ * drops. With -p, bash reads no start-up file.
+ */
+const LAUNCHER = `#!/bin/bash -p
 # With all links resolved, a running process keeps its files when install.sh switches versions.
-self=$(command -p readlink -f -- "$0") || exit
-root=\${self%/bin/*}
-exec "$root/libexec/node" "$root/dist/cli/synod.cjs" "$@"
+set -- "$(command -p readlink -f -- "$0")" "$@"
+if [ ! -e "\${1%/bin/*}/libexec/node" ]; then
+  echo "synod: $0 runs only in its unpacked folder: link to bin/synod there, instead of copying it" >&2
+  exit 127
+fi
+exec "\${1%/bin/*}/libexec/node" "\${1%/bin/*}/dist/cli/synod.cjs" "\${@:2}"
 `;
 
 /**

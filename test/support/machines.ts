@@ -36,6 +36,7 @@ const REPLACED = {
       daemon-reload) exit ;;
       enable) [ "$2" = --now ] || exit 0 ;;
       is-active) exec test -e "$HOME/$3.pid" ;;
+      is-failed) ! grep -qs '^State:.[^Z]' "/proc/$(cat "$HOME/$3.pid")/status"; exit ;;
       reload)
         reload=$(sed -n 's/^ExecReload=//p' "/etc/systemd/system/$2.service")
         exec env MAINPID="$(cat "$HOME/$2.pid")" sh -c "$reload" ;;
@@ -58,7 +59,7 @@ const REPLACED = {
     for file in $(of EnvironmentFile); do [ ! -e "$file" ] || . "$file"; done
     install -d -m 700 -o synod "/var/lib/$(of StateDirectory)"
     setpriv --reuid="$(of User)" --regid="$(of Group)" --clear-groups $(eval echo "$(of ExecStart)") \\
-      >> "$HOME/$3.log" 2>&1 &
+      >> "$HOME/$3.log" 2>&1 9>&- &
     echo $! > "$HOME/$3.pid"`,
 };
 
@@ -109,6 +110,7 @@ const MACHINES = `
         mount -t overlay overlay "$2" -o "lowerdir=$1,upperdir=$layer/new,workdir=$layer/work"
       }
       if [ -z "$SYSTEM_ROOT" ]; then ${LIKE_THIS_SYSTEM}; else ${OTHER_SYSTEM}; fi
+      mount -t tmpfs none /run
       touch "$FOLDER/home/$1/is-up"
       exec sleep infinity' - "$machine" &
     pid=$!
