@@ -9,11 +9,11 @@ const FILE = `${STANDALONE}.tar.gz`;
 
 const SCRIPT = `
   on() { ssh 10.0.0.1 "$@"; }
-  install() { on sudo sh 10.0.0.1/install.sh "$@"; }
+  installs() { on sudo sh 10.0.0.1/install.sh "$@"; }
   # fails PATTERN ARGUMENT...
   fails() {
     pattern=$1; shift
-    if install "$@" 2> failure; then exit 1; fi
+    if installs "$@" 2> failure; then exit 1; fi
     cat failure
     grep -q "$pattern" failure
   }
@@ -22,7 +22,7 @@ const SCRIPT = `
   synod init 10.0.0.1
   scp -rp synod-cluster/10.0.0.1 ${FILE} 10.0.0.1:
 
-  install ${FILE} &
+  installs ${FILE} &
   eventually on test -d /opt/synod
   fails 'another install.sh is running' ${FILE}
   wait $!
@@ -43,7 +43,7 @@ const SCRIPT = `
   on sed -i s/--config/--wrong/ 10.0.0.1/synod.service
   fails "go back.*$first" ${FILE}
   on sed -i s/--wrong/--config/ 10.0.0.1/synod.service
-  install
+  installs
   [ "$(release_of synod)" != "$first" ]
   [ "$(eventually release_of synod-backup)" = "$(release_of synod)" ]`;
 
