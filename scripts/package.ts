@@ -7,7 +7,7 @@ import {
   runProgram,
   scriptCommand,
 } from '../src/process/command-line/program-run.ts';
-import { npmPack, stagePackage } from './package/npm-file.ts';
+import { packForNpm, stagePackage } from './package/npm-file.ts';
 import { inspectNode, packStandalone } from './package/standalone-file.ts';
 
 const command = scriptCommand(
@@ -33,7 +33,7 @@ await runProgram('package', () => {
   const scratch = mkdtempSync(path.join(tmpdir(), 'synod-package-'));
   try {
     const staged = stagePackage(scratch);
-    deliver(npmPack(staged, scratch), output);
+    deliver(packForNpm(staged), output);
     if (node.type === 'unfit') {
       console.error(`Skipped the standalone file: ${node.why}.`);
       console.error('On Linux, unpack a build from nodejs.org, and name it:');
