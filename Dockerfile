@@ -15,7 +15,7 @@ RUN npm run package && tar -xzf runs/release/synod-*.tgz
 FROM ${NODE_IMAGE}
 ENV NODE_ENV=production
 WORKDIR /app
-# The npm file includes the run-time dependencies.
+# The packed file includes the run-time dependencies.
 COPY --from=build /app/package/node_modules node_modules
 COPY --from=build /app/package/dist dist
 COPY config/install.sh config/synod.service config/

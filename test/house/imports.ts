@@ -40,6 +40,7 @@ export const ORDER = [
   'test/harness/torture',
   'scripts/bench',
   'scripts/lab',
+  'scripts/package',
   'scripts/pictures',
   'scripts',
 ];

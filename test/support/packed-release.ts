@@ -21,7 +21,11 @@ export const STANDALONE = `synod-${VERSION}-linux-${process.arch}`;
 
 /** What decides the packed files, besides `files` in package.json. */
 const INPUTS = [
-  ...['package.json', 'package-lock.json', 'LICENSE', 'README.md', 'README.zh-CN.md'],
+  'package.json',
+  'package-lock.json',
+  'LICENSE',
+  'README.md',
+  'README.zh-CN.md',
   ...['build.mjs', 'bundle.mjs', 'package.ts', 'package'].map((name) => `scripts/${name}`),
   ...['package.json', 'tsconfig.json'].map((name) => `src/client/${name}`),
 ];
