@@ -55,7 +55,7 @@ export function inspectNode(given: string): InspectedNode {
   if (linked.status !== 0) return unfit('cannot be checked with ldd');
   const libraries: readonly string[] = linked.stdout.match(/(?<=\s)lib\S+(?= =>)/g) ?? [];
   const foreign = libraries.filter((name) => !SYSTEM_LIBRARY.test(name));
-  if (foreign.length > 0) return unfit(`is not self-contained, as it needs ${foreign.join(', ')}`);
+  if (foreign.length > 0) return unfit(`is not self-contained, as it needs ${foreign[0]}`);
   const licence = LICENCES.map((name) => path.join(path.dirname(program), name)).find(
     (file) => existsSync(file) && readFileSync(file, 'utf8').startsWith('Node.js'),
   );

@@ -165,6 +165,8 @@ export function runOnMachines(
     PATH: `${folder}/bin:${folder}/global/bin:${process.env['PATH']}`,
     MACHINE_PATH: process.env['PATH'],
     NODE_PREFIX: path.resolve(process.execPath, '..', '..'),
+    // conda's Node reads this file from its own folder, which the service may not enter.
+    OPENSSL_CONF: '/dev/null',
     SYSTEM_ROOT: systemRoot,
     HOME: folder,
     FOLDER: folder,
