@@ -11,12 +11,15 @@ const BUILD = { name: 'build', command: [process.execPath, 'scripts/build.mjs', 
  * @returns {Promise<boolean>}
  */
 export async function runSuites(suites, { isStrict, installsPackages }) {
-  const setup = setupSteps(Object.values(suites), installsPackages);
-  const prepared = setup.length === 0 ? [] : [await timed('set-up', setup)];
-  // The suites run after a failed set-up too, because most of their tests do not depend on it.
+  const needed = (field) => [...new Set(Object.values(suites).flatMap((one) => one[field] ?? []))];
+  // A background step would build at its low priority, while the other steps wait for that build.
+  const prepared = needed('background').length === 0 ? [] : [await timed('build', [BUILD])];
   const started = Object.values(suites).map(({ background = [] }) =>
     runSteps(background.map(inBackground)),
   );
+  const setup = setupSteps(needed('tools'), needed('setup'), installsPackages);
+  if (setup.length > 0) prepared.push(await timed('set-up', setup));
+  // The suites run after a failed set-up too, because most of their tests do not depend on it.
   const ran = [];
   for (const [at, [name, { steps }]] of Object.entries(suites).entries()) {
     ran.push(await timed(name, steps, started[at]));
@@ -26,15 +29,11 @@ export async function runSuites(suites, { isStrict, installsPackages }) {
   return summarize([...prepared, ...ran].map((one) => (isStrict ? withSkipsFailed(one) : one)));
 }
 
-function setupSteps(suites, installsPackages) {
-  const needed = (field) => [...new Set(suites.flatMap((suite) => suite[field] ?? []))];
-  const tools = needed('tools');
-  const files = needed('setup').map((name) => `test/setup/${name}.test.ts`);
+function setupSteps(tools, names, installsPackages) {
+  const files = names.map((name) => `test/setup/${name}.test.ts`);
   const fetch = ['scripts/fetch-tools', ...(installsPackages ? ['--install-packages'] : [])];
   return [
     ...(tools.length === 0 ? [] : [{ name: 'tools', command: [...fetch, ...tools] }]),
-    // Otherwise a background step would build, at its low priority, while the others wait for it.
-    ...(needed('background').length === 0 ? [] : [BUILD]),
     ...(files.length === 0 ? [] : [{ name: 'test/setup', projects: ['setup'], files }]),
   ];
 }

@@ -23,6 +23,7 @@ import path from 'node:path';
  * @property {readonly string[]} [reasons] Why tests, or parts of them, were skipped.
  */
 
+const SLOW_MS = 30_000;
 const REPORTER = path.join(import.meta.dirname, '../../test/support/progress-reporter.ts');
 
 /** @type {(counts: readonly Count[]) => Count} */
@@ -89,10 +90,16 @@ async function countTests(step) {
   const passed = tests.length - failed.length - skipped.length;
   if (tests.length === 0) failed.push(`${name}: no test ran`);
   else if (!isOk && failed.length === 0) failed.push(`${name}: an error outside of a test`);
+  printSlowest(tests);
   const reasons = Array.from(output.matchAll(/^SKIPPED because (.+)/gm), ([, reason]) => reason);
   const titles = skipped.map(({ title }) => title);
   if (titles.length === 0 && reasons.length > 0) titles.push(`${name}: a part of a test`);
   return { passed, failed, skipped: titles, reasons };
+}
+
+function printSlowest(tests) {
+  const slow = tests.filter(({ ms }) => ms > SLOW_MS).toSorted((a, b) => b.ms - a.ms);
+  for (const { ms, title } of slow) console.log(`slow: ${Math.round(ms / 1000)} s, ${title}`);
 }
 
 /** vitest would load every file to see its tags. A file too many does no harm. */
@@ -107,7 +114,8 @@ function filesWithTag(tag) {
 function readTests(file) {
   try {
     return JSON.parse(readFileSync(file, 'utf8')).testResults.flatMap((result) =>
-      result.assertionResults.map(({ fullName, status, tags }) => ({
+      result.assertionResults.map(({ duration, fullName, status, tags }) => ({
+        ms: duration ?? 0,
         title: `${path.relative('.', result.name)} > ${fullName}`,
         status,
         tags,

@@ -8,7 +8,7 @@ const { version } = createRequire(import.meta.url)('../../package.json');
  * @property {string} proves
  * @property {readonly import('./steps.mjs').Step[]} steps
  * @property {readonly import('./steps.mjs').Step[]} [background] Commands that only need CPU. They
- *   start with the first suite, at the lowest priority, and use the time in which clusters wait.
+ *   start with the set-up, at the lowest priority, and use the time in which clusters wait.
  * @property {readonly string[]} [tools] Names that scripts/fetch-tools knows.
  * @property {readonly string[]} [setup] Files of test/setup, which build what the steps share.
  * @property {boolean} [onlyIfNamed]
