@@ -15,7 +15,7 @@ const OPERATIONS = 150;
 it('a cluster serves during a rolling restart, and loses no write', async () => {
   const cluster = await startCluster();
   const clients = clientsOf(cluster);
-  const load = new ClientLoad(clients, '');
+  const load = new ClientLoad(clients, '', 16);
   await load.progress(OPERATIONS);
   for (const replica of [await cluster.leader(), ...(await cluster.followers())]) {
     expect(await replica.stop()).toBe(0);

@@ -102,9 +102,9 @@ export async function libraryOf(
   const file = join(build.folder, manifestOf(build).exports['./client'].import.default);
   const { connect } = await import(file);
   const urls = replicas.map(({ clientUrl }) => clientUrl);
-  const client: Client = connect(urls, { ...site.access, timeoutMs: LIMIT_MS });
-  onTestFinished(() => client.close());
-  return client;
+  const store: Client = connect(urls, { ...site.access, timeoutMs: LIMIT_MS });
+  onTestFinished(() => store.close());
+  return store;
 }
 
 /** Uses a gRPC connection of its own, so that no backoff is left over from a restart. */
