@@ -41,6 +41,7 @@ export const ORDER = [
   'scripts/bench',
   'scripts/lab',
   'scripts/package',
+  'scripts/check',
   'scripts/pictures',
   'scripts',
 ];

@@ -51,7 +51,7 @@ test('a replica keeps its data after SIGKILL', async () => {
   expect(await (await fetch(`${second.clientUrl}/v1/kv/a`)).text()).toBe('b');
 });
 
-// Node 20 has no compile cache, so there is nothing to test or to skip.
+// oxlint-disable-next-line vitest/no-conditional-tests -- Node 20 has no compile cache, so nothing is skipped.
 if ('flushCompileCache' in nodeModule) {
   test('a killed replica has stored its compiled code for the next start', async () => {
     const cache = makeFolder();
