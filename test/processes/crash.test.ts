@@ -16,7 +16,7 @@ const OPERATIONS = 200;
 const runs = Array.from({ length: RUNS }, (_, at) => at + 1);
 
 describe.each(runs)('SIGKILL under load, run %i,', (run) => {
-  const tags = run === 1 ? [] : ['long'];
+  const tags = run === 1 ? [] : ['cluster'];
 
   it('of the leader loses no acknowledged write', { tags }, async () => {
     const cluster = await startCluster();
