@@ -26,3 +26,10 @@ it('a cluster serves during a rolling restart, and loses no write', async () => 
   const name = 'rolling restart';
   await expectNothingLost({ cluster, clients, load, name, operations: OPERATIONS });
 });
+
+it('the leader hands over before it ends, and its successor logs that', async () => {
+  const cluster = await startCluster({ settings: { timing: { leaderTimeoutMs: 2_000 } } });
+  expect(await (await cluster.leader()).stop()).toBe(0);
+  const next = await cluster.leader();
+  await expect.poll(() => next.wholeLog(), { timeout: 30_000 }).toContain('the leader handed over');
+});

@@ -147,7 +147,6 @@ test.for(NPMS)(
     const run = (place: string, command: string) =>
       sh(path.join(folder, place), command, variables);
     expect(run('.', 'npm --version').split('.')[0]).toBe(`${npm}`);
-    expect(run('.', 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
 
     // Some dependencies publish a changelog that their `files` lacks, so `npm pack` leaves it out.
     const filesOf = (place: string, list = 'find . -type f') =>
@@ -159,6 +158,8 @@ test.for(NPMS)(
     expect(filesOf('global/lib/node_modules/synod')).toEqual(
       fromGit.filter((file) => !isLeftOut(file)),
     );
+    // A run adds Node's compile cache to the files.
+    expect(run('.', 'synod --version')).toMatch(/\d+\.\d+\.\d+/);
     for (const place of ['project', 'global/lib']) {
       expect(run(place, 'ls node_modules')).toBe('synod\n');
       writeFileSync(path.join(folder, place, 'app.mjs'), PROGRAM);

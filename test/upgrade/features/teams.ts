@@ -16,7 +16,7 @@ async function issue(call: Call, name: string, ttl?: string) {
 const tokens: Feature = {
   level: ACCESS_CONTROL,
   isSecured: true,
-  async begin(call) {
+  async begin(call, { release }) {
     const [web, revoked] = [await issue(call, 'web'), await issue(call, 'revoked')];
     await call('DELETE access/tokens/revoked', 200);
     return {
@@ -26,6 +26,8 @@ const tokens: Feature = {
         await call('PUT kv/foreign', '403 forbidden', 'x', web);
         await call(put, '401 unauthorized', 'x', revoked);
         const own = await issue(call, name);
+        // A follower of 0.3.0 refuses a token that it has not applied yet. A read lets it catch up.
+        if (release.version === '0.3.0') await call(`GET kv/app/${name}`, 200);
         await call(put, 200, 'x', own);
         await call(`PUT access/tokens/${name}`, 200, { rules: [{ allow: 'read', keys: 'app/' }] });
         await call(put, '403 forbidden', 'x', own);
