@@ -2,6 +2,8 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vitest/config';
 
 const LONG_MS = 600_000;
+/** Tests with the tag `search` get only the CPU time that other suites leave. */
+const BACKGROUND_MS = 3_600_000;
 
 /** The suites that have a folder in `test`, and how many of their files run at a time. */
 const FOLDERS = {
@@ -62,7 +64,7 @@ const common = {
   // A worker keeps what it loaded: to load all anew for each file cost half of the time of `unit`.
   // So no module may remember what one file did; what a file must do once is a setup file.
   isolate: false,
-  tags: TAGS.map((name) => ({ name, timeout: LONG_MS })),
+  tags: TAGS.map((name) => ({ name, timeout: name === 'search' ? BACKGROUND_MS : LONG_MS })),
 };
 
 const processes = {

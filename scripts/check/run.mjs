@@ -38,12 +38,8 @@ function setupSteps(tools, names, installsPackages) {
   ];
 }
 
-function inBackground({ name, command }) {
-  return {
-    name: `${name}, in the background`,
-    command: ['nice', '-n', '19', ...command],
-    isQuiet: true,
-  };
+function inBackground({ name, ...step }) {
+  return { name: `${name}, in the background`, isQuiet: true, isNice: true, ...step };
 }
 
 async function timed(name, steps, background = Promise.resolve(sum([]))) {

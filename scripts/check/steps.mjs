@@ -9,7 +9,8 @@ import path from 'node:path';
  * @property {string} name
  * @property {readonly Step[]} [beside] These run one after the other, while this step runs.
  * @property {readonly string[]} [command]
- * @property {boolean} [isQuiet] The command's output appears only if it fails, in one piece.
+ * @property {boolean} [isQuiet] The output appears only after a failure, in one piece.
+ * @property {boolean} [isNice] Runs at the lowest priority.
  * @property {readonly string[]} [projects]
  * @property {readonly string[]} [files]
  * @property {string} [tag]
@@ -55,9 +56,9 @@ async function runStep(step) {
  * A command counts as one test, unless it prints `N passed, N failed` itself. It reports what it
  * could not run in lines that begin with `SKIPPED`.
  */
-async function countCommand({ name, command, isQuiet = false }) {
-  const { isOk, output } = await run(command, isQuiet);
-  if (isQuiet && !isOk) console.log(`$ ${command.join(' ')}\n${output}`);
+async function countCommand(step) {
+  const { name, command } = step;
+  const { isOk, output } = await run(step, command);
   return {
     passed: Number(/^(\d+) passed, \d+ failed/m.exec(output)?.[1] ?? isOk),
     failed: isOk ? [] : [name],
@@ -70,7 +71,7 @@ async function countTests(step) {
   const filter = tag ?? withoutTags.map((one) => `!${one}`).join(' && ');
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-check-'));
   const file = path.join(folder, 'report.json');
-  const { isOk, output } = await run([
+  const { isOk, output } = await run(step, [
     'vitest',
     'run',
     ...(tag === undefined ? (step.files ?? []) : filesWithTag(tag)),
@@ -127,7 +128,8 @@ function readTests(file) {
   }
 }
 
-async function run([program, ...args], isQuiet = false) {
+async function run({ isNice, isQuiet }, command) {
+  const [program, ...args] = isNice ? ['nice', '-n', '19', ...command] : command;
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const output = [];
   for (const stream of ['stdout', 'stderr']) {
@@ -138,5 +140,7 @@ async function run([program, ...args], isQuiet = false) {
   }
   child.on('error', (error) => console.error(`check: ${error.message}; run npm ci`));
   const status = await new Promise((resolve) => child.on('close', resolve));
-  return { isOk: status === 0, output: Buffer.concat(output).toString() };
+  const text = Buffer.concat(output).toString();
+  if (isQuiet && status !== 0) console.log(`$ ${command.join(' ')}\n${text}`);
+  return { isOk: status === 0, output: text };
 }

@@ -7,7 +7,7 @@ const { version } = createRequire(import.meta.url)('../../package.json');
  * @typedef {object} Suite
  * @property {string} proves
  * @property {readonly import('./steps.mjs').Step[]} steps
- * @property {readonly import('./steps.mjs').Step[]} [background] Commands that only need CPU. They
+ * @property {readonly import('./steps.mjs').Step[]} [background] Steps that only need CPU. They
  *   start with the set-up, at the lowest priority, and use the time in which clusters wait.
  * @property {readonly string[]} [tools] Names that scripts/fetch-tools knows.
  * @property {readonly string[]} [setup] Files of test/setup, which build what the steps share.
@@ -110,8 +110,11 @@ export const SUITES = {
   },
   search: {
     proves: 'the simulator, the explorer, models and the fuzzer find only the planted bugs',
-    background: ['explore', 'fuzz --seeds 10000', 'mutants --quick'].map(script),
-    steps: [folder('search'), tagged('search')],
+    background: [
+      ...['explore', 'fuzz --seeds 10000', 'mutants --quick'].map(script),
+      tagged('search'),
+    ],
+    steps: [folder('search')],
   },
   smoke: {
     proves: 'one view of the web UI works, and so does the upgrade from the last release',

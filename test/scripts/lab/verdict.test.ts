@@ -31,7 +31,7 @@ test.each([
   expect(await resultOf(lab, edited(lab, []))).toMatch(explanation);
 });
 
-test.each(WRONG)('lab %i fails if %s', { tags: 'search' }, async (lab, _, edits, explanation) => {
+test.each(WRONG)('lab %i fails if %s', { tags: 'commands' }, async (lab, _, edits, explanation) => {
   const result = await resultOf(lab, edited(lab, edits));
   expect(result).toContain(explanation);
   expect(Number(/FAILED at step (\d+)/.exec(result)?.[1])).toBeLessThan(40);
