@@ -15,12 +15,10 @@ const FOLDERS = {
   compatibility: 2,
   package: 1,
   upgrade: 1,
+  capacity: 1,
   torture: 1,
   docker: 1,
 };
-
-/** Each of these fills two cores, and would cause elections in a cluster beside it. */
-const ALONE = 'test/cluster/{large-deletes,memory-limit,rolling-restart}.test.ts';
 
 /** A tag moves a slow test from its file's suite to the suite of that name. */
 const TAGS = ['search', 'commands', 'cluster', 'torture', 'upgrade', 'package'];
@@ -154,20 +152,10 @@ export default defineConfig({
           ...slow,
           name,
           include: [`test/${name}/**/*.test.ts`],
-          exclude: [...common.exclude, ALONE],
           maxWorkers,
-          sequence: { groupOrder: 3 + at },
+          sequence: { groupOrder: 2 + at },
         },
       })),
-      {
-        test: {
-          ...slow,
-          name: 'cluster-alone',
-          include: [ALONE],
-          maxWorkers: 1,
-          sequence: { groupOrder: 2 },
-        },
-      },
     ].map(({ test }) => ({ test, plugins: [seededFastCheck] })),
   },
 });

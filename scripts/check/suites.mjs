@@ -33,7 +33,7 @@ const CHECKS = [
 
 const untagged = (projects) => ({ name: 'tests', projects, withoutTags: TAGS });
 const tagged = (tag) => ({ name: `tag ${tag}`, projects: [...CORE, ...UNIT, ...PROCESSES], tag });
-const folder = (name, ...more) => ({ name: `test/${name}`, projects: [name, ...more] });
+const folder = (name) => ({ name: `test/${name}`, projects: [name] });
 
 function script(line) {
   const [name, ...args] = line.split(' ');
@@ -71,8 +71,7 @@ export const SUITES = {
   cluster: {
     proves: 'real clusters survive crashes, bad disks, full memory and slow links',
     tools: ['chromium', 'etcd', 'gcc', 'promtool', 'strace'],
-    setup: ['upgrade'],
-    steps: [folder('cluster', 'cluster-alone'), tagged('cluster')],
+    steps: [folder('cluster'), tagged('cluster')],
   },
   commands: {
     proves: 'the CLI, the scripts and the examples work in a shell',
@@ -84,6 +83,20 @@ export const SUITES = {
     tools: ['chromium'],
     setup: ['upgrade'],
     steps: [folder('browser')],
+  },
+  search: {
+    proves: 'the simulator, the explorer, models and the fuzzer find only the planted bugs',
+    background: [
+      ...['explore', 'fuzz --seeds 10000', 'mutants --quick'].map(script),
+      tagged('search'),
+    ],
+    steps: [folder('search')],
+  },
+  // The background steps have ended here. Even at their priority, they would disturb what follows.
+  capacity: {
+    proves: 'a cluster stays calm with a million keys, and within a memory limit',
+    setup: ['upgrade'],
+    steps: [folder('capacity')],
   },
   torture: {
     proves: 'clients see a linearizable store under random faults',
@@ -107,14 +120,6 @@ export const SUITES = {
       'traefik',
     ],
     steps: [folder('compatibility'), script('compatibility')],
-  },
-  search: {
-    proves: 'the simulator, the explorer, models and the fuzzer find only the planted bugs',
-    background: [
-      ...['explore', 'fuzz --seeds 10000', 'mutants --quick'].map(script),
-      tagged('search'),
-    ],
-    steps: [folder('search')],
   },
   smoke: {
     proves: 'one view of the web UI works, and so does the upgrade from the last release',
