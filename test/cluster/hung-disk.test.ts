@@ -48,7 +48,7 @@ test.skipIf(missing !== undefined)(
 function hangingScript(): string {
   return `
     import { openSync, readSync } from 'node:fs';
-    import { killLater } from '../processes/dist/src/process/forced-exit.js';
+    import { killLater } from './dist/src/process/forced-exit.js';
     killLater(200, 'last words');
     readSync(openSync('${openPipe().path}', 'r+'), Buffer.alloc(1));`;
 }
@@ -83,7 +83,7 @@ test.skipIf(!canHideProc)(
   async () => {
     const script = `
     import { open, read } from 'node:fs';
-    import { exitInTime } from '../processes/dist/src/process/forced-exit.js';
+    import { exitInTime } from './dist/src/process/forced-exit.js';
     open('${openPipe().path}', 'r+', (_, file) => {
       read(file, Buffer.alloc(1), 0, 1, null, () => undefined);
       setTimeout(() => exitInTime(1), 200);
@@ -98,7 +98,7 @@ test('a process is killed if a thread begins to hang while the process exits', a
   const script = `
     import { pbkdf2 } from 'node:crypto';
     import { openSync, read } from 'node:fs';
-    import { closePorts, exitInTime } from '../processes/dist/src/process/forced-exit.js';
+    import { closePorts, exitInTime } from './dist/src/process/forced-exit.js';
     pbkdf2('', '', 1_000_000, 32, 'sha256', () => undefined);
     read(openSync('${openPipe().path}', 'r+'), Buffer.alloc(1), 0, 1, null, () => undefined);
     closePorts();
@@ -110,7 +110,7 @@ test('a process is killed if a thread begins to hang while the process exits', a
 
 test('a process continues if its planned end is cancelled', async () => {
   const script = `
-    import { killLater } from '../processes/dist/src/process/forced-exit.js';
+    import { killLater } from './dist/src/process/forced-exit.js';
     killLater(200, 'last words')();
     setTimeout(() => process.stdout.write('alive'), 1000);`;
   const args = ['--input-type=module', '--eval', script];
@@ -120,7 +120,7 @@ test('a process continues if its planned end is cancelled', async () => {
 test('a process that was paused while it ended still ends by itself', async () => {
   const script = `
     import { spawn } from 'node:child_process';
-    import { exitInTime, killLater } from '../processes/dist/src/process/forced-exit.js';
+    import { exitInTime, killLater } from './dist/src/process/forced-exit.js';
     killLater(60_000);
     const pause = 'sleep 0.3; kill -STOP ' + process.pid + '; sleep 0.1; kill -CONT ' + process.pid;
     spawn('sh', ['-c', pause]).on('close', () => exitInTime(0, 300));`;
