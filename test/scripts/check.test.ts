@@ -147,7 +147,7 @@ describe('the set-up', () => {
 
 test('each project and each tag of vitest belongs to a suite', () => {
   const { stdout } = evaluate(`import { SUITES } from './scripts/check/suites.mjs';
-    console.log(JSON.stringify(Object.values(SUITES).flatMap(({ steps }) => steps)));`);
+    console.log(JSON.stringify(Object.values(SUITES).flatMap((one) => [...one.steps, ...(one.background ?? [])])));`);
   const steps = z
     .array(z.object({ projects: z.array(z.string()).default([]), tag: z.string().optional() }))
     .parse(JSON.parse(stdout));
