@@ -123,7 +123,7 @@ test("a user's type check passes without skipLibCheck, and finds a mistake", asy
   const examples = [...pages.join('').matchAll(/^```ts\n([^]*?)^```$/gm)];
   expect(examples).toHaveLength(3);
   const mistaken = `import { connect } from 'synod/client';
-    // @ts-expect-error
+    // @ts-expect-error: a key is not a boolean
     void connect().get(true);`;
   const files = [
     ...examples.map(([, text = ''], at) => write(`example-${at}.mts`, text)),
