@@ -30,6 +30,7 @@
  *      - quotas (kv/quotas), and tokens that expire (kv/access/token-secrets.ts)
  *      - members can have priorities for leadership
  *      - replicas pass on each other's etcd URLs, and snapshot chunks have XXH64 digests
+ *   7  - a request that changes the members cannot be replayed
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -37,7 +38,7 @@ export type Level = number;
 
 export const FIRST_LEVEL: Level = 1;
 /** The highest cluster level that this version supports. */
-export const NEWEST_LEVEL: Level = 6;
+export const NEWEST_LEVEL: Level = 7;
 
 /** From this cluster level on, heartbeats carry the cluster time. */
 export const TIMED_HEARTBEATS: Level = 2;

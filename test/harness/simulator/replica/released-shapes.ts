@@ -5,10 +5,8 @@
  * Each line is one shape: where it occurs (the name of the field that holds it), its `type` if it
  * has one, and its other members. Those with a question mark are optional.
  */
-export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'] as const;
+export const RELEASED_VERSIONS = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'] as const;
 export type ReleasedVersion = (typeof RELEASED_VERSIONS)[number];
-/** Version 0.6.0 has the newest level, so no world upgrades from it until there is a higher one. */
-type FrozenVersion = ReleasedVersion | '0.6.0';
 
 /** Version 0.1.0. */
 const SHAPES = `
@@ -321,7 +319,7 @@ interface Shape {
   readonly allowed: ReadonlySet<string>;
 }
 
-const KNOWN: Readonly<Record<FrozenVersion, { shapes: Shapes; bounds: Bounds }>> = {
+const KNOWN: Readonly<Record<ReleasedVersion, { shapes: Shapes; bounds: Bounds }>> = {
   '0.1.0': { shapes: readShapes(SHAPES), bounds: FIRST_BOUNDS },
   '0.2.0': { shapes: readShapes(SHAPES + SHAPES_OF_LEVEL_2), bounds: FIRST_BOUNDS },
   '0.3.0': {
@@ -355,7 +353,7 @@ const KNOWN: Readonly<Record<FrozenVersion, { shapes: Shapes; bounds: Bounds }>>
 export function unknownIn(
   place: string,
   value: unknown,
-  version: FrozenVersion,
+  version: ReleasedVersion,
 ): string | undefined {
   if (typeof value === 'number')
     return isInBounds(place, value, version) ? undefined : `${place} ${value}`;
@@ -371,7 +369,7 @@ export function unknownIn(
   return firstOf(fields, ([field, held]) => unknownIn(field, held, version));
 }
 
-function isInBounds(place: string, value: number, version: FrozenVersion): boolean {
+function isInBounds(place: string, value: number, version: ReleasedVersion): boolean {
   const bounds = KNOWN[version].bounds.get(place);
   return bounds === undefined || (value >= bounds[0] && value <= bounds[1]);
 }
