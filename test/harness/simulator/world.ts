@@ -8,7 +8,8 @@
  * - `time/`, `network/`, `disk/`, `replica/`: the simulated machines around the product's code
  * - `faults/`: what goes wrong; `choices.ts` numbers each fault, so that a run can leave some out
  * - `directed/`: worlds that a plan leads into one rare situation, step by step
- * - `forks/`: worlds in which a disk is reset unnoticed, so that there are two histories
+ * - `swarm/`: worlds with a random set of features, and an operator who trusts the replicas
+ * - `forks/`: how some of those end: disks are reset unnoticed, so that there are two histories
  * - `backups/`: worlds of their own, in which `synod backup` runs beside a cluster
  * - `clients/`: what clients ask, and whether the answers are right
  * - `ghost/`: an observer that sees every replica and checks the safety invariants (I1, I2, ...)
@@ -22,10 +23,8 @@ import { memberOf, SimulatedReplica } from './replica/simulated-replica.ts';
 import { Audits } from './ghost/audits.ts';
 import { Choices, type KeptChoices } from './choices.ts';
 import { Clients } from './clients/clients.ts';
-import { direct, directedPlan } from './directed/directed-worlds.ts';
+import { direct } from './directed/directed-worlds.ts';
 import { Faults } from './faults/faults.ts';
-import { ForkGhost } from './forks/fork-ghost.ts';
-import { forkPlan, ForkWorld } from './forks/fork-world.ts';
 import { Ghost } from './ghost/ghost.ts';
 import { check, Unfinished, violationOf } from './ghost/invariant.ts';
 import { holdersOfMissingSlot } from './liveness/log-gap.ts';
@@ -38,19 +37,11 @@ import { upgradeAll } from './liveness/final-upgrade.ts';
 import { checkElectionOnSlowDisks } from './liveness/slow-disks.ts';
 import { checkMaintenanceEnds } from './liveness/state-maintenance.ts';
 import { Partitions } from './faults/partitions.ts';
-import { drawPlan } from './plan/draw-plan.ts';
 import { neededOf, type Plan } from './plan/plan.ts';
-import {
-  withExtended,
-  withFollowerReads,
-  withLeases,
-  withMisplaced,
-  withQuotas,
-  withTokens,
-  withTurnover,
-  withVersions,
-} from './plan/special-worlds.ts';
-import { withState } from './plan/state-worlds.ts';
+import { planOf } from './world-plan.ts';
+import { watchPairs } from './swarm/activity.ts';
+import type { Pair } from './swarm/features.ts';
+import { SwarmWorld } from './swarm/swarm-world.ts';
 import { faultsMade, type ProbeName, Probes } from './probes/probes.ts';
 import { RandomStreams } from './random.ts';
 import { SimulatedNetwork } from './network/simulated-network.ts';
@@ -58,12 +49,6 @@ import { Trace } from './trace/trace.ts';
 import { VirtualTime } from './time/virtual-time.ts';
 
 const MAX_EVENTS = 2_000_000;
-/** One world in this many is large. */
-const LARGE_EVERY = 10;
-/** One world in this many forks, unless the options ask for a certain plan or size. */
-const FORKS_EVERY = 50;
-/** Likewise for worlds that lose volumes. */
-const CHURN_EVERY = 100;
 /** Share of the worlds that heal while the log has a gap, if one appears within `GAP_EVENTS`. */
 const HEALS_IN_GAP = 0.4;
 const GAP_EVENTS = 500;
@@ -83,6 +68,8 @@ export interface WorldResult {
   /** Covers everything that happened: two runs of one seed have the same hash. */
   readonly traceHash: string;
   readonly probes: readonly ProbeName[];
+  /** In a swarm world, the features that were active together. */
+  readonly pairs?: readonly Pair[];
 }
 
 export interface WorldOptions {
@@ -119,27 +106,7 @@ export class World {
   constructor(options: WorldOptions) {
     this.#options = options;
     const streams = new RandomStreams(options.seed);
-    const isLarge = options.seed % LARGE_EVERY === 0;
-    const usual = drawPlan(streams.of('plan'), { replicas: options.replicas, isLarge });
-    const leased = withLeases(streams.of('leases'), usual);
-    const reading = withFollowerReads(streams.of('follower reads'), leased);
-    const turning = withTurnover(streams.of('turnover'), reading);
-    const misplacing = withMisplaced(streams.of('misplaced'), turning);
-    const upgrading = withVersions(streams.of('versions'), misplacing);
-    const guarded = withTokens(streams.of('tokens'), upgrading);
-    const extended = withExtended(streams.of('extended'), guarded);
-    const drawn = withState(streams.of('state'), extended, options.plan?.keepsOldState);
-    const isPlain = options.plan === undefined && options.replicas === undefined;
-    const asked: Partial<Plan> | undefined =
-      isPlain && (options.seed + 2) % CHURN_EVERY === 0
-        ? { directed: 'volumeChurn', replicas: streams.of('churn').pick([3, 5]) }
-        : options.plan;
-    const { directed, forks = isPlain && (options.seed + 1) % FORKS_EVERY === 0 } = asked ?? {};
-    const limited = isPlain
-      ? withQuotas(streams.of('quotas'), drawn)
-      : { ...drawn, hasExpiringTokens: false };
-    const base = directed === undefined ? limited : directedPlan(directed, usual);
-    const plan = { ...(forks ? forkPlan(streams.of('forks'), usual) : base), ...asked };
+    const plan = planOf(streams, options);
     const choices = new Choices(options.kept);
     const isRecording = options.isRecording ?? false;
     const time = new VirtualTime((atMs, order) => trace.note(atMs * PARTS_OF_MS + order));
@@ -152,9 +119,7 @@ export class World {
     const engine = plan.keepsOldState ? undefined : plan.engine;
     const fastestMs = (): number =>
       replicas.reduce((ms, { clock }) => ms + clock.jumpedMs, time.nowMs() * (1 + plan.clockDrift));
-    const ghost = forks
-      ? new ForkGhost()
-      : new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes, onApplied });
+    const ghost = new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes, onApplied });
     const shared = { plan, streams, choices, trace, time, ghost, probes };
     const network = new SimulatedNetwork({ ...shared, watch: ghost });
     const all = Array.from({ length: plan.replicas + plan.strangers }, (_, at) => memberOf(at + 1));
@@ -198,9 +163,11 @@ export class World {
   }
 
   #run(): WorldResult {
-    if (this.ghost instanceof ForkGhost) {
-      new ForkWorld(this.#ending([]), this.ghost).run();
-      return this.#result(true);
+    if (this.#plan.features !== undefined) {
+      const world = this.#ending([]);
+      this.#audits.end();
+      const pairs = watchPairs(world);
+      return { ...this.#result(new SwarmWorld(world, this.#faults).run()), pairs: [...pairs] };
     }
     const { minEvents = this.#plan.events } = this.#options;
     const { directed } = this.#plan;

@@ -1,7 +1,7 @@
 /** Two histories, after a disk was reset unnoticed. */
 import type { Mutant } from '../mutant.ts';
 
-const COMMON = { priority: 'P0', plan: { forks: true } } as const;
+const COMMON = { priority: 'P0', plan: { features: ['forks', 'rejoins'], replicas: 3 } } as const;
 
 export const FORKS: readonly Mutant[] = [
   {

@@ -4,11 +4,11 @@ import { BackupError } from '../../../../src/backup/backup-error.ts';
 import type { Feed, GoodBackup } from '../../../../src/backup/cluster-feed.ts';
 import type { Machine } from '../../../../src/backup/machine.ts';
 import { StoreError } from '../../../../src/backup/stores/object-store.ts';
-import type { Backup } from '../../../../src/host/api.ts';
 import type { Host } from '../../../../src/host/host.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import { decodeLogFile } from '../../../../src/storage/log/log-file.ts';
 import type { ByteStream } from '../../../../src/storage/state/backup-streams.ts';
+import { readAll } from '../clients/backups.ts';
 import { violate } from '../ghost/invariant.ts';
 import type { Random } from '../random.ts';
 import type { AsyncTime } from './async-time.ts';
@@ -144,16 +144,4 @@ export class BackupProcess {
     if (time.nowMs() < this.pausedUntilMs) await time.sleep(this.pausedUntilMs - time.nowMs());
     if (!this.isAlive) await time.wait(() => undefined);
   }
-}
-
-function readAll(
-  backup: Backup,
-  pieces: Buffer[],
-  done: (pieces?: readonly Buffer[]) => void,
-): void {
-  backup.next((error, piece) => {
-    if (piece !== undefined) return readAll(backup, [...pieces, Buffer.from(piece)], done);
-    backup.close();
-    done(error === undefined ? pieces : undefined);
-  });
 }

@@ -83,6 +83,8 @@ export class Calls {
   open = 0;
   applied = 0;
   granted = 0;
+  /** No further call is sent. */
+  isOver = false;
 
   constructor(options: CallsOptions) {
     this.#options = options;
@@ -96,6 +98,7 @@ export class Calls {
     make: (number: number) => Operation,
     done: (outcome: WriteOutcome) => void,
   ): () => void {
+    if (this.isOver) return () => undefined;
     const { at, deadlineMs, fence, idempotency, requiresLeader } = call;
     const { host } = at;
     if (host === undefined) throw new Error(`replica ${at.id} is down`);
@@ -137,6 +140,7 @@ export class Calls {
 
   /** `seen` is called while the grant is valid. Undefined: the read was refused. */
   read(request: ReadRequest, seen: (seen: Seen | undefined) => void): void {
+    if (this.isOver) return;
     const { at, deadlineMs, key, consistency, minRevision, requiresLeader } = request;
     const { host } = at;
     if (host === undefined) throw new Error(`replica ${at.id} is down`);

@@ -134,6 +134,17 @@ export class Clients {
     this.#admin?.stop();
   }
 
+  /** Call it after `stop`, when the model can no longer follow the cluster. */
+  end(): void {
+    this.#calls.isOver = true;
+    for (const watcher of this.#watchers) watcher.end();
+  }
+
+  /** The highest slot of which any client knows. */
+  get acknowledgedSlot(): Slot {
+    return this.#calls.reads.acknowledged.slot;
+  }
+
   slotApplied(slot: Slot): void {
     this.#calls.slotApplied(slot);
   }

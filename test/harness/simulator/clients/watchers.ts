@@ -52,6 +52,7 @@ export class Watcher {
   #watch: Watch | undefined;
   #isPulling = false;
   #isPatient = false;
+  #isOver = false;
   /** Whether the watch began with a change below a compaction that its replica had applied. */
   #isBelowCompaction = false;
   /** The oldest revision of its replica when the watch began. */
@@ -67,7 +68,7 @@ export class Watcher {
     this.#withBefore = random.chance(0.5);
   }
 
-  /** It never stops, since the changes at the end count too. */
+  /** It outlasts the other clients, since the changes at the end count too. */
   start(): void {
     this.#begin();
     this.#lookLater();
@@ -78,6 +79,12 @@ export class Watcher {
    */
   settle(): void {
     this.#isPatient = true;
+  }
+
+  end(): void {
+    this.#isOver = true;
+    this.#watch?.close();
+    this.#watch = undefined;
   }
 
   /** Whether it has received everything that its replica has applied. */
@@ -104,6 +111,7 @@ export class Watcher {
   #lookLater(): void {
     const { random, startsOver, thinkMs, time } = this.#options;
     time.after((0.5 + random.next()) * LOOK_THOUGHTS * thinkMs, () => {
+      if (this.#isOver) return;
       const leaves = random.chance(startsOver ? STARTS_OVER : LEAVES);
       if (startsOver && leaves && !this.#isPatient) this.#upTo = undefined;
       if (!this.#isThere || (this.#isPatient ? !this.#isServed : leaves)) this.#begin();

@@ -21,11 +21,11 @@ export function printFailure(seed: number, failure: Failure, change: WorldChange
 }
 
 /** Includes every option that the run depends on. */
-function replayCommand(seed: number, { minEvents, replicas, state }: WorldChange): string {
+function replayCommand(seed: number, { isSwarm, minEvents, replicas, state }: WorldChange): string {
   const size = replicas === undefined ? '' : ` --replicas ${replicas}`;
   const events = minEvents === undefined ? '' : ` --events ${minEvents}`;
   const kind = state === undefined ? '' : ` --state ${state}`;
-  return `npm run simulate -- --seed ${seed}${size}${events}${kind} --trace`;
+  return `npm run simulate -- --seed ${seed}${size}${events}${kind}${isSwarm ? ' --swarm' : ''} --trace`;
 }
 
 /** Prints and saves the smallest version that it finds in time. */

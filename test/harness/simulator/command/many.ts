@@ -19,6 +19,7 @@ const NIGHTLY_SEEDS = 20_000;
 const NIGHTLY_MINUTES = 60;
 
 export type ManyWorldsRequest = Extract<RunRequest, { readonly type: 'many' }>;
+type RunGoal = Goal & Partial<Pick<ManyWorldsRequest, 'change'>>;
 
 /** Returns the exit status. */
 export async function runMany(request: ManyWorldsRequest): Promise<number> {
@@ -54,7 +55,7 @@ export async function runMany(request: ManyWorldsRequest): Promise<number> {
     process.stdout.write(`stopped after ${MAX_FAILURES} failures\n`);
   }
   if (isIncomplete(tally, request))
-    process.stdout.write('a run of this length must reach every probe\n');
+    process.stdout.write('a run of this length must reach every probe and every pair\n');
   return statusOf(tally, request);
 }
 
@@ -68,15 +69,17 @@ function shrinkEach(failed: readonly SeedReport[], request: ManyWorldsRequest): 
   }
 }
 
-/** 1 if no world was run, one failed, or a nightly run missed a probe. */
-export function statusOf(tally: Tally, goal: Goal): 0 | 1 {
+/** 1 if no world was run, one failed, or a nightly run missed a probe or a pair. */
+export function statusOf(tally: Tally, goal: RunGoal): 0 | 1 {
   const isGood = tally.seeds > 0 && tally.failed.length === 0 && !isIncomplete(tally, goal);
   return isGood ? 0 : 1;
 }
 
-function isIncomplete(tally: Tally, { minutes = 0, seeds = 0 }: Goal): boolean {
+function isIncomplete(tally: Tally, { change, minutes = 0, seeds = 0 }: RunGoal): boolean {
   const isNightly = minutes >= NIGHTLY_MINUTES || seeds >= NIGHTLY_SEEDS;
-  return isNightly && tally.missedProbes.length > 0;
+  // Most probes need the other kinds of world.
+  const probes = change?.isSwarm ? [] : tally.missedProbes;
+  return isNightly && probes.length + tally.missedPairs.length > 0;
 }
 
 class Dealer {

@@ -15,7 +15,7 @@ const ABOUT =
   'Runs simulated clusters ("worlds") in which messages are lost, disks fail and replicas crash, and ' +
   'checks every invariant of the protocol. A seed decides everything that happens in its world.';
 const EPILOGUE = `A run of 60 minutes or 20000 seeds also fails if it misses a probe, which is a rare branch of the
-code that a run of this length must reach.
+code, or if two features were never active together.
 
 A failure is printed with the command that replays it. Then the simulator looks for the smallest
 version of it, shows it, and saves it under runs/simulate. docs/internals/histories.md describes the format.
@@ -30,6 +30,7 @@ export interface WorldChange {
   readonly replicas: number | undefined;
   readonly minEvents: number | undefined;
   readonly state?: StateKind | undefined;
+  readonly isSwarm?: boolean | undefined;
 }
 
 export interface TraceView {
@@ -73,14 +74,14 @@ type Flags = Readonly<
     Record<'seeds' | 'from' | 'minutes' | 'jobs' | 'seed' | 'replicas' | 'events', number> &
       Record<'state', StateKind> &
       Record<'save' | 'replay', string> &
-      Record<'trace' | 'traceAll' | 'shrink' | 'backups', boolean>
+      Record<'trace' | 'traceAll' | 'shrink' | 'backups' | 'swarm', boolean>
   >
 >;
 
 /** The options that each kind of run accepts. */
 const UNDERSTOOD = {
-  many: ['seeds', 'from', 'minutes', 'jobs', 'replicas', 'events', 'state', 'no-shrink'],
-  one: ['seed', 'trace', 'trace-all', 'save', 'replicas', 'events', 'state', 'no-shrink'],
+  many: ['seeds', 'from', 'minutes', 'jobs', 'replicas', 'events', 'state', 'swarm', 'no-shrink'],
+  one: ['seed', 'trace', 'trace-all', 'save', 'replicas', 'events', 'state', 'swarm', 'no-shrink'],
   replay: ['replay', 'trace', 'trace-all'],
 } as const;
 
@@ -125,6 +126,7 @@ export function simulateCommand(): StrictCommand {
       'engine: as in production; old: the state of level 3 (default: chosen by the seed)',
       oneOf(STATE_KINDS),
     )
+    .option('--swarm', 'run only worlds with a random set of features (default: one seed in four)')
     .option('--backups', 'run worlds with archives, single backups and restores instead')
     .option('--no-shrink', 'do not look for a smaller version of a failure');
 }
@@ -136,8 +138,9 @@ export function parseOptions(args: readonly string[]): RunRequest {
   const { from = 1, jobs = availableParallelism(), minutes, replay, save, seed } = flags;
   const { shrink: shrinks = true, trace = false, traceAll = false } = flags;
   const view = { isShown: traceAll || trace, isComplete: traceAll };
-  const { events, replicas, state } = flags;
-  const change = { replicas, minEvents: events, state };
+  const { events, replicas, state, swarm } = flags;
+  if (swarm) command.refuseUnused((name) => ['events', 'state'].includes(name), 'with --swarm');
+  const change = { replicas, minEvents: events, state, isSwarm: swarm };
   const allowOnly = (names: readonly string[], when: string) =>
     command.refuseUnused((name) => !names.includes(name), when);
   if (flags.backups === true) {

@@ -1,7 +1,11 @@
 /** Runs one seed on a worker thread, and reports the result. */
 import { type Case, type Failure, runCase } from '../case.ts';
 import type { ProbeName } from '../probes/probes.ts';
+import { drawFeatures, type Pair } from '../swarm/features.ts';
 import type { WorldChange } from './options.ts';
+
+/** One seed in this many gives a swarm world. Together they take about half of a run's time. */
+const SWARM_EVERY = 4;
 
 export interface SeedTask {
   readonly seed: number;
@@ -23,14 +27,18 @@ export interface SeedReport {
   /** False if the search for I16 reached its limits. */
   readonly isDecided: boolean;
   readonly probes: readonly ProbeName[];
+  readonly pairs?: readonly Pair[];
 }
 
-export function caseOf(seed: number, { replicas, minEvents, state }: WorldChange): Case {
+export function caseOf(seed: number, { isSwarm, minEvents, replicas, state }: WorldChange): Case {
+  // A swarm world decides its own length and store.
+  const isDrawn = seed % SWARM_EVERY === 1 && minEvents === undefined && state === undefined;
   return {
     seed,
     ...(replicas === undefined ? {} : { replicas }),
     ...(minEvents === undefined ? {} : { minEvents }),
     ...(state === undefined ? {} : { plan: { keepsOldState: state === 'old' } }),
+    ...(isSwarm || isDrawn ? { plan: { features: drawFeatures(seed) } } : {}),
   };
 }
 
@@ -39,8 +47,8 @@ export function runSeed({ seed, change, isTwice }: SeedTask): SeedReport {
   const { failure, events, result, traceHash } = outcome;
   const again = isTwice ? runCase(caseOf(seed, change)).traceHash : traceHash;
   const { operations = 0, applied = 0, reads = 0, leaders = 0, probes = [] } = result ?? {};
-  const { isDecided = true } = result ?? {};
-  const counts = { events, operations, applied, reads, leaders, isDecided, probes };
+  const { isDecided = true, pairs = [] } = result ?? {};
+  const counts = { events, operations, applied, reads, leaders, isDecided, probes, pairs };
   return { seed, isTwice, failure: failure ?? difference(traceHash, again), ...counts };
 }
 

@@ -1,11 +1,12 @@
 /** Adds up the results of many worlds, and formats the summary. */
 import { PROBES } from '../probes/probes.ts';
+import { POSSIBLE_PAIRS } from '../swarm/features.ts';
 import type { SeedReport } from './seed-run.ts';
 
 /** How much work a seed should do on average. */
 const AIM = { eventsPerSeed: 3_000, operationsPerSeed: 50, longEvents: 20_000, longIn: 10 };
 
-/** The summary lists at most this many undecided seeds. */
+/** The summary lists at most this many undecided seeds, and missed pairs. */
 const MAX_NAMED = 20;
 
 /** The summary names this many of the probes that the fewest worlds reached. */
@@ -21,6 +22,8 @@ export class Tally {
   readonly #sums = { operations: 0, applied: 0, reads: 0, leaders: 0 };
   /** How many worlds reached each probe. */
   readonly #probes = new Map<string, number>();
+  /** In how many worlds each pair of features was active together. */
+  readonly #pairs = new Map<string, number>();
   #first = Number.POSITIVE_INFINITY;
   #last = Number.NEGATIVE_INFINITY;
 
@@ -37,12 +40,17 @@ export class Tally {
     sums.reads += report.reads;
     sums.leaders += report.leaders;
     for (const probe of report.probes) this.#probes.set(probe, (this.#probes.get(probe) ?? 0) + 1);
+    for (const pair of report.pairs ?? []) this.#pairs.set(pair, (this.#pairs.get(pair) ?? 0) + 1);
     this.#first = Math.min(this.#first, report.seed);
     this.#last = Math.max(this.#last, report.seed);
   }
 
   get missedProbes(): readonly string[] {
     return Object.keys(PROBES).filter((name) => !this.#probes.has(name));
+  }
+
+  get missedPairs(): readonly string[] {
+    return POSSIBLE_PAIRS.filter((pair) => !this.#pairs.has(pair));
   }
 
   /**
@@ -55,13 +63,6 @@ export class Tally {
     return `${grouped(seeds.length)} (I16: search limit reached)${named}${more}`;
   }
 
-  /** Shows which probes a run could miss by chance, so that the worlds can be changed first. */
-  get #rarestText(): string {
-    const rarest = [...this.#probes].toSorted(([a, m], [b, n]) => m - n || a.localeCompare(b));
-    const named = rarest.slice(0, RAREST).map(([name, worlds]) => `${name} (${grouped(worlds)})`);
-    return named.join(', ') || 'none';
-  }
-
   text(seconds: number, jobs: number): string {
     if (this.seeds === 0) return 'no seeds were run\n';
     const { applied, leaders, operations, reads } = this.#sums;
@@ -69,7 +70,7 @@ export class Tally {
     const each = (total: number): string => (total / this.seeds).toFixed(0);
     const rate = Math.round(this.events / seconds);
     const often = this.#long === 0 ? '' : `, one in ${(this.seeds / this.#long).toFixed(1)}`;
-    const missed = this.missedProbes;
+    const { missedPairs, missedProbes: missed } = this;
     const reached = Object.keys(PROBES).length - missed.length;
     const rows = [
       ['seeds', `${grouped(this.seeds)}, from ${this.#first} to ${this.#last}`],
@@ -89,14 +90,24 @@ export class Tally {
       ['leaders', `${grouped(leaders)}, ${(leaders / this.seeds).toFixed(1)} a seed`],
       ['run twice', `${grouped(this.#twice)} seeds, and compared (I26)`],
       ['probes', `${reached} reached, ${missed.length} missed`],
-      ['rarest', this.#rarestText],
+      ['rarest', rarestOf(this.#probes)],
+      ['pairs', `${this.#pairs.size} active together, ${missedPairs.length} missed`],
+      ['rare pairs', rarestOf(this.#pairs)],
     ];
     const lines = rows.map(([name = '', value = '']) => `${name.padEnd(12)}${value}`);
     const probes = Object.entries(PROBES)
       .filter(([name]) => missed.includes(name))
       .map(([name, situation]) => `  missed: ${name}: ${situation}`);
-    return `${[...lines, ...probes].join('\n')}\n`;
+    const pairs = missedPairs.slice(0, MAX_NAMED).map((pair) => `  never together: ${pair}`);
+    return `${[...lines, ...probes, ...pairs].join('\n')}\n`;
   }
+}
+
+/** Shows what a run could miss by chance, so that the worlds can be changed first. */
+function rarestOf(counts: ReadonlyMap<string, number>): string {
+  const rarest = [...counts].toSorted(([a, m], [b, n]) => m - n || a.localeCompare(b));
+  const named = rarest.slice(0, RAREST).map(([name, worlds]) => `${name} (${grouped(worlds)})`);
+  return named.join(', ') || 'none';
 }
 
 /** 1234567 as `1,234,567`. */

@@ -69,6 +69,8 @@ export class Faults {
   readonly #orders = new OpenMembershipRequests();
   #turnover: Turnover | undefined;
   #isOver = false;
+  /** No fault strikes between the storms of a swarm world. */
+  isPaused = false;
 
   constructor(options: FaultsOptions) {
     this.#options = options;
@@ -112,6 +114,10 @@ export class Faults {
   /** Stops new faults. What is broken stays broken. */
   end(): void {
     this.#isOver = true;
+  }
+
+  get #isCalm(): boolean {
+    return this.#isOver || this.isPaused;
   }
 
   #startDiskFaults(): void {
@@ -192,7 +198,7 @@ export class Faults {
       const awayMs = random.next() * Math.min(plan.awayMs, plan.stateCutEveryMs);
       const cutAt = (number: number, next?: number): void => {
         replica.disk.traffic.cutAt(number, () => {
-          if (this.#isOver || !replica.isUp) return;
+          if (this.#isCalm || !replica.isUp) return;
           this.#crash(replica, kind, awayMs);
           if (next !== undefined) cutAt(next);
         });
@@ -215,7 +221,7 @@ export class Faults {
     for (const replica of plan.movesWithinMs > 0 ? replicas : []) {
       time.after(streams.of(`move ${replica.id}`).next() * plan.movesWithinMs, () => {
         replica.keepsOldState = false;
-        if (!this.#isOver && replica.isUp) this.#crash(replica, 'kill', 0);
+        if (!this.#isCalm && replica.isUp) this.#crash(replica, 'kill', 0);
       });
     }
   }
@@ -227,7 +233,7 @@ export class Faults {
       random.next() * INSTALL_STEPS * plan.diskMs,
       random.pick(['kill', 'power'] as const),
     ];
-    if (this.#isOver || !random.chance(CRASH_IN_INSTALL)) return;
+    if (this.#isCalm || !random.chance(CRASH_IN_INSTALL)) return;
     if (choices.makes('crash')) this.#crashAfter(afterMs, replica, kind);
   }
 
@@ -254,7 +260,7 @@ export class Faults {
       time.after(random.next() * 2 * meanMs, () => {
         if (this.#isOver) return;
         const strike = draw(random, random.pick(replicas));
-        if (choices.makes(kind)) strike();
+        if (!this.isPaused && choices.makes(kind)) strike();
         again();
       });
     };
@@ -292,7 +298,7 @@ export class Faults {
 
   #crashAfter(delayMs: number, replica: SimulatedReplica, kind: CrashKind): void {
     this.#options.time.after(delayMs, () => {
-      if (!this.#isOver && replica.isUp) this.#crash(replica, kind, CRASH_AGAIN_MS);
+      if (!this.#isCalm && replica.isUp) this.#crash(replica, kind, CRASH_AGAIN_MS);
     });
   }
 

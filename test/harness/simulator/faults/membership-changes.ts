@@ -49,6 +49,12 @@ export function drawOrder(random: Random, ids: readonly ReplicaId[]): DrawnOrder
   return { order: random.pick(orders), dryRun: random.chance(DRY_RUNS) };
 }
 
+/** An order that ends the epoch, and changes nothing that the replicas use. */
+export function drawMove(random: Random, id: ReplicaId): RequestedChange {
+  const clientUrl = `http://replica-${id}:${random.between(10_000, 60_000)}`;
+  return { type: 'move', id, address: { ...addressOf(id), clientUrl } };
+}
+
 /** The probe that an executed order reaches. */
 export const ORDER_PROBES = {
   add: 'orderedAdd',

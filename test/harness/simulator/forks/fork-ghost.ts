@@ -10,6 +10,9 @@ import { asBuffer } from '../../../../src/storage/database/bytes.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
 import { BlindGhost } from '../ghost/blind-ghost.ts';
 import { check } from '../ghost/invariant.ts';
+import { bothOf } from '../ghost/step-checks.ts';
+import { StepProbes } from '../probes/core-probes.ts';
+import type { Probes } from '../probes/probes.ts';
 
 /** Only the first history writes one of these keys, and only the second writes the other. */
 export const FIRST = 'first';
@@ -21,10 +24,17 @@ export class ForkGhost extends BlindGhost {
   /** The replicas that may give way now, because a majority against them is running. */
   mayLose: readonly ReplicaId[] = [];
   readonly losers = new Set<ReplicaId>();
-  hostOf: (id: ReplicaId) => Host | undefined = () => undefined;
+  readonly #probes: Probes;
+  readonly #hostOf: (id: ReplicaId) => Host | undefined;
   readonly #promisedRounds = new Map<ReplicaId, number>();
   /** The hosts that have held the first history, and so may have watches on it. */
   readonly #hostsOfFirst = new Set<Host | undefined>();
+
+  constructor(probes: Probes, hostOf: (id: ReplicaId) => Host | undefined) {
+    super();
+    this.#probes = probes;
+    this.#hostOf = hostOf;
+  }
 
   override startsOver(id: ReplicaId): void {
     this.#promisedRounds.delete(id);
@@ -33,6 +43,8 @@ export class ForkGhost extends BlindGhost {
   override event(id: ReplicaId, event: ReplicaEvent): void {
     const text = `replica ${id}: ${JSON.stringify(event)}`;
     this.note(text);
+    if (event.type === 'snapshot' && event.fact === 'installed')
+      this.#probes.reached('snapshotInstalled');
     if (event.type !== 'diverged') return;
     check(this.mayLose.includes(id), 'I31: a replica gives way only to a majority', text);
     this.losers.add(id);
@@ -40,10 +52,10 @@ export class ForkGhost extends BlindGhost {
 
   override watcherOf(id: ReplicaId): StepWatcher {
     const after: StepWatcher['after'] = (_core, input) => {
-      const host = this.hostOf(id);
+      const host = this.#hostOf(id);
       if (input.type === 'applied' && host?.replica) this.#checkState(host, host.replica.store);
     };
-    return { started: ignore, before: ignore, after };
+    return bothOf({ started: ignore, before: ignore, after }, new StepProbes(this.#probes));
   }
 
   override watchStorage(id: ReplicaId, _: unknown, { recovered, store }: OpenedStorage): void {

@@ -18,6 +18,7 @@ const PROBES = {
   '0.3.0': 'upgradeFromLevel3',
   '0.4.0': 'upgradeFromLevel4',
   '0.5.0': 'upgradeFromLevel5',
+  '0.6.0': 'upgradeFromLevel6',
 } as const;
 
 /** `withinMs`: for each step. */

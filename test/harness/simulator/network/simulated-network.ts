@@ -65,7 +65,7 @@ export interface SimulatedNetworkOptions {
 }
 
 export class SimulatedNetwork {
-  readonly #options: SimulatedNetworkOptions;
+  #options: SimulatedNetworkOptions;
   readonly #time: VirtualTime;
   readonly #trace: Trace;
   readonly #wire: Wire;
@@ -144,6 +144,15 @@ export class SimulatedNetwork {
     for (const from of ids) {
       for (const to of ids) if (from !== to) this.link(from, to).heal();
     }
+  }
+
+  /** All links are as unreliable as the plan says again. */
+  disturb(): void {
+    for (const link of this.#links.values()) link.isCalm = false;
+  }
+
+  observeWith(watch: NetworkObserver): void {
+    this.#options = { ...this.#options, watch };
   }
 
   /** Sets the delay of the healed links between these replicas. */

@@ -36,6 +36,7 @@ export interface PlanOptions {
   readonly replicas?: number | undefined;
   /** At least `LARGE_EVENTS` events. */
   readonly isLarge?: boolean;
+  readonly paces?: readonly number[];
 }
 
 const LARGE_EVENTS = 20_000;
@@ -49,7 +50,7 @@ const LONG_ITEM_BYTES = [1, 40, UNBOUNDED] as const;
 export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
   const size = options.replicas ?? random.pick([1, 2, 3, 3, 3, 3, 4, 5, 5]);
   const quorums = random.chance(0.2) ? drawQuorums(random, size) : undefined;
-  const pace = random.pick(PACES);
+  const pace = random.pick(options.paces ?? PACES);
   const small = random.pick(SMALL_EVENTS) + random.between(0, 500);
   const plan = {
     replicas: size,

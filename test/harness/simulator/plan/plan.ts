@@ -9,6 +9,7 @@ import type { ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { EngineOptions } from '../../../../src/storage/engine/open-engine.ts';
 import type { StateOptions } from '../../../../src/storage/state/state-options.ts';
 import type { ReleasedVersion } from '../replica/released-shapes.ts';
+import type { Feature } from '../swarm/features.ts';
 
 export interface Plan
   extends LeasePlan, TurnoverPlan, MisplacedPlan, VersionPlan, TokenPlan, ExtendedPlan, StatePlan {
@@ -107,10 +108,10 @@ export interface Plan
   readonly framed: boolean;
   /** Takes the place of the random faults (`directed/`). */
   readonly directed?: DirectedName;
-  /** The replicas' setting. Only directed worlds turn it on. */
+  /** The replicas' setting. Only directed worlds and swarm worlds turn it on. */
   readonly autoRejoin?: boolean;
-  /** Whether the world forks its history (forks/fork-world.ts), instead of drawing faults. */
-  readonly forks?: boolean;
+  /** Makes it a swarm world (`swarm/`) with exactly these features. */
+  readonly features?: readonly Feature[];
   /** Whether it is a world with backups (backups/backup-world.ts). Never drawn. */
   readonly backups?: boolean;
 }

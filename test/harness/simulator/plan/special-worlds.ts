@@ -43,8 +43,8 @@ const TIMEOUTS = [
 /** At shorter intervals, frozen machines would do nothing else. */
 const MIN_TICKS = 10;
 
-export function withLeases(random: Random, plan: Plan): Plan {
-  if (!random.chance(WITH_LEASES)) return plan;
+export function withLeases(random: Random, plan: Plan, share = WITH_LEASES): Plan {
+  if (!random.chance(share)) return plan;
   const { core, tickMs } = plan.limits;
   const [heartbeatTicks, leaderTimeoutTicks] = random.pick(TIMEOUTS);
   const leaseDriftPerMille = random.pick([10, 50, 200]);

@@ -268,6 +268,7 @@ export const PROBES = {
   upgradeFromLevel3: 'all replicas were upgraded from 0.3.0 at the end, and the level was raised',
   upgradeFromLevel4: 'all replicas were upgraded from 0.4.0 at the end, and the level was raised',
   upgradeFromLevel5: 'all replicas were upgraded from 0.5.0 at the end, and the level was raised',
+  upgradeFromLevel6: 'all replicas were upgraded from 0.6.0 at the end, and the level was raised',
   faultMisplacedRecord: 'a record of a log was written to the wrong place',
   removedAsked: 'a client sent a request to a replica that knew of its removal',
   // Compaction
@@ -348,7 +349,15 @@ export const PROBES = {
   cutChain: 'each replica only reached its neighbours',
   cutSwizzle: 'links were cut one after another, and restored in another order',
   cutFlapping: 'a link was cut and restored again and again',
+  // Swarm worlds
+  transferOrdered: 'an operator was told that the leadership is transferred',
+  backupTaken: 'a backup was read to its end',
+  rejoinUnderWay: 'a member was without its votes, and had to rejoin',
+  leaderWithoutPhase1: 'a leader was left with too few voters to elect another',
+  holderFailed: 'a leader kept writing while the holder of a read lease was broken',
   // Forks
+  forkUnderWay: 'two histories existed at the same time',
+  forkWithOrphan: 'a member was added only in the history that lost',
   forkWithLongerLoser: 'the history of the minority was the longer one',
   forkWithLongerWinner: 'the history of the majority was at least as long as the other',
   forkInOpenVotes: 'the first of two histories ended before it was known to be chosen',
@@ -362,9 +371,18 @@ export type ProbeName = keyof typeof PROBES;
 
 export class Probes {
   readonly #reached = new Set<ProbeName>();
+  #recent: Set<ProbeName> | undefined;
 
   reached(name: ProbeName): void {
     this.#reached.add(name);
+    this.#recent?.add(name);
+  }
+
+  /** The probes that were reached since the last call. */
+  takeRecent(): ReadonlySet<ProbeName> {
+    const recent = this.#recent ?? new Set();
+    this.#recent = new Set();
+    return recent;
   }
 
   get names(): readonly ProbeName[] {

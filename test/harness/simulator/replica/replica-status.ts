@@ -48,6 +48,14 @@ export function isReady(replica: SimulatedReplica): boolean {
   return replica.host?.status().ready === true;
 }
 
+/** Why those that run are not ready, for the report of a failure. */
+export function reasonsOf(replicas: readonly SimulatedReplica[]): string {
+  const statuses = replicas.flatMap(({ host }) => host?.status() ?? []);
+  return statuses
+    .map(({ reasons, replicaId, role }) => `${replicaId}: ${reasons.join(', ') || role}`)
+    .join('; ');
+}
+
 /** -1 if the replica is down. */
 export function appliedBy({ host }: SimulatedReplica): number {
   if (host === undefined) return -1;

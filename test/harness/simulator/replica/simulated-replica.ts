@@ -29,7 +29,7 @@ import {
 } from '../disk/simulated-disk.ts';
 import { engineIn, manifestIn } from '../disk/stored-state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
-import { check } from '../ghost/invariant.ts';
+import { check, violate } from '../ghost/invariant.ts';
 import { problemInLongItems } from '../ghost/long-items.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -54,7 +54,7 @@ export class SimulatedReplica {
   readonly id: ReplicaId;
   readonly clock: ReplicaClock;
   readonly diskSpace: SimulatedDiskSpace;
-  readonly #options: SimulatedReplicaOptions;
+  #options: SimulatedReplicaOptions;
   readonly #random: Random;
   readonly disk: SimulatedDisk;
   readonly directory: SimulatedDirectory;
@@ -123,6 +123,11 @@ export class SimulatedReplica {
   }
   get isFounded(): boolean {
     return this.directory.genesis !== undefined;
+  }
+
+  /** Call it while the replica is down. */
+  observeWith(ghost: Ghost): void {
+    this.#options = { ...this.#options, ghost };
   }
 
   start(): void {
@@ -312,6 +317,16 @@ export class SimulatedReplica {
   copyDisk(): AgedDisk | undefined {
     const sequence = this.host?.replica?.log.durableSequence;
     return sequence === undefined ? undefined : { ...this.disk.copy(), sequence };
+  }
+
+  /** Copies the whole volume. The returned function puts the copy back, and the process dies. */
+  snapshotVolume(): () => void {
+    const copy = this.copyDisk() ?? violate('a running replica has a log', `replica ${this.id}`);
+    const restoreFiles = this.directory.save();
+    return () => {
+      this.rollBackDisk(copy, true);
+      restoreFiles();
+    };
   }
 
   /** Replaces the content of the disk by an older copy. The process dies. */

@@ -47,9 +47,9 @@ export function shrink(found: Case, ports: ShrinkPorts): Shrunk | undefined {
   const outcome = ports.run(found);
   if (outcome.failure === undefined) return undefined;
   const { minEvents = outcome.plan.events, ...rest } = found;
-  // A seed draws these kinds of world only if it is given no plan.
-  const { directed, forks, replicas } = outcome.plan;
-  const kind = { ...(forks ? { forks } : {}), ...(directed ? { directed, replicas } : {}) };
+  // A seed draws this kind of world only if it is given no plan.
+  const { directed, replicas } = outcome.plan;
+  const kind = directed ? { directed, replicas } : {};
   const plan = { ...found.plan, events: minEvents, ...kind };
   const shrinker = new Shrinker({ ...rest, plan, kept: outcome.kept }, outcome, ports);
   return { ...shrinker.run(), before: sizeOf(outcome) };

@@ -6,6 +6,7 @@
 import { majorities } from '../../../../src/paxos/membership.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import type { Plan } from '../plan/plan.ts';
+import { type Feature, FEATURES } from '../swarm/features.ts';
 
 export type Simplification = (plan: Plan) => Partial<Plan> | undefined;
 
@@ -79,6 +80,7 @@ const MAX_STATUS_MS = 10_000;
 
 /** The largest steps come first. */
 export const SIMPLIFICATIONS: readonly Simplification[] = [
+  ...FEATURES.map(withoutFeature),
   fewerReplicas,
   ({ clients }) => (clients > 1 ? { clients: 1 } : undefined),
   ({ clients }) => (clients > 1 ? { clients: clients - 1 } : undefined),
@@ -112,6 +114,11 @@ export const SIMPLIFICATIONS: readonly Simplification[] = [
   ...LIMIT_NAMES.map((name) => usualLimit(name)),
   ...CORE_LIMIT_NAMES.map((name) => usualCoreLimit(name)),
 ];
+
+function withoutFeature(feature: Feature): Simplification {
+  return ({ features }) =>
+    features?.includes(feature) ? { features: features.filter((one) => one !== feature) } : undefined;
+}
 
 /** Quorums and broken replicas that were drawn for more replicas make no sense with fewer. */
 function fewerReplicas({ replicas }: Plan): Partial<Plan> | undefined {

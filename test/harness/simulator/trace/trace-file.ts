@@ -7,6 +7,7 @@ import { messageOf } from '../../../../src/runtime/errors.ts';
 import { isObject } from '../../../../src/runtime/json-object.ts';
 import type { Case, Failure, Outcome } from '../case.ts';
 import { drawPlan } from '../plan/draw-plan.ts';
+import { FEATURES } from '../swarm/features.ts';
 import { Random } from '../random.ts';
 import type { TracedEvent, TraceEvent } from './trace-event.ts';
 import {
@@ -189,7 +190,12 @@ function planPartProblem(value: unknown): string | undefined {
 function checks(): ReadonlyMap<string, Check> {
   const drawn = Object.entries(drawPlan(new Random(1)));
   const isLike = drawn.map(([name, field]): [string, Check] => [name, like(field)]);
-  return new Map([...isLike, ['quorums', quorumsProblem]]);
+  return new Map([...isLike, ['quorums', quorumsProblem], ['features', featuresProblem]]);
+}
+
+function featuresProblem(value: unknown): string | undefined {
+  const isKnown = Array.isArray(value) && value.every((one) => FEATURES.includes(one));
+  return isKnown ? undefined : 'not a list of features';
 }
 
 function quorumsProblem(value: unknown): string | undefined {

@@ -1,0 +1,52 @@
+/**
+ * Swarm testing (Groce and others, 2012): each seed turns each feature on or off, independently.
+ * Leaving features out matters as much as combining them, because one can hide the bug of another.
+ */
+import { RandomStreams } from '../random.ts';
+
+export const FEATURES = [
+  'nonVoters',
+  'priorities',
+  'memberLeases',
+  'leaderLease',
+  'flexibleQuorums',
+  'followerQuorums',
+  'transfers',
+  'memberChanges',
+  'rejoins',
+  'upgrade',
+  'forks',
+  'backups',
+  'snapshots',
+  'tokens',
+  'quotas',
+  'locks',
+  'watches',
+  'etcdOperations',
+] as const;
+
+export type Feature = (typeof FEATURES)[number];
+export type Pair = `${Feature} + ${Feature}`;
+
+/** The pairs that a long run need not reach, each with the reason why it cannot occur. */
+const IMPOSSIBLE: { readonly [Name in Pair]?: string } = {};
+
+export const POSSIBLE_PAIRS: readonly Pair[] = pairsOf(FEATURES).filter(
+  (pair) => !(pair in IMPOSSIBLE),
+);
+
+export function drawFeatures(seed: number): readonly Feature[] {
+  const random = new RandomStreams(seed).of('features');
+  return FEATURES.filter(() => random.chance(0.5));
+}
+
+/** `features` must be in the order of `FEATURES`. */
+export function pairsOf(features: readonly Feature[]): Pair[] {
+  return features.flatMap((one, at) =>
+    features.slice(at + 1).map((other): Pair => `${one} + ${other}`),
+  );
+}
+
+export function has(plan: { readonly features?: readonly Feature[] }, feature: Feature): boolean {
+  return plan.features?.includes(feature) === true;
+}
