@@ -49,6 +49,7 @@ export const NOT_READY = {
   closing: 'shutting down',
   stopped: 'stopped after an error; see the log for details',
   hungDisk: 'the disk has not answered for several seconds',
+  noVote: 'joining: it has no vote until the leader has promoted it',
   noLeader: 'no leader is known',
   tooFarBehind: 'too far behind for the logs of its peers; fetching a snapshot from one of them',
   catchingUp: (from: number, to: number) => `${CATCHING_UP} from slot ${from} to ${to}` as const,

@@ -116,6 +116,8 @@ function reasonsOf(
   } else if (obstacle === 'unheard') {
     reasons.push(NOT_READY.unheard);
   }
+  // Whoever replaces replicas in turn takes the next one away as soon as this one is ready.
+  if (memberOf(core.membership, core.self)?.role === 'joining') reasons.push(NOT_READY.noVote);
   return reasons;
 }
 

@@ -12,6 +12,7 @@ import type { Host } from '../../src/host/host.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../src/replica/limits.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import { Choices } from '../harness/simulator/choices.ts';
+import { ForkGhost } from '../harness/simulator/forks/fork-ghost.ts';
 import { Ghost } from '../harness/simulator/ghost/ghost.ts';
 import { drawPlan } from '../harness/simulator/plan/draw-plan.ts';
 import type { Plan } from '../harness/simulator/plan/plan.ts';
@@ -22,6 +23,7 @@ import { SimulatedReplica } from '../harness/simulator/replica/simulated-replica
 import { Trace } from '../harness/simulator/trace/trace.ts';
 import { VirtualTime } from '../harness/simulator/time/virtual-time.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
+import type { MembershipOutcome, RequestedChange } from '../../src/transport/membership-request.ts';
 
 export interface SentMessage {
   readonly from: ReplicaId;
@@ -70,7 +72,8 @@ export class CalmWorld {
     const probes = new Probes();
     const engine = plan.keepsOldState ? undefined : plan.engine;
     const fastestMs = (): number => time.nowMs();
-    const ghost = new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes });
+    const Observer = special.forks === true ? ForkGhost : Ghost;
+    const ghost = new Observer({ limits: plan.limits, engine, fastestMs, trace, probes });
     this.ghost = ghost;
     const shared = { plan, streams, time, trace, ghost, probes, choices: new Choices() };
     this.network = new SimulatedNetwork({
@@ -138,6 +141,28 @@ export class CalmWorld {
     const all = { consistency: 'linearizable', deadlineMs: 2_000, ...options } as const;
     this.host(at).read(all, (grant) => pending.settle(grant));
     return pending;
+  }
+
+  /** Sends an operator's request to the leader, and waits for its outcome and for a leader. */
+  order(order: RequestedChange): MembershipOutcome {
+    const outcome = new Pending<MembershipOutcome>();
+    this.host(this.leader).changeMembership(order, false, (one) => outcome.settle(one));
+    this.answered(outcome);
+    this.until(() => this.replicas.some(({ host }) => host?.status().role === 'leader'), 'leader');
+    return outcome.answer;
+  }
+
+  /** Starts one of the `others`, and adds it to the cluster. */
+  add(id: ReplicaId, role: 'joining' | 'nonVoting'): void {
+    const { clientUrl, peerUrl } = memberOf(id);
+    this.replica(id).start();
+    const outcome = this.order({ type: 'add', id, role, address: { clientUrl, peerUrl } });
+    if (outcome.type !== 'changed') throw new Error(`not added: ${JSON.stringify(outcome)}`);
+  }
+
+  untilReady(ids: readonly ReplicaId[], withinMs = 10_000): void {
+    const isReady = (id: ReplicaId): boolean => this.replica(id).host?.status().ready === true;
+    this.until(() => ids.every(isReady), `readiness of ${ids.join(', ')}`, withinMs);
   }
 
   /** Changes any fields of the members in one step, and waits for a write in the new epoch. */

@@ -131,6 +131,8 @@ function memberChecks({ members }: ClusterStatus, unready: Unready): readonly Ch
       ...(reachable && isShort ? [`its memory for keys is ${memory}`] : []),
       ...(reachable && lag > MAX_LAG ? [`is ${lag} slots behind`] : []),
       ...(unready.has(id) && role !== 'suspect' ? [`is not ready: ${unready.get(id)}`] : []),
+      // Versions before 0.7.0 call themselves ready while they join.
+      ...(role === 'joining' && !unready.has(id) ? ['is joining, and has no vote yet'] : []),
       ...(role === 'suspect' ? ['may have lost votes, and has to rejoin'] : []),
     ];
     return {

@@ -78,6 +78,7 @@ const PHRASES: Readonly<Record<string, string>> = {
   'shutting down': '正在关闭',
   'stopped after an error; see the log for details': '因错误而停止，详情见运行日志',
   'the disk has not answered for several seconds': '磁盘已连续数秒无响应',
+  'joining: it has no vote until the leader has promoted it': '正在加入，经领导者提升后才有投票权',
   'no leader is known': '尚未发现领导者',
   'too far behind for the logs of its peers; fetching a snapshot from one of them':
     '落后过多，无法通过日志追赶，正在从其他副本获取快照',
