@@ -45,7 +45,12 @@ export function handOver(options: HandOverOptions, done: () => void): () => void
     const attemptEnded = (): void => {
       isWaiting = false;
     };
-    replica.leadershipTransfer.start({ to, deadlineMs: ATTEMPT_MS, done: attemptEnded });
+    replica.leadershipTransfer.start({
+      to,
+      deadlineMs: ATTEMPT_MS,
+      isLeaving: true,
+      done: attemptEnded,
+    });
     return false;
   };
   if (isOver()) {

@@ -7,7 +7,7 @@ import { type CoreState, isNoopChosen, type Leader } from './core-state.ts';
 import { votersOf } from './membership.ts';
 import type { Heartbeat } from './messages.ts';
 import { draw } from './random.ts';
-import { graceTicksOf } from './timeouts.ts';
+import { graceTicksOf, leaderTimeoutTicksOf } from './timeouts.ts';
 import { reportRole, type StepContext } from './step-context.ts';
 
 /** Maximum backoff factor: failed campaigns make election timeouts 2, then 4 times as long. */
@@ -63,6 +63,13 @@ export function hearHeartbeat(context: StepContext, { ballot, beat }: Heartbeat)
 /** Resets the leader's liveness timer for a follower after a non-duplicate response. */
 export function hearFollower(role: Leader, from: ReplicaId): void {
   if (role.ticksSinceHeard.has(from)) role.ticksSinceHeard.set(from, 0);
+}
+
+/** False if this replica leads, and the member has disconnected or stopped answering heartbeats. */
+export function answersLeader(core: CoreState, id: ReplicaId): boolean {
+  const { role } = core;
+  if (role.name !== 'leader') return true;
+  return !role.unlinked.has(id) && (role.ticksSinceHeard.get(id) ?? 0) < leaderTimeoutTicksOf(core);
 }
 
 /**

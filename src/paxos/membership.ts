@@ -95,6 +95,11 @@ export function isPhase2Quorum(membership: Membership, ids: ReadonlySet<ReplicaI
   return countVoters(membership, ids) >= membership.quorums.phase2;
 }
 
+/** Whether a leader may be able to write while too few voters are left for an election. */
+export function isHarderToElect({ quorums }: Pick<Membership, 'quorums'>): boolean {
+  return quorums.phase1 > quorums.phase2;
+}
+
 /** Validates a membership. Returns the problem, or `undefined` if it is valid. */
 export function membershipProblem(membership: Membership): string | undefined {
   const { members, quorums } = membership;

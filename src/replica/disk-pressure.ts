@@ -18,6 +18,7 @@ import type { Operation } from '../kv/operation.ts';
 import type { State } from '../storage/state/state.ts';
 import { outgrowsDisk } from './delete-capacity.ts';
 import type { Loop } from './loop.ts';
+import type { ElectionCheck } from './membership/election-check.ts';
 import { bestSuccessor, hasVoted, needsSnapshot } from './membership/leadership-transfer.ts';
 import type { MemberStatus, Peers } from './peers.ts';
 import type { DiskSpace, ReplicaEvent } from './ports.ts';
@@ -28,6 +29,7 @@ const LEADS_ON_STATUSES = 50;
 export interface DiskPressureOptions {
   readonly loop: Loop;
   readonly peers: Peers;
+  readonly electionCheck: ElectionCheck;
   readonly diskSpace: DiskSpace;
   readonly observe: (event: ReplicaEvent) => void;
 }
@@ -95,9 +97,9 @@ export class DiskPressure {
   }
 
   #handOver(): void {
-    const { loop, peers } = this.#options;
+    const { electionCheck, loop, peers } = this.#options;
     const { role } = loop.core;
-    if (role.name !== 'leader' || role.transfer !== undefined) return;
+    if (role.name !== 'leader' || role.transfer !== undefined || !electionCheck.isIdle) return;
     if (this.#leadsOnFor > 0) {
       this.#leadsOnFor -= 1;
       return;
@@ -109,8 +111,10 @@ export class DiskPressure {
       !this.#asked.has(member.id);
     const to = bestSuccessor(loop.core, peers, isCandidate);
     if (to !== undefined) {
-      this.#asked.add(to);
-      loop.input({ type: 'transfer', to });
+      electionCheck.whenElectable(() => {
+        this.#asked.add(to);
+        loop.input({ type: 'transfer', to });
+      });
     } else if (this.#asked.size > 0) {
       this.#asked.clear();
       this.#leadsOnFor = LEADS_ON_STATUSES;

@@ -7,7 +7,8 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
-import { isPhase2Quorum, isVoter } from '../paxos/membership.ts';
+import { answersLeader } from '../paxos/election.ts';
+import { isHarderToElect, isPhase1Quorum, isPhase2Quorum, isVoter } from '../paxos/membership.ts';
 
 /** A disk counts as faster than another if its latency is below this fraction of the other's. */
 const FASTER = 0.5;
@@ -49,23 +50,42 @@ export class DiskSpeed {
     return this.#busyMs > HUNG_AFTER * this.#timeoutMs;
   }
 
+  /** Whether a peer's disk with this latency is stalled, and not just as slow as this one. */
+  isMuchSlower(peerMs: number): boolean {
+    return peerMs > this.#timeoutMs && (this.slowMs ?? 0) < FASTER * peerMs;
+  }
+
   /**
    * Whether this replica's disk is too slow for it to lead. `slowDiskMsOf` is `undefined` for an
    * unreachable peer, which may be part of a faster quorum but is not evidence of one.
    */
   isStalled(
-    { membership, self }: Pick<CoreState, 'membership' | 'self'>,
+    core: CoreState,
     extraMs: number,
     peers: { slowDiskMsOf(id: ReplicaId): number | undefined },
   ): boolean {
     if (this.#busyMs <= this.#timeoutMs + extraMs) return false;
-    if (levelOf(membership) < RESOURCE_REPORTS) return true;
+    const { membership, self } = core;
     const notSlow = membership.members
       .map(({ id }) => id)
       .filter((id) => id !== self && isVoter(membership, id))
       .filter((id) => (peers.slowDiskMsOf(id) ?? 0) < FASTER * this.#busyMs);
+    if (this.#isIrreplaceable(core, notSlow)) return false;
+    if (levelOf(membership) < RESOURCE_REPORTS) return true;
     const isAnyFaster = notSlow.some((id) => peers.slowDiskMsOf(id) !== undefined);
     return isAnyFaster && isPhase2Quorum(membership, new Set(notSlow));
+  }
+
+  /**
+   * Whether this leader must sit out a stall, because the others could elect nobody. If its disk
+   * stays hung and they cannot choose its proposals either, it has nothing left to protect.
+   */
+  #isIrreplaceable(core: CoreState, notSlow: readonly ReplicaId[]): boolean {
+    const { membership, role } = core;
+    if (role.name !== 'leader' || !isHarderToElect(membership)) return false;
+    const others = new Set(notSlow.filter((id) => answersLeader(core, id)));
+    if (isPhase1Quorum(membership, others)) return false;
+    return !this.isHung || isPhase2Quorum(membership, others);
   }
 }
 

@@ -43,6 +43,7 @@ import { type DiskSpeed, DiskWaits } from './disk-stalls.ts';
 import type { Expiry } from './writes/expiry.ts';
 import type { Forks } from './forks.ts';
 import { Housekeeping } from './housekeeping.ts';
+import type { ElectionCheck } from './membership/election-check.ts';
 import { newestLevelOf } from './membership/level-versions.ts';
 import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
 import { LogTrimmer } from './log-trimmer.ts';
@@ -102,6 +103,7 @@ export class Replica {
   readonly #applier: Applier;
   readonly #expiry: Expiry;
   readonly #autoRejoin: AutoRejoin | undefined;
+  readonly #electionCheck: ElectionCheck;
   readonly #housekeeping: Housekeeping;
   readonly #stopTicks: () => void;
   /** When the last slot was applied, by the monotonic clock. */
@@ -158,7 +160,9 @@ export class Replica {
     this.adaptiveTimeout = health.adaptiveTimeout;
     this.lostWrites = new LostWriteDetector({ self, log, directory, loop, forks, observe });
 
-    const members = wireMembership(options, { loop, distances, peers: this.peers });
+    const { electionCheck, peers } = health;
+    this.#electionCheck = electionCheck;
+    const members = wireMembership(options, { loop, distances, peers, electionCheck });
     this.leadershipTransfer = members.leadershipTransfer;
     this.change = members.change;
     this.membershipRequests = members.membershipRequests;
@@ -397,6 +401,10 @@ export class Replica {
         return this.#proposer.traces.receiveTrace(from, message);
       case 'traced':
         return this.#proposer.traces.receiveTraced(from, message);
+      case 'handOver':
+        return this.#electionCheck.whenElectable(() =>
+          this.#loop.input({ type: 'message', from, message }),
+        );
       case 'introduce':
       case 'genesis':
       case 'genesisStored':

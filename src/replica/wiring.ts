@@ -13,6 +13,7 @@ import { DiskPressure } from './disk-pressure.ts';
 import { DiskSpeed } from './disk-stalls.ts';
 import { Expiry } from './writes/expiry.ts';
 import { Forks } from './forks.ts';
+import { ElectionCheck } from './membership/election-check.ts';
 import { LeadershipTransfer } from './membership/leadership-transfer.ts';
 import type { Loop } from './loop.ts';
 import { MembershipChange } from './membership/membership-change.ts';
@@ -112,6 +113,7 @@ export interface HealthParts {
   readonly adaptiveTimeout: AdaptiveTimeout;
   readonly memoryPressure: MemoryPressure;
   readonly peers: Peers;
+  readonly electionCheck: ElectionCheck;
   readonly diskPressure: DiskPressure;
 }
 
@@ -156,8 +158,17 @@ export function wireHealth(
     memory: memoryPressure,
     adaptiveTimeout,
   });
-  const diskPressure = new DiskPressure({ loop, peers, diskSpace, observe });
-  return { spaceRecovery, diskSpeed, adaptiveTimeout, memoryPressure, peers, diskPressure };
+  const electionCheck = new ElectionCheck({ loop, peers, clock, diskSpeed, write });
+  const diskPressure = new DiskPressure({ loop, peers, electionCheck, diskSpace, observe });
+  return {
+    spaceRecovery,
+    diskSpeed,
+    adaptiveTimeout,
+    memoryPressure,
+    peers,
+    electionCheck,
+    diskPressure,
+  };
 }
 
 /** Changes of the members and of the leader, requested or automatic. */
@@ -172,10 +183,15 @@ export interface MembershipParts {
 
 export function wireMembership(
   options: ReplicaOptions,
-  uses: { readonly loop: Loop; readonly distances: Distances; readonly peers: Peers },
+  uses: {
+    readonly loop: Loop;
+    readonly distances: Distances;
+    readonly peers: Peers;
+    readonly electionCheck: ElectionCheck;
+  },
 ): MembershipParts {
   const { checkReadLease, clock, network, observe, self, version, wallMs } = options;
-  const { distances, loop, peers } = uses;
+  const { distances, electionCheck, loop, peers } = uses;
   const change = new MembershipChange(loop, clock);
   const membershipRequests = new MembershipRequests({
     self,
@@ -183,6 +199,7 @@ export function wireMembership(
     loop,
     change,
     distances,
+    electionCheck,
     peers,
     network,
     clock,
@@ -190,11 +207,11 @@ export function wireMembership(
     checkReadLease,
   });
   return {
-    leadershipTransfer: new LeadershipTransfer(loop, network, clock),
+    leadershipTransfer: new LeadershipTransfer(loop, network, clock, electionCheck),
     change,
     membershipRequests,
     promotion: new Promotion({ loop, change, membershipRequests }),
-    preferredLeader: new PreferredLeader({ loop, change, peers }),
+    preferredLeader: new PreferredLeader({ loop, change, peers, electionCheck }),
     autoRejoin:
       options.autoRejoin === true
         ? new AutoRejoin({ loop, change, peers, membershipRequests, network, observe })

@@ -6,6 +6,7 @@ import { successorRefusal, successorWarnings } from '../../api/successor.ts';
 import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
+import { electionRefusal } from '../../replica/membership/election-check.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpContext } from '../context.ts';
@@ -245,6 +246,8 @@ function explainTransfer(exchange: HttpExchange, to: ReplicaId, status: ReplicaS
   const { epoch, leader, revision } = status;
   const deciders = exchange.context.replica.deciders();
   if (leader === undefined || deciders === undefined) return exchange.refuse(notDone('noLeader'));
+  const refusal = to === leader ? undefined : electionRefusal(deciders);
+  if (refusal !== undefined) throw new Problem('transfer_refused', refusal);
   const warnings = [...successorWarnings(to, status)];
   if (to === leader) warnings.push(`replica ${to} is already the leader`);
   else if (!deciders.reachable.includes(to)) {

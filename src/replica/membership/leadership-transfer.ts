@@ -7,6 +7,7 @@ import type { Loop, RoleChange } from '../loop.ts';
 import type { TransferOutcome } from '../outcomes.ts';
 import type { MemberStatus, Peers } from '../peers.ts';
 import type { Clock } from '../ports.ts';
+import type { ElectionCheck } from './election-check.ts';
 
 /**
  * Picks the best successor among the reachable voters that pass `isCandidate`. In this
@@ -48,6 +49,8 @@ export function needsSnapshot({ acceptor }: CoreState, { chosenUpTo }: MemberSta
 export interface TransferRequest {
   readonly to: ReplicaId;
   readonly deadlineMs: number;
+  /** Set by a leader that shuts down. It has nothing to lose, and no time to test the voters. */
+  readonly isLeaving?: boolean;
   readonly done: (outcome: TransferOutcome) => void;
 }
 
@@ -59,9 +62,11 @@ export class LeadershipTransfer {
   readonly #loop: Loop;
   readonly #network: Network;
   readonly #clock: Clock;
+  readonly #electionCheck: ElectionCheck;
   #pending: PendingTransfer[] = [];
 
-  constructor(loop: Loop, network: Network, clock: Clock) {
+  constructor(loop: Loop, network: Network, clock: Clock, electionCheck: ElectionCheck) {
+    this.#electionCheck = electionCheck;
     this.#loop = loop;
     this.#clock = clock;
     this.#network = network;
@@ -83,6 +88,7 @@ export class LeadershipTransfer {
     const { membership, self } = core;
     const { to } = transfer;
     const leader = leaderOf(core);
+    const { refusal } = this.#electionCheck;
     if (!isVoter(membership, to)) {
       const reason = `replica ${to} is not a voter of this cluster`;
       this.#endOne(transfer, { type: 'refused', reason });
@@ -90,8 +96,12 @@ export class LeadershipTransfer {
       this.#endOne(transfer, { type: 'transferred', leader: to });
     } else if (leader === undefined) {
       this.#endOne(transfer, { type: 'notApplied', reason: 'noLeader' });
+    } else if (refusal !== undefined) {
+      this.#endOne(transfer, { type: 'refused', reason: refusal });
     } else if (leader === self) {
-      this.#loop.input({ type: 'transfer', to });
+      const handOver = (): void => this.#loop.input({ type: 'transfer', to });
+      if (transfer.isLeaving === true) handOver();
+      else this.#electionCheck.whenElectable(handOver);
     } else {
       this.#askLeader(leader, to);
     }
@@ -114,7 +124,10 @@ export class LeadershipTransfer {
   tick(nowMs: number): void {
     this.#end(
       (transfer) => transfer.deadlineAtMs <= nowMs,
-      ({ to }) => ({ type: 'refused', reason: `replica ${to} did not take over in time` }),
+      ({ to }) => ({
+        type: 'refused',
+        reason: this.#electionCheck.refusal ?? `replica ${to} did not take over in time`,
+      }),
     );
   }
 

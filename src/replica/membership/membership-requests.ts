@@ -7,7 +7,12 @@
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { leaderOf } from '../../paxos/core-state.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
-import { type Incarnation, memberOf, type Membership } from '../../paxos/membership.ts';
+import {
+  type Incarnation,
+  isHarderToElect,
+  memberOf,
+  type Membership,
+} from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type {
   ChangeReport,
@@ -18,6 +23,7 @@ import type {
 } from '../../transport/membership-request.ts';
 import { checkChange, levelProblem, reportOf } from './change-report.ts';
 import type { Distances } from '../distances.ts';
+import type { ElectionCheck } from './election-check.ts';
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
 import { planChange, upgradeProblem } from './membership-plan.ts';
@@ -51,6 +57,7 @@ export interface MembershipRequestsOptions {
   readonly loop: Loop;
   readonly change: MembershipChange;
   readonly distances: Distances;
+  readonly electionCheck: ElectionCheck;
   readonly peers: Peers;
   readonly network: Network;
   readonly clock: Clock;
@@ -239,12 +246,14 @@ export class MembershipRequests {
     next: Membership,
     { members, probed }: ProbeResult,
   ): ReturnType<typeof checkChange> {
-    const { loop, peers, version, wallMs } = this.#options;
+    const { electionCheck, loop, peers, version, wallMs } = this.#options;
+    // The next epoch begins with an election, which may need voters that writes do without.
+    const needsMore = isHarderToElect(next) || order.type === 'promote' || order.type === 'readmit';
     return checkChange({
       core: loop.core,
       order,
       next,
-      members: members ?? peers.members(loop.core),
+      members: members ?? (needsMore ? electionCheck.electors : peers.members(loop.core)),
       probed,
       version,
       wallMs: wallMs(),

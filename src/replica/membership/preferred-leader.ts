@@ -10,6 +10,7 @@ import type { Slot } from '../../paxos/command.ts';
 import { memberOf } from '../../paxos/membership.ts';
 import type { Loop } from '../loop.ts';
 import type { MemberStatus, Peers } from '../peers.ts';
+import type { ElectionCheck } from './election-check.ts';
 import { bestSuccessor } from './leadership-transfer.ts';
 import type { MembershipChange } from './membership-change.ts';
 
@@ -24,6 +25,7 @@ const LAG_STATUSES = 10;
 export interface PreferredLeaderOptions {
   readonly loop: Loop;
   readonly peers: Peers;
+  readonly electionCheck: ElectionCheck;
   readonly change: MembershipChange;
 }
 
@@ -41,7 +43,7 @@ export class PreferredLeader {
 
   /** Call it once per status interval. */
   tick(nowMs: number): void {
-    const { change, loop, peers } = this.#options;
+    const { change, electionCheck, loop, peers } = this.#options;
     const { core } = loop;
     const own = memberOf(core.membership, core.self)?.priority ?? 0;
     const isOutranked = core.membership.members.some(({ priority = 0 }) => priority > own);
@@ -55,11 +57,15 @@ export class PreferredLeader {
     const top = Math.max(...steady.map(({ priority }) => priority));
     const best = new Set(steady.filter(({ priority }) => priority === top).map(({ id }) => id));
     const to = bestSuccessor(core, peers, ({ id }) => best.has(id));
-    if (to === undefined) return;
+    if (to === undefined || !electionCheck.isIdle) return;
+    electionCheck.whenElectable(() => this.#handOver(to, nowMs));
+  }
+
+  #handOver(to: ReplicaId, nowMs: number): void {
     const waitMs = Math.min(2 * this.#waitMs(to, nowMs), MAX_STEADY_MS);
     this.#backoffs.set(to, { atMs: nowMs, waitMs });
     this.#healthySinceMs.clear();
-    loop.input({ type: 'transfer', to });
+    this.#options.loop.input({ type: 'transfer', to });
   }
 
   #isHealthy({ appliedUpTo, disk, id, memory, reachable, role }: MemberStatus): boolean {

@@ -1,0 +1,123 @@
+/** A leader that can write keeps its role while no other could be elected. */
+import { describe, expect, test } from 'vitest';
+import { STEADY_MS } from '../../../src/replica/membership/preferred-leader.ts';
+import type { TransferOutcome } from '../../../src/replica/outcomes.ts';
+import type { SimulatedReplica } from '../../harness/simulator/replica/simulated-replica.ts';
+import { CalmWorld, Pending, put } from '../calm-world.ts';
+
+function start(version?: string) {
+  const world = new CalmWorld(5, {}, 0, version, { quorums: { phase1: 4, phase2: 2 } }).start();
+  world.runMs(500);
+  const [heir = 0, other = 0, ...rest] = world.followers;
+  return { world, heir, other, leader: world.leader, two: rest.map((id) => world.replica(id)) };
+}
+
+function expectToLead(world: CalmWorld, id: number): void {
+  expect(world.answered(world.write(id, put('a')))).toMatchObject([{ type: 'applied' }]);
+  expect(world.leader).toBe(id);
+}
+
+function transfer(world: CalmWorld, at: number, to: number): TransferOutcome | undefined {
+  const outcome = new Pending<TransferOutcome>();
+  world.host(at).transferLeadership(to, (one) => outcome.settle(one));
+  return world.answered(outcome)[0];
+}
+
+describe.each<[string, (replica: SimulatedReplica) => void]>([
+  ['are killed', (replica) => replica.crash('kill')],
+  ['freeze', (replica) => replica.pause(Infinity)],
+  ['have hung disks', (replica) => replica.hangDisk(Infinity)],
+])('with quorums 4 2, just after two voters %s', (_, strike) => {
+  test('a priority waits until one is back', () => {
+    const { heir, leader, two, world } = start();
+    world.order({ type: 'priority', id: heir, priority: 1 });
+    world.runMs(STEADY_MS - 100);
+    two.forEach(strike);
+    world.runMs(STEADY_MS);
+    expectToLead(world, leader);
+    two[0]?.heal();
+    world.runMs(STEADY_MS + 4_000);
+    expectToLead(world, heir);
+  });
+
+  test.each(['leader', 'heir'] as const)('a transfer at the %s is refused', (at) => {
+    const { two, world, ...ids } = start();
+    two.forEach(strike);
+    const reason = expect.stringContaining('an election needs 4');
+    expect(transfer(world, ids[at], ids.heir)).toMatchObject({ type: 'refused', reason });
+    two[0]?.heal();
+    world.runMs(3_000);
+    expectToLead(world, ids.leader);
+    expect(transfer(world, ids[at], ids.heir)).toMatchObject({ type: 'transferred' });
+  });
+
+  test('a leader with a full disk leads until one is back', () => {
+    const { leader, two, world } = start();
+    two.forEach(strike);
+    world.replica(leader).diskSpace.fill(60_000);
+    world.runMs(4_000);
+    expectToLead(world, leader);
+    two[0]?.heal();
+    world.runMs(4_000);
+    expect(world.leader).not.toBe(leader);
+  });
+
+  test('a leader outlasts a stall of its disk', () => {
+    const { leader, two, world } = start();
+    two.forEach(strike);
+    world.replica(leader).hangDisk(8_000);
+    world.write(leader, put('a'));
+    world.runMs(8_500);
+    expectToLead(world, leader);
+  });
+});
+
+test.each(['0.1.0', '0.3.0'])('the same holds at the level of version %s', (version) => {
+  const { heir, leader, two, world } = start(version);
+  expect(transfer(world, leader, heir)).toMatchObject({ type: 'transferred' });
+  for (const replica of two) replica.crash();
+  expect(transfer(world, heir, leader)).toMatchObject({ type: 'refused' });
+  world.replica(heir).hangDisk(3_000);
+  world.write(heir, put('a'));
+  world.runMs(3_500);
+  expectToLead(world, heir);
+});
+
+test('a leader with a hung disk steps down if the others can elect', () => {
+  const { leader, world } = start();
+  world.replica(leader).hangDisk(Infinity);
+  world.write(leader, put('a'));
+  world.runMs(3_000);
+  expect(world.leader).not.toBe(leader);
+});
+
+test.each([1, 2])('with %i down, a leader that shuts down hands over only if it can', (down) => {
+  const { leader, two, world } = start();
+  for (const replica of two.slice(0, down)) replica.crash();
+  world.runMs(500);
+  world.replica(leader).close(8_000, () => undefined);
+  world.until(() => !world.replica(leader).isUp, 'shutdown', 200);
+  expect(world.sent.some(({ message }) => message.type === 'takeOver')).toBe(down === 1);
+});
+
+test('no epoch ends while voters that are heard do not hear the leader', () => {
+  const { heir, leader, two, world } = start();
+  world.network.cut(two.flatMap((deaf) => world.replicas.map(({ id }) => [id, deaf.id] as const)));
+  world.runMs(2_000);
+  expect(world.order({ type: 'priority', id: heir, priority: 1 }).type).toBe('refused');
+  expectToLead(world, leader);
+});
+
+test('a member with a hung disk is not promoted if writes would need its vote', () => {
+  const world = new CalmWorld(1, {}, 1).start();
+  world.add(2, 'nonVoting');
+  world.untilReady([2]);
+  world.replica(2).hangDisk(Infinity);
+  world.write(1, put('a'));
+  world.runMs(2_000);
+  world.changeMembers((id) => (id === 2 ? { role: 'joining' } : {}));
+  world.runMs(2_000);
+  expectToLead(world, 1);
+  world.replica(2).heal();
+  world.untilReady([2]);
+});
