@@ -316,7 +316,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
         parts.monitor.hear(from, message);
         parts.host?.onMessage(from, message, said);
       },
-      knownWritesFor: (peer) => parts.host?.knownWritesFor(peer) ?? NO_KNOWN_WRITES,
+      knownWritesFor: (peer, type) => parts.host?.knownWritesFor(peer, type) ?? NO_KNOWN_WRITES,
       isLost: () => parts.host?.isLost() ?? false,
       onLink(peer) {
         parts.host?.onLink();

@@ -28,6 +28,7 @@ import type {
 import {
   type ChosenResponse,
   type ChosenRequest,
+  type HistoryReport,
   type NetworkHandlers,
   NO_KNOWN_WRITES,
   type SnapshotResponse,
@@ -191,7 +192,11 @@ export class Host implements ReplicaApi, NetworkHandlers {
         options.onMembership(membership);
       },
       running: () => runningReplica(this.replica, options.directory, options.clock),
-      onLeftBehind: (membership) => this.#lifecycle.continueFrom(membership),
+      onLeftBehind: (membership, verdict) => {
+        if (verdict?.type !== 'prevails') return this.#lifecycle.continueFrom(membership);
+        options.directory.noteMembership(membership);
+        verdict.giveWay();
+      },
     });
   }
 
@@ -386,13 +391,18 @@ export class Host implements ReplicaApi, NetworkHandlers {
     // A suspect with a damaged log only introduces itself, but its state counts in a fork.
     if (message.type === 'introduce') forks?.admits(from, knownWrites.history, message);
     else if (forks?.isRival(from) === true) return;
-    this.#runStep(() => this.#receiveBootstrap(from, message));
+    this.#runStep(() => this.#receiveBootstrap(from, message, knownWrites.history));
   }
 
-  #receiveBootstrap(from: ReplicaId, message: BootstrapMessage): void {
+  #receiveBootstrap(from: ReplicaId, message: BootstrapMessage, history?: HistoryReport): void {
+    if (message.type !== 'genesis') return this.#bootstrap.receive(from, message);
+    const { membership } = message;
+    const { core, forks } = this.replica ?? {};
+    const isOurs = membership.clusterId === core?.membership.clusterId;
+    const verdict = forks?.judgeEpoch(from, membership.epoch, isOurs ? history : undefined);
+    if (verdict?.type === 'ignored') return;
     const isTaken =
-      message.type === 'genesis' &&
-      (this.#readmission.takes(message.membership) || this.#missedEpochs.takes(message.membership));
+      this.#readmission.takes(membership) || this.#missedEpochs.takes(membership, verdict);
     if (!isTaken) this.#bootstrap.receive(from, message);
   }
 
@@ -402,8 +412,14 @@ export class Host implements ReplicaApi, NetworkHandlers {
     return (runningReplica(this.replica, directory, clock)?.leaderlessMs ?? 0) >= LOST_MS;
   }
 
-  knownWritesFor(peer: ReplicaId): KnownWrites {
-    if (this.replica !== undefined) return this.replica.lostWrites.knownWritesFor(peer);
+  knownWritesFor(peer: ReplicaId, messageType: string): KnownWrites {
+    const { replica } = this;
+    if (replica !== undefined) {
+      const known = replica.lostWrites.knownWritesFor(peer);
+      return messageType === 'genesis'
+        ? { ...known, history: replica.forks.epochReportFor(peer) }
+        : known;
+    }
     const lineage = this.#lifecycle.offeredLineage;
     return { ...NO_KNOWN_WRITES, history: lineage && { lineage, hasMajority: false } };
   }

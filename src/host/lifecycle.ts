@@ -10,7 +10,7 @@ import type { Key } from '../kv/key.ts';
 import { assert } from '../paxos/assert.ts';
 import type { Slot } from '../paxos/command.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
-import { FIRST_EPOCH, memberOf, type Membership } from '../paxos/membership.ts';
+import { FIRST_EPOCH, isSameMembership, memberOf, type Membership } from '../paxos/membership.ts';
 import { assertReplaceable } from '../replica/invariants.ts';
 import { suspectIfLogIsShort } from '../replica/lost-writes.ts';
 import { findEpoch, firstGap, type OpenedStorage } from '../replica/opened-storage.ts';
@@ -39,6 +39,10 @@ export class Lifecycle {
   readonly #onApplied: (system: readonly Key[] | undefined) => void;
   readonly #run: ReplicaRun;
   readonly #damage: DamagedStorage;
+  /** The later epoch for which the replica has stopped, and the history that it had then. */
+  #leftBehind: { readonly later: Membership; readonly lineage: Lineage | undefined } | undefined;
+  /** A later epoch whose snapshot had another history. The replica does not stop for it again. */
+  #contradicted: Membership | undefined;
 
   /**
    * `onApplied` is called after each state change with the system keys that were written, or with
@@ -106,6 +110,7 @@ export class Lifecycle {
   begin(genesis: Membership): void {
     const { onFatal, openStorage } = this.#options;
     this.#run.cancelDeferred();
+    this.#leftBehind = undefined;
     openStorage(genesis, (error, storage, state) => {
       // Ignore open errors during shutdown, which causes them. The next start detects real damage.
       if (this.#run.isClosed) return;
@@ -162,6 +167,8 @@ export class Lifecycle {
     const { genesis } = directory;
     const { replica, storage } = this.#run;
     if (replica === undefined || storage === undefined || genesis === undefined) return;
+    if (this.#contradicted !== undefined && isSameMembership(later, this.#contradicted)) return;
+    this.#leftBehind = { later, lineage: replica.forks.lineage };
     directory.noteMembership(later);
     const reason = NOT_READY.missedEpoch(later.epoch);
     this.#run.waitsFor = reason;
@@ -257,14 +264,18 @@ export class Lifecycle {
   }
 
   /**
-   * Whether a snapshot may replace the state. If it has another history, a running replica leaves
-   * the decision to the majority (replica/forks.ts). One that was left behind knows no voters to
-   * count, and gives way.
+   * Whether a snapshot may replace the state. If it has another history, a replica that can run
+   * leaves the decision to the majority (replica/forks.ts). One whose state is too old for its own
+   * log cannot, and gives way.
    */
   #continuesHistory({ store }: OpenedStorage, meta: StateMeta): boolean {
     if (this.replica !== undefined) return !this.replica.forks.contradicts(meta.lineage);
-    const comparison = compareLineages(store.lineage, meta.lineage);
+    const comparison = compareLineages(this.#leftBehind?.lineage ?? store.lineage, meta.lineage);
     if (comparison.type !== 'forked') return true;
+    if (this.#leftBehind !== undefined) {
+      this.#contradicted = this.#leftBehind.later;
+      return false;
+    }
     const mark = { slot: meta.appliedUpTo, epoch: meta.membership?.epoch ?? FIRST_EPOCH };
     this.#damage.diverged(
       `its log differs from a peer's snapshot at slot ${comparison.slot}`,

@@ -12,10 +12,13 @@
  * leader and keeps receiving a newer membership that includes it, it fetches a snapshot from one of
  * those members. After an ordinary outage this does not happen: the replica learns from its old
  * peers that the epoch has ended, and becomes responsive first.
+ *
+ * The later epoch may belong to another history. Then the rules of replica/forks.ts decide.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
+import type { EpochVerdict } from '../replica/forks.ts';
 import type { Clock, MembershipStore } from '../replica/ports.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { Network } from '../transport/network.ts';
@@ -31,7 +34,7 @@ export interface MissedEpochsOptions {
   /** A view of the running replica; `undefined` if none is running yet. */
   readonly running: () => RunningReplica | undefined;
   /** Called when the replica must fetch its state from a member of this later membership. */
-  readonly onLeftBehind: (membership: Membership) => void;
+  readonly onLeftBehind: (membership: Membership, verdict?: EpochVerdict) => void;
 }
 
 export interface RunningReplica {
@@ -78,7 +81,8 @@ interface Shown {
 export class MissedEpochs {
   readonly #options: MissedEpochsOptions;
   #latest: Membership | undefined;
-  #shown: Shown | undefined;
+  /** Timed per verdict, because a claim of a majority must last by itself. */
+  readonly #shown = new Map<EpochVerdict['type'] | undefined, Shown>();
 
   constructor(options: MissedEpochsOptions) {
     this.#options = options;
@@ -97,10 +101,10 @@ export class MissedEpochs {
   }
 
   /** Handles a membership sent by a peer. Returns false to leave it to bootstrap.ts. */
-  takes(membership: Membership): boolean {
+  takes(membership: Membership, verdict?: EpochVerdict): boolean {
     const { directory, isRebuilding, onMembership, self } = this.#options;
     const known = this.#known;
-    if (!isRebuilding()) return this.#isShown(membership);
+    if (!isRebuilding()) return this.#isShown(membership, verdict);
     if (known === undefined) return false;
     if (membership.clusterId !== known.clusterId || membership.epoch <= known.epoch) return false;
     if (memberOf(membership, self)?.incarnation !== directory.incarnation) return false;
@@ -120,23 +124,23 @@ export class MissedEpochs {
   }
 
   /** Handles a membership received by a running replica. Returns true if it is fully handled. */
-  #isShown(shown: Membership): boolean {
+  #isShown(shown: Membership, verdict?: EpochVerdict): boolean {
     const { directory, onLeftBehind, running, self } = this.#options;
     const own = running();
     if (own === undefined || shown.epoch === 1) return false;
     if (shown.clusterId !== own.membership.clusterId) return false;
     const isNamed = memberOf(shown, self)?.incarnation === directory.incarnation;
     const isLater = shown.epoch > own.membership.epoch;
-    if (isLater && isNamed && this.#isLeftBehind(own)) onLeftBehind(shown);
+    if (isLater && isNamed && this.#isLeftBehind(own, verdict)) onLeftBehind(shown, verdict);
     return true;
   }
 
-  #isLeftBehind({ chosenUpTo, leaderlessMs }: RunningReplica): boolean {
+  #isLeftBehind({ chosenUpTo, leaderlessMs }: RunningReplica, verdict?: EpochVerdict): boolean {
     const nowMs = this.#options.clock.nowMs();
-    const before = this.#shown;
+    const before = this.#shown.get(verdict?.type);
     const continues = before?.chosenUpTo === chosenUpTo && nowMs - before.lastMs < SHOWN_AGAIN_MS;
     const sinceMs = continues ? before.sinceMs : nowMs;
-    this.#shown = { sinceMs, lastMs: nowMs, chosenUpTo };
+    this.#shown.set(verdict?.type, { sinceMs, lastMs: nowMs, chosenUpTo });
     return Math.min(leaderlessMs, nowMs - sinceMs) >= LOST_MS;
   }
 

@@ -14,7 +14,7 @@ import { isAtLeast, isSame, type ReplicaId } from '../paxos/ballot.ts';
 import { HISTORY_HASHES, type Level, levelOf } from '../paxos/cluster-level.ts';
 import { type Command, type EpochProposal, isSameCommand, type Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
-import { type Epoch, majorities, votersOf } from '../paxos/membership.ts';
+import { type Epoch, FIRST_EPOCH, majorities, memberOf, votersOf } from '../paxos/membership.ts';
 import type { DivergenceMark } from '../storage/directory/directory-files.ts';
 import {
   compareLineages,
@@ -54,10 +54,17 @@ interface Rival {
   readonly claimedAtMs: number;
 }
 
+export type EpochVerdict =
+  | { readonly type: 'compatible' | 'ignored' }
+  /** Another history, and only that one has a majority. */
+  | { readonly type: 'prevails'; readonly giveWay: () => void };
+
 export class Forks {
   readonly #options: ForksOptions;
   readonly #heard = new Map<ReplicaId, Heard>();
   readonly #rivals = new Map<ReplicaId, Rival>();
+  /** The peers whose membership has raised an alarm. */
+  readonly #shownRivals = new Set<ReplicaId>();
   #lineage: StoredLineage | undefined;
   /** What is compared: `#lineage`, plus the vote in the next slot if a peer contradicts that. */
   #compared: Lineage | undefined;
@@ -138,6 +145,41 @@ export class Forks {
     const rival = this.#rivals.get(peer);
     const hasMajority = rival !== undefined && this.#hasMajority(rival.slot);
     return { lineage: lineageFor(this.#compared, upTo), hasMajority };
+  }
+
+  /**
+   * What goes with our membership to a member that may not know us, and so tells us nothing. If it
+   * has another history and an earlier epoch, the fork is at or before the stop that began ours.
+   */
+  epochReportFor(peer: ReplicaId): HistoryReport | undefined {
+    const { epochFrom, membership } = this.#options.core();
+    if (this.#lineage === undefined || membership.epoch === FIRST_EPOCH) return undefined;
+    if (memberOf(membership, peer) === undefined) return undefined;
+    return { lineage: lineageFor(this.#lineage, 0), hasMajority: this.#hasMajority(epochFrom - 1) };
+  }
+
+  /** Judges the history that came with a peer's membership. Without one, nothing contradicts. */
+  judgeEpoch(from: ReplicaId, epoch: Epoch, report: HistoryReport | undefined): EpochVerdict {
+    const slot = report && this.#forkSlot(epoch, report.lineage);
+    if (report === undefined || slot === undefined) return { type: 'compatible' };
+    if (!this.#shownRivals.has(from)) this.#raiseAlarm(from, slot);
+    this.#shownRivals.add(from);
+    if (!report.hasMajority || this.#hasMajority(slot)) return { type: 'ignored' };
+    const difference = `its log differs from that of replica ${from} at slot ${slot}`;
+    return {
+      type: 'prevails',
+      giveWay: () => this.#giveWay(difference, report.lineage.slot, epoch),
+    };
+  }
+
+  #forkSlot(epoch: Epoch, lineage: Lineage): Slot | undefined {
+    const comparison = compareLineages(this.#compared, lineage);
+    if (comparison.type === 'forked') return comparison.slot;
+    // A later epoch in a log that is no longer proves a fork that lineages may not reach back to.
+    const { learner, membership } = this.#options.core();
+    return epoch > membership.epoch && lineage.slot <= learner.chosenUpTo
+      ? lineage.slot
+      : undefined;
   }
 
   /** Compares histories with a message's sender. Returns false if the message must be ignored. */

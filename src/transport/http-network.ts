@@ -113,7 +113,7 @@ export class HttpNetwork implements Network {
     const limits = limitsOf(options);
     const directory = new PeerDirectory(
       options.self,
-      (peer) => handlers.knownWritesFor(peer),
+      (peer, type) => handlers.knownWritesFor(peer, type),
       () => handlers.isLost(),
     );
     const keys = new PeerKeys(keysFor(options));

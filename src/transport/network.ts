@@ -149,7 +149,7 @@ export interface NetworkHandlers {
    */
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void;
   /** Returns the write counts to attach to a message. Called for each one sent to this peer. */
-  knownWritesFor(peer: ReplicaId): KnownWrites;
+  knownWritesFor(peer: ReplicaId, messageType: string): KnownWrites;
   /**
    * Whether the replica has been without a leader for a long time, or has lost its state. If so, it
    * accepts a newer membership even from non-members.

@@ -35,7 +35,7 @@ export interface Self {
 
 export class PeerDirectory {
   readonly self: Self;
-  readonly #knownWritesFor: (peer: ReplicaId) => KnownWrites;
+  readonly #knownWritesFor: (peer: ReplicaId, type: string) => KnownWrites;
   readonly #isLost: () => boolean;
   #membership: Membership | undefined;
   #peers: ReadonlyMap<ReplicaId, Peer> = new Map();
@@ -50,7 +50,7 @@ export class PeerDirectory {
    */
   constructor(
     self: Self,
-    knownWritesFor: (peer: ReplicaId) => KnownWrites = () => NO_KNOWN_WRITES,
+    knownWritesFor: (peer: ReplicaId, type: string) => KnownWrites = () => NO_KNOWN_WRITES,
     isLost: () => boolean = () => false,
   ) {
     this.self = self;
@@ -91,13 +91,17 @@ export class PeerDirectory {
       fromIncarnation: this.self.incarnation,
       to,
       toIncarnation: this.#incarnationTo(to, type),
-      knownWrites: this.#knownWritesTo(to, !isEarly || type === 'introduce'),
+      knownWrites: this.#knownWritesTo(
+        to,
+        type,
+        !isEarly || type === 'introduce' || type === 'genesis',
+      ),
     };
   }
 
-  #knownWritesTo(to: ReplicaId, mayHaveHistory: boolean): KnownWrites {
-    const known = this.#knownWritesFor(to);
-    // A majority is only claimed to a peer that has sent a lineage itself. It may have been removed.
+  #knownWritesTo(to: ReplicaId, type: string, mayHaveHistory: boolean): KnownWrites {
+    const known = this.#knownWritesFor(to, type);
+    // A majority is claimed only to a member, or to a peer that has sent a lineage itself.
     const isUnderstood =
       known.history?.hasMajority === true || this.#knowsLevel(to, HISTORY_HASHES);
     if (mayHaveHistory && isUnderstood) return known;

@@ -134,7 +134,7 @@ export class SimulatedReplica {
     const self = { replicaId: id, incarnation: this.directory.incarnation };
     const directory = new PeerDirectory(
       self,
-      (peer) => host.knownWritesFor(peer),
+      (peer, type) => host.knownWritesFor(peer, type),
       () => host.isLost(),
     );
     const host = new Host(this.#hostOptions(processor, directory));
