@@ -31,6 +31,7 @@
  *      - members can have priorities for leadership
  *      - replicas pass on each other's etcd URLs, and snapshot chunks have XXH64 digests
  *   7  - a request that changes the members cannot be replayed
+ *      - the membership remembers the operator's quorum sizes while a voter rejoins
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -120,6 +121,8 @@ export const PRIORITIES: Level = 6;
 export const XXH64_CHUNKS: Level = 6;
 /** From this cluster level on, there can be quotas, and tokens can expire. */
 export const TEAMS: Level = 6;
+/** From this cluster level on, a membership can have `intendedQuorums`. */
+export const INTENDED_QUORUMS: Level = 7;
 
 /** A membership's cluster level. Level 1 is implicit, as version 0.1.0 rejects unknown fields. */
 export function levelOf(membership: { readonly level?: Level }): Level {

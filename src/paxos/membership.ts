@@ -42,12 +42,19 @@ export interface QuorumSizes {
   readonly phase2: number;
 }
 
+/** Quorum sizes, and the number of voters that they are meant for. */
+export interface IntendedQuorums extends QuorumSizes {
+  readonly voters: number;
+}
+
 export interface Membership {
   /** The cluster's id: 32 hexadecimal digits, drawn at random when it was founded. */
   readonly clusterId: string;
   readonly epoch: Epoch;
   readonly members: readonly Member[];
   readonly quorums: QuorumSizes;
+  /** The sizes to return to once the joining members have their votes. No quorum depends on it. */
+  readonly intendedQuorums?: IntendedQuorums;
   /** The cluster level; absent at level 1. Read it with `levelOf`. */
   readonly level?: Level;
 }
@@ -141,6 +148,9 @@ export function isSameMembership(a: Membership, b: Membership): boolean {
     levelOf(a) === levelOf(b) &&
     a.quorums.phase1 === b.quorums.phase1 &&
     a.quorums.phase2 === b.quorums.phase2 &&
+    a.intendedQuorums?.voters === b.intendedQuorums?.voters &&
+    a.intendedQuorums?.phase1 === b.intendedQuorums?.phase1 &&
+    a.intendedQuorums?.phase2 === b.intendedQuorums?.phase2 &&
     a.members.length === b.members.length &&
     a.members.every((member, index) => isSameMember(member, b.members[index]))
   );

@@ -20,6 +20,10 @@ const membership = z.object({
     }),
   ),
   quorums,
+  intendedQuorums: quorums
+    .extend({ voters: z.int() })
+    .optional()
+    .describe('while a voter rejoins: the sizes that apply again with this many voters'),
   level: z.int().optional().describe('the level of the epoch; level 1 if absent'),
 });
 

@@ -1,7 +1,6 @@
 /**
  * Plans the next membership from the current one and an operator's request, or says why the request
- * is not possible. At most one voter changes at a time. Majority quorums stay majorities; otherwise
- * the phase 2 quorum keeps its size.
+ * is not possible. At most one voter changes at a time.
  */
 import { unreachable } from '../../paxos/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
@@ -15,15 +14,13 @@ import {
 import {
   type Address,
   type Incarnation,
-  majorities,
   type Member,
   memberOf,
   type Membership,
   membershipProblem,
-  type QuorumSizes,
-  votersOf,
 } from '../../paxos/membership.ts';
 import type { RequestedChange } from '../../transport/membership-request.ts';
+import { planQuorums } from './quorum-plan.ts';
 
 /** Why a membership change is refused, as a message for the operator. */
 type Refusal = string;
@@ -56,7 +53,10 @@ export function planChange(
   const changed = upgradeProblem(membership, order) ?? changeOf(membership, order, incarnation);
   if (typeof changed === 'string') return changed;
   const { members } = changed;
-  const next = { ...membership, epoch: membership.epoch + 1, ...changed };
+  const { intendedQuorums: _, ...kept } = membership;
+  const sizes =
+    order.type === 'quorums' ? { quorums: order.quorums } : planQuorums(membership, members);
+  const next = { ...kept, epoch: membership.epoch + 1, ...changed, ...sizes };
   const problem = membershipProblem(next);
   if (problem !== undefined) return `the new membership would be invalid: ${problem}`;
   return ('address' in order ? sharedClientUrl(members, order.address) : undefined) ?? next;
@@ -70,7 +70,7 @@ function sharedClientUrl(members: readonly Member[], { clientUrl }: Address): Re
     : `replicas ${ids.join(' and ')} would have the same clientUrl; give each replica its own`;
 }
 
-type Changed = Pick<Membership, 'members' | 'quorums' | 'level'>;
+type Changed = Pick<Membership, 'members' | 'level'>;
 
 function changeOf(
   membership: Membership,
@@ -91,7 +91,7 @@ function changeOf(
     case 'move':
       return move(membership, order.id, order.address);
     case 'quorums':
-      return { members: membership.members, quorums: order.quorums };
+      return { members: membership.members };
     case 'readLease':
       return setOptions(membership, order.id, { readLeaseMs: order.readLeaseMs });
     case 'priority':
@@ -110,14 +110,14 @@ function add(
 ): Changed | Refusal {
   if (memberOf(membership, id) !== undefined) return `replica ${id} is already a member`;
   if (incarnation === undefined) return didNotAnswer(id);
-  const { members, quorums } = membership;
-  return { members: [...members, { id, incarnation, role, ...address }], quorums };
+  const { members } = membership;
+  return { members: [...members, { id, incarnation, role, ...address }] };
 }
 
 function remove(membership: Membership, id: ReplicaId): Changed | Refusal {
   if (memberOf(membership, id) === undefined) return noMember(id);
   const members = without(membership.members, id);
-  return { members, quorums: quorumsFor(membership, members) };
+  return { members };
 }
 
 function promote(membership: Membership, id: ReplicaId): Changed | Refusal {
@@ -127,7 +127,7 @@ function promote(membership: Membership, id: ReplicaId): Changed | Refusal {
   const { replaces, ...rest } = member;
   const left = replaces === undefined ? membership.members : without(membership.members, replaces);
   const members = left.map((one) => (one.id === id ? { ...rest, role: 'voter' as const } : one));
-  return { members, quorums: quorumsFor(membership, members) };
+  return { members };
 }
 
 /**
@@ -158,9 +158,9 @@ function replace(
   const pending = members.find(({ replaces }) => replaces === id);
   if (pending !== undefined) return `replica ${pending.id} is already replacing replica ${id}`;
   if (old.role !== 'voter') {
-    return { members: [...without(members, id), joining], quorums: membership.quorums };
+    return { members: [...without(members, id), joining] };
   }
-  return { members: [...members, { ...joining, replaces: id }], quorums: membership.quorums };
+  return { members: [...members, { ...joining, replaces: id }] };
 }
 
 /** Readmits a member with a new data directory. A voter must catch up before it votes again. */
@@ -180,19 +180,18 @@ function readmit(
 /** Replaces the member that has the same id. */
 function withMember(membership: Membership, member: Member): Changed {
   const members = membership.members.map((one) => (one.id === member.id ? member : one));
-  return { members, quorums: quorumsFor(membership, members) };
+  return { members };
 }
 
 function move(membership: Membership, id: ReplicaId, address: Address): Changed | Refusal {
   const member = memberOf(membership, id);
   if (member === undefined) return noMember(id);
-  const { members, quorums } = membership;
+  const { members } = membership;
   if (member.peerUrl === address.peerUrl && member.clientUrl === address.clientUrl) {
     return `replica ${id} already has this address`;
   }
   return {
     members: members.map((one) => (one.id === id ? { ...one, ...address } : one)),
-    quorums,
   };
 }
 
@@ -219,8 +218,8 @@ function withOptions(member: Member, { readLeaseMs = 0, priority = 0 }: MemberOp
 }
 
 function raise(membership: Membership, level: Level): Changed | Refusal {
-  const { members, quorums } = membership;
-  if (level > levelOf(membership)) return { members, quorums, level };
+  const { members } = membership;
+  if (level > levelOf(membership)) return { members, level };
   return `the cluster is already at level ${levelOf(membership)}`;
 }
 
@@ -233,18 +232,6 @@ function without(members: readonly Member[], id: ReplicaId): readonly Member[] {
       const { replaces: _, ...rest } = one;
       return rest;
     });
-}
-
-function quorumsFor(membership: Membership, members: readonly Member[]): QuorumSizes {
-  const { quorums } = membership;
-  const before = votersOf(membership).length;
-  const after = members.filter(({ role }) => role === 'voter').length;
-  if (after === before) return quorums;
-  const usual = majorities(before);
-  const isUsual = quorums.phase1 === usual.phase1 && quorums.phase2 === usual.phase2;
-  if (isUsual) return majorities(after);
-  const phase2 = Math.max(1, Math.min(quorums.phase2, after));
-  return { phase1: Math.max(1, after + 1 - phase2), phase2 };
 }
 
 function noMember(id: ReplicaId): Refusal {

@@ -22,6 +22,9 @@ export const membershipSchema = z.strictObject({
     }),
   ),
   quorums: z.strictObject({ phase1: positive, phase2: positive }),
+  intendedQuorums: z
+    .strictObject({ voters: positive, phase1: positive, phase2: positive })
+    .exactOptional(),
   level: z
     .int()
     .min(FIRST_LEVEL + 1)
@@ -30,7 +33,7 @@ export const membershipSchema = z.strictObject({
 
 /** Copies a membership with its fields in canonical order, for serialization. */
 export function orderedMembership(membership: Membership): Membership {
-  const { clusterId, epoch, quorums } = membership;
+  const { clusterId, epoch, intendedQuorums: intended, quorums } = membership;
   const members = membership.members.map((member) => {
     const { id, incarnation, role, peerUrl, clientUrl, replaces, readLeaseMs, priority } = member;
     return {
@@ -50,6 +53,13 @@ export function orderedMembership(membership: Membership): Membership {
     epoch,
     members,
     quorums: { phase1, phase2 },
+    ...(intended && {
+      intendedQuorums: {
+        voters: intended.voters,
+        phase1: intended.phase1,
+        phase2: intended.phase2,
+      },
+    }),
     ...levelPart(levelOf(membership)),
   };
 }

@@ -88,6 +88,9 @@ export const MEMBERSHIP_RECORD: z.ZodType<Membership> = z
     epoch: POSITIVE,
     members: listOf(MEMBER, MAX_MEMBERS),
     quorums: QUORUMS,
+    intendedQuorums: z
+      .strictObject({ voters: integerIn(1, MAX_MEMBERS), ...QUORUMS.shape })
+      .exactOptional(),
     level: LEVEL.exactOptional(),
   })
   .pipe(z.custom<Membership>().refine((membership) => membershipProblem(membership) === undefined));
