@@ -208,6 +208,8 @@ interface LeaseRequest {
   readonly nonce: number;
   /** The first heartbeat that left after the request had arrived. */
   readonly nextBeat: number;
+  /** The last slot that was proposed before the request arrived. */
+  readonly proposedUpTo: Slot;
   /** When a lease for this request has surely ended. */
   readonly untilMs: number;
   /** The slot that its grant carries; `undefined` until it is granted. */
@@ -222,6 +224,8 @@ export interface Holder {
   requests: LeaseRequest[];
   /** The highest slot that the holder has voted for in this ballot. */
   votedUpTo: Slot;
+  /** The last slot whose late vote has led to a pause. That vote may never come. */
+  excusedUpTo: Slot;
   /** The slot whose vote is being timed. `dueAtMs` is cleared once the vote has counted as late. */
   timed: { readonly slot: Slot; dueAtMs: number | undefined } | undefined;
   /** How long, and until when, the holder gets no grant after a late vote. */
@@ -332,6 +336,8 @@ export interface CoreState {
   isSuspect: boolean;
   /** Whether the disk was too slow for this replica to lead, as of the last tick. */
   diskStalled: boolean;
+  /** How long the log's current write had taken at the last tick. */
+  writingMs: number;
   /** Extra ticks added to timeouts while the machine or network is slow (timeouts.ts). */
   extraTicks: number;
   role: Role;
@@ -483,6 +489,7 @@ export function createCoreState(options: CoreOptions): CoreState {
     isNamed: named !== undefined && named === incarnation,
     isSuspect: options.isSuspect ?? false,
     diskStalled: false,
+    writingMs: 0,
     extraTicks: 0,
     role: { name: 'follower' },
     writes: 0,

@@ -88,6 +88,7 @@ function handleInput(context: StepContext, input: Input): void {
       core.extraTicks = input.extraTicks ?? 0;
       core.learner.isLeaderSending = input.isLeaderSending ?? false;
       if (core.role.name === 'leader') core.role.heartbeatIn -= input.missedTicks ?? 0;
+      context.core.writingMs = input.writingMs ?? 0;
       tick(context, input.diskStalled, input.isPromisePending ?? false);
       break;
     case 'propose':

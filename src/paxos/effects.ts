@@ -23,6 +23,8 @@ export type Input =
   | {
       readonly type: 'tick';
       readonly diskStalled: boolean;
+      /** How long the log's current write has taken. */
+      readonly writingMs?: number;
       readonly extraTicks?: number;
       readonly missedTicks?: number;
       readonly isPromisePending?: boolean;

@@ -43,6 +43,8 @@ function mayHold(core: CoreState): boolean {
 
 /** Whether the answer to this heartbeat asks for a lease. */
 export function wantsLease(core: CoreState, { chosenUpTo }: Heartbeat): boolean {
+  // The leader cannot tell a hung disk from a lost vote, so it would grant again after its pause.
+  if (core.writingMs > readLeaseMsOf(core.membership, core.self) / 2) return false;
   const lag = chosenUpTo - core.learner.appliedUpTo;
   return mayHold(core) && !core.diskStalled && lag <= MAX_LAG_SLOTS;
 }

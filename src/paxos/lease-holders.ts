@@ -24,6 +24,7 @@ export function newHolders({ core, nowMs }: StepContext): Map<ReplicaId, Holder>
       inheritedUntilMs: nowMs + readLeaseMs,
       requests: [],
       votedUpTo: 0,
+      excusedUpTo: 0,
       timed: undefined,
       pauseMs: readLeaseMs,
       pausedUntilMs: 0,
@@ -65,7 +66,13 @@ export function receiveLeaseRequest(
   const holder = role.holders.get(from);
   if (holder === undefined) return;
   const untilMs = nowMs + holder.forMs;
-  holder.requests.push({ nonce, nextBeat: role.beats.sent + 1, untilMs, grantedUpTo: undefined });
+  holder.requests.push({
+    nonce,
+    nextBeat: role.beats.sent + 1,
+    proposedUpTo: role.nextSlot - 1,
+    untilMs,
+    grantedUpTo: undefined,
+  });
 }
 
 /** Grants the peer's latest request after which a quorum has confirmed this leader, if any. */
@@ -78,7 +85,10 @@ export function grantFor(
   if (holder === undefined || nowMs < holder.pausedUntilMs) return undefined;
   if (!mayServeReads(core, role)) return undefined;
   const confirmed = confirmedBeat(core, role.beats);
-  const request = holder.requests.findLast(({ nextBeat }) => nextBeat <= confirmed);
+  // A lease that began after a slot which still lacks the holder's vote would prolong the stall.
+  const owesNoneUpTo = Math.max(holder.votedUpTo, holder.excusedUpTo);
+  const earned = holder.requests.filter(({ proposedUpTo }) => proposedUpTo <= owesNoneUpTo);
+  const request = earned.findLast(({ nextBeat }) => nextBeat <= confirmed);
   if (request === undefined) return undefined;
   request.grantedUpTo ??= role.nextSlot - 1;
   return { nonce: request.nonce, upTo: request.grantedUpTo };
@@ -104,6 +114,7 @@ export function tickHolders({ nowMs }: StepContext, role: Leader): void {
     if (timed?.dueAtMs !== undefined && holder.votedUpTo < timed.slot) {
       if (nowMs < timed.dueAtMs) continue;
       pauseGrants(holder, nowMs, mayMiss(holder, timed.slot, nowMs));
+      holder.excusedUpTo = timed.slot;
       timed.dueAtMs = undefined;
     }
     if (last !== timed?.slot) holder.timed = { slot: last, dueAtMs: nowMs + holder.forMs / 2 };

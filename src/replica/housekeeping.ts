@@ -262,6 +262,7 @@ export class Housekeeping {
       loop.input({
         type: 'tick',
         diskStalled,
+        writingMs,
         extraTicks,
         missedTicks,
         isPromisePending,

@@ -206,7 +206,7 @@ describe('a holder that answers heartbeats but does not vote', () => {
   test('loses its lease, and stalls no later write for as long as that lasts', () => {
     const cores = leased();
     cores.hangDisk(3);
-    expect(ticksToWrite(cores) + ticksToWrite(cores)).toBeLessThanOrEqual(1.5 * LEASE_TICKS);
+    expect(ticksToWrite(cores) + ticksToWrite(cores)).toBeLessThanOrEqual(LEASE_TICKS);
     for (let write = 0; write < 10; write += 1) {
       cores.run(LEASE_TICKS);
       expect([indexAt(cores, 3), ticksToWrite(cores)]).toEqual([undefined, 0]);

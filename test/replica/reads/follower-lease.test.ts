@@ -81,3 +81,27 @@ test('a lease that is too short for the distance is never held, and reads say so
   const read = world.read(follower, LEASE);
   expect(world.answered(read)).toMatchObject([{ consistency: 'linearizable' }]);
 });
+
+test.each([300, 1_000, 3_000])('a hung disk stalls writes for one lease of %i ms in all', (ms) => {
+  const { leader, other, world } = start(ms);
+  world.replica(other).hangDisk(Infinity);
+  const fromMs = world.time.nowMs();
+  let stalledUntilMs = fromMs;
+  while (world.time.nowMs() < fromMs + 3 * ms) {
+    const sentAtMs = world.time.nowMs();
+    world.answered(world.write(leader, put('a'), 10_000));
+    if (world.time.nowMs() - sentAtMs > 20) stalledUntilMs = world.time.nowMs();
+    world.runMs(20);
+  }
+  expect(stalledUntilMs - fromMs).toBeGreaterThan(ms / 2);
+  expect(stalledUntilMs - fromMs).toBeLessThan(ms + 20);
+});
+
+test('a holder gets no lease while its disk hangs, even if no write follows', () => {
+  const { leader, other, world } = start(250);
+  const isHeld = (): boolean => world.host(other).replica?.readLease.isHeld === true;
+  world.replica(other).hangDisk(3_000);
+  world.answered(world.write(leader, put('a')));
+  expect(() => world.until(isHeld, 'lease', 2_500)).toThrow('no lease');
+  world.until(isHeld, 'lease');
+});
