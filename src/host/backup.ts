@@ -35,7 +35,7 @@ export function openBackup(options: BackupOptions, done: (outcome: BackupOutcome
   });
 }
 
-/** Polls until a periodic flush has made the state durable up to `upTo`, then opens the backup. */
+/** Polls until a flush has made the state durable up to `upTo`, then opens the backup. */
 function waitForDisk(
   options: BackupOptions,
   upTo: Slot,

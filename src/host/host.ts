@@ -451,8 +451,10 @@ export class Host implements ReplicaApi, NetworkHandlers {
     // A replica whose state may have diverged serves no snapshots, unless it is the leader: if no
     // majority agrees on a state, the others converge by copying the leader's.
     const isWithheld = this.#serving !== this.replica && this.leader()?.id !== this.replicaId;
-    if (this.#isClosed || !canRead || isWithheld) done(undefined);
-    else this.#lifecycle.snapshots.serve(from, request, done);
+    if (this.#isClosed || !canRead || isWithheld) return done(undefined);
+    // A snapshot is read from the disk. If that is too old for the peer, its next request succeeds.
+    if (request.id === '') this.replica?.flusher.expedite(this.store.appliedUpTo);
+    this.#lifecycle.snapshots.serve(from, request, done);
   }
 
   keepSnapshot(from: ReplicaId): void {

@@ -244,7 +244,11 @@ export class Replica {
       applier: this.#applier,
       limits,
       clock,
-      isReclaiming: () => memoryPressure.isCuttingHistory || spaceRecovery.isDiskShort,
+      isUrgent: () =>
+        memoryPressure.isCuttingHistory ||
+        spaceRecovery.isDiskShort ||
+        store.reclaimer?.isDefragmenting === true ||
+        (store.migration !== undefined && store.hasPendingWork),
       onFlushed: () => this.divergence.flushed(store),
     });
   }

@@ -1,5 +1,6 @@
 /**
- * Writes the state to the disk, in large batches, one at a time. Clients never wait for this.
+ * Writes the state to the disk, in large batches, one at a time. Reads and writes never wait for
+ * this, and whatever does is not held up by the flush interval.
  *
  * The state on disk must not get ahead of the durable log. Otherwise a replica could restart with
  * applied slots that are missing in its own log, and could not serve them to its peers.
@@ -8,6 +9,9 @@ import type { Slot } from '../paxos/command.ts';
 import type { Applier } from './applier.ts';
 import type { Loop } from './loop.ts';
 import type { Clock } from './ports.ts';
+
+/** The longest pause between the flushes of urgent work, which takes one step with each. */
+const URGENT_MS = 100;
 
 /** The part of the state store that the flusher uses. */
 export interface FlushedStore {
@@ -27,8 +31,8 @@ export interface StateFlusherOptions {
   readonly applier: Applier;
   readonly limits: { readonly flushBytes: number; readonly flushMs: number };
   readonly clock: Clock;
-  /** Whether memory or disk space is short. Only a flush frees them. */
-  readonly isReclaiming?: () => boolean;
+  /** Whether something waits for work that only flushes do, such as freeing space. */
+  readonly isUrgent?: () => boolean;
   readonly onFlushed?: () => void;
 }
 
@@ -38,8 +42,8 @@ export class StateFlusher {
   /** The latest applied slot seen by the flusher, and when it was first seen. */
   #seen: Slot = 0;
   #seenAtMs = 0;
-  /** Flush promptly until this slot is on disk. Starts at 1, as snapshots need a first flush. */
-  #awaitedUpTo: Slot = 1;
+  /** The highest slot that something needs on the disk. */
+  #awaitedUpTo: Slot = 0;
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
 
   constructor(options: StateFlusherOptions) {
@@ -62,9 +66,10 @@ export class StateFlusher {
     }
   }
 
-  /** Keeps the flush interval at its minimum until this slot is on disk. */
+  /** Flushes at once, unless this applied slot is on disk already. */
   expedite(upTo: Slot): void {
     this.#awaitedUpTo = Math.max(this.#awaitedUpTo, upTo);
+    this.#options.loop.wake();
   }
 
   /** Starts a write if one is due and the log is durable up to the applied slot. */
@@ -104,14 +109,16 @@ export class StateFlusher {
     const isNeeded = store.hasPendingWork || store.appliedUpTo !== store.durablyApplied;
     if (store.flushing || !isNeeded) return false;
     if (store.pendingBytes >= limits.flushBytes * store.flushFactor) return true;
+    if (store.durablyApplied < this.#awaitedUpTo) return true;
     const nowMs = clock.nowMs();
     if (store.appliedUpTo !== this.#seen) [this.#seen, this.#seenAtMs] = [store.appliedUpTo, nowMs];
-    // While writes keep arriving, flush less often, unless something waits for the flush.
+    // Without a first flush, a replica whose log is damaged would have no state to offer.
+    if (store.durablyApplied === 0 || this.#options.isUrgent?.() === true) {
+      return nowMs - this.#flushedAtMs >= Math.min(limits.flushMs, URGENT_MS);
+    }
+    // While writes keep arriving, flush less often.
     const isBusy =
-      nowMs - this.#seenAtMs < limits.flushMs &&
-      store.appliedUpTo !== store.durablyApplied &&
-      store.durablyApplied >= this.#awaitedUpTo &&
-      this.#options.isReclaiming?.() !== true;
+      nowMs - this.#seenAtMs < limits.flushMs && store.appliedUpTo !== store.durablyApplied;
     return nowMs - this.#flushedAtMs >= limits.flushMs * (isBusy ? store.flushFactor : 1);
   }
 

@@ -95,6 +95,10 @@ export class Reclaimer implements SpaceReclaimer {
     return () => void this.#waiters.delete(done);
   }
 
+  get isDefragmenting(): boolean {
+    return this.#defragmentation !== undefined;
+  }
+
   tombstoneBytes({ end = END_OF_KEYS, start }: KeyRange): number {
     const { index } = this.#contents;
     let [keys, bytes] = [0, 0];

@@ -44,6 +44,7 @@ export interface SpaceReclaimer {
   tick(nowMs: number, shortage: DiskShortage | undefined): HistoryCut | undefined;
   /** Starts a defragmentation. The returned function cancels the callback, but not the work. */
   defragment(done: DefragmentDone): () => void;
+  readonly isDefragmenting: boolean;
   /** Estimates the tombstone bytes that deleting the range would write, by sampling its keys. */
   tombstoneBytes(range: KeyRange): number;
   /** Ends a pending defragmentation as `stopped`. `tick` must not be called afterwards. */

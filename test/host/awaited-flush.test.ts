@@ -1,0 +1,70 @@
+/** Nobody waits for the flush interval, however long it is. */
+import { expect, test } from 'vitest';
+import type { BackupOutcome } from '../../src/host/api.ts';
+import { CalmWorld, Pending, put } from '../replica/calm-world.ts';
+
+function start(version?: string): CalmWorld {
+  const world = new CalmWorld(3, { flushMs: 30_000 }, 1, version).start();
+  world.runMs(500);
+  for (let at = 0; at < 20; at += 1) world.answered(world.write(1, put('key', 'x'.repeat(2_000))));
+  return world;
+}
+
+test.each([undefined, '0.3.0'])('a backup begins at once (version %s)', (version) => {
+  const world = start(version);
+  for (const id of [1, 2, 3, 1]) {
+    world.answered(world.write(id, put('key')));
+    const outcome = new Pending<BackupOutcome>();
+    world.host(id).backup({ deadlineMs: 80 }, (one) => outcome.settle(one));
+    expect(world.answered(outcome)[0]?.type).toBe('backup');
+  }
+});
+
+test('a new member gets a snapshot of its epoch', () => {
+  const world = start();
+  world.add(4, 'joining');
+  world.untilReady([4], 2_000);
+  expect(world.host(4).store.item('key')).toBeDefined();
+});
+
+test('a replica that has diverged gets a snapshot of its slot', () => {
+  const world = start();
+  const [id = 0] = world.followers;
+  const before = world.host(id);
+  world.ghost.damaged(id, 'state');
+  world.contradict(id);
+  world.until(() => world.replica(id).host !== before, 'restart');
+  world.untilReady([id], 2_000);
+  expect(world.host(id).store.item('key')).toBeDefined();
+});
+
+test('a defragmentation ends', () => {
+  const world = start();
+  world.answered(world.write(1, put('key')));
+  world.answered(world.write(1, { type: 'compact', revision: world.host(1).store.revision }));
+  world.runMs(2_000);
+  const outcome = new Pending<string>();
+  world.host(1).replica?.store.reclaimer?.defragment((one) => outcome.settle(one));
+  expect(world.answered(outcome)).toEqual(['done']);
+});
+
+test('a migration ends', () => {
+  const world = start('0.3.0');
+  for (const replica of world.replicas.slice(0, 3)) {
+    replica.crash();
+    replica.version = '0.7.0';
+    replica.start();
+  }
+  world.untilReady([1, 2, 3]);
+  world.runMs(500);
+  expect(world.order({ type: 'level', level: 7 }).type).toBe('changed');
+  world.runMs(5_000);
+  expect(world.host(1).status().warnings).toEqual([]);
+});
+
+test('a flush that nobody waits for keeps to the interval', () => {
+  const world = start();
+  world.runMs(5_000);
+  const { flushedRevision, revision } = world.host(1).store;
+  expect(flushedRevision).toBeLessThan(revision);
+});
