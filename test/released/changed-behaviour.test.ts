@@ -59,6 +59,13 @@
  * - `synod watch` passed on an inherited `SYNOD_VALUE` (test/processes/command.test.ts).
  * - Clock and disk faults reported success without taking effect (test/dev/shim/preload.test.ts).
  *
+ * Results of 0.6.0 in a cluster:
+ * - A joining replica was ready (test/host/joining-readiness.test.ts).
+ * - A transfer was tried although no election could succeed
+ *   (test/replica/membership/election-check.test.ts).
+ * - A rejoin changed the quorum sizes, and a promotion could lower that of phase 1
+ *   (test/replica/membership/rejoin-settings.test.ts).
+ *
  * Results of 0.6.0 on the etcd port:
  * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/listener/go-client.test.ts).
  * - Half-closed streams without a watch used up the limit of streams (test/etcd/stream-consumers.test.ts).
