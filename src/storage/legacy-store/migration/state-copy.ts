@@ -36,6 +36,7 @@ import { readWritten, type WrittenRecord } from './written-records.ts';
 /** Maximum records, or changes, that the copy reads at a time. */
 const PIECE_RECORDS = 500;
 const PIECE_CHANGES = 128;
+const PIECE_LIST_BYTES = 64 * 1024;
 /** Overhead per copied record. Same as per client write, so copy and write rates are comparable. */
 const RECORD_BYTES = 128;
 
@@ -78,7 +79,8 @@ export class StateCopy {
   readonly #progress: Progress;
   readonly #sum: ContentSum;
   #next: Uint8Array;
-  #list: OpenList | undefined;
+  /** The change lists that are read and not yet copied, oldest first. */
+  #lists: OpenList[] = [];
   #leftBytes = 0;
   #runBytes = 0;
 
@@ -123,8 +125,8 @@ export class StateCopy {
 
   #piece(done: PieceDone): void {
     if (this.#progress.upTo === null) this.#copyItems(done);
-    else if (this.#list === undefined) this.#openList(done);
-    else this.#copyChanges(this.#list, done);
+    else if (this.#lists.length === 0) this.#openLists(done);
+    else this.#copyChanges(done);
   }
 
   #atMost(records: number): number {
@@ -166,39 +168,45 @@ export class StateCopy {
     }
   }
 
-  #openList(done: PieceDone): void {
-    this.#database.scan({ gte: this.#next, lt: END_OF_HISTORY, limit: 1 }, (error, [entry]) => {
-      if (error !== undefined || entry === undefined) return done(error, true);
-      const list = caught(() => new OpenList(...entry));
-      if (list instanceof StorageError) return done(list);
-      list.skipBelow(this.#progress.from + 1);
-      while (list.position < this.#progress.at) list.pass();
-      this.#list = list;
+  /** Each flush has left a list, often with one change, so a piece spans many lists. */
+  #openLists(done: PieceDone): void {
+    const size = { limit: this.#atMost(PIECE_CHANGES), maxBytes: PIECE_LIST_BYTES };
+    this.#database.scan({ gte: this.#next, lt: END_OF_HISTORY, ...size }, (error, entries) => {
+      if (error !== undefined) return done(error);
+      const lists = caught(() => entries.map((entry) => new OpenList(...entry)));
+      if (lists instanceof StorageError) return done(lists);
+      const [first] = lists;
+      if (first === undefined) return done(undefined, true);
+      for (const list of lists) list.skipBelow(this.#progress.from + 1);
+      while (first.position < this.#progress.at) first.pass();
+      this.#lists = lists;
       done(undefined);
     });
   }
 
-  #copyChanges(list: OpenList, done: PieceDone): void {
-    const changes: Change[] = [];
+  #copyChanges(done: PieceDone): void {
+    const timesMs = new Map<Change, number>();
     const limit = this.#atMost(PIECE_CHANGES);
-    while (changes.length < limit && list.nextRevision !== undefined) changes.push(list.take());
-    const isWhole = list.nextRevision === undefined;
-    if (isWhole) this.#list = undefined;
-    this.#next = isWhole ? bytesAfter(list.recordKey) : list.recordKey;
-    this.#progress.at = isWhole ? 0 : list.position;
-    const written = changes.filter(({ isDeleted }) => !isDeleted);
+    for (let [list] = this.#lists; list !== undefined && timesMs.size < limit; [list] = this.#lists) {
+      while (timesMs.size < limit && list.nextRevision !== undefined)
+        timesMs.set(list.take(), list.timeMs);
+      const isWhole = list.nextRevision === undefined;
+      if (isWhole) this.#lists.shift();
+      this.#next = isWhole ? bytesAfter(list.recordKey) : list.recordKey;
+      this.#progress.at = isWhole ? 0 : list.position;
+    }
+    const written = [...timesMs.keys()].filter(({ isDeleted }) => !isDeleted);
     readWritten(this.#whole, written, (error, records) => {
       if (error !== undefined) return done(error);
-      inTurns(this.#database, this.#importChanges(changes, records, list.timeMs), done);
+      inTurns(this.#database, this.#importChanges(timesMs, records), done);
     });
   }
 
   *#importChanges(
-    changes: readonly Change[],
+    timesMs: ReadonlyMap<Change, number>,
     records: ReadonlyMap<Change, WrittenRecord>,
-    timeMs: number,
   ): Pausable<undefined> {
-    for (const change of changes) {
+    for (const [change, timeMs] of timesMs) {
       const { isExpired, key, revision } = change;
       const record = records.get(change);
       const item = record === undefined ? undefined : decodeValue(record.value);

@@ -1,5 +1,5 @@
 /** An old state moves to the engine while it is in use. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { currentKey } from '../../../../src/storage/legacy-store/state-records.ts';
 import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { StatePart } from '../../../../src/storage/state/state-view.ts';
@@ -25,6 +25,16 @@ test('writes no engine data below level 4, and logs what the migration will need
       /^info: at level 4, .* needs about 1 MiB of disk space and 1 MiB of memory; this replica has 953 MiB/,
     ),
   ]);
+});
+
+// Each round trip to the database takes a turn of the event loop, and no flush comes in between.
+test('a history of many small flushes is copied in few round trips', () => {
+  const options = { historyRevisions: 1e6, changeListBytes: 1, longBytes: () => Infinity };
+  const bench = new MigrationBench(2, { ...options, stepBytes: 1e6 }).applyUpTo(RAISED_AT);
+  const lookups = vi.spyOn(bench.database, 'getMany');
+  bench.runUntil(() => bench.isMoved, 0);
+  expect(bench.state.revision).toBeGreaterThan(15);
+  expect(lookups.mock.calls.length).toBeOneOf([1, 2]);
 });
 
 test.each(SEEDS)('reads, history and changes are the same before and after (%i)', (seed) => {
