@@ -137,11 +137,10 @@ export class Forks {
     return proposals;
   }
 
-  /** What a message to this peer says about our history. A silent peer may be at any slot. */
+  /** What a message to this peer says about our history. One that has named no slot may be at any. */
   reportFor(peer: ReplicaId): HistoryReport | undefined {
     if (this.#compared === undefined) return undefined;
-    const heard = this.#recent(peer);
-    const upTo = heard === undefined ? 0 : (heard.lineage?.slot ?? Infinity);
+    const upTo = this.#recent(peer)?.lineage?.slot ?? 0;
     const rival = this.#rivals.get(peer);
     const hasMajority = rival !== undefined && this.#hasMajority(rival.slot);
     return { lineage: lineageFor(this.#compared, upTo), hasMajority };

@@ -15,18 +15,11 @@ function write(world: CalmWorld, key: string, times: number): void {
 
 /** `change` runs in the first history. Afterwards only replica 4 is up. */
 function forked(secondWrites: number, version?: string, change?: (world: CalmWorld) => void) {
-  const world = new CalmWorld(3, {}, 1, version, { forks: true }).start();
+  const world = new CalmWorld(3, {}, 1, version, { features: ['forks'] }).start();
   const { ghost } = world;
   assert(ghost instanceof ForkGhost);
   write(world, 'common', 2);
-  const resets = world.replicas.slice(0, 3).map((replica) => {
-    const [copy, restoreIdentity] = [replica.copyDisk(), replica.directory.save()];
-    assert(copy);
-    return () => {
-      replica.rollBackDisk(copy, true);
-      restoreIdentity();
-    };
-  });
+  const resets = world.replicas.slice(0, 3).map((replica) => replica.snapshotVolume());
   world.add(4, 'nonVoting');
   world.untilReady([4]);
   change?.(world);
@@ -94,4 +87,13 @@ test('a voter gives way to an unknown member that has a majority of its own vote
   world.replica(1).start();
   world.until(() => world.replica(1).host?.store.item(FIRST) !== undefined, 'other state', 20_000);
   expect([...ghost.losers]).toEqual([1]);
+});
+
+test('a peer that has sent no lineage is told enough to see the fork', () => {
+  const { world } = forked(1);
+  world.replica(1).start();
+  world.runMs(500);
+  const [voter, reader] = [world.host(1).replica?.forks, world.host(4).replica?.forks];
+  reader?.admits(1, undefined, { type: 'epochEnded', epoch: 1, slot: 1 });
+  expect(voter?.contradicts(reader?.reportFor(1)?.lineage)).toBe(true);
 });

@@ -13,6 +13,7 @@ import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../src/replica/li
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import { Choices } from '../harness/simulator/choices.ts';
 import { ForkGhost } from '../harness/simulator/forks/fork-ghost.ts';
+import { has } from '../harness/simulator/swarm/features.ts';
 import { Ghost } from '../harness/simulator/ghost/ghost.ts';
 import { drawPlan } from '../harness/simulator/plan/draw-plan.ts';
 import type { Plan } from '../harness/simulator/plan/plan.ts';
@@ -72,8 +73,9 @@ export class CalmWorld {
     const probes = new Probes();
     const engine = plan.keepsOldState ? undefined : plan.engine;
     const fastestMs = (): number => time.nowMs();
-    const Observer = special.forks === true ? ForkGhost : Ghost;
-    const ghost = new Observer({ limits: plan.limits, engine, fastestMs, trace, probes });
+    const ghost = has(special, 'forks')
+      ? new ForkGhost(probes, (id) => this.replicas[id - 1]?.host)
+      : new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes });
     this.ghost = ghost;
     const shared = { plan, streams, time, trace, ghost, probes, choices: new Choices() };
     this.network = new SimulatedNetwork({
