@@ -25,6 +25,8 @@ export interface BackupOptions {
   readonly tickMs: number;
   /** Maximum wait before the backup's first byte. */
   readonly deadlineMs: number;
+  /** Has a function for each backup that waits for a flush. A shutdown calls them last. */
+  readonly waiting: Set<() => void>;
 }
 
 export function openBackup(options: BackupOptions, done: (outcome: BackupOutcome) => void): void {
@@ -41,7 +43,7 @@ function waitForDisk(
   upTo: Slot,
   done: (outcome: BackupOutcome) => void,
 ): void {
-  const { clock, deadlineMs, replica, scheduler, tickMs } = options;
+  const { clock, deadlineMs, replica, scheduler, tickMs, waiting } = options;
   const untilMs = clock.nowMs() + deadlineMs;
   replica.flusher.expedite(upTo);
   const look = (): BackupOutcome | undefined => {
@@ -51,12 +53,15 @@ function waitForDisk(
   };
   const outcome = look();
   if (outcome !== undefined) return done(outcome);
-  const stop = scheduler.every(tickMs, () => {
+  const lookAgain = (): void => {
     const later = look();
     if (later === undefined) return;
     stop();
+    waiting.delete(lookAgain);
     done(later);
-  });
+  };
+  const stop = scheduler.every(tickMs, lookAgain);
+  waiting.add(lookAgain);
 }
 
 /** Peers compare their hashes after a delay, so a doubt may concern a state that is being read. */

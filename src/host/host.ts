@@ -125,6 +125,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   readonly #missedEpochs: MissedEpochs;
   readonly #address: OwnAddress;
   readonly #lifecycle: Lifecycle;
+  readonly #waitingBackups = new Set<() => void>();
   readonly #watches: Watches;
   readonly #lockWaits: LockWaits;
   readonly #access: KnownAccess;
@@ -344,7 +345,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     const replica = this.#serving;
     const { clock, limits, scheduler } = this.#options;
     if (replica === undefined) done({ type: 'notDone', reason: 'notReady' });
-    else openBackup({ replica, clock, scheduler, tickMs: limits.tickMs, deadlineMs }, done);
+    else openBackup({ replica, clock, scheduler, tickMs: limits.tickMs, deadlineMs, waiting: this.#waitingBackups }, done);
   }
 
   leaderClock(deadlineMs: number, done: (clock: LeaderClock | undefined) => void): void {
@@ -487,9 +488,13 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.#isClosed = true;
     this.#stopTicks?.();
     this.#lifecycle.close();
+    const closed = (): void => {
+      for (const respond of this.#waitingBackups) respond();
+      done();
+    };
     const replica = this.replica;
-    if (replica === undefined) done();
-    else new GracefulShutdown({ ...this.#options, replica, withinMs }, done).start();
+    if (replica === undefined) closed();
+    else new GracefulShutdown({ ...this.#options, replica, withinMs }, closed).start();
   }
 
   #begin(genesis: Membership, isNew: boolean): void {
