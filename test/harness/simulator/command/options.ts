@@ -126,7 +126,7 @@ export function simulateCommand(): StrictCommand {
       'engine: as in production; old: the state of level 3 (default: chosen by the seed)',
       oneOf(STATE_KINDS),
     )
-    .option('--swarm', 'run only worlds with a random set of features (default: one seed in four)')
+    .option('--swarm', 'run only worlds with a random set of features (default: one seed in five)')
     .option('--backups', 'run worlds with archives, single backups and restores instead')
     .option('--no-shrink', 'do not look for a smaller version of a failure');
 }

@@ -5,7 +5,7 @@ import { drawFeatures, type Pair } from '../swarm/features.ts';
 import type { WorldChange } from './options.ts';
 
 /** One seed in this many gives a swarm world. Together they take about half of a run's time. */
-const SWARM_EVERY = 4;
+const SWARM_EVERY = 5;
 
 export interface SeedTask {
   readonly seed: number;

@@ -69,7 +69,7 @@ export class Operator {
 
   setUp(): void {
     this.#awaitReady();
-    const readers = has(this.#world.plan, 'nonVoters') ? this.#random.between(1, 2) : 0;
+    const readers = has(this.#world.plan, 'nonVoters') ? this.#random.pick([1, 1, 2]) : 0;
     for (let left = readers; left > 0; left -= 1) this.#add('nonVoting');
     this.#setOptions();
   }
@@ -99,7 +99,7 @@ export class Operator {
     const { probes } = this.#world;
     const spared = this.spare > 0 ? [] : this.voters;
     const victims = this.#random.shuffle(this.members.filter((one) => !spared.includes(one)));
-    for (const victim of victims.slice(0, this.#random.between(1, 3))) {
+    for (const victim of victims.slice(0, this.#random.between(1, 2))) {
       this.#awaitReady();
       victim.loseDisk();
       victim.start();

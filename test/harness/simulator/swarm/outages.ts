@@ -6,7 +6,7 @@ import { breakForEver, type LastingFault } from '../faults/lasting-faults.ts';
 import { check } from '../ghost/invariant.ts';
 import type { HealedWorld } from '../liveness/healed-world.ts';
 import type { Random } from '../random.ts';
-import { idsOf, isLeading } from '../replica/replica-status.ts';
+import { idsOf } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { Operator } from './operator.ts';
 import type { Weather } from './weather.ts';
@@ -80,13 +80,18 @@ export class Outages {
     weather.wait(leaseMs);
     this.#during([holder], () => {
       const faultMs = time.nowMs();
-      // A new leader waits for the lease again.
-      const isSameTerm = () => isLeading(leader) && leader.host?.replica?.core.role === role;
+      // A new leader waits for the lease again, and an attempt to hand over holds up writes too.
+      let isDisturbed = false;
+      const isSameTerm = (): boolean => {
+        const now = leader.host?.replica?.core.role;
+        isDisturbed ||= now !== role || now?.name !== 'leader' || now.transfer !== undefined;
+        return !isDisturbed;
+      };
       while (isSameTerm() && time.nowMs() < faultMs + 2 * boundMs) {
         const dueMs = Math.max(faultMs + boundMs, time.nowMs() + WRITE_MS + 2 * tickMs);
         let isOver = false;
         clients.write(leader, () => (isOver = true));
-        weather.until('L2: every request is answered', () => isOver || time.nowMs() > dueMs);
+        weather.until('L2: every request is answered', () => isOver || !isSameTerm() || time.nowMs() > dueMs);
         check(
           isOver || !isSameTerm(),
           'L8: a failed holder stalls writes for one lease',

@@ -11,7 +11,7 @@ import { RELEASED_VERSIONS } from '../replica/released-shapes.ts';
 import { type Feature, has } from './features.ts';
 
 /** Priorities and rejoins take seconds at any pace, so long ticks keep a world cheap. */
-const PACES = [1, 2, 5, 5, 5, 5] as const;
+const PACES = [1, 2, 5, 5, 5, 5, 5, 5] as const;
 /** Two members without a vote, and one that comes later. */
 const STRANGERS = 3;
 /** The longest read lease of a member, in election timeouts. */
@@ -40,7 +40,7 @@ export function swarmPlan(
 ): Plan {
   const random = streams.of('swarm');
   const when = (feature: Feature, value: number): number => (has(asked, feature) ? value : 0);
-  const drawnSize = random.pick([1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]);
+  const drawnSize = random.pick([1, 2, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5]);
   const replicas = asked.replicas ?? size ?? drawnSize;
   const thinkMs = random.pick([500, 1_500]);
   const usual = { ...drawPlan(streams.of('plan'), { replicas, paces: PACES }), thinkMs };

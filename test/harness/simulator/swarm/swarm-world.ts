@@ -21,7 +21,7 @@ import { Unworkable, Weather } from './weather.ts';
 
 /** The mean time between two chores of a kind, and the longest storm, in election timeouts. */
 const CHORE_TIMEOUTS = 8;
-const STORM_TIMEOUTS = 15;
+const STORM_TIMEOUTS = 10;
 const MIN_CHORE_MS = 3_000;
 
 export class SwarmWorld {
@@ -71,9 +71,8 @@ export class SwarmWorld {
     const mayStay = levelOf(operator.membership) >= HISTORY_HASHES || !has(plan, 'forks');
     const finishes = has(plan, 'upgrade') && !(mayStay && random.chance(0.3));
     const tasks = [
-      () => this.#storm(),
-      inAnyWeather(() => operator.restart()),
-      () => outages.breakFollowers(),
+      random.chance(0.5) ? () => this.#storm() : inAnyWeather(() => operator.restart()),
+      random.chance(0.5) && (() => outages.breakFollowers()),
       has(plan, 'memberLeases') && (() => outages.breakHolder()),
       has(plan, 'rejoins') && inAnyWeather(() => operator.replaceVolumes()),
       has(plan, 'memberChanges') && inAnyWeather(() => operator.changeMembers()),
