@@ -345,7 +345,18 @@ export class Host implements ReplicaApi, NetworkHandlers {
     const replica = this.#serving;
     const { clock, limits, scheduler } = this.#options;
     if (replica === undefined) done({ type: 'notDone', reason: 'notReady' });
-    else openBackup({ replica, clock, scheduler, tickMs: limits.tickMs, deadlineMs, waiting: this.#waitingBackups }, done);
+    else
+      openBackup(
+        {
+          replica,
+          clock,
+          scheduler,
+          tickMs: limits.tickMs,
+          deadlineMs,
+          waiting: this.#waitingBackups,
+        },
+        done,
+      );
   }
 
   leaderClock(deadlineMs: number, done: (clock: LeaderClock | undefined) => void): void {

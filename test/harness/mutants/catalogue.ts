@@ -34,6 +34,7 @@ import { QUORUMS } from './catalogue/quorums.ts';
 import { READS } from './catalogue/reads.ts';
 import { SHARED_VOTES } from './catalogue/shared-votes.ts';
 import { STATE } from './catalogue/state.ts';
+import { SWARM } from './catalogue/swarm.ts';
 import { WATCHES_AND_RETRIES } from './catalogue/watches-and-retries.ts';
 import type { Mutant, Omission } from './mutant.ts';
 
@@ -57,6 +58,7 @@ const BUGS: readonly Mutant[] = [
   ...DISKS,
   ...FINITE_DISKS,
   ...FORKS,
+  ...SWARM,
   ...BACKUPS,
   ...IDENTITY,
   ...REPLICA,

@@ -12,6 +12,9 @@ const changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMEN
 const workerData = { changes, seedMs: Number(process.argv[2]) };
 new Worker(new URL('./watchdog.js', import.meta.url), { workerData }).unref();
 const { World } = await import('../simulator/world.ts');
+const { caseOf } = await import('../simulator/command/seed-run.ts');
+/** Without a plan, a seed gives the same world as in `npm run simulate`. */
+const isPlain = Object.keys(plan).length === 0;
 const backups = plan.backups && (await import('../simulator/backups/backup-world.ts'));
 process.on('message', (seed) => void run(Number(seed)).then((report) => process.send?.(report)));
 process.on('disconnect', () => process.exit());
@@ -21,7 +24,7 @@ async function run(seed: number): Promise<SeedReport> {
   Atomics.add(changes, 0, 1);
   try {
     if (backups) await new backups.BackupWorld(seed).run();
-    else new World({ seed, plan }).run();
+    else new World(isPlain ? caseOf(seed) : { seed, plan }).run();
     return { seed, failure: undefined };
   } catch (error) {
     return { seed, failure: failureOf(error) };

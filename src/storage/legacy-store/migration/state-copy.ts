@@ -187,7 +187,11 @@ export class StateCopy {
   #copyChanges(done: PieceDone): void {
     const timesMs = new Map<Change, number>();
     const limit = this.#atMost(PIECE_CHANGES);
-    for (let [list] = this.#lists; list !== undefined && timesMs.size < limit; [list] = this.#lists) {
+    for (
+      let [list] = this.#lists;
+      list !== undefined && timesMs.size < limit;
+      [list] = this.#lists
+    ) {
       while (timesMs.size < limit && list.nextRevision !== undefined)
         timesMs.set(list.take(), list.timeMs);
       const isWhole = list.nextRevision === undefined;

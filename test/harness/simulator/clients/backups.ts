@@ -34,7 +34,11 @@ export function takeBackup(
 }
 
 /** `acknowledged`: the highest slot that a client knew of when the backup was requested. */
-export function checkBackup({ log }: Ghost, { items, slot }: TakenBackup, acknowledged: Slot): void {
+export function checkBackup(
+  { log }: Ghost,
+  { items, slot }: TakenBackup,
+  acknowledged: Slot,
+): void {
   check(slot >= acknowledged, 'B3: a backup has every acknowledged write', `slot ${slot}`);
   const revision = log.resultOf(slot)?.revision ?? 0;
   for (const key of new Set([...items.keys(), ...log.model.keysAt(revision, '', undefined)])) {

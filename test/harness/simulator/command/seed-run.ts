@@ -30,7 +30,10 @@ export interface SeedReport {
   readonly pairs?: readonly Pair[];
 }
 
-export function caseOf(seed: number, { isSwarm, minEvents, replicas, state }: WorldChange): Case {
+export function caseOf(
+  seed: number,
+  { isSwarm, minEvents, replicas, state }: Partial<WorldChange> = {},
+): Case {
   // A swarm world decides its own length and store.
   const isDrawn = seed % SWARM_EVERY === 1 && minEvents === undefined && state === undefined;
   return {

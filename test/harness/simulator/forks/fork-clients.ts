@@ -43,7 +43,11 @@ export class ForkClients {
     return operations.filter((operation) => operation !== false);
   }
 
-  write({ host }: SimulatedReplica, operation: Operation, done?: (isApplied: boolean) => unknown): void {
+  write(
+    { host }: SimulatedReplica,
+    operation: Operation,
+    done?: (isApplied: boolean) => unknown,
+  ): void {
     const { plan, probes } = this.#world;
     const by = has(plan, 'tokens') ? ADMIN : undefined;
     host?.write(operation, { deadlineMs: DEADLINE_TICKS * plan.limits.tickMs, by }, (outcome) => {

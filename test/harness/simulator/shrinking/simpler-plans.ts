@@ -117,7 +117,9 @@ export const SIMPLIFICATIONS: readonly Simplification[] = [
 
 function withoutFeature(feature: Feature): Simplification {
   return ({ features }) =>
-    features?.includes(feature) ? { features: features.filter((one) => one !== feature) } : undefined;
+    features?.includes(feature)
+      ? { features: features.filter((one) => one !== feature) }
+      : undefined;
 }
 
 /** Quorums and broken replicas that were drawn for more replicas make no sense with fewer. */

@@ -186,7 +186,12 @@ export class Operator {
 
   #replace(old: SimulatedReplica): void {
     const heir = this.takeMachine();
-    const order = { type: 'replace', id: old.id, by: heir.id, address: addressOf(heir.id) } as const;
+    const order = {
+      type: 'replace',
+      id: old.id,
+      by: heir.id,
+      address: addressOf(heir.id),
+    } as const;
     this.#order(order, (now) => !memberOf(now, old.id));
     this.#ordered.set(heir, { role: 'voter', ...this.#ordered.get(old) });
     this.#world.probes.reached('orderedReplace');

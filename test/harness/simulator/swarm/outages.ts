@@ -75,7 +75,8 @@ export class Outages {
     const holder = this.#random.pick(holders);
     const leaseMs = readLeaseMsOf(membership, holder.id);
     const { core, tickMs } = plan.limits;
-    const boundMs = (leaseMs + (core.heartbeatTicks + 2) * tickMs) / (1 - plan.clockDrift) + WRITE_MS;
+    const boundMs =
+      (leaseMs + (core.heartbeatTicks + 2) * tickMs) / (1 - plan.clockDrift) + WRITE_MS;
     const role = leader.host?.replica?.core.role;
     weather.wait(leaseMs);
     this.#during([holder], () => {
@@ -91,7 +92,10 @@ export class Outages {
         const dueMs = Math.max(faultMs + boundMs, time.nowMs() + WRITE_MS + 2 * tickMs);
         let isOver = false;
         clients.write(leader, () => (isOver = true));
-        weather.until('L2: every request is answered', () => isOver || !isSameTerm() || time.nowMs() > dueMs);
+        weather.until(
+          'L2: every request is answered',
+          () => isOver || !isSameTerm() || time.nowMs() > dueMs,
+        );
         check(
           isOver || !isSameTerm(),
           'L8: a failed holder stalls writes for one lease',

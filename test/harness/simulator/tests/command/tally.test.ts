@@ -4,6 +4,7 @@ import { progressLine } from '../../command/progress.ts';
 import type { SeedReport } from '../../command/seed-run.ts';
 import { grouped, Tally } from '../../command/tally.ts';
 import { PROBES, type ProbeName } from '../../probes/probes.ts';
+import { POSSIBLE_PAIRS } from '../../swarm/features.ts';
 
 const [REACHED] = Object.keys(PROBES).filter((name): name is ProbeName => name in PROBES);
 
@@ -86,14 +87,17 @@ describe('the exit status', () => {
     expect(statusOf(tallied(), short)).toBe(1);
   });
 
-  test('is 1 if a run of nightly length missed a probe', () => {
-    const missing = tallied(report(1, { probes: all.slice(1) }));
-    const complete = tallied(report(1, { probes: all }));
+  test('is 1 if a run of nightly length missed a probe or a pair of features', () => {
+    const missing = tallied(report(1, { probes: all.slice(1), pairs: POSSIBLE_PAIRS }));
+    const unpaired = tallied(report(1, { probes: all, pairs: POSSIBLE_PAIRS.slice(1) }));
+    expect(unpaired.text(1, 1)).toContain(`never together: ${POSSIBLE_PAIRS[0]}`);
+    const complete = tallied(report(1, { probes: all, pairs: POSSIBLE_PAIRS }));
     for (const goal of [
       { seeds: 20_000, minutes: undefined },
       { seeds: undefined, minutes: 60 },
     ]) {
       expect(statusOf(missing, goal)).toBe(1);
+      expect(statusOf(unpaired, goal)).toBe(1);
       expect(statusOf(complete, goal)).toBe(0);
     }
     expect(statusOf(missing, { seeds: 19_999, minutes: 59 })).toBe(0);

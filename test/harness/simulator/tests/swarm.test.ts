@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { runCase } from '../case.ts';
+import { caseOf } from '../command/seed-run.ts';
+import { drawFeatures, FEATURES, pairsOf, POSSIBLE_PAIRS } from '../swarm/features.ts';
+import { World } from '../world.ts';
+
+test('seeds draw each pair of features, and leave out each pair', () => {
+  const drawn = Array.from({ length: 50 }, (_, seed) => drawFeatures(seed));
+  const leftOut = drawn.map((features) => FEATURES.filter((one) => !features.includes(one)));
+  for (const sets of [drawn, leftOut])
+    expect(new Set(sets.flatMap(pairsOf))).toEqual(new Set(pairsOf(FEATURES)));
+});
+
+test('a swarm world keeps every invariant, and repeats itself', () => {
+  const tried = caseOf(1);
+  const outcome = runCase(tried);
+  expect(outcome.failure).toBeUndefined();
+  expect(outcome.result?.pairs?.length).toBeGreaterThan(0);
+  expect(runCase(tried).traceHash).toBe(outcome.traceHash);
+});
+
+test('a feature that was drawn and had no effect is in no pair', () => {
+  const features = ['priorities', 'transfers', 'quotas', 'watches'] as const;
+  // A single replica outranks nobody, and the operator's chores are left out.
+  const world = new World({ seed: 1, plan: { features, replicas: 1 }, kept: { order: [] } });
+  expect(world.run().pairs).toEqual(['quotas + watches']);
+});
+
+test('a hundred seeds have most pairs active together', { tags: 'search' }, () => {
+  const pairs = Array.from({ length: 100 }, (_, seed) => {
+    return new World({ seed, plan: { features: drawFeatures(seed) } }).run().pairs ?? [];
+  });
+  expect(new Set(pairs.flat()).size).toBeGreaterThan(0.9 * POSSIBLE_PAIRS.length);
+});
