@@ -18,6 +18,7 @@ import { type Epoch, FIRST_EPOCH, majorities, memberOf, votersOf } from '../paxo
 import type { DivergenceMark } from '../storage/directory/directory-files.ts';
 import {
   compareLineages,
+  isCutAbove,
   type Lineage,
   lineageAfter,
   lineageFor,
@@ -187,6 +188,8 @@ export class Forks {
     const before = this.isRival(from) ? this.#rivals.get(from) : undefined;
     const atMs = clock.nowMs();
     this.#heard.set(from, { lineage: report?.lineage, atMs });
+    // The sender still takes this replica to be where it was before it lost a fork or restarted.
+    if (report && this.#compared && isCutAbove(report.lineage, this.#compared.slot)) return false;
     const comparison = compareLineages(this.#compared, report?.lineage);
     if (report === undefined || comparison.type !== 'forked') {
       this.#rivals.delete(from);

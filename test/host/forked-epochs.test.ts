@@ -1,5 +1,6 @@
 /** Three voters are reset to copies from before replica 4 was added, and replica 4 still runs. */
 import { assert, expect, test, vi } from 'vitest';
+import { lineageFor } from '../../src/storage/state/lineage.ts';
 import { NO_KNOWN_WRITES } from '../../src/transport/network.ts';
 import { FIRST, ForkGhost, SECOND } from '../harness/simulator/forks/fork-ghost.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
@@ -96,4 +97,15 @@ test('a peer that has sent no lineage is told enough to see the fork', () => {
   const [voter, reader] = [world.host(1).replica?.forks, world.host(4).replica?.forks];
   reader?.admits(1, undefined, { type: 'epochEnded', epoch: 1, slot: 1 });
   expect(voter?.contradicts(reader?.reportFor(1)?.lineage)).toBe(true);
+});
+
+test('a message is ignored if its lineage was cut for a slot that the receiver no longer has', () => {
+  const { world } = forked(1);
+  world.replica(1).start();
+  world.runMs(500);
+  const whole = world.host(4).replica?.forks.lineage;
+  assert(whole);
+  const report = { lineage: lineageFor(whole, whole.slot), hasMajority: false };
+  const message = { type: 'epochEnded', epoch: 1, slot: 1 } as const;
+  expect(world.host(1).replica?.forks.admits(2, report, message)).toBe(false);
 });

@@ -79,6 +79,11 @@ export function lineageFor({ hash, runs, slot }: Lineage, upTo: Slot): Lineage {
   return { slot, hash, runs: runs.slice(Math.max(0, first)) };
 }
 
+/** Whether `lineageFor` has left out the run of this slot, which the whole lineage may still have. */
+export function isCutAbove({ runs }: Lineage, slot: Slot): boolean {
+  return runs.length < MAX_RUNS && (runs[0]?.slot ?? 0) > slot;
+}
+
 /** The hash of the run that has this slot. Histories that agree on it agree up to the slot. */
 export function runAt(runs: Lineage['runs'] | undefined, slot: Slot): number | undefined {
   return runs?.findLast((run) => run.slot <= slot)?.hash;

@@ -70,6 +70,7 @@ export class SimulatedDirectory
   }
 
   noteMembership(membership: Membership): void {
+    if (membership.epoch <= (this.#latest?.epoch ?? 0)) return;
     this.noteLevel(levelOf(membership));
     this.#latest = membership;
   }
