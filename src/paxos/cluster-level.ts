@@ -30,7 +30,7 @@
  *      - quotas (kv/quotas), and tokens that expire (kv/access/token-secrets.ts)
  *      - members can have priorities for leadership
  *      - replicas pass on each other's etcd URLs, and snapshot chunks have XXH64 digests
- *   7  - a request that changes the members cannot be replayed
+ *   7  - recorded requests between replicas cannot be replayed (transport/replay-guard.ts)
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
  */
@@ -71,6 +71,8 @@ export const XXH64_CHECKSUMS: Level = 4;
 export const HEARTBEAT_LANES: Level = 4;
 /** From this cluster level on, large message bodies have their own MAC (transport/body-macs.ts). */
 export const BODY_MACS: Level = 4;
+/** From this cluster level on, members must use challenges (transport/replay-guard.ts). */
+export const CHALLENGES: Level = 7;
 /**
  * From this cluster level on, slots and snapshots are streamed, and snapshots report their expected
  * size.

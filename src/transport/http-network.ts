@@ -35,6 +35,7 @@ import type { RequestClientOptions } from './request-client.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';
 import { RefusalCounters, type RefusalReason } from './refusal.ts';
+import { ReplayGuard } from './replay-guard.ts';
 import type { Timers } from './timers.ts';
 import { OutgoingLinks } from './outgoing-links.ts';
 import { OutgoingRequests } from './outgoing-requests.ts';
@@ -154,6 +155,7 @@ export class HttpNetwork implements Network {
     const options = this.#options;
     return new PeerServer({
       ...shared,
+      replays: new ReplayGuard(this.#directory),
       onRefused: (reason, from) => this.#incoming.onRefused(reason, from),
       onTlsRefused: (why, address) => {
         if (!this.#isClosed) this.#warnings.say(`a peer at ${address}`, why);

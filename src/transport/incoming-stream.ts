@@ -13,13 +13,16 @@ import type { TransportLimits } from './limits.ts';
 import { LineSplitter } from './line-splitter.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
+import type { ReplayGuard } from './replay-guard.ts';
 import { RECEIVING_LINE, STREAM_TYPE } from './routes.ts';
+import type { Envelope } from './signed-frame.ts';
 import { afterAbout, type Timers } from './timers.ts';
 
 export interface IncomingStreamOptions {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly signer: MessageSigner;
+  readonly replays: ReplayGuard;
   readonly counters: RefusalCounters;
   readonly limits: TransportLimits;
   readonly timers: Timers;
@@ -127,6 +130,12 @@ export class IncomingStream {
     return this.#sender === undefined ? limits.firstLineBytes : limits.lineBytes;
   };
 
+  readonly #checkReplay = (frame: Envelope, type: string): RefusalReason | undefined => {
+    const { replays, response } = this.#options;
+    if (this.#sender === undefined) return replays.admitStream(frame, response);
+    return replays.admit(frame, type);
+  };
+
   #onLine(line: Buffer): boolean {
     if (line.length >= LONG_LINE_BYTES && this.#sender !== undefined && this.#held === undefined) {
       this.#held = [];
@@ -138,7 +147,7 @@ export class IncomingStream {
         setImmediate(() => request.resume());
       });
     }
-    if (line.length > 0) this.#onFrame(this.#options.signer.verify(line));
+    if (line.length > 0) this.#onFrame(this.#options.signer.verify(line, this.#checkReplay));
     return !this.#ended;
   }
 
@@ -203,7 +212,8 @@ export class IncomingStream {
     this.#release();
     this.#cancelTimer();
     this.#cancelReport?.();
-    this.#options.counters.count(reason);
+    // Each peer is refused once after a start, to give it the challenge. That must raise no alert.
+    if (reason !== 'wrongChallenge') this.#options.counters.count(reason);
     sendProblem(this.#options.response, reason);
     this.#options.onEnd(this);
   }

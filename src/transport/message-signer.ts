@@ -7,11 +7,18 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import { BodyMacs } from './body-macs.ts';
 import type { PeerDirectory } from './peer-directory.ts';
 import { PeerKeys } from './peer-keys.ts';
-import { MAX_FRAMING_BYTES, signFrame, signLongFrame, type Envelope } from './signed-frame.ts';
+import {
+  MAX_FRAMING_BYTES,
+  signFrame,
+  signLongFrame,
+  type Envelope,
+  type FrameHeader,
+} from './signed-frame.ts';
 import { parseMessage } from './messages/message-decoder.ts';
 import { encodeBody } from './messages/message-encoder.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import type { RefusalReason } from './refusal.ts';
+import { Challenges } from './replay-guard.ts';
 import { Malformed, typeOf } from './messages/json-checks.ts';
 
 export interface VerifiedMessage<Body> {
@@ -19,10 +26,14 @@ export interface VerifiedMessage<Body> {
   readonly body: Body;
 }
 
+/** Returns why a frame with a valid MAC is refused as a replay, if it is. */
+type ReplayCheck = (frame: Envelope, type: string) => RefusalReason | undefined;
+
 /** Minimum body size for GMAC. Below it, setting up the cipher costs more than it saves. */
 const LONG_BODY_BYTES = 4_096;
 
 export class MessageSigner {
+  readonly challenges = new Challenges();
   readonly #keys: PeerKeys;
   readonly #directory: PeerDirectory;
   readonly #maxLineBytes: number;
@@ -56,15 +67,21 @@ export class MessageSigner {
   }
 
   signBody(to: ReplicaId, type: string, body: Buffer): Buffer {
-    const pieces = this.#signInPieces(to, type, body);
+    const pieces = this.#signInPieces(this.#headerTo(to, type), type, body);
     const [first] = pieces;
     return pieces.length === 1 && first !== undefined ? first : Buffer.concat(pieces);
   }
 
-  #signInPieces(to: ReplicaId, type: string, body: Buffer): readonly Buffer[] {
-    assert(this.#fits(body), 'a message must not exceed the line limit');
-    const key = this.#keys.for(to);
+  #headerTo(to: ReplicaId, type: string): FrameHeader {
     const header = this.#directory.headerTo(to, type);
+    const once = this.challenges.onceFor(to, type);
+    return once === undefined ? header : { once, ...header };
+  }
+
+  #signInPieces(header: FrameHeader, type: string, body: Buffer): readonly Buffer[] {
+    assert(this.#fits(body), 'a message must not exceed the line limit');
+    const { to } = header;
+    const key = this.#keys.for(to);
     const isLong = body.length >= LONG_BODY_BYTES && this.#directory.knowsBodyMacs(to, type);
     if (!isLong) return [signFrame(key, header, body)];
     // Reuse the body MAC across peers, unless they use different secrets.
@@ -76,18 +93,21 @@ export class MessageSigner {
 
   /** Signs a `hello` with our newest secret, to show the peer that it can switch to that secret. */
   signNewestHello(to: ReplicaId): Buffer {
-    const header = this.#directory.headerTo(to, 'hello');
+    const header = this.#headerTo(to, 'hello');
     return signFrame(this.#keys.newest, header, encodeBody({ type: 'hello' }));
   }
 
   /** Signs a message. Returns the frame as a list of buffers, or `undefined` if it is too large. */
   signIfFits(to: ReplicaId, message: StreamMessage): readonly Buffer[] | undefined {
     const body = this.#bodyOf(message);
-    return this.#fits(body) ? this.#signInPieces(to, message.type, body) : undefined;
+    if (!this.#fits(body)) return undefined;
+    return this.#signInPieces(this.#headerTo(to, message.type), message.type, body);
   }
 
+  /** Signs a response. It needs no `once`, because it repeats the nonce of its request. */
   signBodyIfFits(to: ReplicaId, type: string, body: Buffer): readonly Buffer[] | undefined {
-    return this.#fits(body) ? this.#signInPieces(to, type, body) : undefined;
+    if (!this.#fits(body)) return undefined;
+    return this.#signInPieces(this.#directory.headerTo(to, type), type, body);
   }
 
   #bodyOf(message: StreamMessage): Buffer {
@@ -103,8 +123,8 @@ export class MessageSigner {
   }
 
   /** Verifies and parses one line received on a peer's stream. */
-  verify(line: Buffer): VerifiedMessage<StreamMessage> | RefusalReason {
-    return this.verifyAs(line, parseMessage);
+  verify(line: Buffer, checkReplay?: ReplayCheck): VerifiedMessage<StreamMessage> | RefusalReason {
+    return this.verifyAs(line, parseMessage, checkReplay);
   }
 
   /**
@@ -114,14 +134,17 @@ export class MessageSigner {
   verifyAs<Body>(
     line: Buffer,
     parse: (body: unknown) => Body,
+    checkReplay?: ReplayCheck,
   ): VerifiedMessage<Body> | RefusalReason {
     const verified = this.#keys.verify(line, this.#bodyMacs);
     if (typeof verified === 'string') return verified;
     const { frame, key } = verified;
     try {
       const type = typeOf(frame.body);
-      this.#keys.noteUse(frame.from, key, type === 'hello');
-      const refusal = this.#directory.judge(frame, type);
+      // Even a frame that the directory refuses is used up, since it might be allowed later.
+      const replay = checkReplay?.(frame, type);
+      if (replay === undefined) this.#keys.noteUse(frame.from, key, type === 'hello');
+      const refusal = this.#directory.judge(frame, type) ?? replay;
       return refusal ?? { frame, body: parse(frame.body) };
     } catch (error) {
       if (error instanceof Malformed) return 'badMessage';

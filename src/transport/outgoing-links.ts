@@ -106,7 +106,7 @@ export class OutgoingLinks {
   }
 
   #openLink({ id, peerUrl }: Peer): PeerLink {
-    const { limits, lookup, random, signer, timers, tls } = this.#options;
+    const { directory, limits, lookup, random, signer, timers, tls } = this.#options;
     const who = `replica ${id} at ${peerUrl}`;
     let showsNewest = false;
     return new PeerLink({
@@ -118,6 +118,7 @@ export class OutgoingLinks {
       lookup,
       random,
       tls,
+      onChallenge: (header) => signer.challenges.note(id, header),
       onRefused: (reason) => {
         // Alternate between secrets: either side may have missed a rotation.
         if (reason === 'badMac') showsNewest = !showsNewest;
@@ -125,6 +126,8 @@ export class OutgoingLinks {
       },
       onTrouble: (what) => this.#options.warnings.say(who, what),
       onChange: (linked, why) => {
+        // Until the level requires challenges, the peer may come back with an older version.
+        if (!linked && !directory.needsChallenges) signer.challenges.forget(id);
         if (linked && this.#options.keys.isChanging) this.showNewestSecret(id);
         this.#options.onChange(id, linked, why);
       },

@@ -23,12 +23,14 @@ import {
   PROBE,
 } from './messages/probe-messages.ts';
 import type { Report } from './messages/report-schema.ts';
+import type { Challenges } from './replay-guard.ts';
 import { RequestClient, type RequestClientOptions } from './request-client.ts';
 import { isPeerUrl } from '../config/member-url.ts';
 import { SNAPSHOT } from './messages/snapshot-messages.ts';
 
 export class OutgoingRequests {
   readonly #directory: PeerDirectory;
+  readonly #challenges: Challenges;
   readonly #chosenClient: RequestClient<ChosenRequest, ChosenResponse>;
   readonly #snapshotClient: RequestClient<SnapshotRequest, SnapshotResponse>;
   readonly #probeClient: RequestClient<undefined, Probed>;
@@ -41,6 +43,7 @@ export class OutgoingRequests {
   constructor(directory: PeerDirectory, shared: RequestClientOptions) {
     const { limits } = shared;
     this.#directory = directory;
+    this.#challenges = shared.signer.challenges;
     this.#chosenClient = new RequestClient(CHOSEN, shared);
     this.#snapshotClient = new RequestClient(SNAPSHOT, shared);
     const quick = { ...limits, fetchMs: limits.probeMs };
@@ -96,7 +99,8 @@ export class OutgoingRequests {
     done: (outcome: MembershipOutcome | undefined) => void,
   ): void {
     const peer = this.#directory.peers.get(to);
-    if (peer === undefined || this.#isClosed) {
+    const lacksChallenge = this.#directory.needsChallenges && !this.#challenges.has(to);
+    if (peer === undefined || lacksChallenge || this.#isClosed) {
       return queueMicrotask(() => done({ type: 'notApplied', reason: 'noLeader' }));
     }
     return this.#membershipClient.fetch(peer, request, done);

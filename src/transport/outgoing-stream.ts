@@ -15,7 +15,7 @@ import { bytesOfLine } from './line-splitter.ts';
 import { type ConnectOptions, failureText, lastingTrouble, postToPeer } from './peer-request.ts';
 import { refusalIn } from './peer-warnings.ts';
 import type { RefusalReason } from './refusal.ts';
-import { RECEIVING_LINE, STREAM_PATH } from './routes.ts';
+import { CHALLENGE_HEADER, RECEIVING_LINE, STREAM_PATH } from './routes.ts';
 import { afterAbout, type Timers } from './timers.ts';
 
 export interface OutgoingStreamOptions extends ConnectOptions {
@@ -25,6 +25,8 @@ export interface OutgoingStreamOptions extends ConnectOptions {
   readonly hello: Buffer;
   readonly limits: TransportLimits;
   readonly timers: Timers;
+  /** Called with the challenge header of any response, before `onLinked` or `onRefused`. */
+  readonly onChallenge?: (header: unknown) => void;
   readonly onLinked: () => void;
   /** Called when the server at the peer's address refuses the stream. */
   readonly onRefused: (reason: RefusalReason) => void;
@@ -68,7 +70,10 @@ export class OutgoingStream {
         this.#socket = socket;
         this.#awaitResponse();
       },
-      onStatus: (status) => this.#onStatus(status),
+      onStatus: (status, headers) => {
+        options.onChallenge?.(headers[CHALLENGE_HEADER]);
+        this.#onStatus(status);
+      },
       onData: (piece) => this.#onData(piece),
       onEnd: (error) => (error === undefined ? this.#onResponseEnd() : this.#onError(error)),
     });

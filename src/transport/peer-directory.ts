@@ -10,6 +10,7 @@ import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import {
   BODY_MACS,
+  CHALLENGES,
   FETCH_STREAMS,
   HISTORY_HASHES,
   type Level,
@@ -107,6 +108,11 @@ export class PeerDirectory {
   /** Whether the receiver supports body MACs. One that is still being introduced may not. */
   knowsBodyMacs(to: ReplicaId, type: string): boolean {
     return !isBootstrapType(type) && type !== PROBE_TYPE && this.#knowsLevel(to, BODY_MACS);
+  }
+
+  /** Whether all peers use challenges. That includes former members, which may still send. */
+  get needsChallenges(): boolean {
+    return levelOf(this.#membership ?? {}) >= CHALLENGES;
   }
 
   knowsFetchStreams(peer: ReplicaId): boolean {

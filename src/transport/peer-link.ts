@@ -67,14 +67,20 @@ export class PeerLink {
     else this.#stream.close();
   }
 
-  #connect(): void {
+  /** A stream that lacked the peer's challenge is followed by one more without backoff. */
+  #connect(isSecond = false): void {
     const { makeHello, onChange, ...shared } = this.#options;
     const { limits, timers } = shared;
     this.#repeats = new RepeatFilter();
     let wasLinked = false;
+    let isChallenged = false;
     this.#stream = new OutgoingStream({
       ...shared,
       hello: makeHello(),
+      onRefused: (reason) => {
+        isChallenged = reason === 'wrongChallenge';
+        shared.onRefused(reason);
+      },
       onLinked: () => {
         wasLinked = true;
         this.#cancelTimer = timers.after(limits.maxBackOffMs, () => {
@@ -86,6 +92,7 @@ export class PeerLink {
         this.#stream = undefined;
         this.#cancelTimer();
         if (this.#closed !== undefined) return this.#closed();
+        if (isChallenged && !isSecond) return this.#connect(true);
         this.#planConnect();
         if (wasLinked || this.#failures === 1) onChange(false, why);
       },

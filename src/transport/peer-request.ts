@@ -24,7 +24,7 @@ export interface PeerRequest extends ConnectOptions {
   readonly maxResponseBytes?: number;
   /** Called when TCP has connected, and again when the TLS handshake is done. */
   readonly onConnected?: (socket: Socket) => void;
-  readonly onStatus: (status: number) => void;
+  readonly onStatus: (status: number, headers: Readonly<Record<string, unknown>>) => void;
   readonly onData: (piece: Buffer) => void;
   /** The request's final callback. `error` is absent if the whole response was received. */
   readonly onEnd: (error?: NodeJS.ErrnoException) => void;
@@ -61,7 +61,8 @@ export function postToPeer(url: URL, request: PeerRequest): () => void {
     {
       // undici detects its newer handler interface by the presence of this method.
       onRequestStart: () => {},
-      onResponseStart: (_, status) => status < 200 || report(() => onStatus(status)),
+      onResponseStart: (_, status, headers) =>
+        status < 200 || report(() => onStatus(status, headers)),
       onResponseData: (_, piece) => report(() => onData(piece)),
       onResponseEnd: () => end(),
       onResponseError: (_, error) => end(error),

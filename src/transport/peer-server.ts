@@ -47,6 +47,7 @@ import {
   type RefusalCounters,
   type RefusalReason,
 } from './refusal.ts';
+import type { ReplayGuard } from './replay-guard.ts';
 import { RequestServer } from './request-server.ts';
 import {
   CHOSEN_PATH,
@@ -68,6 +69,7 @@ import type { Timers } from './timers.ts';
 
 export interface PeerServerOptions {
   readonly signer: MessageSigner;
+  readonly replays: ReplayGuard;
   readonly counters: RefusalCounters;
   readonly limits: TransportLimits;
   readonly timers: Timers;

@@ -20,6 +20,8 @@ export const REFUSAL_STATUS = {
   noRoute: 404,
   methodNotAllowed: 405,
   tooSlow: 408,
+  wrongChallenge: 409,
+  replayed: 409,
   lineTooLong: 413,
   wrongContentType: 415,
   expectationFailed: 417,

@@ -12,11 +12,13 @@ import { creditFor, type TransportLimits } from './limits.ts';
 import { bytesOfLine, lineOf, LineSplitter } from './line-splitter.ts';
 import { sendProblem, type RefusalCounters, type RefusalReason } from './refusal.ts';
 import type { RequestKind } from './messages/request-kind.ts';
+import type { ReplayGuard } from './replay-guard.ts';
 import { STREAM_TYPE } from './routes.ts';
 import { SilenceTimer, type Timers } from './timers.ts';
 
 export interface RequestServerOptions<Request, Response> {
   readonly signer: MessageSigner;
+  readonly replays: ReplayGuard;
   readonly counters: RefusalCounters;
   readonly limits: TransportLimits;
   readonly timers: Timers;
@@ -150,9 +152,13 @@ export class RequestServer<Request, Response> {
 
   /** Verifies and admits a request. On failure, sends the refusal and returns `undefined`. */
   #admit(response: ServerResponse, line: Buffer | undefined): Admitted<Request> | undefined {
-    const { limits, onKnown, signer } = this.#options;
+    const { limits, onKnown, replays, signer } = this.#options;
     if (line === undefined) return this.#refuse(response, 'badFrame');
-    const received = signer.verifyAs(line, (value) => this.#kind.parseRequest(value));
+    const received = signer.verifyAs(
+      line,
+      (value) => this.#kind.parseRequest(value),
+      (frame, type) => replays.admit(frame, type),
+    );
     if (typeof received === 'string') return this.#refuse(response, received);
     onKnown(response.req);
     if (this.#serving >= limits.fetchesServed) return this.#refuse(response, 'unavailable');

@@ -11,6 +11,9 @@ export const ETCD_URL_PATH = '/paxos/v1/etcd-url';
 export const MIGRATION_CAPACITY_PATH = '/paxos/v1/move-room';
 export const REPORT_PATH = '/paxos/v1/report';
 
+/** The header in which the response to a stream gives a challenge (replay-guard.ts). */
+export const CHALLENGE_HEADER = 'synod-challenge';
+
 /** Content type of peer traffic: one frame per line. */
 export const STREAM_TYPE = 'application/x-ndjson';
 /** Content type of a refusal's body (RFC 9457). */

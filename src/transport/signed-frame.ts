@@ -50,6 +50,8 @@ export interface FrameHeader {
   /** The receiver's incarnation. Empty while the sender does not know it. */
   readonly toIncarnation: Incarnation;
   readonly knownWrites: KnownWrites;
+  /** Makes the frame valid only once (replay-guard.ts). */
+  readonly once?: string | undefined;
 }
 
 export interface Envelope extends FrameHeader {
@@ -128,17 +130,19 @@ export function signLongFrame(
 function headOf(header: FrameHeader): string {
   const { history } = header.knownWrites;
   const majority = history?.hasMajority === true ? ',"majority":true' : '';
+  const once = header.once === undefined ? '' : `,"once":"${header.once}"`;
   return (
     `{"version":${WIRE_VERSION},"cluster":"${header.cluster}","from":${header.from},` +
     `"fromIncarnation":"${header.fromIncarnation}","to":${header.to},` +
     `"toIncarnation":"${header.toIncarnation}","sequence":${header.knownWrites.sequence},` +
     `"witnessed":${header.knownWrites.witnessed}${lineageField(history?.lineage)}${majority}` +
+    once +
     BODY_START
   );
 }
 
 /** Maximum bytes that framing adds to a body, for any header. */
-export const MAX_FRAMING_BYTES = 512 + MAX_LINEAGE_BYTES;
+export const MAX_FRAMING_BYTES = 576 + MAX_LINEAGE_BYTES;
 
 /** Verifies and parses a line, given without its line break. `bodyMacs` caches derived keys. */
 export function verifyFrame(
@@ -188,13 +192,13 @@ const ENVELOPE_FIELDS = [
   'witnessed',
   'body',
 ] as const;
-const HISTORY_FIELDS = ['lineage', 'majority'] as const;
+const OPTIONAL_FIELDS = ['lineage', 'majority', 'once'] as const;
 
 function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
   try {
     const value: unknown = parseLongCommand(frame) ?? JSON.parse(frame.toString());
     if (!hasOurVersion(value)) return 'badVersion';
-    const fields = exactFields(value, ENVELOPE_FIELDS, HISTORY_FIELDS);
+    const fields = exactFields(value, ENVELOPE_FIELDS, OPTIONAL_FIELDS);
     return {
       cluster: hex128OrEmpty(fields.cluster),
       from: integer(fields.from, 1, MAX_REPLICA_ID),
@@ -206,12 +210,18 @@ function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
         witnessed: integer(fields.witnessed, 0),
         history: parseHistory(fields.lineage, fields.majority),
       },
+      once: parseOnce(fields.once),
       body: fields.body,
     };
   } catch (error) {
     if (error instanceof Malformed || error instanceof SyntaxError) return 'badFrame';
     throw error;
   }
+}
+
+function parseOnce(once: unknown): string | undefined {
+  if (once === undefined || (typeof once === 'string' && /^[0-9a-f]{60}$/.test(once))) return once;
+  return refuse('once must be 60 hex digits');
 }
 
 function parseHistory(lineage: unknown, majority: unknown): HistoryReport | undefined {

@@ -6,6 +6,8 @@ import type { ReplicaId } from '../../src/paxos/ballot.ts';
 import type { Membership } from '../../src/paxos/membership.ts';
 import { PeerDirectory } from '../../src/transport/peer-directory.ts';
 import { MessageSigner } from '../../src/transport/message-signer.ts';
+import { refusalIn } from '../../src/transport/peer-warnings.ts';
+import { STREAM_PATH } from '../../src/transport/routes.ts';
 import { macKey } from '../../src/transport/signed-frame.ts';
 import { incarnationOf, SECRET } from './network-kit.ts';
 
@@ -111,3 +113,12 @@ export class RawServer {
 /** The head of a response that accepts a stream. */
 export const WELCOME =
   'HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\n';
+
+/** Posts a frame, given without its line end. Returns the reason of the refusal, or `served`. */
+export async function postFrame(url: string, path: string, line: Buffer): Promise<string> {
+  const client = new RawClient(Number(new URL(url).port));
+  client.write(STREAM_HEAD.replace(STREAM_PATH, path));
+  client.write(Buffer.concat([chunk(line), chunk('\n'), chunk('')]));
+  await client.closed;
+  return client.status === 200 ? 'served' : (refusalIn(client.status, client.body) ?? client.text);
+}

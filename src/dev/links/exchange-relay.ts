@@ -119,7 +119,8 @@ export class ExchangeRelay implements Relay {
   #askAgain(body: Buffer, split: boolean): boolean {
     const { request } = this.#options;
     const onResponse = (upstreamResponse: ExchangeResponse | undefined): void => {
-      if (upstreamResponse !== undefined) this.#onResponse(upstreamResponse);
+      // The refusal of a replay must not overtake the response to the original.
+      if (upstreamResponse?.head.statusCode === 200) this.#onResponse(upstreamResponse);
     };
     return this.#exchanges.ask(request, body, split, onResponse) !== undefined;
   }
