@@ -61,8 +61,9 @@ describe('a version', () => {
     ['0.4.0', 4],
     ['0.5.0', 5],
     ['0.6.0', 6],
-    ['0.10.0', 6],
-    ['1.0.0', 6],
+    ['0.7.0', 7],
+    ['0.10.0', NEWEST_LEVEL],
+    ['1.0.0', NEWEST_LEVEL],
     ['', 1],
     ['unknown', 1],
   ])('%j knows level %i', (version, level) => expect(newestLevelOf(version)).toBe(level));

@@ -135,8 +135,8 @@ describe('a data directory', () => {
 
   it('refuses a newer format and says so', async () => {
     await createIt();
-    edit('identity.json', (text) => text.replace('"format": 5', '"format": 11'));
-    await expect(openIt()).rejects.toThrow(/has format version 11.*A newer version/);
+    edit('identity.json', (text) => text.replace('"format": 5', '"format": 12'));
+    await expect(openIt()).rejects.toThrow(/has format version 12.*A newer version/);
   });
 
   it.each([
