@@ -44,6 +44,7 @@ function search(
     }
     return explore(new CourseSystem(clauses), options);
   }
+  for (const step of scope.prepared) process.stdout.write(`prepared: ${step}\n`);
   const system = new CoreSystem(scope);
   const report = explore(system, options);
   const { machines, parcels, ghosts } = system.table;

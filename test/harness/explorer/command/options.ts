@@ -9,6 +9,7 @@ import {
   type StrictCommand,
   StrictOption,
 } from '../../../../src/process/command-line/strict-command.ts';
+import { PREPARED_STATES } from '../core/prepared-states.ts';
 import {
   ALL_REDUCTIONS,
   type CoreScope,
@@ -21,6 +22,10 @@ const MODELS = ['core', 'course', 'paxos-example'] as const;
 const MEBIBYTE = 1024 ** 2;
 const OF_CORE = /^(?!model|text|paths|max-)/;
 const OF_LEASES = /^(beats|expiry|returns)$/;
+/** What the steps to a prepared state depend on. */
+const OF_START =
+  /^(replicas|non-voting|phase2|next-voters|proposers|slots|learners|holders|no-commands|settled)$/;
+const STARTS = new Map<string, CoreScope>(Object.entries(PREPARED_STATES));
 
 export interface ExplorationRequest {
   readonly model: (typeof MODELS)[number];
@@ -36,6 +41,7 @@ interface Flags extends Partial<Omit<CoreScope, 'reductions'>> {
   readonly model: ExplorationRequest['model'];
   readonly text: string;
   readonly reductions: boolean;
+  readonly from?: string;
   readonly without?: readonly string[];
   readonly paths?: boolean;
   readonly maxStates?: number;
@@ -107,6 +113,11 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
     .option('--learners <ids>', 'only these followers learn from votes', listOf(count))
     .option('--collects', 'the reader collects its own quorum of confirmations')
     .option('--settled', 'begin when replica 1 leads, its NOOP is delivered and leases are held')
+    .option(
+      '--from <state>',
+      `begin in a prepared state, with its own defaults: ${[...STARTS.keys()].join(', ')}`,
+      oneOf([...STARTS.keys()]),
+    )
     .option('--no-commands', 'leaders propose only their NOOP')
     .option('--holders <ids>', 'these replicas may hold a read lease', listOf(count))
     .option('--beats <N>', 'total number of further heartbeats; a new lease takes 3', countOrZero)
@@ -121,14 +132,32 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
 export function readRequest(args: readonly string[]): ExplorationRequest {
   const command = exploreCommand();
   const flags = parseCommandLine(command, args).opts<Flags>();
-  const { maxMemoryMb, maxStates, model, paths, reductions, text, without = [], ...sizes } = flags;
+  const {
+    from = '',
+    maxMemoryMb,
+    maxStates,
+    model,
+    paths,
+    reductions,
+    text,
+    without = [],
+    ...sizes
+  } = flags;
   if (model !== 'course') command.refuseUnused((name) => name === 'text', 'without --model course');
   if (model !== 'core') command.refuseUnused((name) => OF_CORE.test(name), 'without --model core');
   if (model === 'course' && !existsSync(text)) command.error(`--text: there is no file ${text}`);
   const unknown = without.find((name) => !Object.hasOwn(ALL_REDUCTIONS, name));
   if (unknown !== undefined) command.error(`--without: unknown reduction "${unknown}"`);
   const left = { ...ALL_REDUCTIONS, ...Object.fromEntries(without.map((name) => [name, false])) };
-  const scope = { ...DEFAULT_CORE_SCOPE, ...sizes, reductions: reductions ? left : NO_REDUCTIONS };
+  if (from !== '') command.refuseUnused((name) => OF_START.test(name), 'with --from');
+  const given = Object.entries(sizes).filter(
+    ([name]) => command.getOptionValueSource(name) !== 'default',
+  );
+  const scope: CoreScope = {
+    ...(STARTS.get(from) ?? DEFAULT_CORE_SCOPE),
+    ...Object.fromEntries(given),
+    reductions: reductions ? left : NO_REDUCTIONS,
+  };
   if (scope.reader > scope.replicas) command.error('--reader: must not exceed --replicas');
   for (const name of ['holders', 'learners'] as const) {
     if (scope[name].some((id) => id > scope.replicas))

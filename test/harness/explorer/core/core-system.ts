@@ -17,6 +17,7 @@ import { newGhost } from './ghost.ts';
 import { LEASE_MS } from './lease-clock.ts';
 import { type CoreAction, describeAction, describeChange, type OwnInput } from './narration.ts';
 import { leasedIndexOf, newMachine } from './machine.ts';
+import type { Parcel } from './parcel.ts';
 import { reachableProperties } from './reachable.ts';
 import { type CoreScope, isVictimChosen, membershipOf, membershipsOf } from './scope.ts';
 import { type Outcome, StepTable } from './step-table.ts';
@@ -77,7 +78,7 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
   }
 
   #initialState(victim: ReplicaId, isSlow: (id: ReplicaId) => boolean): CoreSystemState {
-    const { beats, crashes, duplicates, losses, settled } = this.scope;
+    const { beats, crashes, duplicates, losses, prepared, settled } = this.scope;
     const empty: CoreSystemState = {
       machines: this.#membership.members.map(({ id }) =>
         this.table.machines.numberOf(newMachine(id, this.scope, isSlow(id))),
@@ -97,16 +98,26 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
     for (let beat = 0; beat < BEATS_FOR_LEASE; beat += 1) {
       state = this.#drained(this.#own(state, 1, 'heartbeat'));
     }
-    return state;
+    for (const step of prepared) state = this.#afterStep({ ...state, beatsLeft: 1 }, step);
+    return { ...state, beatsLeft: beats };
   }
 
-  /** The state after all writes are durable and all messages have arrived. */
-  #drained(state: CoreSystemState): CoreSystemState {
+  #afterStep(state: CoreSystemState, step: string): CoreSystemState {
+    const { parcels } = this.table;
+    const action = this.actions(state).find((one) => describeAction(one, parcels).startsWith(step));
+    const after = action && this.next(state, action);
+    if (after === undefined) throw new Error(`the core cannot take the prepared step "${step}"`);
+    return this.#drained(after, ({ from, to }) => from === to);
+  }
+
+  /** The state after all writes are durable and the messages that are due have arrived. */
+  #drained(state: CoreSystemState, isDue = (_: Parcel) => true): CoreSystemState {
     const writer = state.machines.findIndex((one) => this.table.ownInputs(one).includes('sync'));
-    if (writer >= 0) return this.#drained(this.#own(state, writer + 1, 'sync'));
-    const [parcel, ...network] = state.network;
+    if (writer >= 0) return this.#drained(this.#own(state, writer + 1, 'sync'), isDue);
+    const parcel = state.network.find((one) => isDue(this.table.parcels.valueOf(one)));
     if (parcel === undefined) return state;
-    return this.#drained(this.#deliver(state, parcel, network) ?? { ...state, network });
+    const network = withoutOne(state.network, parcel);
+    return this.#drained(this.#deliver(state, parcel, network) ?? { ...state, network }, isDue);
   }
 
   actions(state: CoreSystemState): readonly CoreAction[] {

@@ -51,6 +51,11 @@ export interface CoreScope {
    * `NOOP`, the holders have their leases, and no message is in transit.
    */
   readonly settled: boolean;
+  /**
+   * Steps that follow the settled start, each as the beginning of its line in a printed path. Their
+   * writes are durable at once, and their heartbeats do not count (prepared-states.ts).
+   */
+  readonly prepared: readonly string[];
   /** The replicas that may hold a read lease in the first epoch. */
   readonly holders: readonly ReplicaId[];
   /** Total number of further heartbeats, which leaders send at any moment. */
@@ -119,6 +124,7 @@ export const DEFAULT_CORE_SCOPE: CoreScope = {
   collects: false,
   commands: true,
   settled: false,
+  prepared: [],
   holders: [],
   beats: 0,
   expiry: false,

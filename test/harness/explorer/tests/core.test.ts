@@ -19,6 +19,7 @@ import type {
 } from '../../../../src/paxos/core-state.ts';
 import { CoreSystem } from '../core/core-system.ts';
 import { newMachine } from '../core/machine.ts';
+import { PREPARED_STATES } from '../core/prepared-states.ts';
 import { type CoreScope, DEFAULT_CORE_SCOPE } from '../core/scope.ts';
 import { explore, isClean } from '../explorer.ts';
 import {
@@ -106,6 +107,17 @@ describe('where leader and follower are not a quorum', () => {
     ['a reader that a stop removes', READ_AND_STOP, 758],
   ])('%s', (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
+  });
+});
+
+describe('a prepared state', () => {
+  test.each(Object.entries(PREPARED_STATES))('%s leads to no violation', (_, scope) => {
+    expect(outcomeOf(scope)).toMatchObject({ violation: undefined, isClean: true });
+  });
+
+  test('must be one that the core can reach', () => {
+    const scope = { ...PREPARED_STATES['shared-vote'], prepared: ['replica 2 proposes'] };
+    expect(() => outcomeOf(scope)).toThrow('cannot take the prepared step "replica 2 proposes"');
   });
 });
 

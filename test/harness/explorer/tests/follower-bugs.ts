@@ -1,4 +1,5 @@
 /** Bugs in followers' quorums and read leases, planted in a copy of the core as in `core-bugs.ts`. */
+import { PREPARED_STATES } from '../core/prepared-states.ts';
 import type { CoreBug } from './core-bugs.ts';
 import {
   ALL_HOLD,
@@ -19,6 +20,58 @@ import {
 const STALE_LEASE = 'I15: a lease read';
 
 export const FOLLOWER_BUGS: readonly CoreBug[] = [
+  {
+    name: 'a grant rests on a heartbeat from before the request',
+    scope: PREPARED_STATES['lease-request'],
+    found: STALE_LEASE,
+    depth: 9,
+    mutations: [
+      {
+        file: 'paxos/lease-holders.ts',
+        find: 'nextBeat: role.beats.sent + 1',
+        replace: 'nextBeat: role.beats.sent',
+      },
+    ],
+  },
+  {
+    name: "an old leader's late vote counts for the new leader",
+    scope: PREPARED_STATES['shared-vote'],
+    found: 'I11',
+    depth: 4,
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: 'isSame(ballot, learner.tally.ballot) ? learner.tally : undefined',
+        replace: 'learner.tally',
+      },
+    ],
+  },
+  {
+    name: "an old leader's vote is kept for the new leader",
+    scope: PREPARED_STATES['shared-vote'],
+    found: 'I11',
+    depth: 4,
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: '= newTally(ballot);',
+        replace: '= { ...newTally(ballot), leaderUpTo: learner.tally.leaderUpTo };',
+      },
+    ],
+  },
+  {
+    name: 'all votes of an old ballot are kept for the new leader',
+    scope: PREPARED_STATES['shared-votes-of-five'],
+    found: 'I11',
+    depth: 3,
+    mutations: [
+      {
+        file: 'paxos/shared-votes.ts',
+        find: '= newTally(ballot);',
+        replace: '= { ...learner.tally, ballot };',
+      },
+    ],
+  },
   {
     name: "a follower learns from a quorum without the leader's vote",
     scope: SLOW_LEADER,

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { readRequest } from '../../command/options.ts';
 import { describe as summarize, statusOf } from '../../command/summary.ts';
 import { CoreSystem } from '../../core/core-system.ts';
+import { PREPARED_STATES } from '../../core/prepared-states.ts';
 import { DEFAULT_CORE_SCOPE } from '../../core/scope.ts';
 import { explore } from '../../explorer.ts';
 
@@ -35,6 +36,11 @@ describe('npm run explore accepts', () => {
     });
   });
 
+  test('a prepared state, whose scope other options widen', () => {
+    const { scope } = readRequest(['--from', 'lease-request', '--duplicates', '1']);
+    expect(scope).toEqual({ ...PREPARED_STATES['lease-request'], duplicates: 1 });
+  });
+
   test('reductions to turn off', () => {
     const args = ['--without', 'selfAtOnce', '--without', 'deadMessages'];
     expect(readRequest(args)).toMatchObject({
@@ -59,6 +65,8 @@ describe('npm run explore accepts', () => {
     [['--collects']],
     [['--expiry']],
     [['--settled', '--non-voting', '1']],
+    [['--from', 'nowhere']],
+    [['--from', 'shared-vote', '--replicas', '2']],
     [['--speed']],
     [['more']],
   ])('but rejects %s', (args) => expect(() => readRequest(args)).toThrow(/./));
