@@ -16,6 +16,20 @@ export const ACCEPTS_ALL: Mutation = {
   replace: 'export function mayAccept() { return true; }\nfunction unused(',
 };
 
+/** The fast decoder drops the lease holders that a learner must wait for. */
+export const LONG_ACCEPT_WITHOUT_HOLDERS: Mutation = {
+  file: 'transport/messages/long-command.ts',
+  find: 'holders !== undefined &&',
+  replace: 'false &&',
+};
+
+/** The fast decoder drops the sender's history from the header. */
+export const LONG_FRAME_WITHOUT_LINEAGE: Mutation = {
+  file: 'transport/messages/long-command.ts',
+  find: '...(lineage === undefined ? {} : { lineage }),',
+  replace: '',
+};
+
 /** LevelDB acknowledges writes that are only in the page cache. */
 export const SYNC_OFF: Mutation = {
   file: 'storage/database/level-database.ts',
