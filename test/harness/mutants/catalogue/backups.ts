@@ -171,4 +171,19 @@ export const BACKUPS: readonly Mutant[] = [
     ],
     hints: [3],
   },
+  {
+    ...COMMON,
+    id: 'O842',
+    title: 'a base is dated before its snapshot',
+    expected: ['B1'],
+    mutations: [
+      {
+        file: 'backup/archive-writer.ts',
+        find: 'this.#storeBase(base, checked, opened)',
+        replace:
+          'this.#storeBase(wasCopying ? { ...base, wallMs: beforeMs } : base, checked, opened)',
+      },
+    ],
+    hints: [1],
+  },
 ];

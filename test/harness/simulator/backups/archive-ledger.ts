@@ -1,6 +1,6 @@
 /**
  * Knows what the files of an archive really hold, from their content and not their names, and checks
- * promises 2 to 4 of docs/guide/backup.md whenever a writer stores, deletes or reports something.
+ * the promises of docs/guide/backup.md whenever a writer stores, deletes or reports something.
  */
 import { z } from 'zod';
 import type { Command, Slot } from '../../../../src/paxos/command.ts';
@@ -53,6 +53,7 @@ export class ArchiveLedger {
       ...originOf(name, content, all),
     };
     check(file.histories.length > 0, 'B4: an archive has only chosen commands', name);
+    if (isBase(file) && this.#cluster.areLeadersRight) checkDate(file);
     for (const other of this.files.values()) {
       if (other.harmedMs < Infinity || agree(file, other)) continue;
       const wasVisible = file.histories.every((history) => all.indexOf(history) >= other.era);
@@ -135,6 +136,20 @@ export class ArchiveLedger {
 
 export function isBase({ first }: StoredFile): boolean {
   return first === undefined;
+}
+
+/**
+ * A restore to the time in a base's name starts from that base, and cannot take writes back. Random
+ * restores rarely ask for a time within the few milliseconds by which a date would be wrong.
+ */
+function checkDate({ histories, name, slot }: StoredFile): void {
+  const time = /.*-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)([\d.]+Z).*/;
+  const datedMs = Date.parse(name.replace(time, '$1-$2-$3:$4:$5'));
+  check(
+    histories.some(({ puts }) => puts.every((put) => put.slot > slot || put.leaderMs <= datedMs)),
+    'B1: a base has no write from after its date',
+    name,
+  );
 }
 
 function originOf(
