@@ -1,4 +1,5 @@
 /** The traffic between real replicas without TLS is recorded, and sent again. */
+import { fail } from 'node:assert';
 import { expect, test } from 'vitest';
 import type { LinkMessage } from '../../src/dev/links/link.ts';
 import { MEMBERSHIP_PATH } from '../../src/transport/routes.ts';
@@ -30,7 +31,7 @@ test('recorded changes of the members and of a key are not repeated, also after 
   stop();
   await put('kv/key', 2);
   const { epoch } = await statusOf(leader);
-  const order = recorded.find(({ type }) => type === 'order') ?? expect.unreachable();
+  const order = recorded.find(({ type }) => type === 'order') ?? fail('no order');
   expect(recorded.map(({ type }) => type)).toContain('forward');
 
   async function replay(): Promise<string> {

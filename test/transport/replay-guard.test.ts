@@ -1,4 +1,5 @@
 /** Frames are recorded on the links between real peer ports, and sent again. */
+import { fail } from 'node:assert';
 import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
@@ -40,7 +41,7 @@ async function recording(level = CHALLENGES) {
   };
   for (const { network } of stations) network.setMembership(membership);
   await cluster.linked();
-  const last = (type: string): Buffer => lines.get(type) ?? expect.unreachable(`no ${type}`);
+  const last = (type: string): Buffer => lines.get(type) ?? fail(`no ${type}`);
   const order = () => new Promise((done) => sender.network.sendMembershipRequest(2, REQUEST, done));
   const post = (line: Buffer, path = routes.MEMBERSHIP_PATH) => postFrame(receiver.url, path, line);
   async function restart(station: Station): Promise<void> {
@@ -126,10 +127,13 @@ test('a recorded fetch gets no data', async () => {
 
 test('an order gets its response although the link duplicates it', async () => {
   const { links, order, receiver } = await recording();
-  receiver.serveMembershipRequest = (_, done) =>
-    void until(() => receiver.network.refusals.replayed === 1).then(() => done(SERVED));
+  const waiting: (() => void)[] = [];
+  receiver.serveMembershipRequest = (_, done) => void waiting.push(() => done(SERVED));
   links.setRules(1, 2, { duplication: 1 });
-  expect(await order()).toEqual(SERVED);
+  const outcome = order();
+  await until(() => receiver.network.refusals.replayed === 1);
+  for (const respond of waiting) respond();
+  expect(await outcome).toEqual(SERVED);
 });
 
 test('an order stays used up when the receiver forgets its serial, and then its run', async () => {

@@ -4,6 +4,7 @@
  * are dropped silently, so the requesting peer times out.
  */
 import { Buffer } from 'node:buffer';
+import { problemText } from '../../transport/refusal.ts';
 import { senderOf } from './frame-lines.ts';
 import type { Link, Outlet } from './link.ts';
 import { isCutBothWays, type LinkPair, type Relay, type RelayOptions } from './relay.ts';
@@ -12,6 +13,7 @@ import { type ExchangeResponse, type Exchanges, passHead } from './upstream.ts';
 
 /** Oversized requests are truncated to this size. The replica still rejects them as too large. */
 const MAX_REQUEST_BYTES = 128 * 1024;
+const REPLAYED = Buffer.from(problemText('replayed'));
 const NEWLINE = 0x0a;
 
 export class ExchangeRelay implements Relay {
@@ -24,6 +26,7 @@ export class ExchangeRelay implements Relay {
   #pair: LinkPair | undefined;
   #isRead = false;
   #isOver = false;
+  #isRepeated = false;
   /** Set if a two-way cut dropped the request or response, leaving the peer waiting. */
   #isSwallowed = false;
   #isLost = false;
@@ -118,9 +121,9 @@ export class ExchangeRelay implements Relay {
   /** Sends a duplicate request. Its response is ignored if the peer has disconnected by then. */
   #askAgain(body: Buffer, split: boolean): boolean {
     const { request } = this.#options;
+    this.#isRepeated = true;
     const onResponse = (upstreamResponse: ExchangeResponse | undefined): void => {
-      // The refusal of a replay must not overtake the response to the original.
-      if (upstreamResponse?.head.statusCode === 200) this.#onResponse(upstreamResponse);
+      if (upstreamResponse !== undefined) this.#onResponse(upstreamResponse);
     };
     return this.#exchanges.ask(request, body, split, onResponse) !== undefined;
   }
@@ -132,6 +135,8 @@ export class ExchangeRelay implements Relay {
       return;
     }
     const { head, body } = upstreamResponse;
+    // Of a duplicated request, the copy that arrived first gets the real response.
+    if (this.#isRepeated && body.equals(REPLAYED)) return;
     if (this.#pair !== undefined && isMessage(upstreamResponse)) {
       this.#mayPass();
       this.#pair.back.arrive(body, this.#responseOutlet(this.#pair.back, upstreamResponse));

@@ -180,7 +180,7 @@ describe('an upgrade', () => {
       return world.replicas.every(({ host }) => host?.status().level === NEWEST_LEVEL);
     }, 'the new level');
     // Each replica accepted the stop before it learned that it was chosen.
-    expect([...seen].toSorted()).toEqual(['1 in 6', '6 in 6']);
+    expect([...seen].toSorted()).toEqual([1, NEWEST_LEVEL].map((of) => `${of} in ${NEWEST_LEVEL}`));
   });
 
   test('is noted in the directory before the replica adopts the state of a peer', () => {

@@ -4,7 +4,7 @@
  */
 import { deepStrictEqual, ok } from 'node:assert';
 import { Buffer } from 'node:buffer';
-import * as fc from 'fast-check';
+import { type Arbitrary, assert, check, type IProperty, property } from 'fast-check';
 import { expect, test } from 'vitest';
 import { BodyMacs } from '../../../src/transport/body-macs.ts';
 import { DEFAULT_LIMITS } from '../../../src/transport/limits.ts';
@@ -60,8 +60,8 @@ function readings(header: frames.FrameHeader, text: string | Buffer, verify = fr
   return [JSON.parse(body.toString()), ...framed];
 }
 
-function arrives(message: fc.Arbitrary<StreamMessage>, verify = frames.verifyFrame) {
-  return fc.property(messages.header, message, (header, sent) => {
+function arrives(message: Arbitrary<StreamMessage>, verify = frames.verifyFrame) {
+  return property(messages.header, message, (header, sent) => {
     const body = encodeBody(sent, allocate);
     deepStrictEqual(body.toString(), encodeMessage(sent));
     for (const read of readings(header, body, verify)) deepStrictEqual(parseMessage(read), sent);
@@ -70,9 +70,9 @@ function arrives(message: fc.Arbitrary<StreamMessage>, verify = frames.verifyFra
 
 function areExchanged<Request, Response>(
   kind: RequestKind<Request, Response>,
-  exchange: NoInfer<fc.Arbitrary<[Request, Response]>>,
+  exchange: NoInfer<Arbitrary<[Request, Response]>>,
 ) {
-  return fc.property(messages.header, exchange, (header, [request, response]) => {
+  return property(messages.header, exchange, (header, [request, response]) => {
     for (const read of readings(header, kind.encodeRequest(NONCE, request)))
       deepStrictEqual(kind.parseRequest(read), { nonce: NONCE, request });
     const body = kind.encodeResponse(NONCE, response, DEFAULT_LIMITS.lineBytes, allocate);
@@ -83,7 +83,7 @@ function areExchanged<Request, Response>(
 
 const ACCEPT_RUNS = 400;
 
-test.for<[string, fc.IProperty<unknown>, number]>([
+test.for<[string, IProperty<unknown>, number]>([
   ['accept', arrives(messages.accept), ACCEPT_RUNS],
   ['promise', arrives(messages.promise), 100],
   ['forward', arrives(messages.forward), 300],
@@ -96,8 +96,8 @@ test.for<[string, fc.IProperty<unknown>, number]>([
   ['probe', areExchanged(PROBE, exchanges.probe), 20],
   ['etcd URL', areExchanged(ETCD_URL, exchanges.etcdUrl), 20],
   ['capacity', areExchanged(MIGRATION_CAPACITY, exchanges.migrationCapacity), 20],
-])('every %s arrives as it was sent', ([, property, numRuns]) => {
-  fc.assert(property, { numRuns });
+])('every %s arrives as it was sent', ([, holds, numRuns]) => {
+  assert(holds, { numRuns });
 });
 
 test.for([
@@ -113,8 +113,8 @@ test.for([
       ['transport/signed-frame.ts'],
       folders,
     );
-    const property = arrives(messages.accept, mutant.verifyFrame);
-    const { errorInstance } = fc.check(property, { numRuns: ACCEPT_RUNS, endOnFailure: true });
+    const holds = arrives(messages.accept, mutant.verifyFrame);
+    const { errorInstance } = check(holds, { numRuns: ACCEPT_RUNS, endOnFailure: true });
     expect(String(errorInstance)).toContain(field);
   },
 );

@@ -184,6 +184,6 @@ export const BACKUPS: readonly Mutant[] = [
           'this.#storeBase(wasCopying ? { ...base, wallMs: beforeMs } : base, checked, opened)',
       },
     ],
-    hints: [1],
+    hints: [2],
   },
 ];
