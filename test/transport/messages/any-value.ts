@@ -82,6 +82,9 @@ export const membership = fields<Membership>({
   epoch: positive,
   members,
   quorums,
+  intendedQuorums: optional(
+    fields({ voters: between(1, 9), phase1: between(1, 9), phase2: between(1, 9) }),
+  ),
   level: optional(level),
 }).filter((one) => membershipProblem(one) === undefined);
 

@@ -111,7 +111,10 @@ export class CoreSystem implements System<CoreSystemState, CoreAction> {
   }
 
   /** The state after all writes are durable and the messages that are due have arrived. */
-  #drained(state: CoreSystemState, isDue: (parcel: Parcel) => boolean = () => true): CoreSystemState {
+  #drained(
+    state: CoreSystemState,
+    isDue: (parcel: Parcel) => boolean = () => true,
+  ): CoreSystemState {
     const writer = state.machines.findIndex((one) => this.table.ownInputs(one).includes('sync'));
     if (writer >= 0) return this.#drained(this.#own(state, writer + 1, 'sync'), isDue);
     const parcel = state.network.find((one) => isDue(this.table.parcels.valueOf(one)));
