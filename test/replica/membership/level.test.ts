@@ -61,8 +61,9 @@ describe('a version', () => {
     ['0.4.0', 4],
     ['0.5.0', 5],
     ['0.6.0', 6],
-    ['0.10.0', 6],
-    ['1.0.0', 6],
+    ['0.7.0', 7],
+    ['0.10.0', NEWEST_LEVEL],
+    ['1.0.0', NEWEST_LEVEL],
     ['', 1],
     ['unknown', 1],
   ])('%j knows level %i', (version, level) => expect(newestLevelOf(version)).toBe(level));
@@ -179,7 +180,7 @@ describe('an upgrade', () => {
       return world.replicas.every(({ host }) => host?.status().level === NEWEST_LEVEL);
     }, 'the new level');
     // Each replica accepted the stop before it learned that it was chosen.
-    expect([...seen].toSorted()).toEqual(['1 in 6', '6 in 6']);
+    expect([...seen].toSorted()).toEqual([1, NEWEST_LEVEL].map((of) => `${of} in ${NEWEST_LEVEL}`));
   });
 
   test('is noted in the directory before the replica adopts the state of a peer', () => {
