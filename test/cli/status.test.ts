@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { health } from '../../src/cli/cluster/health.ts';
 import { status } from '../../src/cli/cluster/status.ts';
 import { startStore } from '../client/store.ts';
 import { run } from './undo-commands.ts';
@@ -15,4 +16,12 @@ test('status ends with the warnings and full disks, and points to health', async
   expect(await run({ endpoints: url }, status, '', {})).toMatch(
     /^0: .*Warning: a token expires\nWarning: the disk of replica 1 is full.*synod health\n$/s,
   );
+});
+
+test('health fails for a joining member, even if that calls itself ready', async () => {
+  const { replica, url } = await startStore();
+  const ready = replica.status();
+  const members = ready.members.map((one) => (one.id === 1 ? { ...one, role: 'joining' } : one));
+  vi.spyOn(replica, 'status').mockReturnValue({ ...ready, members });
+  expect(await run({ endpoints: url }, health, '', {})).toMatch(/^8: .*replica 1\W+is joining/s);
 });

@@ -90,6 +90,14 @@ test.each([
   expect(http.replica.transfers.slice(before)).toEqual(code === 200 ? [2] : []);
 });
 
+test('the dry run of a transfer is refused if no election could succeed', async () => {
+  const deciders = { ...http.replica.deciders(), quorums: { phase1: 3, phase2: 1 } };
+  const reported = vi.spyOn(http.replica, 'deciders').mockReturnValue(deciders);
+  onTestFinished(() => reported.mockRestore());
+  const { body, status } = await lead('{"to":2}', '?dryRun');
+  expect([status, body]).toEqual([409, expect.stringContaining('an election needs 3')]);
+});
+
 test('only explains a transfer with ?dryRun', async () => {
   const { replica } = http;
   onTestFinished(() => {

@@ -66,7 +66,7 @@ export class ModelCluster {
   }
 
   viewOf(id: number): View {
-    const ready = this.#isUp(id) && this.#hasQuorum();
+    const ready = this.votes(id) && this.#hasQuorum();
     const members = [...this.members].map(([id, role]) => ({
       id,
       role,

@@ -9,6 +9,7 @@ import { CalmWorld } from '../calm-world.ts';
 
 const replace = (id: number) => ({ type: 'replace', id, by: id, address: addressOf(id) }) as const;
 const promote = (id: number) => ({ type: 'promote', id }) as const;
+const roleOf = (id: number) => (id === 5 ? 'nonVoting' : 'voter');
 
 function after(first: Membership, ...orders: readonly RequestedChange[]): Membership {
   return orders.reduce((membership, order) => {
@@ -54,10 +55,13 @@ test('what an operator orders during a rejoin holds', () => {
 test.each([undefined, '0.6.0'])('settings outlast a restart of all in a rejoin (%s)', (version) => {
   const quorums = { phase1: 3, phase2: 2 };
   const world = new CalmWorld(5, {}, 0, version, { autoRejoin: true }).start();
-  const roleOf = (id: number) => (id === 5 ? 'nonVoting' : 'voter');
   world.changeMembers((id) => ({ role: roleOf(id), priority: 3, readLeaseMs: 500 + id }), quorums);
   const membership = () => world.host(1).replica?.core.membership;
-  const members = membership()?.members.map(({ incarnation: _, ...settings }) => settings);
+  const members = membership()?.members.map(({ priority, readLeaseMs, role }) => ({
+    priority,
+    readLeaseMs,
+    role,
+  }));
   for (const id of [4, 5]) {
     world.replica(id).loseDisk();
     world.replica(id).start();

@@ -101,7 +101,8 @@ test('a holder gets no lease while its disk hangs, even if no write follows', ()
   const { leader, other, world } = start(250);
   const isHeld = (): boolean => world.host(other).replica?.readLease.isHeld === true;
   world.replica(other).hangDisk(3_000);
-  world.answered(world.write(leader, put('a')));
+  world.write(leader, put('a'));
+  world.runMs(250);
   expect(() => world.until(isHeld, 'lease', 2_500)).toThrow('no lease');
   world.until(isHeld, 'lease');
 });

@@ -86,7 +86,7 @@ describe('the core at small scope', () => {
     ['shared votes, where two of four choose', { ...READ, replicas: 4, phase2: 2 }, 118_845],
     ['shared votes, and two proposers', { ...CALM, sharedVotes: true }, 173_144],
     ['a stop, and two proposers', STOP, 139_167],
-    ['a read lease, and heartbeats of a replaced leader', GRANT_AND_RIVAL, 153_886],
+    ['a read lease, and heartbeats of a replaced leader', GRANT_AND_RIVAL, 153_254],
   ])('%s', { tags: 'search' }, (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
   });
@@ -125,7 +125,7 @@ describe('read leases', () => {
   test.each([
     ['two holders that learn from votes and return their leases', TWO_HOLDERS, 7_258],
     ['a crash of the leader, the holder or a learner', LEASE_AND_CRASH, 1_120],
-    ['a stop that removes the holder', LEASE_AND_STOP, 1_065],
+    ['a stop that removes the holder', LEASE_AND_STOP, 1_197],
     ['a rival that the holder does not hear', LEASE_AND_RIVAL, 357],
     ['a holder that leads, and a rival', HOLDER_LEADS, 3_436],
     [
@@ -134,8 +134,8 @@ describe('read leases', () => {
       669,
     ],
     ['three holders, and a rival', ALL_HOLD, 18_059],
-    ['a lease that ends and is renewed', RENEWAL, 15_272],
-    ['a holder that returns its lease, restarts and gets another', RESTART, 93_469],
+    ['a lease that ends and is renewed', RENEWAL, 21_683],
+    ['a holder that returns its lease, restarts and gets another', RESTART, 115_623],
   ])('%s', (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
   });
@@ -167,6 +167,7 @@ const CORE: Treatments<CoreState> = {
   isNamed: 'constant',
   isSuspect: 'constant',
   diskStalled: 'constant',
+  writingMs: 'constant',
   extraTicks: 'constant',
   role: 'named',
   writes: 'named',
@@ -275,6 +276,7 @@ const HOLDER: Treatments<Holder> = {
   inheritedUntilMs: 'named',
   requests: 'named',
   votedUpTo: 'named',
+  excusedUpTo: 'constant',
   timed: 'constant',
   pauseMs: 'constant',
   pausedUntilMs: 'constant',
