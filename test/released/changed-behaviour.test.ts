@@ -65,6 +65,7 @@
  *   (test/replica/membership/election-check.test.ts).
  * - A rejoin changed the quorum sizes, and a promotion could lower that of phase 1
  *   (test/replica/membership/rejoin-settings.test.ts).
+ * - A recorded request between replicas was carried out again (test/transport/replay-guard.test.ts).
  *
  * Results of 0.6.0 on the etcd port:
  * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/listener/go-client.test.ts).

@@ -1,4 +1,5 @@
 /** Two histories, after a disk was reset unnoticed. */
+import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import type { Mutant } from '../mutant.ts';
 
 const COMMON = { priority: 'P0', plan: { features: ['forks', 'rejoins'], replicas: 3 } } as const;
@@ -16,7 +17,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'this.forks.admits(sender.id, knownWrites.history, message);',
       },
     ],
-    hints: [3],
+    hints: [1],
   },
   {
     ...COMMON,
@@ -31,7 +32,7 @@ export const FORKS: readonly Mutant[] = [
           'return [...this.#rivals.keys()].every((id) => (this.#heard.get(id)?.lineage?.slot ?? 0) < (this.#lineage?.slot ?? 0));',
       },
     ],
-    hints: [3],
+    hints: [2],
   },
   {
     ...COMMON,
@@ -45,7 +46,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'if (epoch === undefined || slot > 0)',
       },
     ],
-    hints: [3],
+    hints: [13],
   },
   {
     ...COMMON,
@@ -73,7 +74,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'this.abandonHistory(mark);',
       },
     ],
-    hints: [2],
+    hints: [1],
   },
   {
     ...COMMON,
@@ -87,13 +88,13 @@ export const FORKS: readonly Mutant[] = [
         replace: 'history: undefined',
       },
     ],
-    hints: [46],
+    hints: [1],
   },
   {
     ...COMMON,
     id: 'O826',
     title: 'the lineage is not stored with the state',
-    expected: ['I31', 'L1'],
+    expected: ['I31', 'L1', 'I1'],
     mutations: [
       {
         file: 'storage/state/state-meta.ts',
@@ -108,6 +109,7 @@ export const FORKS: readonly Mutant[] = [
     id: 'O827',
     title: 'an open vote of another history is no evidence of a fork',
     expected: ['L1'],
+    plan: { features: ['forks'], replicas: 3, limits: DEFAULT_REPLICA_LIMITS },
     mutations: [
       {
         file: 'replica/forks.ts',

@@ -15,7 +15,7 @@ export const SWARM: readonly Mutant[] = [
           'nowMs + Math.min(...core.membership.members.map((one) => one.readLeaseMs ?? Infinity))',
       },
     ],
-    plan: { features: ['memberLeases', 'transfers'], cutEveryMs: 500 },
+    plan: { features: ['memberLeases'], replicas: 3 },
     hints: [1],
   },
   {
@@ -31,7 +31,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['nonVoters', 'forks'] },
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O942',
@@ -46,7 +46,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['upgrade', 'forks'], oldVersion: '0.5.0' },
-    hints: [1],
+    hints: [7],
   },
   {
     id: 'O943',
@@ -55,7 +55,7 @@ export const SWARM: readonly Mutant[] = [
     expected: ['L4', 'L6'],
     mutations: [{ file: 'host/status.ts', find: "?.role === 'joining'", replace: '?.id === 0' }],
     plan: { features: ['rejoins'], replicas: 3 },
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O944',
@@ -70,7 +70,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['priorities'], replicas: 5, quorums: { phase1: 4, phase2: 2 } },
-    hints: [1],
+    hints: [12],
   },
   {
     id: 'O945',
@@ -100,7 +100,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['nonVoters', 'forks'], replicas: 3 },
-    hints: [1],
+    hints: [14],
   },
   {
     id: 'O947',
@@ -115,7 +115,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['memberLeases'], replicas: 3 },
-    hints: [1],
+    hints: [5],
   },
   {
     id: 'O948',
@@ -124,6 +124,6 @@ export const SWARM: readonly Mutant[] = [
     expected: ['B5'],
     mutations: [{ file: 'host/backup.ts', find: 'replica.flusher.expedite(upTo);', replace: '' }],
     plan: { features: ['backups'], replicas: 1 },
-    hints: [1],
+    hints: [12],
   },
 ];

@@ -167,7 +167,7 @@ export function startVoterChange(
       const role = voters.includes(member.id) ? ('voter' as const) : ('nonVoting' as const);
       return { ...member, role };
     });
-  const { membership } = replica.core;
+  const { intendedQuorums: _, ...membership } = replica.core.membership;
   const record = { ...membership, epoch: membership.epoch + 1, members: next, quorums };
   replica.change.start({ membership: record, deadlineMs: DEADLINE_MS, done: () => undefined });
 }

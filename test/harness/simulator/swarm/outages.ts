@@ -80,6 +80,12 @@ export class Outages {
     const role = leader.host?.replica?.core.role;
     weather.wait(leaseMs);
     this.#during([holder], () => {
+      // The holder's lease must also outlast the leader that granted it (I17).
+      if (this.#random.chance(0.5)) {
+        const heir = this.#random.pick(without(voters, holder));
+        leader.host?.transferLeadership(heir.id, () => undefined);
+        if (heir !== leader) return weather.wait(boundMs);
+      }
       const faultMs = time.nowMs();
       // A new leader waits for the lease again, and an attempt to hand over holds up writes too.
       let isDisturbed = false;
