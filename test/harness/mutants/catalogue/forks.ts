@@ -109,7 +109,7 @@ export const FORKS: readonly Mutant[] = [
     id: 'O827',
     title: 'an open vote of another history is no evidence of a fork',
     expected: ['L1'],
-    plan: { features: ['forks'], replicas: 3, limits: DEFAULT_REPLICA_LIMITS },
+    plan: { features: ['forks'], replicas: 5, limits: DEFAULT_REPLICA_LIMITS },
     mutations: [
       {
         file: 'replica/forks.ts',

@@ -65,7 +65,7 @@ export class Outages {
 
   /** L8: a holder of a read lease that fails holds up writes for at most the length of its lease. */
   breakHolder(): void {
-    const { clients, plan, probes, time } = this.#world;
+    const { clients, partitions, plan, probes, replicas, time } = this.#world;
     const [operator, weather] = [this.#operator, this.#weather];
     const leader = operator.settle();
     const { members, membership, quorums, voters } = operator;
@@ -82,9 +82,10 @@ export class Outages {
     this.#during([holder], () => {
       // The holder's lease must also outlast the leader that granted it (I17).
       if (this.#random.chance(0.5)) {
-        const heir = this.#random.pick(without(voters, holder));
-        leader.host?.transferLeadership(heir.id, () => undefined);
-        if (heir !== leader) return weather.wait(boundMs);
+        partitions.cut('isolated', idsOf([holder, ...without(replicas, holder)]));
+        leader.crash('kill');
+        leader.start();
+        return weather.wait(boundMs);
       }
       const faultMs = time.nowMs();
       // A new leader waits for the lease again, and an attempt to hand over holds up writes too.

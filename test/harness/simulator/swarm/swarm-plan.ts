@@ -15,7 +15,7 @@ const PACES = [1, 2, 5, 5, 5, 5, 5, 5] as const;
 /** Two members without a vote, and one that comes later. */
 const STRANGERS = 3;
 /** The longest read lease of a member, in election timeouts. */
-const MAX_LEASE_TIMEOUTS = 4;
+const MAX_LEASE_TIMEOUTS = 5;
 
 /** Only the operator changes the members or destroys data, since only it knows what is spare. */
 const LEFT_TO_OPERATOR = {
