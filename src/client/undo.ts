@@ -2,7 +2,7 @@
  * Implements undo for the CLI and the web UI by restoring keys to their earlier values. Each write
  * is conditional on the revision seen when the undo was planned, so no newer value is overwritten.
  */
-import { bytesOf, fromBase64 } from './bytes.ts';
+import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { ConditionFailed, SynodError, Unavailable } from './errors.ts';
 import { apiDuration, durationMs } from './item.ts';
 import type { Call } from './routes/call.ts';
@@ -13,13 +13,21 @@ export type Send = <Result>(call: Call<Result>) => Promise<Result>;
 export interface Step extends UndoEntry {
   /** `Date.now()` when this undo step was planned. The restored item's TTL counts from then. */
   readonly atMs: number;
+  /** Whether the earlier value is known to be shorter than the present one. */
+  readonly shrinks?: boolean;
 }
 
 /**
  * Why a key is not set back. `conflict` means that the key has since been modified, `ended` that
- * the old value's lease or TTL has expired, and `tooLarge` that it exceeds the present limits.
+ * the old value's lease or TTL has expired, `released` that it belonged to an etcd lock or election,
+ * and `tooLarge` that it exceeds the present limits.
  */
-export type Skip = 'conflict' | 'ended' | 'tooLarge' | NonNullable<UndoEntry['reason']>;
+export type Skip =
+  | 'conflict'
+  | 'ended'
+  | 'released'
+  | 'tooLarge'
+  | NonNullable<UndoEntry['reason']>;
 
 /** The outcome of undoing one key. */
 export type Result = 'restored' | 'deleted' | 'same' | Skip;
@@ -28,6 +36,8 @@ export type Result = 'restored' | 'deleted' | 'same' | Skip;
 const ATOMIC_KEYS = 500;
 const ATOMIC_BYTES = 3 * 1024 * 1024;
 const PLAN_ATTEMPTS = 4;
+/** The content type of every key that is written through the etcd port. */
+const ETCD_TYPE = 'application/octet-stream';
 
 /**
  * Streams the undo plan, one step per changed key. Requests it again if the stream breaks. Calls
@@ -66,9 +76,20 @@ export async function* undoSteps(
 
 /** Predicts an undo step's result, assuming its key and lease are unchanged since planning. */
 function expectedOf(step: Step): Result {
+  if (step.released) return 'released';
   if (step.event !== 'revert') return step.reason ?? step.event;
   if (step.before === undefined) return 'deleted';
+  if (step.current === 0 && isQueueKey(step.before)) return 'released';
   return remainingMs(step) > 0 ? 'restored' : 'ended';
+}
+
+/**
+ * Whether an item is a place in the queue of an etcd lock or election: `NAME/LEASE`, under that
+ * lease. Its owner would not know that it is back, so it would block all others until the lease ends.
+ */
+function isQueueKey({ contentType, key, key64 = '', lease }: ItemJson): boolean {
+  if (lease === undefined || contentType !== ETCD_TYPE) return false;
+  return (key ?? textOf(fromBase64(key64))).endsWith(`/${Number(lease).toString(16)}`);
 }
 
 export function isWrite(result: Result): boolean {
@@ -87,7 +108,7 @@ function remainingMs({ atMs, before }: Step): number {
 
 /** Groups undo steps into transaction-sized batches. Steps with no write go to `onSkipped`. */
 export async function* batchesOf(
-  steps: AsyncIterable<Step>,
+  steps: AsyncIterable<Step> | Iterable<Step>,
   onSkipped: (step: Step, result: Result) => void,
 ): AsyncIterable<readonly Step[]> {
   let batch: Step[] = [];

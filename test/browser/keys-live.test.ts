@@ -115,6 +115,30 @@ describe.skipIf(!hasBrowser)('undo', () => {
     expect(await valuesOf('whole/')).toEqual(['old', 'old']);
   });
 
+  test('works at a full quota, and leaves a released etcd lock free', async () => {
+    const store = storeOf(page());
+    const { id: lease } = await store.leases.grant('1h');
+    await store.kv.put(`full/a/${Number(lease).toString(16)}`, new Uint8Array(), { lease });
+    await putAll(
+      Array.from({ length: 300 }, (_, at) => `full/a/key${at}`),
+      'old',
+    );
+    await store.quotas.set('full/', { maxKeys: 600, maxBytes: null });
+    const puts = Array.from({ length: 600 }, (_, at) => ({
+      op: 'put',
+      key: `full/z/${at}`,
+      value: '',
+    }));
+    const actions = [{ op: 'deletePrefix', prefix: 'full/a/' }, ...puts];
+    const { revision } = await store.kv.txn(`{"then":${JSON.stringify(actions)}}`);
+    const view = await openUndo('full/', revision);
+    await view.sees('etcd lock or election that was released');
+    await view.press('Set back 900 keys');
+    await view.sees('Restored 300 keys. Deleted 600 keys. Left 1 key alone.');
+    expect((await store.kv.count({ prefix: 'full/' })).count).toBe(300);
+    await store.quotas.delete('full/');
+  });
+
   test('asks again if a key changes after the preview, and leaves that key alone', async () => {
     await putAll(['late/a', 'late/b'], 'old');
     const view = await openUndo('late/', await putAll(['late/a', 'late/b'], 'new'));

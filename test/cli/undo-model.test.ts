@@ -37,6 +37,8 @@ const anyCase = fc.record({
   prefix: fc.constantFrom('', 'web/'),
   overwriteLeased: fc.boolean(),
   bankRight: fc.constantFrom('write', 'read', undefined),
+  /** With a quota, the plan has another order. */
+  hasQuota: fc.boolean(),
   usesLeases: fc.constantFrom(true, true, false),
   /** A key that gets a lease between the preview and the writes. */
   raced: fc.option(anyKey, { nil: undefined, freq: 2 }),
@@ -57,6 +59,7 @@ const EXAMPLES = (['undo', 'rollback'] as const).flatMap((command) => {
     prefix: '',
     overwriteLeased: false,
     bankRight: undefined,
+    hasQuota: true,
     usesLeases: true,
     raced: 'web/b',
   };
@@ -140,6 +143,8 @@ async function propertyOf(code: typeof REAL): Promise<fc.IAsyncProperty<[Case]>>
   return fc.asyncProperty(anyCase, async (given) => {
     const { command, ends, overwriteLeased, prefix, raced } = given;
     await changeToken(replica, 'user', rulesOf(given));
+    await store.quotas.set('web/', { maxKeys: 3, maxBytes: null });
+    if (!given.hasQuota) await store.quotas.delete('web/');
     const { live, states } = await play(store, given);
     const newest = states.length - 1;
     const first = ends[0] % newest;

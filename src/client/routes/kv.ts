@@ -143,6 +143,8 @@ export interface UndoEntry extends Pick<ItemJson, 'key' | 'key64'> {
    * not attach its earlier lease.
    */
   readonly reason?: 'leased' | 'forbidden' | undefined;
+  /** With a `conflict`: it was the key of an etcd lock or election, which its owner has left. */
+  readonly released?: true | undefined;
   /** The key's present revision; 0 if it does not exist. */
   readonly current: number;
   /** The item that a `revert` restores. If absent, reverting deletes the key. */

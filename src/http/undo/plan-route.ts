@@ -6,7 +6,7 @@ import { loadLeases } from '../../api/item-leases.ts';
 import type { StoreReader } from '../../host/api.ts';
 import { deniedRanges, mayReadKey, mayUseLeases, type Rules } from '../../kv/access/rules.ts';
 import { type Item, valueLength } from '../../kv/item.ts';
-import type { KeyRange } from '../../kv/key-range.ts';
+import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { STATE_ENGINE } from '../../paxos/cluster-level.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
@@ -21,11 +21,13 @@ import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts';
 import { whenRoom } from '../response/backpressure.ts';
 import { eventText } from '../response/event-format.ts';
-import { compacted, futureRevision, needsLevel } from '../response/outcome.ts';
+import { compacted, futureRevision, needsLevel, notDone } from '../response/outcome.ts';
 import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
 import { changePages, failRead, settled } from './change-pages.ts';
 import { undoEventSchema } from './schemas.ts';
 
+/** The content type of every key that is written through the etcd port. */
+const ETCD_TYPE = 'application/octet-stream';
 const REVISION = { type: 'whole', min: 1, max: MAX_WHOLE } as const;
 
 export const UNDO_PLAN = {
@@ -36,7 +38,7 @@ export const UNDO_PLAN = {
     'The keys that these revisions changed, each with what it was before. Changes nothing. If a ' +
     'key appears twice, its first event counts. The plan ends with a `bookmark` at `to`. It is ' +
     'refused if the revisions also changed keys outside the rights of the token, unless the range ' +
-    'is narrowed to those rights.',
+    'is narrowed to those rights. If there are quotas, the writes that free space come first.',
   access: 'readKeys',
   query: {
     from: { ...REVISION, description: 'The first revision to undo. Required.' },
@@ -113,24 +115,74 @@ async function sendPlan(exchange: HttpExchange, store: StoreReader, undo: Undo):
   await expectWithinRights(exchange, store, undo);
   exchange.beginStream(store.revision, ['Content-Type', 'text/event-stream']);
   try {
-    const window = { range: undo.range, after: undo.from - 1, upTo: undo.to, withBefore: true };
-    for await (const page of changePages(exchange, store, window)) {
-      const changes = page.changes.filter((change) => isToUndo(change, undo));
-      const compared = changes.filter((change) => mayBeSame(change, store)).map(({ key }) => key);
-      const earlier = changes.map(({ before }) => ({ item: before }));
-      await settled<void>((done) => store.load(compared, done));
-      await settled<void>((done) => loadLeases(store, earlier, done));
-      if (response.destroyed || store !== context.replica.store || caller.hasLostAccess())
-        return void response.destroy();
-      const readable = changes.filter(({ key }) => caller.has((rules) => mayReadKey(rules, key)));
-      const events = readable.map((change) => eventOf(exchange, change, undo));
-      const bookmark = `{"event":"bookmark","revision":${page.upTo},"checked":true}`;
-      await send(exchange, events.join('') + eventText('events', 'bookmark', bookmark));
-    }
+    // In this order, no quota is ever fuller than before the undo or after it.
+    const freesFirst = context.replica.quotas().size > 0 && !undo.onlyDeletes;
+    const parts: readonly Part[] = freesFirst ? ['freeing', 'rest'] : ['all'];
+    for (const part of parts) await sendPart(exchange, store, undo, part);
     response.end();
   } finally {
     exchange.endStream();
   }
+}
+
+/** Which events one pass over the history sends. */
+type Part = 'all' | 'freeing' | 'rest';
+
+async function sendPart(
+  exchange: HttpExchange,
+  store: StoreReader,
+  undo: Undo,
+  part: Part,
+): Promise<void> {
+  const { caller, context, response } = exchange;
+  const isInPart = (change: ChangedItem): boolean =>
+    part === 'all' || freesSpace(change, store, undo) === (part === 'freeing');
+  const window = { range: undo.range, after: undo.from - 1, upTo: undo.to, withBefore: true };
+  for await (const page of changePages(exchange, store, window)) {
+    const found = page.changes.filter((change) => isToUndo(change, undo) && isInPart(change));
+    const changes = part === 'freeing' ? await firstChanges(found, store, undo) : found;
+    const compared = changes.filter((change) => mayBeSame(change, store)).map(({ key }) => key);
+    const earlier = changes.map(({ before }) => ({ item: before }));
+    await settled<void>((done) => store.load(compared, done));
+    await settled<void>((done) => loadLeases(store, earlier, done));
+    if (response.destroyed || store !== context.replica.store || caller.hasLostAccess())
+      throw notDone('notReady');
+    const readable = changes.filter(({ key }) => caller.has((rules) => mayReadKey(rules, key)));
+    const events = readable.map((change) => eventOf(exchange, change, undo));
+    const completeUpTo = part === 'freeing' ? window.after : page.upTo;
+    const bookmark = `{"event":"bookmark","revision":${completeUpTo},"checked":true}`;
+    await send(exchange, events.join('') + eventText('events', 'bookmark', bookmark));
+  }
+}
+
+/** Whether the undo deletes the key or shortens it. No write can turn this from false to true. */
+function freesSpace({ before, key }: ChangedItem, store: StoreReader, { to }: Undo): boolean {
+  const now = store.itemToReplace(key);
+  if (now === undefined || now.revision > to) return false;
+  return before === undefined || valueLength(before) < valueLength(now);
+}
+
+/**
+ * Leaves out the creation of a key that the undone revisions had deleted before. Its event would
+ * overtake that of the deletion, which has the value to restore.
+ */
+async function firstChanges(
+  changes: readonly ChangedItem[],
+  store: StoreReader,
+  { from }: Undo,
+): Promise<readonly ChangedItem[]> {
+  const first: ChangedItem[] = [];
+  for (const change of changes) {
+    const { before, key } = change;
+    const range = { start: key, end: keyAfter(key) };
+    const existed =
+      before === undefined && store.index?.get(key)?.isReborn === true
+        ? await settled<number | 'compacted'>((done) => store.count(range, from - 1, done))
+        : 0;
+    if (existed === 'compacted') throw compacted(store.oldestRevision);
+    if (existed === 0) first.push(change);
+  }
+  return first;
 }
 
 /** Refuses a plan of which the caller could apply only a part, such as half of a transaction. */
@@ -203,7 +255,15 @@ function eventOf({ caller, context }: HttpExchange, change: ChangedItem, undo: U
     return text('conflict', ',"reason":"leased"');
   if (before?.lifetime?.type === 'lease' && !caller.has(mayUseLeases))
     return text('conflict', ',"reason":"forbidden"');
+  // This is not a `reason`, because the CLI of version 0.6.0 fails on one that it does not know.
+  if (now === undefined && isQueueKey(change)) return text('conflict', ',"released":true');
   return text('revert', before && `,"before":${jsonItem(key, before, context.ttlOf)}`);
+}
+
+/** Whether the key was a place in the queue of an etcd lock or election (etcd/locks/queue-keys.ts). */
+function isQueueKey({ before, key }: ChangedItem): boolean {
+  if (before?.lifetime?.type !== 'lease' || before.contentType !== ETCD_TYPE) return false;
+  return key.endsWith(`/${before.lifetime.lease.toString(16)}`);
 }
 
 /** Compares two items, ignoring expiry times, which an undo can restore only approximately. */

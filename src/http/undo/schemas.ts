@@ -50,6 +50,12 @@ export const undoEventSchema = z
         .describe(
           'with `conflict`, unless the key has changed again: a lease holds it now, or the token may not attach its earlier lease',
         ),
+      released: z
+        .literal(true)
+        .optional()
+        .describe(
+          'with `conflict`: it was the key of an etcd lock or election, which its owner has left',
+        ),
       current: revision.describe('the present revision of the key; 0 if it does not exist'),
       before: itemSchema.optional().describe('with `revert`: the earlier item, if there was one'),
     }),

@@ -21,10 +21,17 @@ import type { StoredLineage } from './lineage.ts';
 import type { SpaceReclaimer } from './space-reclaimer.ts';
 import type { StateView, ViewContent } from './state-view.ts';
 
+interface LatestChange {
+  readonly revision: number;
+  readonly isDeleted: boolean;
+  /** False if the history has no earlier deletion of the key. */
+  readonly isReborn: boolean;
+}
+
 /** Lookups and statistics served by the in-memory key index (engine/index/key-index.ts). */
 export interface IndexUsage {
   /** Looks up the key's latest change. Deletions are found only while they are in the history. */
-  get(key: Key): { readonly revision: number; readonly isDeleted: boolean } | undefined;
+  get(key: Key): LatestChange | undefined;
   count(start: Key, end: Key | undefined): number;
   bytesIn(start: Key, end: Key | undefined): number;
   tombstoneBytesIn(start: Key, end: Key | undefined): number;

@@ -165,6 +165,7 @@ function stepOf(
     current: now?.revision ?? 0,
     before,
     atMs: Date.now(),
+    shrinks: valueBytes(before) < valueBytes(now),
     ...(key === undefined ? { key64 } : { key }),
   };
 }
@@ -177,6 +178,10 @@ function obstacleOf(
 ): Step['reason'] {
   if (now?.lease !== undefined && !overwriteLeased) return 'leased';
   return before?.lease !== undefined && !usesLeases ? 'forbidden' : undefined;
+}
+
+function valueBytes(item: ItemJson | undefined): number {
+  return item === undefined ? 0 : Buffer.byteLength(item.value, item.encoding);
 }
 
 function keyOf({ key, key64 = '' }: ItemJson): Buffer {

@@ -36,7 +36,13 @@ export class SavedPlan {
     this.#lengths.push(bytes.length);
   }
 
-  *batches(): Iterable<readonly Step[]> {
+  /** The steps that free space come first, so no quota is ever fuller than at the start or the end. */
+  *steps(): Iterable<Step> {
+    for (const batch of this.#batches()) yield* batch.filter(freesSpace);
+    for (const batch of this.#batches()) yield* batch.filter((step) => !freesSpace(step));
+  }
+
+  *#batches(): Iterable<readonly Step[]> {
     if (this.#first !== undefined) yield this.#first;
     if (this.#file === undefined) return;
     let offset = 0;
@@ -50,6 +56,10 @@ export class SavedPlan {
   close(): void {
     if (this.#file !== undefined) closeSync(this.#file);
   }
+}
+
+function freesSpace({ before, shrinks = false }: Step): boolean {
+  return before === undefined || shrinks;
 }
 
 /** Opens an unlinked temporary file, so that its contents disappear when the process exits. */

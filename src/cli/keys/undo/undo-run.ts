@@ -31,6 +31,7 @@ const LINES = {
   conflict: ['skip', 'it has changed again'],
   ended: ['skip', 'its lease or TTL has ended'],
   leased: ['skip', 'a live lease holds it'],
+  released: ['skip', 'it belongs to an etcd lock or election that was released'],
   forbidden: ['skip', 'this token may not attach its lease'],
   tooLarge: ['skip', 'it exceeds the size limits'],
 } as const;
@@ -119,6 +120,7 @@ async function preview(
     conflict: 0,
     ended: 0,
     leased: 0,
+    released: 0,
     forbidden: 0,
     tooLarge: 0,
   };
@@ -160,7 +162,7 @@ async function write(
     if (!isWrite(result)) show(session, progress, step, result);
   };
   try {
-    for (const batch of plan.batches()) {
+    for await (const batch of batchesOf(plan.steps(), report)) {
       revisions.push(...(await writeBatch(send, batch, report)));
       progress.at(counts.restored + counts.deleted);
     }
@@ -186,8 +188,8 @@ function stoppedBy(error: SynodError, writtenKeys: number): CommandError {
   return new CommandError(isUnknown ? status : EXIT.conditionFailed, text, [hint]);
 }
 
-function skippedIn({ conflict, ended, forbidden, leased, tooLarge }: Counts): number {
-  return conflict + ended + forbidden + leased + tooLarge;
+function skippedIn({ conflict, ended, forbidden, leased, released, tooLarge }: Counts): number {
+  return conflict + ended + forbidden + leased + released + tooLarge;
 }
 
 function show({ isJson, out }: Session, progress: Progress, step: Step, result: Result): void {
