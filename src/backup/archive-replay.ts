@@ -2,12 +2,14 @@
  * Point-in-time recovery: loads a base of an archive into a temporary engine, and applies the log
  * after it with the replicas' own applier. It reaches the target exactly, or fails.
  */
+import type { Flaw } from '../kv/soundness/repair-draft.ts';
 import { assert } from '../paxos/assert.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { Replay } from '../recovery/replay.ts';
 import { commandsToApply, wallMsOf } from '../replica/applier.ts';
 import { fillState, flushState } from '../storage/directory/new-state.ts';
+import { flawsOf, repairState } from '../storage/directory/state-repair.ts';
 import type { Engine } from '../storage/engine/engine.ts';
 import type { LogFile, LogHead } from '../storage/log/log-file.ts';
 import { backupOf, type ByteStream } from '../storage/state/backup-streams.ts';
@@ -25,6 +27,10 @@ export interface Replayed {
   readonly wallMs: number;
   /** Streams the state as a backup. */
   readonly open: () => ByteStream;
+  /** What had to be repaired before the log could be applied. */
+  readonly repairs: readonly Flaw[];
+  /** Checks the whole state. */
+  readonly flaws: () => readonly Flaw[];
 }
 
 /** Lends an empty database, and deletes it afterwards. */
@@ -52,14 +58,14 @@ export async function withReplay<Result>(
       const loaded = await loadBase(job, base, database);
       if (typeof loaded === 'string') return loaded;
       const { engine, head, level } = loaded;
-      const wallMs = await new LogReplay(job, { engine, level, base })
-        .run()
-        .catch(async (error: unknown) => {
-          if (error instanceof BackupError) await job.archive.refuseIfPruned(base);
-          throw error;
-        });
+      const replay = new LogReplay(job, { engine, level, base });
+      const wallMs = await replay.run().catch(async (error: unknown) => {
+        if (error instanceof BackupError) await job.archive.refuseIfPruned(base);
+        throw error;
+      });
       await flushState(engine);
-      return { result: await use({ wallMs, open: () => backupOf(engine, head) }) };
+      const state = { open: () => backupOf(engine, head), flaws: () => flawsOf(engine) };
+      return { result: await use({ wallMs, repairs: replay.repairs, ...state }) };
     });
     if (typeof outcome === 'object') return outcome.result;
     await job.archive.refuseIfPruned(base);
@@ -103,6 +109,7 @@ async function loadBase({ archive, reporter }: Job, base: Piece, database: Datab
 }
 
 class LogReplay {
+  repairs: readonly Flaw[] = [];
   readonly #job: Job;
   readonly #goal: Goal;
   readonly #engine: Engine;
@@ -123,6 +130,7 @@ class LogReplay {
     this.#goal = job.goal;
     this.#engine = engine;
     this.#replay = new Replay(engine, level, job.goal.revision);
+    this.#replay.repair = () => void (this.repairs = repairState(engine));
     this.#wallMs = base.wallMs;
     this.#run = base.run;
     this.#confirmed = base;

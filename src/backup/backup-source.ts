@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { Flaw } from '../kv/soundness/repair-draft.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { openScratch } from '../recovery/scratch-directory.ts';
 import { openLevelDatabase } from '../storage/database/level-database.ts';
@@ -29,6 +30,8 @@ export interface Source {
   readonly wallMs?: number;
   /** Whether the backup is a local file, which is cheap to read twice. */
   readonly isFile?: boolean;
+  /** What the replay of an archive has repaired. */
+  readonly repairs?: readonly Flaw[];
 }
 
 interface SingleBackup {

@@ -1,11 +1,13 @@
 /**
  * Builds the recovered cluster in three steps: copy the best surviving state into the new
- * directory, apply the recovered slots to it, and fence every surviving directory. Only then can a
- * replica start in the new directory. After a crash midway, rerun the command with an empty
- * directory: fenced directories can still be read.
+ * directory, apply the recovered slots to it and repair it, and fence every surviving directory. Only
+ * then can a replica start in the new directory. After a crash midway, rerun the command with an
+ * empty directory: fenced directories can still be read.
  */
 import { accessSync, constants, rmSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
+import type { CommandAnswer } from '../kv/answer.ts';
+import type { Flaw } from '../kv/soundness/repair-draft.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
@@ -20,6 +22,7 @@ import {
   type NewClusterOptions,
 } from '../storage/directory/new-cluster.ts';
 import { continueWith, fillState, flushState } from '../storage/directory/new-state.ts';
+import { repairState } from '../storage/directory/state-repair.ts';
 import { REVISION_GAP, skipNumbers } from '../storage/directory/unused-numbers.ts';
 import type { Engine } from '../storage/engine/engine.ts';
 import {
@@ -28,6 +31,7 @@ import {
   checkWhileStoring,
 } from '../storage/state/backup-streams.ts';
 import { EMPTY_META, type StateIdentity } from '../storage/state/state-meta.ts';
+import { doubtfulRights, withdrawRights } from './doubtful-rights.ts';
 import { commandOf, type Plan } from './plan.ts';
 import { Replay } from './replay.ts';
 import type { SurvivorsRead } from './survivors.ts';
@@ -42,6 +46,14 @@ interface BackupOptions extends Pick<NewClusterOptions, 'ifInterrupted'> {
   readonly scratch: string;
 }
 
+/** The refusals that a lost or outdated internal record can cause. */
+const REFUSALS: ReadonlySet<CommandAnswer['type']> = new Set([
+  'forbidden',
+  'leaseGone',
+  'quotaExceeded',
+  'staleFence',
+]);
+
 export async function rebuildCluster(
   read: SurvivorsRead,
   plan: Plan,
@@ -52,11 +64,14 @@ export async function rebuildCluster(
   const { at, clusterId, dataDir } = options;
   prepare(dataDir);
   const place = { ...options, epoch: plan.highestEpoch + 1, nowMs: Date.parse(at) };
-  return makeNewCluster(place, async (database, identity) => {
-    const engine = await recoverState(read, plan, database, identity);
+  let repairs: readonly Flaw[] = [];
+  const made = await makeNewCluster(place, async (database, identity) => {
+    const recovered = await recoverState(read, plan, database, identity);
+    ({ repairs } = recovered);
     for (const { directory } of survivors) writeFence(directory.root, { clusterId, at });
-    return engine;
+    return recovered.engine;
   });
+  return { ...made, repairs: [...repairs, ...made.repairs] };
 }
 
 /** Builds the recovered state in the directory `scratch`, and writes it to `file` as a backup. */
@@ -64,7 +79,7 @@ export async function saveAsBackup(
   read: SurvivorsRead,
   plan: Plan,
   { file, ifInterrupted, scratch }: BackupOptions,
-): Promise<CheckedBackup> {
+): Promise<CheckedBackup & Pick<NewCluster, 'repairs'>> {
   refuseNothing(read, plan);
   const [clusterId = ''] = read.survivors.flatMap(
     ({ directory }) => directory.genesis?.clusterId ?? [],
@@ -73,13 +88,13 @@ export async function saveAsBackup(
   const partial = `${file}.partial`;
   ifInterrupted?.(() => rmSync(partial, { force: true }));
   try {
-    const engine = await recoverState(read, plan, database, {
+    const { engine, repairs } = await recoverState(read, plan, database, {
       clusterId,
       replicaId: 0,
       incarnation: '',
     });
     await flushState(engine);
-    return await checkWhileStoring(
+    const saved = await checkWhileStoring(
       backupOf(engine, { clusterId, epoch: plan.highestEpoch }),
       async (bytes) => {
         await writeFile(partial, bytes, { mode: 0o600, flush: true });
@@ -87,6 +102,7 @@ export async function saveAsBackup(
         await rename(partial, file);
       },
     );
+    return { ...saved, repairs };
   } finally {
     await rm(partial, { force: true });
     await database.close();
@@ -105,11 +121,35 @@ async function recoverState(
   plan: Plan,
   database: Database,
   identity: StateIdentity,
-): Promise<Engine> {
+): Promise<{ readonly engine: Engine; readonly repairs: readonly Flaw[] }> {
   const source = { items: read.best?.items() ?? [], meta: read.best?.meta ?? EMPTY_META };
   const engine = await fillState(database, identity, source);
-  await takeOver(read, plan, engine);
-  return engine;
+  const { evidence, salvage, survivors } = read;
+  const genesis = survivors.find(({ directory }) => directory.genesis?.epoch === 1);
+  const replay = new Replay(engine, levelOf(genesis?.directory.genesis ?? {}));
+  const repairs: (readonly Flaw[])[] = [];
+  const doubts = salvage && doubtfulRights(engine, salvage.state, salvage.directory);
+  if (salvage !== undefined) {
+    const relists = salvage.state.loss.hasCheckpoint;
+    repairs.push(repairState(engine, { isBeforeReplay: true, relists }));
+    // A salvaged state may lack records, so leave a gap in revisions and lease ids to avoid reuse.
+    pass(engine, evidence.appliedUpTo, true);
+  }
+  // An intact state is repaired as late as possible, so that each command does what it did before.
+  replay.repair = () => void repairs.push(repairState(engine));
+  let refused = 0;
+  replay.onAnswer = ({ type }) => void (refused += Number(REFUSALS.has(type)));
+  await takeOver(read, plan, engine, replay);
+  if (doubts !== undefined) repairs.push(withdrawRights(engine, doubts), refusalFlaws(refused));
+  repairs.push(repairState(engine));
+  return { engine, repairs: repairs.flat() };
+}
+
+function refusalFlaws(count: number): readonly Flaw[] {
+  const problem = `the damaged state refused ${count} of the log's writes for their token, lease, lock or quota`;
+  return count === 0
+    ? []
+    : [{ problem, remedy: 'left them out, though they may have been acknowledged' }];
 }
 
 function prepare(dataDir: string): void {
@@ -118,14 +158,11 @@ function prepare(dataDir: string): void {
 }
 
 async function takeOver(
-  { evidence, leftOut, survivors }: SurvivorsRead,
+  { evidence, survivors }: SurvivorsRead,
   { steps }: Plan,
   engine: Engine,
+  replay: Replay,
 ): Promise<void> {
-  // A salvaged state may lack records, so leave a gap in revisions and lease ids to avoid reuse.
-  if (leftOut !== undefined) pass(engine, evidence.appliedUpTo, true);
-  const genesis = survivors.find(({ directory }) => directory.genesis?.epoch === 1);
-  const replay = new Replay(engine, levelOf(genesis?.directory.genesis ?? {}));
   let reached = evidence.epoch;
   for (const { epoch, taken, upTo, verdict } of steps) {
     if (verdict !== 'certain') replay.doubt();

@@ -4,7 +4,9 @@
  */
 import { toError } from '../runtime/errors.ts';
 import { readAccess } from '../kv/access/access-records.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
 import { readQuotas } from '../kv/quotas/quota-records.ts';
+import { UnsoundStateError } from '../kv/soundness/unsound-state.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import { Applier } from '../replica/applier.ts';
@@ -17,10 +19,13 @@ const { applyCommands, applyKeys, changedKeys, leases, idempotency, unflushedByt
   DEFAULT_REPLICA_LIMITS;
 
 export class Replay {
+  /** Called if a slot cannot be applied because the state is unsound. The slot gets one more try. */
+  repair: () => void = () => undefined;
+  onAnswer: (answer: CommandAnswer) => void = () => undefined;
   readonly #store: State;
   readonly #firstLevel: Level;
   readonly #lastRevision: number | undefined;
-  #applier: Applier;
+  #applier: Applier | undefined;
   #repeated: RepeatedWrites | undefined;
   /** Resolves the promise of the pending `apply` call. */
   #applied: () => void = () => undefined;
@@ -34,7 +39,6 @@ export class Replay {
     this.#lastRevision = lastRevision;
     this.#store = store;
     this.#firstLevel = firstLevel;
-    this.#applier = this.#applierOf(store);
   }
 
   /** Starts deduplicating writes, as later slots may differ from what the old cluster applied. */
@@ -44,18 +48,32 @@ export class Replay {
 
   /** Applies the next slot. Rejects if the state cannot be read or written. */
   async apply(slot: Slot, command: Command): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
+    const fresh = this.#repeated?.without(command, this.#store.ballot) ?? command;
+    try {
+      await this.#run(slot, fresh);
+    } catch (error) {
+      if (!(error instanceof UnsoundStateError)) throw error;
+      // The failed slot has changed nothing: its writes reach the store after its last command.
+      this.repair();
+      this.resume();
+      await this.#run(slot, fresh);
+    }
+    await flushIfDue(this.#store);
+  }
+
+  #run(slot: Slot, command: Command): Promise<void> {
+    return new Promise((resolve, reject) => {
       this.#applied = resolve;
       this.#failed = reject;
-      this.#applier.push(slot, this.#repeated?.without(command, this.#store.ballot) ?? command);
+      this.#applier ??= this.#applierOf(this.#store);
+      this.#applier.push(slot, command);
       this.#applier.run();
     });
-    await flushIfDue(this.#store);
   }
 
   /** Recreates the applier. Call it after changing the state other than through `apply`. */
   resume(): void {
-    this.#applier = this.#applierOf(this.#store);
+    this.#applier = undefined;
   }
 
   #applierOf(store: State): Applier {
@@ -67,7 +85,7 @@ export class Replay {
       lastRevision: this.#lastRevision,
       limits: { applyCommands, applyKeys, changedKeys, leases, idempotency, unflushedBytes },
       defer: (resume) => void setImmediate(() => this.#guard(resume)),
-      onAnswer: () => undefined,
+      onAnswer: (_id, _slot, answer) => this.onAnswer(answer),
       onApplied: () => this.#applied(),
       onFailed: (error) => this.#failed(error),
       watchDisk: () => () => undefined,

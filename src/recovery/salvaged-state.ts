@@ -1,10 +1,14 @@
 /**
  * Salvages the intact items from a copy of a damaged state. This is a last resort, used only if the
- * slots it covers are in no log and no intact state. There is no way to tell which records are
- * missing or outdated.
+ * slots it covers are in no log and no intact state. Records may be missing or outdated, so the
+ * result needs a repair (kv/soundness, doubtful-rights.ts).
  */
+import type { Key } from '../kv/key.ts';
 import type { Database } from '../storage/database/database.ts';
+import { readRevisionSpans } from '../storage/engine/history.ts';
+import { SalvageLoss } from '../storage/engine/salvage-loss.ts';
 import { salvageEngine } from '../storage/engine/salvage.ts';
+import { run } from '../storage/engine/task.ts';
 import { salvageRecords } from '../storage/legacy-store/legacy-items.ts';
 import type { StateIdentity, StateMeta } from '../storage/state/state-meta.ts';
 import { completeManifest, type WholeState } from './surviving-state.ts';
@@ -19,18 +23,47 @@ export interface DamagedState {
 export interface SalvagedState extends WholeState {
   /** A description of each damaged record. */
   readonly leftOut: readonly string[];
+  readonly loss: Loss;
+}
+
+interface Loss extends Pick<SalvageLoss, 'blindUpTo' | 'hasCheckpoint'> {
+  readonly keys: ReadonlySet<Key>;
+  /** No change of access control that may be lost is older than this cluster time. */
+  readonly blindFromMs: number;
+  /** Whether such a change may have come with the state, from a peer or an earlier cluster. */
+  readonly mayBeImported: boolean;
 }
 
 /** Salvages a state and lists its damage. Rejects with a `StorageError` if it is unreadable. */
 export async function salvageState(damaged: DamagedState): Promise<SalvagedState> {
   const { database, identity, meta } = damaged;
   const head = completeManifest(database);
-  const salvage = (onDamaged: (description: string) => void) =>
+  const salvage = (onDamaged: (description: string) => void, loss?: SalvageLoss) =>
     head === undefined
-      ? salvageRecords(database, onDamaged)
-      : salvageEngine(database, head, onDamaged);
+      ? salvageRecords(database, onDamaged, loss?.keys)
+      : salvageEngine(database, head, onDamaged, loss);
   const leftOut: string[] = [];
-  const trial = salvage((description) => leftOut.push(description));
+  const found = new SalvageLoss();
+  const trial = salvage((description) => leftOut.push(description), found);
   while ((await trial.next()).done !== true);
-  return { identity, meta, leftOut, items: () => salvage(() => undefined) };
+  // A legacy store whose records are all intact has lost some as a whole, of any revision.
+  const isBlind = head === undefined && leftOut.length === 0;
+  const loss = {
+    keys: found.keys,
+    hasCheckpoint: found.hasCheckpoint,
+    blindUpTo: isBlind ? meta.revision : found.blindUpTo,
+    blindFromMs: head === undefined ? 0 : await timeBefore(database, found.blindFrom),
+    mayBeImported: head === undefined || head.source !== undefined || found.predatesCluster,
+  };
+  return { identity, meta, leftOut, loss, items: () => salvage(() => undefined) };
+}
+
+/** The cluster time of a change before this offset, or 0 if the history has none. */
+function timeBefore(database: Database, offset: number): Promise<number> {
+  return new Promise((resolve) => {
+    run(database, readRevisionSpans(database), (outcome) => {
+      const spans = 'error' in outcome ? [] : outcome.result;
+      resolve(spans.findLast((span) => span.offset + span.length <= offset)?.timeMs ?? 0);
+    });
+  });
 }

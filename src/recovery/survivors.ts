@@ -25,11 +25,18 @@ export interface ReadSurvivor extends Survivor {
   readonly problems: readonly string[];
 }
 
+interface Salvage {
+  readonly state: SalvagedState;
+  readonly directory: SurvivingDirectory;
+}
+
 export interface SurvivorsRead {
   /** The most advanced usable state. If there is none, recovery starts at the logs' first slot. */
   readonly best: WholeState | undefined;
   /** Descriptions of the damaged records omitted from `best`; `undefined` if it is intact. */
   readonly leftOut: readonly string[] | undefined;
+  /** If `best` is damaged: what is left of it, and where it is from. */
+  readonly salvage?: Salvage;
   readonly evidence: Evidence;
   readonly survivors: readonly ReadSurvivor[];
 }
@@ -59,8 +66,9 @@ export async function readSurvivors(
   directories: readonly SurvivingDirectory[],
 ): Promise<SurvivorsRead> {
   const read = await readAbove(directories, bestOf(directories));
-  const rest = await restOf(directories, read);
-  return rest === undefined ? read : readAbove(directories, rest, rest.leftOut);
+  const salvage = await restOf(directories, read);
+  if (salvage === undefined) return read;
+  return { ...(await readAbove(directories, salvage.state, salvage.state.leftOut)), salvage };
 }
 
 async function readAbove(
@@ -84,14 +92,15 @@ async function readAbove(
 async function restOf(
   directories: readonly SurvivingDirectory[],
   { evidence }: SurvivorsRead,
-): Promise<SalvagedState | undefined> {
+): Promise<Salvage | undefined> {
   const [furthest] = directories
-    .flatMap(({ damaged }) => damaged)
+    .flatMap((directory) => directory.damaged.map((state) => ({ directory, ...state })))
     .toSorted((a, b) => b.meta.appliedUpTo - a.meta.appliedUpTo);
   if (furthest === undefined) return undefined;
   for (const { from, verdict } of judge(evidence)) {
     if (from > furthest.meta.appliedUpTo) return undefined;
-    if (verdict === 'lost') return salvageState(furthest);
+    if (verdict === 'lost')
+      return { state: await salvageState(furthest), directory: furthest.directory };
   }
   return undefined;
 }

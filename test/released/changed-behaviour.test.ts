@@ -59,6 +59,13 @@
  * - `synod watch` passed on an inherited `SYNOD_VALUE` (test/processes/command.test.ts).
  * - Clock and disk faults reported success without taking effect (test/dev/shim/preload.test.ts).
  *
+ * Results of 0.6.0 in repairs:
+ * - `recover` and restores kept records that contradicted each other, and revoked rights
+ *   (test/recovery/damaged-records.test.ts). `verify --replay` passed such a state
+ *   (test/processes/unsound-state.test.ts).
+ * - `undo` and `rollback` brought released etcd locks back, and stopped at a full quota
+ *   (test/cli/undo-features.test.ts).
+ *
  * Results of 0.6.0 on the etcd port:
  * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/listener/go-client.test.ts).
  * - Half-closed streams without a watch used up the limit of streams (test/etcd/stream-consumers.test.ts).

@@ -2,6 +2,7 @@
 import type { ConfigSources } from '../../config/setting-sources.ts';
 import { loadOwnMember, type OwnMember } from '../../config/sole-member.ts';
 import { UsageError } from '../../process/exit-status.ts';
+import { printable } from '../../process/terminal-text.ts';
 import type { NewCluster } from '../../storage/directory/new-cluster.ts';
 
 /** The instruction printed for the operator once the new cluster exists. */
@@ -41,7 +42,19 @@ export function warningsOn({ config, replicaId }: OwnMember, made: NewCluster): 
   return [...warnings, ...dataWarnings(made)].map((warning) => `warning: ${warning}\n`).join('');
 }
 
+export function repairWarnings(repairs: NewCluster['repairs']): readonly string[] {
+  return [...new Set(repairs.map(({ problem, remedy }) => printable(`${problem}: ${remedy}`)))];
+}
+
 /** The warnings that every kind of restore gives. */
-export function dataWarnings({ hasCredentials, isClockBehind }: NewCluster): readonly string[] {
-  return [...(hasCredentials ? [ACCESS_WARNING] : []), ...(isClockBehind ? [CLOCK_WARNING] : [])];
+export function dataWarnings({
+  hasCredentials,
+  isClockBehind,
+  repairs,
+}: NewCluster): readonly string[] {
+  return [
+    ...repairWarnings(repairs),
+    ...(hasCredentials ? [ACCESS_WARNING] : []),
+    ...(isClockBehind ? [CLOCK_WARNING] : []),
+  ];
 }

@@ -74,7 +74,8 @@ export async function restoreReplicas(
         const open = () => withProgress(source.open(), out);
         if (source.isFile === true) await checkBackup(open());
         const made = await restoreBackup({ ...first, others, clusterId, open, ifInterrupted });
-        return { ...made, moment: revisionText(made.head.revision, source) };
+        const repairs = [...(source.repairs ?? []), ...made.repairs];
+        return { ...made, repairs, moment: revisionText(made.head.revision, source) };
       }),
     );
   } catch (thrown) {

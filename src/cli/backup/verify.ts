@@ -11,8 +11,11 @@ import {
   withDatabase,
 } from '../../backup/backup-source.ts';
 import { metered, type Reporter } from '../../backup/reporter.ts';
-import { EXIT } from '../../process/exit-status.ts';
+import type { Flaw } from '../../kv/soundness/repair-draft.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { printable } from '../../process/terminal-text.ts';
 import { fillState } from '../../storage/directory/new-state.ts';
+import { flawsOf } from '../../storage/directory/state-repair.ts';
 import type { BackupHead } from '../../storage/state/backup-file.ts';
 import {
   type ByteStream,
@@ -30,6 +33,9 @@ const OLD_PROBLEM =
   '  this is in the past: the last period reaches the end of the archive, and retention will delete the rest';
 const PRESENT_PROBLEM =
   '  the newest writes cannot be restored: move damaged files away, and restart "backup --follow"';
+const UNSOUND =
+  'a restore repairs this, and says what it drops. If the cluster still runs, a delete can stop it: restore it, or use "synod recover"';
+const NAMED_FLAWS = 10;
 
 export async function verifyBackup({
   args,
@@ -47,13 +53,28 @@ export async function verifyBackup({
   );
 }
 
-/** Loads a single backup into a temporary engine, as a restore would. */
+/** Loads a single backup into a temporary engine, as a restore would, and checks its state. */
 function loadBackup(stream: ByteStream): Promise<CheckedBackup> {
   return withBackup(stream, async ({ content, head }) => {
     const owner = { clusterId: head.clusterId, replicaId: 0, incarnation: '' };
-    await withDatabase((database) => fillState(database, owner, content));
+    const flaws = await withDatabase(async (database) =>
+      flawsOf(await fillState(database, owner, content)),
+    );
+    if (flaws.length > 0) throw new CommandError(EXIT.failed, flawText(head, flaws), [UNSOUND]);
     return { head, keys: content.keys };
   });
+}
+
+function flawText({ revision }: Pick<Position, 'revision'>, flaws: readonly Flaw[]): string {
+  const named = flaws.slice(0, NAMED_FLAWS).map(({ problem }) => printable(problem));
+  if (flaws.length > named.length) named.push(`and ${amount(flaws.length - named.length, 'more')}`);
+  return `the state of revision ${revision} is inconsistent: ${named.join('; ')}`;
+}
+
+interface ReplayFailure {
+  readonly text: string;
+  /** Whether the period can be restored, with a repair. */
+  readonly isRepairable: boolean;
 }
 
 async function verifyArchive(
@@ -66,10 +87,11 @@ async function verifyArchive(
   if (!namesOnly) archive.requireIdentity();
   const checked = await checkArchive(archive, reporter, namesOnly);
   const { periods } = checked;
-  const failures: (string | undefined)[] = [];
+  const failures: (ReplayFailure | undefined)[] = [];
   if (replays) for (const period of periods) failures.push(await replay(archive, period, reporter));
-  const problems = [...checked.problems, ...failures.filter((one) => one !== undefined)];
-  const reachesEnd = checked.reachesEnd && failures.at(-1) === undefined;
+  const problems = [...checked.problems, ...failures.flatMap((one) => one?.text ?? [])];
+  const repairable = failures.filter((one) => one?.isRepairable === true).length;
+  const reachesEnd = checked.reachesEnd && failures.at(-1)?.isRepairable !== false;
   const verified = !namesOnly && problems.length === 0;
   if (isJson) {
     const spans = periods.map(({ from, to }) => ({ from: jsonOf(from), to: jsonOf(to) }));
@@ -83,7 +105,8 @@ async function verifyArchive(
         failures[at] ? 'failed' : verdict,
       );
     for (const problem of problems) out.note(`synod: ${problem}`);
-    if (problems.length > 0) out.note(reachesEnd ? OLD_PROBLEM : PRESENT_PROBLEM);
+    if (repairable > 0) out.note(`  ${UNSOUND}`);
+    if (problems.length > repairable) out.note(reachesEnd ? OLD_PROBLEM : PRESENT_PROBLEM);
   }
   archive.requireIdentity();
   return verified ? EXIT.done : EXIT.failed;
@@ -94,14 +117,18 @@ async function replay(
   archive: Archive,
   { from, to }: Period,
   reporter: Reporter,
-): Promise<string | undefined> {
+): Promise<ReplayFailure | undefined> {
   const goal = { bases: [from], slot: to.slot, end: to, latest: to };
   try {
-    await withReplay({ archive, goal, reporter, withDatabase }, ({ open }) => checkBackup(open()));
-    return undefined;
+    return await withReplay({ archive, goal, reporter, withDatabase }, async (replayed) => {
+      await checkBackup(replayed.open());
+      const flaws = [...replayed.repairs, ...replayed.flaws()];
+      return flaws.length === 0 ? undefined : { text: flawText(to, flaws), isRepairable: true };
+    });
   } catch (error) {
     if (!(error instanceof BackupError && error.problem === 'not-restorable')) throw error;
-    return [error.message, ...error.instead.map(({ text }) => text)].join('; ');
+    const parts = [error.message, ...error.instead.map(({ text }) => text)];
+    return { text: parts.join('; '), isRepairable: false };
   }
 }
 

@@ -17,7 +17,7 @@ import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import { interruptibly } from '../../process/interruption.ts';
 import { NoRoomError } from '../../recovery/database-copy.ts';
-import { loadNewMember, NEXT_STEP, warningsOn } from '../backup/new-member.ts';
+import { loadNewMember, NEXT_STEP, repairWarnings, warningsOn } from '../backup/new-member.ts';
 import { rebuildCluster, saveAsBackup } from '../../recovery/rebuild-cluster.ts';
 import { planRecovery } from '../../recovery/plan.ts';
 import { slotLines, summaryLines, survivorLines } from './report.ts';
@@ -127,7 +127,7 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
   print([...slotLines(plan, options.slots === true), ...summaryLines(plan, read)]);
   if (options.backup !== undefined) {
     const paths = { file: options.backup, scratch: join(scratch.path, 'new') };
-    const { head, keys } = await interruptibly((ifInterrupted) =>
+    const { head, keys, repairs } = await interruptibly((ifInterrupted) =>
       saveAsBackup(read, plan, { ...paths, ifInterrupted }),
     );
     print([
@@ -135,6 +135,7 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
       `wrote ${options.backup}: ${keys.toLocaleString('en')} keys, as of revision ${head.revision}`,
       'before you restore it, make sure that the old replicas never start again',
     ]);
+    for (const warning of repairWarnings(repairs)) process.stderr.write(`warning: ${warning}\n`);
   }
   if (own === undefined) return;
   const { address, dataDir, replicaId } = own;

@@ -200,7 +200,7 @@ function encodePermission(permission: Permission): Uint8Array {
   return written((sink) => writePermission(sink, permission));
 }
 
-function decodeUser(bytes: Uint8Array): User {
+export function decodeUser(bytes: Uint8Array): User {
   return decoded(bytes, 'user', (reader) => ({
     issuedRevision: reader.readCount(),
     ...readPassword(reader),
@@ -208,7 +208,7 @@ function decodeUser(bytes: Uint8Array): User {
   }));
 }
 
-function decodeRole(bytes: Uint8Array): Role {
+export function decodeRole(bytes: Uint8Array): Role {
   return decoded(bytes, 'role', (reader) => readList(reader, readPermission));
 }
 

@@ -7,6 +7,7 @@ import { valueLength } from '../item.ts';
 import type { Key } from '../key.ts';
 import type { LeaseId, Lifetime } from '../lifetime.ts';
 import type { Pausable } from '../pausable.ts';
+import { UnsoundStateError } from '../soundness/unsound-state.ts';
 import { systemItem } from '../system-records.ts';
 import {
   decodeLease,
@@ -128,6 +129,7 @@ export class LeaseDraft {
   /** Deletes a lease's record and its expiry index entry. The caller deletes its keys. */
   forget(id: LeaseId, { untilMs }: Lease): void {
     const { last, leases } = this.counters;
+    if (leases === 0) throw new UnsoundStateError('the count of leases is too low');
     this.set(LEASE_COUNTERS, encodeLeaseCounters({ leases: leases - 1, last }));
     this.delete(leaseKey(id));
     this.delete(leaseDueKey(untilMs, id));
@@ -154,7 +156,8 @@ export class LeaseDraft {
   /** Adjusts a lease's key count by `added`. */
   countKeys(id: LeaseId, added: number): void {
     const lease = this.lease(id);
-    if (lease === undefined) throw new Error(`key is attached to missing lease ${id}`);
+    if (lease === undefined) throw new UnsoundStateError(`a key has lost its lease ${id}`);
+    if (lease.keys + added < 0) throw new UnsoundStateError(`lease ${id} counts too few keys`);
     this.setLease(id, { ...lease, keys: lease.keys + added });
   }
 

@@ -63,9 +63,10 @@ const ENDINGS: readonly (Ending | undefined)[] = [undefined, 'expired', 'revoked
 export const NUMBER_BYTES = 8;
 const LENGTH_BYTES = 2;
 const BYTE = 256;
-const LEASES = systemKey('l');
-const HELD = systemKey('k');
-const DUES = systemKey('d');
+export const LEASES = systemKey('l');
+export const HELD = systemKey('k');
+export const DUES = systemKey('d');
+export const WAITERS = systemKey('w');
 const LEASE_TAG = 'l';
 const KEY_TAG = 'k';
 
@@ -141,8 +142,12 @@ export function waitersRange(name: Key): KeyRange {
   return { start, end: start + '\xff'.repeat(NUMBER_BYTES) };
 }
 
+export function lockOfWaiter(waiter: Key): Key {
+  return waiter.slice(WAITERS.length + LENGTH_BYTES, -NUMBER_BYTES);
+}
+
 function waitersOf(name: Key): Key {
-  return systemKey(`w${numberText(name.length).slice(NUMBER_BYTES - LENGTH_BYTES)}${name}`);
+  return WAITERS + numberText(name.length).slice(NUMBER_BYTES - LENGTH_BYTES) + name;
 }
 
 export function encodeLease(lease: Lease): Uint8Array {

@@ -5,6 +5,7 @@ import type { CommandId } from '../command-id.ts';
 import type { Key } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
 import type { Operation } from '../operation.ts';
+import { UnsoundStateError } from '../soundness/unsound-state.ts';
 import { unreachable } from '../unreachable.ts';
 import { loaded } from '../used-values.ts';
 import { LeaseDraft, livingLease, lockOf } from './lease-draft.ts';
@@ -202,6 +203,7 @@ function* dequeue(
 
 function heldBy(draft: LeaseDraft, lock: Lock | undefined): Unrevised {
   const lease = lock === undefined ? undefined : draft.lease(lock.lease);
-  if (lock === undefined || lease === undefined) throw new Error('lock or its lease is missing');
+  if (lock === undefined || lease === undefined)
+    throw new UnsoundStateError('a lock has lost its lease');
   return { type: 'lockHeld', fence: lock.fence, lease: lock.lease, ttlMs: lease.ttlMs };
 }

@@ -119,6 +119,6 @@ function exceeded(quota: Quota, after: Usage, revision: number): QuotaExceeded |
   return undefined;
 }
 
-function bytesOf(key: Key, item: Item | undefined): number {
+export function bytesOf(key: Key, item: Item | undefined): number {
   return item === undefined ? 0 : key.length + valueLength(item);
 }

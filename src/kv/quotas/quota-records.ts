@@ -11,6 +11,7 @@ import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, written } from '../bytes.ts';
 import type { Item } from '../item.ts';
 import type { Key } from '../key.ts';
+import { UnsoundStateError } from '../soundness/unsound-state.ts';
 import { systemItem, systemKey } from '../system-records.ts';
 import {
   MAX_QUOTA_PREFIX_BYTES,
@@ -23,7 +24,7 @@ import {
 
 type Items = Pick<View, 'item'>;
 
-const PREFIXES_KEY = systemKey('P');
+export const PREFIXES_KEY = systemKey('P');
 const QUOTAS = systemKey('Q');
 
 export function quotaKey(prefix: Key): Key {
@@ -38,23 +39,34 @@ export function prefixOfQuotaKey(key: Key): Key | undefined {
 /** Loads all quotas from the store. Storage errors propagate. */
 export function readQuotas(store: Items): Quotas {
   const quotas = new Map<Key, Quota>();
-  const prefixes = store.item(PREFIXES_KEY);
-  if (prefixes === undefined) return quotas;
-  const reader = new ByteReader(prefixes.value, 'list of quotas');
-  for (let left = reader.readCount(); left > 0; left -= 1) {
-    const prefix = reader.readString(MAX_QUOTA_PREFIX_BYTES);
-    const item = store.item(quotaKey(prefix)) ?? reader.refuse('a listed quota has no record');
+  for (const prefix of prefixesIn(store)) {
+    const item = store.item(quotaKey(prefix));
+    if (item === undefined) throw new UnsoundStateError('a listed quota has no record');
     quotas.set(prefix, decodeQuota(prefix, item));
   }
-  reader.finish();
   return quotas;
 }
 
-export function prefixesWrite(view: Items, prefixes: readonly Key[], revision: number): Write {
-  const value = written((sink) => {
+export function prefixesIn(store: Items): readonly Key[] {
+  const list = store.item(PREFIXES_KEY);
+  if (list === undefined) return [];
+  const reader = new ByteReader(list.value, 'list of quotas');
+  const prefixes: Key[] = [];
+  for (let left = reader.readCount(); left > 0; left -= 1)
+    prefixes.push(reader.readString(MAX_QUOTA_PREFIX_BYTES));
+  reader.finish();
+  return prefixes;
+}
+
+export function encodePrefixes(prefixes: readonly Key[]): Uint8Array {
+  return written((sink) => {
     sink.writeCount(prefixes.length);
     for (const prefix of prefixes.toSorted()) sink.writeString(prefix);
   });
+}
+
+export function prefixesWrite(view: Items, prefixes: readonly Key[], revision: number): Write {
+  const value = encodePrefixes(prefixes);
   return { key: PREFIXES_KEY, item: systemItem(view.item(PREFIXES_KEY), value, revision) };
 }
 
@@ -65,12 +77,17 @@ export function quotaWrite(
   revision: number,
 ): Write {
   const key = quotaKey(quota.prefix);
-  const value = written((sink) => {
-    writeLimits(sink, quota);
+  if (usage.keys < 0 || usage.bytes < 0)
+    throw new UnsoundStateError('a quota counts less than its prefix has');
+  return { key, item: systemItem(view.item(key), encodeQuota(quota, usage), revision) };
+}
+
+export function encodeQuota(limits: QuotaLimits, usage: Usage): Uint8Array {
+  return written((sink) => {
+    writeLimits(sink, limits);
     sink.writeCount(usage.keys);
     sink.writeCount(usage.bytes);
   });
-  return { key, item: systemItem(view.item(key), value, revision) };
 }
 
 export function decodeQuota(prefix: Key, { value }: Item): Quota {

@@ -11,6 +11,7 @@ import { ByteReader, ByteWriter, countLength } from '../bytes.ts';
 import { valueLength } from '../item.ts';
 import type { Key } from '../key.ts';
 import { NUMBER_BYTES, numberIn, numberText } from '../leases/lease-records.ts';
+import { UnsoundStateError } from '../soundness/unsound-state.ts';
 import { systemKey } from '../system-records.ts';
 import { loaded } from '../used-values.ts';
 import {
@@ -25,7 +26,7 @@ const MAX_DUE = 8;
 
 export const QUEUE_COUNTERS: Key = systemKey('c');
 const RECORDS: Key = systemKey('o');
-const QUEUE: Key = systemKey('q');
+export const QUEUE: Key = systemKey('q');
 
 interface Counters {
   readonly entries: number;
@@ -72,6 +73,7 @@ export function* insertIntoQueue(
   const dueMs = nextMs ?? (due.length === 0 && entries > 0 ? counters.dueMs : own.untilMs);
   entries += 1;
   bytes += own.key.length + own.encoded.length;
+  if (entries < 0 || bytes < 0) throw new UnsoundStateError('stored responses are not counted');
   changes.push(
     [queuedRecordKey(own.key), own.encoded],
     [queueKey(own.untilMs, own.key), new Uint8Array()],
@@ -118,14 +120,14 @@ function* headOfQueue(
   return { due, nextMs: next === undefined ? undefined : untilOf(next) };
 }
 
-function countersOf(view: Pick<View, 'item'>): Counters {
+export function countersOf(view: Pick<View, 'item'>): Counters {
   const item = view.item(QUEUE_COUNTERS);
   if (item === undefined) return NO_COUNTERS;
   const reader = new ByteReader(item.value, 'counters');
   return { entries: reader.readCount(), bytes: reader.readCount(), dueMs: reader.readCount() };
 }
 
-function encodeCounters({ bytes, dueMs, entries }: Counters): Uint8Array {
+export function encodeCounters({ bytes, dueMs, entries }: Counters): Uint8Array {
   const length = countLength(entries) + countLength(bytes) + countLength(dueMs);
   const writer = new ByteWriter(length);
   writer.writeCount(entries);
@@ -134,11 +136,11 @@ function encodeCounters({ bytes, dueMs, entries }: Counters): Uint8Array {
   return writer.finish();
 }
 
-function queueKey(untilMs: number, key: string): Key {
+export function queueKey(untilMs: number, key: string): Key {
   return QUEUE + numberText(untilMs) + key;
 }
 
-function keyOfQueued(queued: Key): string {
+export function keyOfQueued(queued: Key): string {
   return queued.slice(QUEUE.length + NUMBER_BYTES);
 }
 

@@ -15,6 +15,7 @@ import { ByteReader, ByteWriter, countLength, stringLength } from '../bytes.ts';
 import { valueLength } from '../item.ts';
 import { type Key, MAX_KEY_BYTES } from '../key.ts';
 import { numberText } from '../leases/lease-records.ts';
+import { UnsoundStateError } from '../soundness/unsound-state.ts';
 import { systemKey } from '../system-records.ts';
 import { loaded } from '../used-values.ts';
 import type { Insertion, NewResponse, RecordChange } from './stored-response.ts';
@@ -30,7 +31,7 @@ const GENERATIONS = 10;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
-interface Generation {
+export interface Generation {
   /** The cluster time by which all responses in the generation have expired. */
   readonly endMs: number;
   entries: number;
@@ -96,6 +97,7 @@ export function* insertIntoGeneration(
     if (generation.endMs === endMs) {
       generation.entries += replaced === undefined ? 1 : 0;
       generation.bytes += record.length - valueLength(replaced);
+      if (generation.bytes < 0) throw new UnsoundStateError('stored responses are not counted');
     }
     entries += generation.entries;
     bytes += generation.bytes;
@@ -134,6 +136,12 @@ function* resolveCollision(view: View, shortKey: Key, key: string): Applying<Key
   return shortKey + key;
 }
 
+/** The response in a record, which follows its idempotency key. */
+export function responseIn(record: Uint8Array): Uint8Array {
+  const key = new ByteReader(record, 'stored response').readString(MAX_KEY_BYTES);
+  return record.subarray(stringLength(key));
+}
+
 function prefixOf(endMs: number): Key {
   return GENERATION_RECORDS.start + numberText(endMs);
 }
@@ -146,7 +154,7 @@ function fingerprintOf(key: string): string {
 }
 
 /** Reads the list of generations. It is sorted oldest first, as cluster time never goes back. */
-function generationsOf(view: Pick<View, 'item'>): Generation[] {
+export function generationsOf(view: Pick<View, 'item'>): Generation[] {
   const item = view.item(GENERATION_LIST);
   if (item === undefined) return [];
   const reader = new ByteReader(item.value, 'response generations');
@@ -159,9 +167,13 @@ function generationsOf(view: Pick<View, 'item'>): Generation[] {
 }
 
 function listChange(generations: readonly Generation[]): RecordChange {
+  return [GENERATION_LIST, encodeGenerations(generations)];
+}
+
+export function encodeGenerations(generations: readonly Generation[]): Uint8Array {
   const counts: number[] = [];
   for (const { bytes, endMs, entries } of generations) counts.push(endMs, entries, bytes);
   const writer = new ByteWriter(counts.reduce((sum, count) => sum + countLength(count), 0));
   for (const count of counts) writer.writeCount(count);
-  return [GENERATION_LIST, writer.finish()];
+  return writer.finish();
 }

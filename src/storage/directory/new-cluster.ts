@@ -8,6 +8,7 @@ import { existsSync, lchownSync, readdirSync, rmdirSync, rmSync, statSync } from
 import { dirname, join, resolve } from 'node:path';
 import { readAccess } from '../../kv/access/access-records.ts';
 import { encodeLastBackup, LAST_BACKUP_KEY } from '../../kv/last-backup.ts';
+import type { Flaw } from '../../kv/soundness/repair-draft.ts';
 import { assert } from '../../paxos/assert.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -26,6 +27,7 @@ import type { StateIdentity } from '../state/state-meta.ts';
 import { continueWith, flushState, replaceItem } from './new-state.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { markFinished, refuseUnfinished, UNFINISHED } from './directory-marks.ts';
+import { repairState } from './state-repair.ts';
 import { compactAll, type FirstRevision, firstRevision, skipNumbers } from './unused-numbers.ts';
 
 export interface NewReplica {
@@ -54,6 +56,8 @@ export interface NewCluster extends FirstRevision {
   readonly isGuarded: boolean;
   /** Whether the state has tokens or users. */
   readonly hasCredentials: boolean;
+  /** What was wrong with the state, and has been repaired. */
+  readonly repairs: readonly Flaw[];
 }
 
 type Fill = (database: Database, identity: StateIdentity) => Promise<Engine>;
@@ -147,6 +151,7 @@ export async function fillDirectory(
   directory.noteLevel(NEWEST_LEVEL);
   const engine = await fill(state, { clusterId: membership.clusterId, replicaId, incarnation });
   const { appliedUpTo } = engine;
+  const repairs = repairState(engine);
   const { isClockBehind, revision } = firstRevision(engine.revision, nowMs);
   skipNumbers(engine, revision);
   compactAll(engine);
@@ -158,7 +163,7 @@ export async function fillDirectory(
   if (stored.type === 'refused') throw new StorageError(stored.reason);
   const { isOn, tokens, users } = readAccess(engine);
   const access = { isGuarded: isOn === true, hasCredentials: tokens.size + users.size > 0 };
-  return { membership, appliedUpTo, revision, isClockBehind, ...access };
+  return { membership, appliedUpTo, revision, isClockBehind, repairs, ...access };
 }
 
 /**

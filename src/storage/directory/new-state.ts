@@ -1,4 +1,5 @@
 /** Builds a new cluster's state in the current storage engine, whatever the source's format. */
+import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { systemItem } from '../../kv/system-records.ts';
 import type { Database } from '../database/database.ts';
@@ -51,12 +52,24 @@ export function replaceItem(
   key: Key,
   change: (before: Uint8Array | undefined) => Uint8Array,
 ): void {
-  const { waiting } = meta;
   const before = engine.item(key);
-  engine.importItem(key, systemItem(before, change(before?.value), meta.revision));
-  // Drop any deferred write of this key, which would overwrite it at the next revision.
+  replaceItems(engine, meta, [[key, systemItem(before, change(before?.value), meta.revision)]]);
+}
+
+/** Like `replaceItem`, for any items. `undefined` removes one. */
+export function replaceItems(
+  engine: Engine,
+  meta: StateMeta,
+  items: Iterable<readonly [Key, Item | undefined]>,
+): void {
+  const { waiting } = meta;
   const writes = new Map(waiting?.writes);
-  writes.delete(key);
+  for (const [key, item] of items) {
+    if (item === undefined) engine.dropItem(key);
+    else engine.importItem(key, item);
+    // Drop any deferred write of this key, which would overwrite it at the next revision.
+    writes.delete(key);
+  }
   continueWith(engine, waiting === undefined ? meta : { ...meta, waiting: { ...waiting, writes } });
 }
 

@@ -129,6 +129,14 @@ export class Contents {
     if (before === undefined) this.appended.bytes += record.length;
   }
 
+  /** Deletes a key as of the history's oldest revision. The record is not a change event. */
+  drop(key: Key, revision: number): void {
+    const before = this.index.get(key);
+    if (before === undefined || before.isDeleted) return;
+    const { createRevision } = before;
+    this.#append({ key, revision, createRevision, item: undefined }, 0, NO_LINKS, before);
+  }
+
   #append(
     content: Content,
     role: number,

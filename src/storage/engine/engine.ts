@@ -14,6 +14,7 @@ import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
+import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -284,6 +285,23 @@ export class Engine implements State, Importer {
     );
   }
 
+  /** Lists the current keys of a range without ever pausing, so it is not for a running replica. */
+  *keysNow({ end = END_OF_KEYS, start }: KeyRange): Iterable<Key> {
+    // The index cannot encode a bound above all system keys.
+    const bound = end > END_OF_KEYS && !isSystemKey(end) ? undefined : end;
+    for (let from: Key | undefined = start; from !== undefined;) {
+      const keys: Key[] = [];
+      this.#contents.index.scan(
+        from,
+        bound,
+        this.revision,
+        (key) => keys.push(key) <= BATCH_RECORDS,
+      );
+      from = keys[BATCH_RECORDS];
+      yield* keys.slice(0, BATCH_RECORDS);
+    }
+  }
+
   page(query: PageQuery, done: PageDone): void {
     const { revision } = this;
     if (query.revision > revision) return done(undefined, { type: 'ahead', revision });
@@ -386,6 +404,11 @@ export class Engine implements State, Importer {
   /** Import step 1: adds a client or system item as of the history's oldest revision. */
   importItem(key: Key, item: Item): void {
     this.#contents.keep(key, item);
+  }
+
+  /** Removes an item outside of any revision. `endImport` must then discard the history. */
+  dropItem(key: Key): void {
+    this.#contents.drop(key, this.revision);
   }
 
   /** Import step 2: adds a later change. Changes must arrive in revision order. */

@@ -4,6 +4,7 @@
  * readable, the key is dropped. Otherwise the key keeps its earlier item, if it has one.
  */
 import type { Key } from '../../kv/key.ts';
+import { isSystemKey, unprefixed } from '../../kv/system-records.ts';
 import type { Database } from '../database/database.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 import type { PageEntry } from '../state/state.ts';
@@ -11,19 +12,22 @@ import { checkpointName, readFrame } from './checkpoint.ts';
 import { type Manifest, saltOf } from './manifest.ts';
 import type { IndexEntry } from './index/index-entry.ts';
 import { KeyIndex } from './index/key-index.ts';
-import { entryOf, hasHeader, readRecord, readRemains } from './record.ts';
+import { entryOf, hasHeader, lengthAt, readRecord, readRemains } from './record.ts';
 import { BATCH_BYTES, BATCH_RECORDS } from './record-reader.ts';
+import { SalvageLoss } from './salvage-loss.ts';
 import { type Segment, segmentName } from './segments.ts';
 import { runNow } from './task.ts';
 
 type OnDamaged = (description: string) => void;
 
+/** `loss` is complete once all items have been read. */
 export function* salvageEngine(
   database: Database,
   manifest: Manifest,
   onDamaged: OnDamaged,
+  loss = new SalvageLoss(),
 ): Generator<readonly PageEntry[], void, undefined> {
-  const index = rebuiltIndex(database, manifest, onDamaged);
+  const index = rebuiltIndex(database, manifest, onDamaged, loss);
   for (let start: Key | undefined = ''; start !== undefined;) {
     const from: Key = start;
     const items: PageEntry[] = [];
@@ -33,7 +37,7 @@ export function* salvageEngine(
       if (items.length === BATCH_RECORDS || bytes > BATCH_BYTES) start = key;
       else {
         const item = itemOf(database, manifest, entry);
-        if (item === undefined) onDamaged(damagedItem(key));
+        if (item === undefined) loss.keys.add(key);
         else items.push({ key, item });
         bytes += entry.length;
       }
@@ -41,6 +45,7 @@ export function* salvageEngine(
     });
     yield items;
   }
+  for (const key of loss.keys) onDamaged(damagedItem(key));
 }
 
 function itemOf({ files }: Database, manifest: Manifest, { length, offset }: IndexEntry) {
@@ -51,16 +56,22 @@ function itemOf({ files }: Database, manifest: Manifest, { length, offset }: Ind
   return record instanceof StorageError ? undefined : record.item;
 }
 
-function rebuiltIndex(database: Database, manifest: Manifest, onDamaged: OnDamaged): KeyIndex {
+function rebuiltIndex(
+  database: Database,
+  manifest: Manifest,
+  onDamaged: OnDamaged,
+  loss: SalvageLoss,
+): KeyIndex {
   const loaded = caught(() => loadCheckpoint(database, manifest));
   const isLoaded = !(loaded instanceof StorageError);
+  loss.hasCheckpoint = isLoaded;
   if (!isLoaded) {
     // Without the checkpoint, deleted keys may reappear: their tombstones may be gone from disk.
     const name = checkpointName(manifest.checkpoint);
     onDamaged(`the file ${name}, so keys that were deleted earlier may be back`);
   }
   const index = isLoaded ? loaded : new KeyIndex();
-  const replay = { index, lostKeys: new Set<Key>(), onDamaged, salt: saltOf(manifest) };
+  const replay = { index, loss, onDamaged, salt: saltOf(manifest) };
   for (const segment of manifest.segments) {
     const from = Math.max(0, (isLoaded ? manifest.checkpoint.from : 0) - segment.offset);
     if (from >= segment.length) continue;
@@ -68,7 +79,7 @@ function rebuiltIndex(database: Database, manifest: Manifest, onDamaged: OnDamag
     const bytes = caught(() => database.files.readNow(range));
     replaySegment(segment, bytes instanceof StorageError ? Buffer.of() : bytes, from, replay);
   }
-  for (const key of replay.lostKeys) onDamaged(damagedItem(key));
+  loss.known(manifest.meta.revision + 1);
   return index;
 }
 
@@ -83,21 +94,20 @@ function loadCheckpoint(database: Database, { checkpoint }: Manifest): KeyIndex 
 
 interface Replay {
   readonly index: KeyIndex;
-  /** Keys whose newest record is damaged. */
-  readonly lostKeys: Set<Key>;
+  readonly loss: SalvageLoss;
   readonly onDamaged: OnDamaged;
   readonly salt: number;
 }
 
 /** Replays a segment, skipping damaged records. `bytes` may be shorter than the segment. */
 function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Replay): void {
-  const { index, lostKeys, onDamaged, salt } = replay;
+  const { index, loss, onDamaged, salt } = replay;
   for (let at = from; at < segment.length;) {
     const offset = segment.offset + at;
     const record = caught(() => readRecord(bytes, at, offset, salt));
     if (!(record instanceof StorageError)) {
       index.set(record.key, entryOf(record));
-      lostKeys.delete(record.key);
+      loss.found(record, segment);
       at += record.length;
       continue;
     }
@@ -106,8 +116,12 @@ function replaySegment(segment: Segment, bytes: Buffer, from: number, replay: Re
     // Trust the salvaged key only if the record's link matches that key's index entry.
     if (remains !== undefined && index.get(remains.key)?.offset === remains.before) {
       index.delete(remains.key);
-      lostKeys.add(remains.key);
-    } else {
+      loss.keys.add(remains.key);
+      at += lengthAt(bytes, at);
+    }
+    // The damage may go on beyond a record whose key is known.
+    if (at < end) {
+      loss.gapAt(offset);
       onDamaged(`the records from byte ${at} to ${end} of the file ${segmentName(segment)}`);
     }
     at = end;
@@ -130,5 +144,7 @@ function nextHeader(
 }
 
 function damagedItem(key: Key): string {
+  if (isSystemKey(key))
+    return `damaged record: the internal record ${JSON.stringify(unprefixed(key))}`;
   return `damaged record: the item of key ${JSON.stringify(key)}`;
 }

@@ -1,4 +1,5 @@
 /** Extracts the current items from the records of a legacy store. */
+import type { Key } from '../../kv/key.ts';
 import type { Database, Entry } from '../database/database.ts';
 import { bytesAfter } from '../database/scans.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
@@ -33,10 +34,11 @@ export class LegacyItems implements ItemDecoder {
   }
 }
 
-/** The items of a damaged state that are still intact. */
+/** The items of a damaged state that are still intact. Adds the other keys to `lostKeys`. */
 export async function* salvageRecords(
   database: Database,
   onDamaged: (description: string) => void,
+  lostKeys?: Set<Key>,
 ): AsyncGenerator<readonly PageEntry[], void, undefined> {
   const items = new LegacyItems();
   for (let gte: Uint8Array | undefined = FIRST_ITEM_KEY; gte !== undefined;) {
@@ -45,6 +47,7 @@ export async function* salvageRecords(
       const found = caught(() => items.take(entry));
       if (!(found instanceof StorageError)) return found ?? [];
       onDamaged(found.message);
+      if (isCurrentItem(entry[0])) caught(() => lostKeys?.add(itemPlaceOf(entry[0]).key));
       return [];
     });
     const [last] = entries.at(-1) ?? [];

@@ -33,6 +33,7 @@ import { areSameQuotas } from './model/quota-model.ts';
 import { isEngine } from './engine-files.ts';
 import { violate } from './invariant.ts';
 import { rankOf } from './ranks.ts';
+import { SoundState } from './sound-state.ts';
 import type { WholeLog } from './learners.ts';
 
 /** A restart checks this many slots again that had been checked before. */
@@ -64,6 +65,7 @@ export class ReplicaStates {
   readonly #systemKeys = new Set<string>();
   /** The hash of the system items, as first seen after each slot. */
   readonly #systems = new Map<Slot, ContentHash>();
+  readonly #sound = new SoundState();
   #highestApplied: Slot = 0;
 
   constructor(log: ChosenLog, whole: WholeLog) {
@@ -209,7 +211,7 @@ export class ReplicaStates {
     }
     this.#checkQuotas(id, state);
     this.#checkSystem(id, slot, state.system);
-    if (isSame && isSameHash(state.hash, result.hash)) return;
+    if (isSame && isSameHash(state.hash, result.hash)) return this.#sound.apply(change);
     violate('I12: all replicas have the same state after a slot', where(id, slot));
   }
 

@@ -5,7 +5,9 @@
 import { DEFAULT_LEASE_LIMITS } from '../../../../../src/kv/leases/lease-operations.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../../../src/kv/idempotency.ts';
 import { describe, expect, test } from 'vitest';
+import { heldKey } from '../../../../../src/kv/leases/lease-records.ts';
 import type { Operation } from '../../../../../src/kv/operation.ts';
+import { systemItem } from '../../../../../src/kv/system-records.ts';
 import type { AcceptorLog } from '../../../../../src/storage/log/acceptor-log.ts';
 import { MemoryDatabase } from '../../../memory-storage/memory-database.ts';
 import { openStateStore } from '../../../../../src/storage/state/state-recovery.ts';
@@ -222,4 +224,15 @@ describe('a store', () => {
     choose(story.proposals, proposalOf(1, FIRST, command), proposalOf(2, FIRST, command));
     expect(violated(() => void story.log.resultOf(2))).toBe('I14');
   });
+});
+
+test('I32: a record that all replicas have is a violation if it contradicts the others', () => {
+  const { store, story } = twoSlots();
+  const change = story.changeOf(1);
+  const stray = { key: heldKey(7, 'k1'), item: systemItem(undefined, new Uint8Array(), 1) };
+  const revisions = change.revisions.map(({ revision, writes }) => ({
+    revision,
+    writes: [...writes, stray],
+  }));
+  expect(() => story.apply(store, { ...change, revisions })).toThrow('I32');
 });

@@ -1,0 +1,140 @@
+/**
+ * Keeps a salvage from widening a right. If the record that revoked or narrowed a token, user or
+ * role is unreadable, the salvage finds its earlier record, and the state looks sound. Only the log
+ * can tell. Where it does not reach back to the damage, every earlier right is in doubt.
+ */
+import { isAccessOperation } from '../kv/access/access-codec.ts';
+import { ACCESS_KEY, accessIn, decodeToken, tokenKey } from '../kv/access/access-records.ts';
+import { accessSteps } from '../kv/access/apply-access.ts';
+import { decodeRole, decodeUser, roleKey, userKey } from '../kv/access/user-records.ts';
+import { ROOT } from '../kv/access/users.ts';
+import { decodeBatch } from '../kv/batch-codec.ts';
+import { decodeCommand } from '../kv/command-codec.ts';
+import type { Key } from '../kv/key.ts';
+import { runToEnd } from '../kv/pausable.ts';
+import { isSwitchLost, turnAccessOn } from '../kv/soundness/access-rules.ts';
+import { type Flaw, quoted, type Records, RepairDraft } from '../kv/soundness/repair-draft.ts';
+import type { Command, Slot } from '../paxos/command.ts';
+import { isMarkedGuarded } from '../storage/directory/directory-marks.ts';
+import { replaceItems } from '../storage/directory/new-state.ts';
+import { recordsOf } from '../storage/directory/state-repair.ts';
+import type { Engine } from '../storage/engine/engine.ts';
+import type { SalvagedState } from './salvaged-state.ts';
+import type { SurvivingDirectory } from './surviving-directory.ts';
+
+export interface DoubtfulRights {
+  /** The records to drop, each with its name for the operator. */
+  readonly records: ReadonlyMap<Key, string>;
+  /** Whether access control may have been on, although the state does not say so. */
+  readonly mayBeOn: boolean;
+}
+
+/** What each kind of record grants. A record is outdated if it grants more than the log does. */
+const GRANTS = [
+  ['token', tokenKey(''), grantsOfToken],
+  ['user', userKey(''), grantsOfUser],
+  ['role', roleKey(''), decodeRole],
+] as const;
+
+/** `engine` holds the items of `salvaged`, which is from `directory`. */
+export function doubtfulRights(
+  engine: Engine,
+  salvaged: SalvagedState,
+  directory: SurvivingDirectory,
+): DoubtfulRights {
+  if (engine.contentSum === salvaged.meta.contentSum) return { records: new Map(), mayBeOn: false };
+  const found = new RepairDraft(recordsOf(engine));
+  const logged = afterAccessChanges(found.stored, appliedCommands(directory, salvaged));
+  const blindUpTo = reachesDamage(directory, salvaged) ? 0 : salvaged.loss.blindUpTo;
+  const records = new Map<Key, string>();
+  for (const [what, prefix, grantsOf] of GRANTS) {
+    for (const [key, { revision, value }] of found.under(prefix)) {
+      const expected = logged.item(key)?.value;
+      if (revision >= blindUpTo && expected && isSubset(grantsOf(value), grantsOf(expected)))
+        continue;
+      records.set(key, `the ${what} ${quoted(key.slice(prefix.length))}`);
+    }
+  }
+  // Without either record, nothing suggests that the cluster has ever used access control.
+  const lastSign = found.item(ACCESS_KEY) ?? found.item(userKey(ROOT));
+  const mayBeOn =
+    salvaged.loss.keys.has(ACCESS_KEY) ||
+    isSwitchLost(found) ||
+    accessIn(logged).isOn === true ||
+    isMarkedGuarded(directory.root) ||
+    (lastSign !== undefined && lastSign.revision < blindUpTo);
+  return { records, mayBeOn: mayBeOn && accessIn(found).isOn !== true };
+}
+
+/** Call it after the log is replayed, whose writes need these rights. Repair the state afterwards. */
+export function withdrawRights(
+  engine: Engine,
+  { mayBeOn, records }: DoubtfulRights,
+): readonly Flaw[] {
+  const draft = new RepairDraft(recordsOf(engine));
+  if (mayBeOn) turnAccessOn(draft);
+  for (const [key, name] of records) {
+    if (draft.item(key) !== undefined)
+      draft.drop(key, `a damaged record may have revoked or narrowed ${name}`);
+  }
+  replaceItems(engine, engine.meta, draft.changes);
+  return draft.flaws;
+}
+
+/** Applies the changes of access control again. That alters only records which had missed one. */
+function afterAccessChanges(records: Records, commands: Iterable<Command>): RepairDraft {
+  const draft = new RepairDraft(records);
+  const view = { item: (key: Key) => draft.item(key), scan: () => [] };
+  for (const command of commands) {
+    for (const bytes of command.type === 'batch' ? decodeBatch(command.bytes) : []) {
+      const { operation } = decodeCommand(bytes);
+      if (!isAccessOperation(operation)) continue;
+      const { writes } = runToEnd(accessSteps(view, operation, records));
+      for (const { item, key } of writes) draft.changes.set(key, item);
+    }
+  }
+  return draft;
+}
+
+/** The commands that the damaged state had applied, as far as its log still has them. */
+function* appliedCommands(
+  directory: SurvivingDirectory,
+  { meta }: SalvagedState,
+): Iterable<Command> {
+  const log = directory.log?.whole?.log;
+  if (log === undefined) return;
+  for (let slot = firstLogged(directory); slot <= meta.appliedUpTo; slot += 1) {
+    const proposal = log.get(slot);
+    if (proposal !== undefined) yield proposal.command;
+  }
+}
+
+function firstLogged({ installedUpTo, log }: SurvivingDirectory): Slot {
+  return Math.max(installedUpTo, log?.whole?.log.floor ?? Infinity) + 1;
+}
+
+/** Whether the log has every command whose records may be unreadable. */
+function reachesDamage(directory: SurvivingDirectory, { loss, meta }: SalvagedState): boolean {
+  const first = firstLogged(directory);
+  const isRestored = !loss.mayBeImported && (directory.genesis?.epoch ?? 1) > 1;
+  if (isRestored && meta.appliedUpTo === meta.base) return true;
+  const log = directory.log?.whole?.log;
+  if (first > meta.appliedUpTo || log?.get(meta.appliedUpTo) === undefined) return false;
+  if (isRestored && first === meta.base + 1) return true;
+  return (log.get(first)?.command.timeMs ?? Infinity) < loss.blindFromMs;
+}
+
+function grantsOfToken(record: Uint8Array): readonly unknown[] {
+  const { hash, ratePerSecond, rules } = decodeToken(record);
+  return [hash, ratePerSecond, ...rules];
+}
+
+function grantsOfUser(record: Uint8Array): readonly unknown[] {
+  const { password, roles } = decodeUser(record);
+  return [password, ...roles];
+}
+
+function isSubset(some: readonly unknown[], all: readonly unknown[]): boolean {
+  const known = new Set(all.map((one) => JSON.stringify(one)));
+  return some.every((one) => known.has(JSON.stringify(one)));
+}
