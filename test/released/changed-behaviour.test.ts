@@ -67,6 +67,13 @@
  *   (test/replica/membership/rejoin-settings.test.ts).
  * - A recorded request between replicas was carried out again (test/transport/replay-guard.test.ts).
  *
+ * Results of 0.6.0 in repairs:
+ * - `recover` and restores kept records that contradicted each other, and revoked rights
+ *   (test/recovery/damaged-records.test.ts). `verify --replay` passed such a state
+ *   (test/processes/unsound-state.test.ts).
+ * - `undo` and `rollback` brought released etcd locks back, and stopped at a full quota
+ *   (test/cli/undo-features.test.ts).
+ *
  * Results of 0.6.0 on the etcd port:
  * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/listener/go-client.test.ts).
  * - Half-closed streams without a watch used up the limit of streams (test/etcd/stream-consumers.test.ts).
