@@ -8,6 +8,7 @@ import { runMatrix } from '../test/harness/torture/matrix-run.ts';
 import { matrixSummary, matrixTable } from '../test/harness/torture/matrix-table.ts';
 import { readOptions, type TortureOptions } from '../test/harness/torture/options.ts';
 import { requestedRun } from '../test/harness/torture/plan.ts';
+import { productionCell } from '../test/harness/torture/production/profile.ts';
 import { describeTried } from '../test/harness/torture/summary.ts';
 import { WORKLOADS } from '../test/harness/torture/workloads/catalogue.ts';
 
@@ -27,8 +28,20 @@ async function run(options: TortureOptions): Promise<number> {
     return (await runControls(options, say)) ? STATUS.asExpected : STATUS.notAsExpected;
   }
   const { seed, replicas, network, keepsData, etcd, roundTripMs, readLeaseMs } = options;
-  const cell = { ...requestedRun(options), seed, replicas, network, keepsData, etcd };
-  const tried = await tryCell({ ...cell, roundTripMs, readLeaseMs }, say);
+  const cell = {
+    ...requestedRun(options),
+    seed,
+    replicas,
+    network,
+    keepsData,
+    etcd,
+    roundTripMs,
+    readLeaseMs,
+  };
+  const tried = await tryCell(
+    options.profile === 'production' ? productionCell(options) : cell,
+    say,
+  );
   say(describeTried(tried));
   if (tried.verdict.skipped !== null) return STATUS.skipped;
   return tried.verdict.result === 'green' ? STATUS.asExpected : STATUS.notAsExpected;

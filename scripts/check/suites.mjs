@@ -101,7 +101,12 @@ export const SUITES = {
   torture: {
     proves: 'clients see a linearizable store under random faults',
     tools: ['gcc', 'ip'],
-    steps: [folder('torture'), tagged('torture'), script('torture --profile quick')],
+    steps: [
+      folder('torture'),
+      tagged('torture'),
+      script('torture --profile quick'),
+      script('torture --profile production'),
+    ],
   },
   compatibility: {
     proves: "etcd's clients and Kubernetes work, and data arrives from etcd and Consul",

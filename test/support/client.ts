@@ -34,7 +34,8 @@ export class KvClient extends ReplicaClient {
   readonly #headers: Request['headers'];
 
   constructor(replica: number, url: string, access?: Access) {
-    super(replica, url, access ? TLS_REQUEST_LIMIT_MS : REQUEST_LIMIT_MS, CONNECTIONS, access?.ca);
+    const limitMs = access ? TLS_REQUEST_LIMIT_MS : REQUEST_LIMIT_MS;
+    super(replica, url, { limitMs, connections: CONNECTIONS, credentials: { ca: access?.ca } });
     this.#headers = access && { authorization: `Bearer ${access.token}` };
   }
 

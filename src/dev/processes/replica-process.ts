@@ -81,7 +81,7 @@ export class ReplicaProcess {
   get etcdUrl(): string {
     const { etcdPort, host, id } = this.plan;
     if (etcdPort === undefined) throw new Error(`replica ${id} does not have an etcd port`);
-    return `http://${host}:${etcdPort}`;
+    return `${new URL(this.clientUrl).protocol}//${host}:${etcdPort}`;
   }
 
   /** The running process, or the last one. */

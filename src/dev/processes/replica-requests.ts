@@ -28,6 +28,11 @@ export function useCredentials({ tls, token }: Credentials, onRefused?: () => vo
   used.send = fetchWith({ ca: cert, cert, key: fileText(readFileSync(tls.keyFile)) });
 }
 
+/** Sets the process-wide credentials for a cluster whose replicas each have their own certificate. */
+export function useAuthority(ca: string, token: string): void {
+  used = { token, send: fetchWith({ ca }) };
+}
+
 /** Sends an API request once. The client library would instead retry until its timeout. */
 export function sendOnce(
   clientUrl: string,

@@ -10,6 +10,7 @@ import {
   type IncomingHttpHeaders,
 } from 'node:http2';
 import { destroySoon, resetSoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
+import { authorizationOf, type Credentials, trustOf } from './credentials.ts';
 import { decodeResponse, encodeRequest, type Rpc, RPCS } from './rpcs.ts';
 import {
   CONNECT_MS,
@@ -39,10 +40,12 @@ interface RawCall {
 export class GrpcWire implements Wire {
   readonly #url: string;
   readonly #connectsOnce: boolean;
+  readonly #credentials: Credentials;
   #session: ClientHttp2Session | undefined;
   #connected: Promise<ClientHttp2Session> | undefined;
 
-  constructor(url: string, { connectsOnce = false }: WireOptions = {}) {
+  constructor(url: string, { connectsOnce = false, credentials = {} }: WireOptions = {}) {
+    this.#credentials = credentials;
     this.#url = url;
     this.#connectsOnce = connectsOnce;
   }
@@ -101,6 +104,7 @@ export class GrpcWire implements Wire {
       ':method': 'POST',
       'content-type': 'application/grpc',
       te: 'trailers',
+      ...authorizationOf(this.#credentials),
       ...own,
     };
     try {
@@ -118,7 +122,7 @@ export class GrpcWire implements Wire {
   #connection(): Promise<ClientHttp2Session> {
     const isOver = this.#session?.closed === true || this.#session?.destroyed === true;
     if (this.#connected === undefined || (isOver && !this.#connectsOnce)) {
-      this.#session = connect(this.#url, SESSION);
+      this.#session = connect(this.#url, { ...trustOf(this.#credentials), ...SESSION });
       this.#connected = untilConnected(this.#session);
     }
     return this.#connected;

@@ -1,6 +1,7 @@
 /** etcd's API as JSON over HTTP/1.1. */
 import { buildConnector, Pool } from 'undici';
 import { z } from 'zod';
+import { authorizationOf, type Credentials, trustOf } from './credentials.ts';
 import { type Rpc, RPCS } from './rpcs.ts';
 import {
   CONNECT_MS,
@@ -23,9 +24,11 @@ const lineSchema = z.union([
 
 export class JsonWire implements Wire {
   readonly #pool: Pool;
+  readonly #credentials: Credentials;
 
-  constructor(url: string, { connectsOnce = false }: WireOptions = {}) {
-    const connect = buildConnector({ timeout: CONNECT_MS });
+  constructor(url: string, { connectsOnce = false, credentials = {} }: WireOptions = {}) {
+    this.#credentials = credentials;
+    const connect = buildConnector({ timeout: CONNECT_MS, ...trustOf(credentials) });
     let wasOpened = false;
     this.#pool = new Pool(url, {
       connections: connectsOnce ? 1 : CONNECTIONS,
@@ -41,8 +44,11 @@ export class JsonWire implements Wire {
   }
 
   async *exchange({ message, rpc, signal }: Exchange): AsyncIterable<unknown> {
-    const request = { method: 'POST', path: RPCS[rpc].jsonPath, signal } as const;
+    const headers = authorizationOf(this.#credentials);
+    const request = { method: 'POST', path: RPCS[rpc].jsonPath, headers, signal } as const;
     const response = await this.#pool.request({ ...request, body: JSON.stringify(message) });
+    // The port gave up on a new connection that stayed silent, just as the request left.
+    if (response.statusCode === 408) throw new Error(`408 ${await response.body.text()}`);
     if (response.statusCode !== 200) throw errorOf(await response.body.text());
     if (STREAMS.has(rpc)) for await (const line of linesOf(response.body)) yield resultOf(line);
     else yield jsonOf(await response.body.text());

@@ -3,6 +3,7 @@
  * request, and tells a request that was never sent from one that may have arrived. Messages have
  * the form of etcd's JSON on both wires.
  */
+import type { Credentials } from './credentials.ts';
 import type { Rpc } from './rpcs.ts';
 
 export const ETCD_APIS = ['grpc', 'json'] as const;
@@ -31,6 +32,7 @@ export interface Wire {
 export interface WireOptions {
   /** Never opens a second connection, so that all responses come from the same process. */
   readonly connectsOnce?: boolean;
+  readonly credentials?: Credentials;
 }
 
 export const CONNECT_MS = 1_000;

@@ -1,5 +1,5 @@
 /** The memory and CPU time of other processes, from /proc: `NaN` on systems without it. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
 const KIB_PER_MIB = 1024;
 const TICKS_PER_SECOND = 100;
@@ -12,6 +12,11 @@ export function residentMiB(pid: number): number {
 /** The same without mapped files, whose pages the system takes back when it needs them. */
 export function anonymousMiB(pid: number): number {
   return memoryMiB(pid, /RssAnon:\s+([0-9]+) kB/);
+}
+
+/** Includes sockets. */
+export function openFiles(pid: number): number {
+  return unlessGone(() => readdirSync(`/proc/${pid}/fd`).length) ?? Number.NaN;
 }
 
 export function processorSeconds(pid: number): number {
@@ -39,5 +44,14 @@ function statusFigure(pid: number, line: RegExp): number {
     return Number(line.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
   } catch {
     return Number.NaN;
+  }
+}
+
+/** A running process may close or delete a file, or end, at any moment. */
+export function unlessGone<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
   }
 }

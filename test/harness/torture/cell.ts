@@ -26,6 +26,7 @@ export interface Cell extends FollowerPlan {
   readonly etcd: EtcdShare;
   readonly sabotage?: ReadonlySet<string>;
   readonly needs?: Needs;
+  readonly isProduction?: boolean;
   /** Whether to keep the data of the replicas after a green run. */
   readonly keepsData: boolean;
 }

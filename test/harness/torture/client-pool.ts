@@ -21,7 +21,7 @@ export class ClientPool {
     return this.#cluster.members().map(({ id, clientUrl }) => {
       const known = this.#clients.get(id);
       if (known !== undefined) return known;
-      const client = new ReplicaClient(id, clientUrl);
+      const client = new ReplicaClient(id, clientUrl, { credentials: this.#cluster.credentials });
       client.onResponse = (response) => this.#paths.noteResponse(clientUrl, response);
       this.#clients.set(id, client);
       return client;
@@ -32,7 +32,9 @@ export class ClientPool {
   portOf(replica: number, via: EtcdApi): PortClient {
     const { etcdUrl: url } = this.#cluster.replica(replica);
     const name = `${replica} ${via}`;
-    const client = this.#ports.get(name) ?? new PortClient({ replica, url, via });
+    const client =
+      this.#ports.get(name) ??
+      new PortClient({ replica, url, via, credentials: this.#cluster.credentials });
     this.#ports.set(name, client);
     return client;
   }

@@ -6,6 +6,7 @@
  */
 import { buildConnector, Client, errors, Pool } from 'undici';
 import { z } from 'zod';
+import { authorizationOf, type Credentials, trustOf } from '../etcd-wire/credentials.ts';
 
 export interface Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -73,9 +74,16 @@ export class WrongResponse extends Error {
   override readonly name = 'WrongResponse';
 }
 
+interface ClientOptions {
+  readonly limitMs?: number;
+  readonly connections?: number;
+  readonly credentials?: Credentials;
+}
+
 export class ReplicaClient implements Respondent {
   readonly replica: number;
   readonly url: string;
+  readonly credentials: Credentials;
   /** Sees each successful response. */
   onResponse: ((response: HttpResponse) => void) | undefined;
   readonly #pool: Pool;
@@ -84,23 +92,27 @@ export class ReplicaClient implements Respondent {
   constructor(
     replica: number,
     url: string,
-    limitMs = DEFAULT_LIMIT_MS,
-    connections = CONNECTIONS,
-    ca?: string,
+    { limitMs = DEFAULT_LIMIT_MS, connections = CONNECTIONS, credentials = {} }: ClientOptions = {},
   ) {
+    const { ca } = credentials;
+    this.credentials = credentials;
     this.replica = replica;
     this.url = url;
     this.#limitMs = limitMs;
     this.#pool = new Pool(url, {
       connections,
       pipelining: 1,
-      connect: ca === undefined ? { timeout: CONNECT_MS } : { timeout: limitMs, ca },
+      connect:
+        ca === undefined ? { timeout: CONNECT_MS } : { timeout: limitMs, ...trustOf(credentials) },
       factory: (origin, options) => new Client(origin, options),
     });
   }
 
   async ask(request: Request): Promise<Outcome> {
-    const outcome = await askThrough(this.#pool, { limitMs: this.#limitMs, ...request });
+    const outcome = await askThrough(this.#pool, {
+      limitMs: this.#limitMs,
+      ...withToken(request, this),
+    });
     if (outcome.type === 'ok') this.onResponse?.(outcome);
     return outcome;
   }
@@ -121,7 +133,7 @@ export class Connection {
 
   constructor(replica: ReplicaClient) {
     this.replica = replica;
-    const connect = buildConnector({ timeout: CONNECT_MS });
+    const connect = buildConnector({ timeout: CONNECT_MS, ...trustOf(replica.credentials) });
     this.#client = new Client(replica.url, {
       connect: (options, done) => {
         if (this.#wasOpened) done(new Error('the connection is closed'), null);
@@ -132,7 +144,7 @@ export class Connection {
   }
 
   ask(request: Request): Promise<Outcome> {
-    return askThrough(this.#client, request);
+    return askThrough(this.#client, withToken(request, this.replica));
   }
 
   async close(): Promise<void> {
@@ -141,11 +153,16 @@ export class Connection {
 }
 
 /** Opens a connection of its own for the response. Resolves when the headers have arrived. */
-export async function openResponse(url: string, request: Request): Promise<Opened> {
-  const connection = new Client(url, { connect: { timeout: CONNECT_MS }, bodyTimeout: 0 });
-  const opened = await openThrough(connection, request);
+export async function openResponse(replica: ReplicaClient, request: Request): Promise<Opened> {
+  const connect = { timeout: CONNECT_MS, ...trustOf(replica.credentials) };
+  const connection = new Client(replica.url, { connect, bodyTimeout: 0 });
+  const opened = await openThrough(connection, withToken(request, replica));
   if (opened.type !== 'open') await connection.destroy();
   return opened;
+}
+
+function withToken(request: Request, { credentials }: ReplicaClient): Request {
+  return { ...request, headers: { ...authorizationOf(credentials), ...request.headers } };
 }
 
 async function openThrough(connection: Client, request: Request): Promise<Opened> {

@@ -4,9 +4,11 @@ import { type ReplicaPlan, layOutReplicas } from '../../../src/dev/processes/clu
 import type { ClusterStatus } from '../../../src/client/routes/cluster.ts';
 import { leaderByVotes } from '../../../src/dev/processes/replica-status.ts';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
-import type { Links } from '../../../src/dev/links/links.ts';
+import { Links } from '../../../src/dev/links/links.ts';
+import type { Credentials } from '../etcd-wire/credentials.ts';
 import type { Needs } from './needs.ts';
 import type { RunNetwork } from './network.ts';
+import type { Site } from './production/site.ts';
 import { TortureReplica } from './replica.ts';
 import { canMount, SmallDisk } from './small-disk.ts';
 
@@ -31,8 +33,14 @@ export class TortureCluster {
   readonly founders: readonly TortureReplica[];
   readonly links: Links;
   readonly secret: string;
+  /** Only a cluster that `synod init` has made has one. */
+  readonly site: Site | undefined;
 
-  private constructor(parts: Pick<TortureCluster, 'replicas' | 'founders' | 'links' | 'secret'>) {
+  private constructor(
+    parts: Pick<TortureCluster, 'replicas' | 'founders' | 'links' | 'secret'>,
+    site?: Site,
+  ) {
+    this.site = site;
     this.replicas = parts.replicas;
     this.founders = parts.founders;
     this.links = parts.links;
@@ -61,6 +69,20 @@ export class TortureCluster {
       return new TortureReplica(plan, wrapped, { shimFolder, disk: mountDisk(plan, needs) });
     });
     return new TortureCluster({ replicas, founders: replicas.slice(0, founders), links, secret });
+  }
+
+  /** Starts no replica. Its `links` carry nothing, because they cannot read TLS. */
+  static async at(site: Site): Promise<TortureCluster> {
+    const { replicas } = site;
+    const links = await Links.open({ host: '127.0.0.1', targets: [] });
+    return new TortureCluster(
+      { replicas, founders: replicas, links, secret: site.read('secret') },
+      site,
+    );
+  }
+
+  get credentials(): Credentials {
+    return this.site?.credentials ?? {};
   }
 
   replica(id: number): TortureReplica {
@@ -108,6 +130,7 @@ export class TortureCluster {
   async close(): Promise<void> {
     await Promise.all(this.replicas.map((replica) => replica.kill()));
     await this.links.close();
+    await this.site?.close();
     for (const { disk, shim } of this.replicas) {
       // The shim has files open on the disk.
       shim?.close();

@@ -18,9 +18,12 @@ export class LibraryClient implements Respondent {
 
   /** A client of all current members. */
   get store(): Client {
-    const urls = this.#context.clients().map(({ url }) => url);
+    const clients = this.#context.clients();
+    const urls = clients.map(({ url }) => url);
     const name = urls.join();
-    const store = this.#stores.get(name) ?? connect(urls, { timeoutMs: TIMEOUT_MS });
+    const store =
+      this.#stores.get(name) ??
+      connect(urls, { timeoutMs: TIMEOUT_MS, ...clients[0]?.credentials });
     this.#stores.set(name, store);
     return store;
   }

@@ -43,7 +43,7 @@ function most(numbers: readonly (number | undefined)[]): number | undefined {
 }
 
 /** Merges sections such as `limits` and `timing`, one level deep. */
-function mergeObjects(first: object, second: object): object {
+export function mergeObjects(first: object, second: object): object {
   const merged = new Map<string, unknown>(Object.entries(first));
   for (const [name, value] of Object.entries(second)) {
     const known = merged.get(name);

@@ -12,7 +12,7 @@ import { ETCD_SHARES, type EtcdShare } from './etcd/share.ts';
 import type { FollowerPlan } from './follower-paths.ts';
 import type { NetworkChoice } from './network.ts';
 
-const PROFILES = ['quick', 'matrix', 'soak', 'controls'] as const;
+const PROFILES = ['quick', 'matrix', 'soak', 'production', 'controls'] as const;
 export type Profile = (typeof PROFILES)[number];
 
 const ABOUT =
@@ -21,10 +21,11 @@ const ABOUT =
   'history, the verdict, the logs of the replicas and report.html. runs/latest is the last run. ' +
   'To step through a run, open its trace.jsonl with "npx synod learn runs".';
 const EPILOGUE = `Profiles:
-  quick     3 minutes: all workloads, with faults of processes, the network and disks
-  matrix    one run for each pair of a workload and faults that is not green yet
-  soak      60 minutes: all workloads and all faults at once
-  controls  runs that must be red, because something is broken on purpose
+  quick       3 minutes: all workloads, with faults of processes, the network and disks
+  matrix      one run for each pair of a workload and faults that is not green yet
+  soak        60 minutes: all workloads and all faults at once
+  production  10 minutes: the cluster of synod init, with renewals, new volumes and a restore
+  controls    runs that must be red, because something is broken on purpose
 
 Exit status 0: everything is green (controls: red); 1: it is not; 2: wrong options; 4: skipped.`;
 
@@ -68,6 +69,17 @@ const NETWORKS = ['auto', 'loopback', 'namespaces'] as const;
 /** By profile. */
 const UNUSED: Readonly<Record<string, readonly string[]>> = {
   matrix: ['name', 'round-trip-ms', 'read-lease-ms'],
+  production: [
+    'workload',
+    'fault',
+    'replicas',
+    'etcd',
+    'network',
+    'jobs',
+    'again',
+    'round-trip-ms',
+    'read-lease-ms',
+  ],
   controls: ['workload', 'fault', 'jobs', 'again', 'round-trip-ms', 'read-lease-ms'],
 };
 

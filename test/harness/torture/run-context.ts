@@ -12,6 +12,7 @@ import { mergeNeeds, type Needs } from './needs.ts';
 import { Journal } from './journal.ts';
 import { LiveWorkload } from './live-workload.ts';
 import type { RunNetwork } from './network.ts';
+import { Site } from './production/site.ts';
 import { pauseUnless } from '../../../src/dev/processes/wait.ts';
 import type { RunLog } from './run-log.ts';
 import { Recorder, RunClock } from './recorder.ts';
@@ -30,6 +31,8 @@ export interface RunPlan extends FollowerPlan {
   readonly sabotage: ReadonlySet<string>;
   /** Added to the needs of the faults. Its settings take precedence. */
   readonly needs: Needs;
+  /** Whether `synod init` makes the cluster, and an operator looks after it. */
+  readonly isProduction?: boolean;
 }
 
 export interface RunOptions {
@@ -88,6 +91,10 @@ export class RunContext {
   static async open(options: RunOptions): Promise<RunContext> {
     const { plan, folder, network } = options;
     const { replicas, faults } = plan;
+    if (plan.isProduction === true) {
+      const { settings = {} } = mergeNeeds([followerNeeds(plan), plan.needs]);
+      return new RunContext(options, await TortureCluster.at(await Site.create(folder, settings)));
+    }
     // Lease reads are off by default, so half of the runs enable them.
     const drawn: Needs = { settings: { leaseReads: plan.seed % 2 === 0 } };
     const ofFaults = faults.map((fault) => fault.needs ?? {});

@@ -13,6 +13,7 @@ import { checkProcessEnds } from './process-ends.ts';
 import type { Fault, FaultContext } from './fault.ts';
 import { giveReadLeases } from '../processes/read-leases.ts';
 import type { Random } from '../simulator/random.ts';
+import { Operator } from './production/operator.ts';
 import { sum } from './run-log.ts';
 import type { Check, Counts, RunRecord, Verdict } from './run-record.ts';
 import { runFaults } from './schedule.ts';
@@ -53,12 +54,14 @@ export async function execute(options: RunOptions): Promise<RunResult> {
   }
 }
 
-async function start({ cluster, plan, workloads }: RunContext): Promise<void> {
+async function start({ cluster, plan, workloads }: RunContext, operator?: Operator): Promise<void> {
   const founders = cluster.replicas.slice(0, plan.replicas);
   for (const replica of founders) replica.start();
   await Promise.all(founders.map((replica) => replica.becomeReady(START_MS)));
   await cluster.someLeader(START_MS);
-  if (plan.readLeaseMs !== undefined) await giveReadLeases(founders.slice(0, -1), plan.readLeaseMs);
+  if (operator !== undefined) await operator.setUp();
+  else if (plan.readLeaseMs !== undefined)
+    await giveReadLeases(founders.slice(0, -1), plan.readLeaseMs);
   for (const workload of workloads) await workload.prepare();
 }
 
@@ -84,14 +87,15 @@ type After = Pick<RunResult, 'checks' | 'recovery'>;
 
 async function workAndCheck(run: RunContext): Promise<After> {
   const { workloads } = run;
-  await start(run);
+  const operator = run.cluster.site && new Operator(run, run.cluster.site);
+  await start(run, operator);
   const works = workloads.map((workload) => workload.run());
-  const healing = runFaultsAndHeal(run);
+  const healing = runFaultsAndHeal(run, operator);
   try {
     const healed = await Promise.race([healing, failureOf(works)]);
     for (const workload of workloads) workload.end();
     await Promise.all(works);
-    return await checkAfter(run, healed);
+    return await checkAfter(run, healed, operator);
   } finally {
     // If a workload has failed, end the faults too before the cluster they work on is closed.
     run.isOver = true;
@@ -119,7 +123,7 @@ function failureOf(works: readonly Promise<void>[]): Promise<never> {
   });
 }
 
-async function runFaultsAndHeal(run: RunContext): Promise<Healing> {
+async function runFaultsAndHeal(run: RunContext, operator?: Operator): Promise<Healing> {
   const { faults, minutes } = run.plan;
   const endsAt = performance.now() + minutes * MS_PER_MINUTE;
   const isOver = (): boolean => run.isOver || performance.now() >= endsAt;
@@ -128,7 +132,10 @@ async function runFaultsAndHeal(run: RunContext): Promise<Healing> {
   const giveUp = (): void => {
     run.isOver = true;
   };
-  if (faults.length > 0) await runFaults({ faults, random, contextOf, giveUp }, isOver);
+  await Promise.all([
+    runFaults({ faults, random, contextOf, giveUp }, isOver),
+    operator?.work(isOver),
+  ]);
   await pauseUnless(isOver, minutes * MS_PER_MINUTE);
   const healing = await heal(run, contextOf);
   await pauseUnless(() => run.isOver, AFTER_HEALING_MS);
@@ -149,7 +156,7 @@ async function heal(
   journal.endAll();
   log.say('all faults are healed');
   const atUs = clock.nowUs();
-  const served = untilServed(cluster.members());
+  const served = untilServed(cluster.members(), CATCH_UP_MS, cluster.credentials);
   await allOf(cluster.members().map((replica) => replica.becomeReady(CATCH_UP_MS)));
   const readyMs = toMs(clock.nowUs() - atUs);
   return { serviceMs: await served, readyMs };
@@ -166,17 +173,20 @@ async function allOf<T>(waiting: readonly Promise<T>[]): Promise<readonly T[]> {
 async function checkAfter(
   { cluster, workloads, journal, plan, followerPaths }: RunContext,
   healing: Healing,
+  operator?: Operator,
 ): Promise<After> {
   // The final reads come after the faults, so they do not count.
   const paths = followerPaths.checks(plan);
   const equality = await waitForEqualHashes(cluster);
   for (const workload of workloads) await workload.finish();
+  const ofOperator = (await operator?.conclude()) ?? [];
   const circumstances = circumstancesOf(plan, cluster.replicas);
   const checks = [
     ...workloads.flatMap((workload) => workload.check(isShortMix(plan), circumstances)),
     checkResponses(sum(workloads.map(({ counts }) => counts)), plan.minutes),
     ...(plan.etcd === 'none' ? [] : [checkPortUse(historiesOf(workloads))]),
     ...paths,
+    ...ofOperator,
     ...journal.checks(),
     ...checkOccurrence(plan.faults, journal.marks),
     equality.check,

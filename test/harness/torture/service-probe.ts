@@ -1,4 +1,5 @@
 /** Measures how soon a write is acknowledged, with clients that have no other open requests. */
+import type { Credentials } from '../etcd-wire/credentials.ts';
 import { ReplicaClient } from './client.ts';
 import type { TortureReplica } from './replica.ts';
 
@@ -16,8 +17,11 @@ const PAUSE_MS = 20;
 export async function untilServed(
   replicas: readonly Probed[],
   limitMs = GIVE_UP_MS,
+  credentials: Credentials = {},
 ): Promise<number | undefined> {
-  const clients = replicas.map(({ id, clientUrl }) => new ReplicaClient(id, clientUrl, ATTEMPT_MS));
+  const clients = replicas.map(
+    ({ id, clientUrl }) => new ReplicaClient(id, clientUrl, { limitMs: ATTEMPT_MS, credentials }),
+  );
   const startedAt = performance.now();
   try {
     for (let turn = 0; performance.now() - startedAt < limitMs; turn += 1) {

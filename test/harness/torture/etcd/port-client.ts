@@ -1,4 +1,5 @@
 /** A client of one replica's etcd port that never retries. */
+import type { Credentials } from '../../etcd-wire/credentials.ts';
 import type { EtcdApi, Exchange, Wire, WireOptions } from '../../etcd-wire/wire.ts';
 import { type Outcome, type Request, type Respondent, WrongResponse } from '../client.ts';
 import { failureOf } from './failures.ts';
@@ -11,6 +12,7 @@ export interface PortAddress {
   readonly replica: number;
   readonly url: string;
   readonly via: EtcdApi;
+  readonly credentials?: Credentials;
 }
 
 const DEFAULT_LIMIT_MS = 3_000;
@@ -19,13 +21,15 @@ export class PortClient implements Respondent {
   readonly replica: number;
   readonly url: string;
   readonly via: EtcdApi;
+  readonly credentials: Credentials;
   readonly #wire: Wire;
 
-  constructor({ replica, url, via }: PortAddress, options: WireOptions = {}) {
+  constructor({ replica, url, via, credentials = {} }: PortAddress, options: WireOptions = {}) {
     this.replica = replica;
     this.url = url;
     this.via = via;
-    this.#wire = wireOf(via, url, options);
+    this.credentials = credentials;
+    this.#wire = wireOf(via, url, { credentials, ...options });
   }
 
   /** Makes the calls of etcd's API that mean the same as this request of `/v1`. */

@@ -36,6 +36,8 @@ it.each([
   ['--round-trip-ms 2'],
   ['--profile matrix --round-trip-ms 20'],
   ['--read-lease-ms 1000 --etcd all'],
+  ['--profile production --replicas 5'],
+  ['--profile production --fault kill'],
   ['--name ../elsewhere'],
   ['--unknown'],
   ['W1'],

@@ -99,7 +99,7 @@ export class Watcher {
     const replica = this.#another();
     const call = this.#call();
     const end = this.#worker.begin({ f: 'watch', key: this.options.name, value: call }, replica);
-    const opened = await openResponse(replica.url, this.#request(call));
+    const opened = await openResponse(replica, this.#request(call));
     switch (opened.type) {
       case 'open': {
         const result = await this.#read(opened, call, stay);

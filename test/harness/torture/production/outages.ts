@@ -1,0 +1,71 @@
+/**
+ * The faults of a production run. Unlike their namesakes, they never end the survivor, and leave
+ * calm periods in which priorities and read leases take effect.
+ */
+import { existsSync } from 'node:fs';
+import type { Fault, FaultContext } from '../fault.ts';
+import { KILL } from '../faults/kill.ts';
+import { PARTITION } from '../faults/partition.ts';
+import { PAUSE } from '../faults/pause.ts';
+import { revive } from '../faults/recovery.ts';
+import { STOP } from '../faults/stop.ts';
+import { drawTarget, idsOf, namesOf } from '../faults/targets.ts';
+import type { TortureReplica } from '../replica.ts';
+import { SURVIVOR } from './site.ts';
+
+const OUTAGE_MS = [1_000, 8_000] as const;
+const CALM_MS = [3_000, 40_000] as const;
+
+export const OUTAGES: readonly Fault[] = [
+  outage(KILL, (context) => restart(context, 'SIGKILL', (replica) => replica.kill())),
+  outage(STOP, (context) => restart(context, 'SIGTERM', (replica) => replica.stop())),
+  outage(PAUSE, pause),
+  outage(PARTITION, isolate),
+];
+
+function outage({ id, name, title }: Fault, cause: Fault['episode']): Fault {
+  return {
+    id,
+    name,
+    title,
+    missing: () => Promise.resolve(existsSync('/proc/net/tcp') ? undefined : 'it needs Linux'),
+    async episode(context) {
+      await context.lasts(context.random.between(...CALM_MS));
+      if (!context.isOver()) await cause(context);
+    },
+  };
+}
+
+async function restart(
+  context: FaultContext,
+  signal: string,
+  send: (replica: TortureReplica) => Promise<unknown>,
+): Promise<void> {
+  const { cluster, random } = context;
+  const others = random.shuffle(cluster.members().filter(({ id }) => id !== SURVIVOR));
+  const affected = others.slice(0, random.pick([1, 1, 2]));
+  const end = context.begin(`${signal} ${namesOf(idsOf(affected))}`, idsOf(affected));
+  await Promise.all(affected.map(send));
+  await context.lasts(random.between(...OUTAGE_MS));
+  revive(affected);
+  end();
+}
+
+async function pause(context: FaultContext): Promise<void> {
+  const affected = await drawTarget(context, ['leader', 'nonLeader', 'majority']);
+  const end = context.begin(`SIGSTOP ${namesOf(idsOf(affected))}`, idsOf(affected));
+  const paused = affected.filter((replica) => replica.pause());
+  await context.lasts(context.random.between(...OUTAGE_MS));
+  for (const replica of paused) replica.resume();
+  end(undefined, paused.length === 0);
+}
+
+async function isolate(context: FaultContext): Promise<void> {
+  const { cluster, random } = context;
+  if (cluster.site === undefined) throw new Error('this cluster has no relays');
+  const replica = random.pick(cluster.members());
+  const end = context.begin(`replica ${replica.id} isolated from the others`, [replica.id]);
+  cluster.site.relays.isolate(replica);
+  await context.lasts(random.between(...OUTAGE_MS));
+  end(undefined, cluster.site.relays.mend() === 0);
+}

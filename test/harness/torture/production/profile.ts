@@ -1,0 +1,41 @@
+/** `--profile production`: the cluster of `synod init`, with every feature in use at once. */
+import type { Cell } from '../cell.ts';
+import type { TortureOptions } from '../options.ts';
+import { counterWorkload } from '../workloads/counter.ts';
+import { locksWorkload } from '../workloads/locks.ts';
+import { mirrorWorkload } from '../workloads/mirror.ts';
+import { registerWorkload } from '../workloads/register.ts';
+import { watchWorkload } from '../workloads/watch.ts';
+import { READ_LEASE_MS } from './features.ts';
+import { OUTAGES } from './outages.ts';
+import { VISITORS } from './visitors.ts';
+
+const MINUTES = 10;
+const MIB = 1024 * 1024;
+/** Of each workload. Together with the visitors, a run takes about half a core. */
+const PACE = { prefix: 'mix-', callsPerSecond: 4, isSkewed: true };
+const WORKLOADS = [counterWorkload, locksWorkload, mirrorWorkload, registerWorkload, watchWorkload];
+/** With their defaults, these take hours to fill, and until then look like a leak. */
+const LIMITS = {
+  stateCacheBytes: MIB,
+  historyBytes: 16 * MIB,
+  logBytes: 32 * MIB,
+  logChainBytes: 32 * MIB,
+};
+
+export function productionCell({ keepsData, minutes, name, seed }: TortureOptions): Cell {
+  return {
+    name: name ?? 'production',
+    isProduction: true,
+    workloads: [...WORKLOADS.map((workloadAt) => workloadAt(PACE)), VISITORS],
+    faults: OUTAGES,
+    minutes: minutes ?? MINUTES,
+    seed,
+    replicas: 3,
+    readLeaseMs: READ_LEASE_MS,
+    network: 'loopback',
+    etcd: 'some',
+    needs: { settings: { limits: LIMITS } },
+    keepsData,
+  };
+}
