@@ -25,12 +25,12 @@ export class LiveWorkload {
   readonly #context: WorkloadContext;
   #isOver = false;
 
-  constructor(workload: Workload, options: LiveWorkloadOptions) {
+  constructor(workload: Workload, options: LiveWorkloadOptions, pause = pauseUnless) {
     this.name = workload.name;
     this.#workload = workload;
     this.#recorder = options.recorder;
     const isOver = (): boolean => this.#isOver;
-    this.#context = { ...options, isOver, pause: (ms) => pauseUnless(isOver, ms) };
+    this.#context = { ...options, isOver, pause: (ms) => pause(isOver, ms) };
   }
 
   get events(): readonly HistoryEvent[] {

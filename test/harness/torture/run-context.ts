@@ -13,6 +13,7 @@ import { Journal } from './journal.ts';
 import { LiveWorkload } from './live-workload.ts';
 import type { RunNetwork } from './network.ts';
 import { Site } from './production/site.ts';
+import { throttledPause } from './production/throttle.ts';
 import { pauseUnless } from '../../../src/dev/processes/wait.ts';
 import type { RunLog } from './run-log.ts';
 import { Recorder, RunClock } from './recorder.ts';
@@ -81,10 +82,15 @@ export class RunContext {
     const clients = () => this.#pool.now();
     const etcd: EtcdPorts | undefined =
       share === 'none' ? undefined : { share, clientOf: (id, via) => this.#pool.portOf(id, via) };
+    const pause = plan.isProduction === true ? throttledPause : pauseUnless;
     this.workloads = plan.workloads.map((workload) => {
       const recorder = new Recorder(this.clock, folder.historyFile(workload.name));
       const random = this.random(`workload ${workload.id}`);
-      return new LiveWorkload(workload, { recorder, random, replicas, sabotage, clients, etcd });
+      return new LiveWorkload(
+        workload,
+        { recorder, random, replicas, sabotage, clients, etcd },
+        pause,
+      );
     });
   }
 

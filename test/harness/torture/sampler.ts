@@ -7,6 +7,8 @@ import type { TortureReplica } from './replica.ts';
 import type { Sample } from './run-record.ts';
 
 const SAMPLE_EVERY_MS = 250;
+/** With TLS, each request that times out costs a handshake. */
+const TLS_SAMPLE_EVERY_MS = 1_000;
 
 export interface SamplerOptions {
   readonly cluster: TortureCluster;
@@ -42,7 +44,7 @@ export class Sampler {
   async #follow(replica: TortureReplica): Promise<void> {
     while (!this.#isOver) {
       if (replica.state === 'running') await this.#sample(replica);
-      await delay(SAMPLE_EVERY_MS);
+      await delay(this.#options.cluster.site === undefined ? SAMPLE_EVERY_MS : TLS_SAMPLE_EVERY_MS);
     }
   }
 

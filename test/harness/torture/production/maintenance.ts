@@ -44,8 +44,9 @@ export async function replaceVolume(site: Site, replica: TortureReplica): Promis
   await eventually(`readiness of replica ${id}`, async () => {
     const status = await replica.status();
     role = status?.members.find((member) => member.id === id)?.role;
-    return status?.ready === true && role === 'voter';
+    return status?.ready === true;
   });
+  assert.equal(role, 'voter', `replica ${id} is ready while it is ${role}`);
 }
 
 function fileOf({ plan }: TortureReplica, name: string): Buffer {

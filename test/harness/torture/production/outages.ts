@@ -11,6 +11,7 @@ import { revive } from '../faults/recovery.ts';
 import { STOP } from '../faults/stop.ts';
 import { drawTarget, idsOf, namesOf } from '../faults/targets.ts';
 import type { TortureReplica } from '../replica.ts';
+import { eventually } from './patience.ts';
 import { SURVIVOR } from './site.ts';
 
 const OUTAGE_MS = [1_000, 8_000] as const;
@@ -49,6 +50,11 @@ async function restart(
   await context.lasts(random.between(...OUTAGE_MS));
   revive(affected);
   end();
+  // On a slow machine, the next fault would come before they have started.
+  await eventually(
+    'restart',
+    async () => (await cluster.statuses()).size === cluster.replicas.length,
+  );
 }
 
 async function pause(context: FaultContext): Promise<void> {

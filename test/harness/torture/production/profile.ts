@@ -14,7 +14,8 @@ const MINUTES = 10;
 const MIB = 1024 * 1024;
 /** Of each workload. Together with the visitors, a run takes about half a core. */
 const PACE = { prefix: 'mix-', callsPerSecond: 4, isSkewed: true };
-const WORKLOADS = [counterWorkload, locksWorkload, mirrorWorkload, registerWorkload, watchWorkload];
+/** At that pace, a lease of `locks` lasts up to 55 s. */
+const LEASES_END_MS = 85_000;
 /** With their defaults, these take hours to fill, and until then look like a leak. */
 const LIMITS = {
   stateCacheBytes: MIB,
@@ -27,7 +28,14 @@ export function productionCell({ keepsData, minutes, name, seed }: TortureOption
   return {
     name: name ?? 'production',
     isProduction: true,
-    workloads: [...WORKLOADS.map((workloadAt) => workloadAt(PACE)), VISITORS],
+    workloads: [
+      registerWorkload(PACE),
+      counterWorkload(PACE),
+      locksWorkload(PACE, LEASES_END_MS),
+      watchWorkload(PACE),
+      mirrorWorkload(PACE),
+      VISITORS,
+    ],
     faults: OUTAGES,
     minutes: minutes ?? MINUTES,
     seed,
