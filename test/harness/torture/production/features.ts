@@ -4,7 +4,7 @@ import { eventually } from './patience.ts';
 import { type Site, SURVIVOR } from './site.ts';
 import { SCARCE, VISITED } from './visitors.ts';
 
-export const READ_LEASE_MS = 1_000;
+export const READ_LEASE_MS = 2_000;
 
 /** Each replica whose volume is replaced has something that it could lose. */
 const MEMBERS = [

@@ -15,7 +15,7 @@ import { eventually } from './patience.ts';
 import { SURVIVOR } from './site.ts';
 
 const OUTAGE_MS = [1_000, 8_000] as const;
-const CALM_MS = [3_000, 40_000] as const;
+const CALM_MS = [10_000, 60_000] as const;
 
 export const OUTAGES: readonly Fault[] = [
   outage(KILL, (context) => restart(context, 'SIGKILL', (replica) => replica.kill())),

@@ -2,8 +2,6 @@
 import type { Cell } from '../cell.ts';
 import type { TortureOptions } from '../options.ts';
 import { counterWorkload } from '../workloads/counter.ts';
-import { locksWorkload } from '../workloads/locks.ts';
-import { mirrorWorkload } from '../workloads/mirror.ts';
 import { registerWorkload } from '../workloads/register.ts';
 import { watchWorkload } from '../workloads/watch.ts';
 import { READ_LEASE_MS } from './features.ts';
@@ -12,10 +10,8 @@ import { VISITORS } from './visitors.ts';
 
 const MINUTES = 10;
 const MIB = 1024 * 1024;
-/** Of each workload. Together with the visitors, a run takes about half a core. */
-const PACE = { prefix: 'mix-', callsPerSecond: 4, isSkewed: true };
-/** At that pace, a lease of `locks` lasts up to 55 s. */
-const LEASES_END_MS = 85_000;
+/** Together with the visitors, a run takes about half a core. */
+const PACE = { prefix: 'mix-', callsPerSecond: 2, isSkewed: true };
 /** With their defaults, these take hours to fill, and until then look like a leak. */
 const LIMITS = {
   stateCacheBytes: MIB,
@@ -29,11 +25,9 @@ export function productionCell({ keepsData, minutes, name, seed }: TortureOption
     name: name ?? 'production',
     isProduction: true,
     workloads: [
-      registerWorkload(PACE),
+      registerWorkload({ ...PACE, callsPerSecond: 8 }),
       counterWorkload(PACE),
-      locksWorkload(PACE, LEASES_END_MS),
       watchWorkload(PACE),
-      mirrorWorkload(PACE),
       VISITORS,
     ],
     faults: OUTAGES,

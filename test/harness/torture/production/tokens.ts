@@ -4,7 +4,7 @@ import { connect, NotAllowed } from '../../../../src/client/client.ts';
 import { eventually } from './patience.ts';
 import type { Site } from './site.ts';
 
-const TTL = '6m';
+const TTL = '8m';
 const OVERLAP = '90s';
 const RULES = { app: '--write keys: --write locks: --write leases', backup: '--write cluster' };
 

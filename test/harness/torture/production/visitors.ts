@@ -1,6 +1,7 @@
 /**
  * Clients that come and go. Each opens new TLS connections to one port, watches a new key, writes
- * it with a lease, waits for the event, and leaves with the watch open. Most abandon their lease.
+ * it with a lease, waits for the event, and leaves with the watch open. Most abandon their lease,
+ * and those of `/v1` a lock too.
  */
 import { randomUUID } from 'node:crypto';
 import { connect, SynodError } from '../../../../src/client/client.ts';
@@ -30,7 +31,7 @@ export const VISITORS: Workload = {
   id: 'visitors',
   title: 'Clients that come and go',
   run: (context) =>
-    runWorkers(context, { pace: PACE, clientsPerReplica: 1 }, (worker) =>
+    runWorkers(context, { pace: PACE, clientsPerReplica: 3 }, (worker) =>
       worker.via === undefined ? visitV1(worker) : visitPort(worker, worker.via),
     ),
   check(events) {
@@ -55,6 +56,7 @@ async function visitV1(worker: Worker): Promise<void> {
     await client.put(key, value, { lease });
     const event = await watch[Symbol.asyncIterator]().next();
     mustBe(value, event.value?.item?.text, key);
+    await client.locks.acquire(key, `${TTL_S}s`);
     if (random.chance(0.5)) await client.leases.revoke(lease);
     end({ type: 'ok' });
   } catch (error) {

@@ -79,7 +79,7 @@ class Views {
   readonly #ttlMs: number;
   readonly #process: number;
   readonly #reader: Client;
-  readonly #http: ReturnType<typeof nodeFetch>;
+  readonly #http = nodeFetch({});
   readonly #clients: Client[] = [];
   readonly #mirrors: Mirror[] = [];
   readonly #owners = new Map<string, Registration>();
@@ -91,7 +91,6 @@ class Views {
     this.#prefix = prefix;
     this.#ttlMs = ttlMs;
     this.#process = context.recorder.newProcess();
-    this.#http = nodeFetch({ ca: context.clients()[0]?.credentials.ca });
     this.#reader = this.#connect();
   }
 
@@ -156,7 +155,6 @@ class Views {
     };
     const { fetch } = this.#http ?? globalThis;
     const client = connect(places, {
-      token: this.#context.clients()[0]?.credentials.token,
       fetch: (url, init) => fetch(url.replace(/^http:\/\/127\.0\.0\.1\/(\d+)/, toMember), init),
     });
     this.#clients.push(client);
