@@ -21,6 +21,7 @@ import type { EtcdPort } from './etcd/port.ts';
 import type { HttpOptions } from './http/context.ts';
 import { buildProbePort } from './http/probe-port.ts';
 import { buildHttpServer, type HttpServer } from './http/server.ts';
+import { type Notice, textsOf } from './notices/notice.ts';
 import { assert } from './paxos/assert.ts';
 import { levelOf, SHARED_ETCD_URLS } from './paxos/cluster-level.ts';
 import { memberOf, type Membership } from './paxos/membership.ts';
@@ -157,7 +158,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
       events.review(status.members);
       missingLeases.review(status, CLOCK.nowMs());
       parts.api?.quotaUsage.review();
-      const warnings = reviewedWarnings(parts);
+      const warnings = textsOf(reviewedWarnings(parts));
       for (const warning of warnings) if (!logged.includes(warning)) logger.warn(warning);
       logged = warnings;
     });
@@ -340,7 +341,7 @@ function openNetwork(parts: Parts): Promise<HttpNetwork> {
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => etcdUrlsForPeer(parts),
     migrationCapacity: () => migrationCapacityOf(parts),
-    report: () => parts.api?.reports.own(),
+    report: () => parts.api?.reports.forPeer(),
     onLinkChange: (change) => {
       const { fields, text } = linkLine(change);
       logger.debug(fields, text);
@@ -361,7 +362,7 @@ function watchDisk({ config, logger }: ServerOptions, { path }: DataDirectory) {
   return openDiskMonitor(path, { marks: diskMarks(config), onFailed, afterAbout: CHORES.after });
 }
 
-function reviewedWarnings({ api, host, missingLeases, options }: Parts): readonly string[] {
+function reviewedWarnings({ api, host, missingLeases, options }: Parts): readonly Notice[] {
   const ignored = ignoredMembersWarning(options.config.members, host?.replica);
   return [
     ...(ignored === undefined ? [] : [ignored]),
@@ -376,10 +377,10 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
   const { options, directory, diskSpace, monitor } = parts;
   const { adminToken, config, credentials, logger, onFatal, restartServer, version } = options;
   // Another replica with an admin token may have turned on access control for the cluster.
-  const openPort = (): readonly string[] => {
+  const openPort = (): readonly Notice[] => {
     const isOn = adminToken !== undefined || parts.host?.access().isOn === true;
     const warnings = [openPortWarning(config, isOn), openEtcdPortWarning(config, isOn)];
-    return warnings.filter((text) => text !== undefined);
+    return warnings.filter((warning) => warning !== undefined);
   };
   let isPortReported = false;
   const ofMemory = memoryWarnings(config.limits);
@@ -431,7 +432,7 @@ function buildHost(parts: Parts, network: HttpNetwork): Host {
       // on.
       if (!('role' in event) || isPortReported) return;
       isPortReported = true;
-      for (const warning of openPort()) logger.warn(warning);
+      for (const warning of openPort()) logger.warn(warning.text);
     },
     restartServer,
     onCopy: onFatal,

@@ -13,8 +13,9 @@ import type { Sender } from '../kv/access/access-operations.ts';
 import { ADMIN_RULES, mayReadRange, readableParts, type Rules } from '../kv/access/rules.ts';
 import type { KeyRange } from '../kv/key-range.ts';
 import type { Operation } from '../kv/operation.ts';
+import type { Notice } from '../notices/notice.ts';
 import type { AccessControl } from './access/access-control.ts';
-import { expiryText, type KnownToken } from './access/known-token.ts';
+import { expiryNotice, type KnownToken } from './access/known-token.ts';
 import type { AuditedRequest } from './access/audit.ts';
 import { auditedName, namesIn, namesInRefused } from './access/audited-names.ts';
 import type { ApiContext } from './api-context.ts';
@@ -29,7 +30,7 @@ export type Denial =
   | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'forbidden' }
   /** The caller sent no token, and its certificate is invalid or names no user or token. */
   | { readonly type: 'badCertificate' | 'unknownName'; readonly why: string }
-  | { readonly type: 'expiredToken'; readonly why: string }
+  | { readonly type: 'expiredToken'; readonly why: Notice }
   | { readonly type: 'overRate'; readonly ratePerSecond: number; readonly waitS: number };
 
 export interface Origin {
@@ -174,7 +175,8 @@ export class Caller {
   /** Why the caller is denied. If its token is missing or revoked, it should authenticate again. */
   get denial(): Denial {
     const { expiredToken } = this;
-    if (expiredToken !== undefined) return { type: 'expiredToken', why: expiryText(expiredToken) };
+    if (expiredToken !== undefined)
+      return { type: 'expiredToken', why: expiryNotice(expiredToken) };
     if (this.token === undefined && this.#origin.secret === undefined)
       return denialWithoutToken(this.#origin.socket);
     return { type: this.currentToken === undefined ? 'invalidToken' : 'forbidden' };

@@ -5,6 +5,7 @@
  */
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
+import { type Notice, notice } from '../notices/notice.ts';
 import { DAY_MS, dateText, type Validity, validityOf, warnBeforeMs } from './validity.ts';
 
 const NAMES = new WeakMap<object, string>();
@@ -33,13 +34,18 @@ export class ClientCertificates {
    */
   readonly #expiring = new Map<string, { readonly untilMs: number; readonly seenAtMs: number }>();
 
-  get warnings(): readonly string[] {
+  get warnings(): readonly Notice[] {
     for (const [subject, { seenAtMs }] of this.#expiring) {
       if (Date.now() - seenAtMs > DAY_MS) this.#expiring.delete(subject);
     }
     return Array.from(this.#expiring, ([subject, { untilMs }]) => {
-      const end = `${untilMs <= Date.now() ? 'expired' : 'expires'} on ${dateText(untilMs)}`;
-      return `the client certificate of ${subject} ${end}: renew it, and let the client load the new one`;
+      const isOver = untilMs <= Date.now();
+      const end = `${isOver ? 'expired' : 'expires'} on ${dateText(untilMs)}`;
+      return notice(
+        isOver ? 'client_certificate_expired' : 'client_certificate_expiring',
+        { subject, time: new Date(untilMs).toISOString() },
+        `the client certificate of ${JSON.stringify(subject)} ${end}: renew it, and let the client load the new one`,
+      );
     });
   }
 
@@ -54,7 +60,7 @@ export class ClientCertificates {
     const name: unknown = socket.getPeerCertificate().subject?.CN;
     if (typeof name === 'string') NAMES.set(socket, name);
     else PROBLEMS.set(socket, 'it needs exactly one common name');
-    const subject = JSON.stringify(name ?? certificate.serialNumber);
+    const subject = typeof name === 'string' ? name : certificate.serialNumber;
     this.#expiring.delete(subject);
     this.#watchExpiry(socket, subject, validityOf(certificate));
   }

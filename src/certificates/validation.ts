@@ -3,6 +3,7 @@
  * handshake failures. The port keeps serving, and the replica reports them.
  */
 import type { X509Certificate } from 'node:crypto';
+import { type Notice, notice } from '../notices/notice.ts';
 import { lastToExpire } from './port-certificate.ts';
 import type { PortTls } from './port-tls.ts';
 import { certificateTrouble, UNKNOWN_CA } from './tls-failures.ts';
@@ -15,8 +16,7 @@ import { dateText, type Validity, validityOf, WARN_BEFORE_MS, warnBeforeMs } fro
  */
 const MAX_WATCHED_CAS = 16;
 
-export interface ValidationError {
-  readonly text: string;
+export interface ValidationError extends Notice {
   /** Whether this problem already makes connections fail. */
   readonly isBroken: boolean;
 }
@@ -75,31 +75,22 @@ function dateErrors(tls: PortTls, { failure, nowMs, port }: Circumstances) {
   const [leaf] = chain;
   const own = validityOf(leaf);
   const found: ValidationError[] = [];
-  const ofLeaf = dateError(own, warnBeforeMs(own), nowMs);
-  if (ofLeaf !== undefined) {
-    const text = `${port}.certFile: the certificate in ${certFile} ${ofLeaf.text}`;
-    found.push({ ...ofLeaf, text });
-  }
+  const place = { setting: `${port}.certFile`, file: certFile, what: 'the certificate' };
+  const ofLeaf = dateError(leaf, place, { beforeMs: warnBeforeMs(own), nowMs });
+  if (ofLeaf !== undefined) found.push(ofLeaf);
   for (const one of watchedCas(tls)) {
     const validity = validityOf(one);
     // Use the full warning period for a CA that expires no later than the port's certificate.
     const isEarly = validity.validUntilMs <= own.validUntilMs;
-    const validationError = dateError(
-      validity,
-      isEarly ? WARN_BEFORE_MS : warnBeforeMs(validity),
-      nowMs,
-    );
-    if (validationError === undefined) continue;
-    const [setting, file] = caCertificates.includes(one)
+    const beforeMs = isEarly ? WARN_BEFORE_MS : warnBeforeMs(validity);
+    const [setting, file = ''] = caCertificates.includes(one)
       ? ['caFile', caFile]
       : ['certFile', certFile];
     const isNeeded =
       (signers.includes(one) && isAboutDates(failure)) || one === lastForClients(tls);
-    const what = `${port}.${setting}: the certificate of the CA ${oneLine(one.subject)} in ${file}`;
-    found.push({
-      text: `${what} ${validationError.text}`,
-      isBroken: validationError.isBroken && isNeeded,
-    });
+    const what = `the certificate of the CA ${oneLine(one.subject)}`;
+    const ofCa = dateError(one, { setting: `${port}.${setting}`, file, what }, { beforeMs, nowMs });
+    if (ofCa !== undefined) found.push({ ...ofCa, isBroken: ofCa.isBroken && isNeeded });
   }
   return found;
 }
@@ -123,21 +114,28 @@ function watchedCas(tls: PortTls): readonly X509Certificate[] {
   return [...new Set(all)].filter((one) => latestOf(one) === one);
 }
 
-/** Checks a certificate's validity dates. The error text is a phrase like "expired on DATE". */
+const DATE_WORDS = {
+  certificate_not_yet_valid: ['is not valid before', 'wait, or correct the clock of this machine'],
+  certificate_expired: ['expired on', 'replace it'],
+  certificate_expiring: ['expires on', 'replace it'],
+} as const;
+
 function dateError(
-  { validFromMs, validUntilMs }: Validity,
-  beforeMs: number,
-  nowMs: number,
+  certificate: X509Certificate,
+  { file, setting, what }: Readonly<Record<'file' | 'setting' | 'what', string>>,
+  { beforeMs, nowMs }: Readonly<Record<'beforeMs' | 'nowMs', number>>,
 ): ValidationError | undefined {
-  if (nowMs < validFromMs) {
-    const text = `is not valid before ${dateText(validFromMs)}: wait, or correct the clock of this machine`;
-    return { text, isBroken: true };
-  }
-  const leftMs = validUntilMs - nowMs;
-  const until = dateText(validUntilMs);
-  if (leftMs <= 0) return { text: `expired on ${until}: replace it`, isBroken: true };
-  if (leftMs >= beforeMs) return undefined;
-  return { text: `expires on ${until}: replace it`, isBroken: false };
+  const { validFromMs, validUntilMs } = validityOf(certificate);
+  const found = (code: keyof typeof DATE_WORDS, atMs: number): ValidationError => {
+    const [verb, advice] = DATE_WORDS[code];
+    const text = `${setting}: ${what} in ${file} ${verb} ${dateText(atMs)}: ${advice}`;
+    const time = new Date(atMs).toISOString();
+    const values = { setting, subject: oneLine(certificate.subject), file, time };
+    return { ...notice(code, values, text), isBroken: code !== 'certificate_expiring' };
+  };
+  if (nowMs < validFromMs) return found('certificate_not_yet_valid', validFromMs);
+  if (nowMs >= validUntilMs) return found('certificate_expired', validUntilMs);
+  return validUntilMs - nowMs < beforeMs ? found('certificate_expiring', validUntilMs) : undefined;
 }
 
 function nameError(
@@ -146,18 +144,14 @@ function nameError(
   host: string,
 ): ValidationError | undefined {
   const [leaf] = certificate.chain;
-  const what = `${port}.certFile: the certificate in ${settings.certFile}`;
+  const values = { setting: `${port}.certFile`, file: settings.certFile, host };
   const { checkServerIdentity } = process.getBuiltinModule('node:tls');
   if (checkServerIdentity(host, leaf.toLegacyObject()) !== undefined) {
     const names = leaf.subjectAltName ?? 'no name at all';
-    const text = `${what} is for ${names}, but others connect to ${host}: make one with this name`;
-    return { text, isBroken: true };
+    return { ...notice('certificate_wrong_host', { ...values, names }), isBroken: true };
   }
   if (port === 'tls.peer' || leaf.subjectAltName !== undefined) return undefined;
-  const text =
-    `${what} names ${host} only as its common name, which etcdctl and browsers refuse: make one ` +
-    'with a subjectAltName';
-  return { text, isBroken: false };
+  return { ...notice('certificate_without_alt_name', values), isBroken: false };
 }
 
 /** Explains a failed trial handshake. `isInUse` is true if the port is reached over TLS. */
@@ -169,8 +163,8 @@ function handshakeError(
   if (failure === undefined) return undefined;
   const { caFile, certFile } = settings;
   const what = `the certificate in ${certFile}`;
-  const broken = (text: string): ValidationError => ({
-    text: `${port}.certFile: ${text}`,
+  const broken = (detail: string): ValidationError => ({
+    ...notice('certificate_refused', { setting: `${port}.certFile`, detail }),
     isBroken: true,
   });
   const trouble = certificateTrouble(failure.code);
@@ -212,10 +206,12 @@ function strayChainError(
 ): ValidationError | undefined {
   const [leaf, next] = chain;
   if (next === undefined || signers.length > 0 || leaf.issuer === leaf.subject) return undefined;
-  const text =
-    `${port}.certFile: the first certificate in ${settings.certFile} comes from ` +
-    `${oneLine(leaf.issuer)}, but its issuer is not in the file: append that CA's certificate`;
-  return { text, isBroken: false };
+  const values = {
+    setting: `${port}.certFile`,
+    file: settings.certFile,
+    issuer: oneLine(leaf.issuer),
+  };
+  return { ...notice('certificate_without_issuer', values), isBroken: false };
 }
 
 function oneLine(name: string | undefined): string {

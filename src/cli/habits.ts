@@ -1,5 +1,6 @@
 /** Translates command lines of etcdctl, Consul and Redis, for the hint after a usage error. */
 import { shellCommand } from '../client/shell-words.ts';
+import { withoutNearest } from '../config/nearest-name.ts';
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import { readCommandLine } from '../process/command-line/word-reader.ts';
 import { UsageError } from '../process/exit-status.ts';
@@ -63,7 +64,7 @@ export function withMeantCommand(
     throw refusal;
   }
   // The suggestion replaces the guesses of the parser.
-  const message = error.message.replace(/; did you mean .*/, '');
+  const message = withoutNearest(error.message);
   return new UsageError(message, `try:  ${shellCommand(['synod', ...meant])}`);
 }
 

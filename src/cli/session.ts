@@ -11,6 +11,8 @@ import {
   type Transport,
   transportOf,
 } from '../client/transport.ts';
+import { hasCode } from '../notices/notice.ts';
+import { reasonIn } from '../notices/older-replicas.ts';
 import { messageOf } from '../runtime/errors.ts';
 import type { Context } from './contexts.ts';
 import type { Credentials, Opened } from './credentials.ts';
@@ -396,7 +398,10 @@ function isRefused(error: unknown): boolean {
 /** Maps a client error to a message and exit status. `undone` is the message's prefix. */
 export function failureOf(error: SynodError, undone: string): CommandError {
   const { code, outcome, retryable, status } = error;
-  const detail = error.detail.replace('GET /v1/access/self', '"synod access self"');
+  const reason = reasonIn(error);
+  const detail = hasCode(reason, 'right_missing')
+    ? 'the rules of this token do not allow this request: "synod access self" lists them'
+    : error.detail;
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);
@@ -409,16 +414,17 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   }
   if (status === 401) {
     const hint = 'name the file with your token:  --token-file FILE, or SYNOD_TOKEN_FILE';
-    const hasExpired = /the token ".+" has expired/.test(detail);
+    const hasExpired = hasCode(reason, 'token_expired', 'old_secret_expired');
     return failed(EXIT.notAllowed, `not allowed: ${detail}`, hasExpired ? [] : [hint]);
   }
   if (status === 403) return failed(EXIT.notAllowed, `not allowed: ${detail}`);
   if (status === 412 || code === 'lock_held') return failed(EXIT.conditionFailed);
   if (status === 400) return failed(EXIT.usage);
   if (code === 'certificate') {
-    const hint = detail.includes('of this client')
-      ? 'name yours:  --cert FILE --key FILE, or SYNOD_CERT and SYNOD_CERT_KEY'
-      : 'name the CA that signed it:  --cacert FILE, or SYNOD_CACERT';
+    const hint =
+      error.problem['certificateOf'] === 'client'
+        ? 'name yours:  --cert FILE --key FILE, or SYNOD_CERT and SYNOD_CERT_KEY'
+        : 'name the CA that signed it:  --cacert FILE, or SYNOD_CACERT';
     return failed(EXIT.failed, undefined, [hint]);
   }
   return retryable ? failed(EXIT.notDone, undefined, [SAFE]) : failed(EXIT.failed);

@@ -65,13 +65,13 @@ export function failureOf(
   }
   if (OWN_CERTIFICATE.test(why)) {
     const detail = `${endpoint} wants a valid certificate of this client: ${why.trim()}`;
-    return { ...hopeless, code: 'certificate', detail };
+    return { ...hopeless, code: 'certificate', detail, problem: { certificateOf: 'client' } };
   }
   const isTlsError =
     /^ERR_(SSL|TLS)_/.test(String(code)) || why.includes('invalid peer certificate');
   if (BAD_CERTIFICATE.test(String(code)) || (isUnsent && isTlsError)) {
     const detail = `${endpoint} does not have a certificate that is trusted here: ${why}`;
-    return { ...hopeless, code: 'certificate', detail };
+    return { ...hopeless, code: 'certificate', detail, problem: { certificateOf: 'server' } };
   }
   if (isUnsent || (NEVER_CONNECTED.has(code) && !isLater(reason))) {
     const detail = `${endpoint} cannot be reached: ${why}`;

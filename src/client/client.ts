@@ -61,6 +61,7 @@ export {
 } from './errors.ts';
 export { Item } from './item.ts';
 export { type Page, pagesOf } from './listing.ts';
+export type { Notice } from './notice.ts';
 export type * from './routes/auth.ts';
 export type { Ballot, Trace } from './routes/call.ts';
 export type * from './routes/cluster.ts';

@@ -2,6 +2,7 @@
  * The client's error classes. `outcome` says whether a write may have been applied, `retryable`
  * whether a retry may succeed, and `code` is the server's error code (docs/guide/http-api.md).
  */
+import { isNotice, type Notice } from './notice.ts';
 
 export type Outcome = 'not_applied' | 'applied' | 'unknown';
 
@@ -39,6 +40,12 @@ export class SynodError extends Error {
     this.status = failure.status;
     this.revision = failure.revision;
     this.problem = failure.problem ?? {};
+  }
+
+  /** Which cause a refusal has, if its `code` has several (docs/guide/codes.md). */
+  get reasonCode(): Notice | undefined {
+    const { reasonCode } = this.problem;
+    return isNotice(reasonCode) ? reasonCode : undefined;
   }
 }
 

@@ -3,7 +3,9 @@ import { catchUpOf } from './catch-up.ts';
 import type { ClusterStatus, MemberReport } from './routes/cluster.ts';
 
 /** Why members are not ready, by id. A member that is ready, or silent, has no entry. */
-export type Unready = ReadonlyMap<number, string>;
+export type Unready = ReadonlyMap<number, Reasons>;
+
+export type Reasons = Pick<ClusterStatus, 'reasons' | 'reasonCodes'>;
 
 /** `own` has what replicas have said about themselves, which is newer than a relayed report. */
 export function unreadyMembers(
@@ -11,16 +13,15 @@ export function unreadyMembers(
   reports: readonly MemberReport[],
   own: readonly ClusterStatus[] = [status],
 ): Unready {
-  const unready = new Map<number, string>();
+  const unready = new Map<number, Reasons>();
   for (const member of status.members.filter(({ reachable }) => reachable)) {
     const { id } = member;
     // Versions before 0.6.0 report only their progress.
     const isBehind = catchUpOf(member, status.members, reports) !== undefined;
-    const reasons =
-      own.find(({ replica }) => replica === id)?.reasons ??
-      reports.find((one) => one.id === id)?.report?.reasons ??
-      (isBehind ? ['catching up'] : []);
-    if (reasons.length > 0) unready.set(id, reasons.join('; '));
+    const told =
+      own.find(({ replica }) => replica === id) ?? reports.find((one) => one.id === id)?.report;
+    const { reasons = isBehind ? ['catching up'] : [], reasonCodes } = told ?? {};
+    if (reasons.length > 0) unready.set(id, { reasons, ...(reasonCodes && { reasonCodes }) });
   }
   return unready;
 }

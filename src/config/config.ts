@@ -63,7 +63,7 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     // A secret in the environment overrides a secret file named in the configuration file, but
     // conflicts with one named by a flag or another environment variable.
     const from = collected.originOf([setting]);
-    if (value === undefined || !from.startsWith(' (from')) return [];
+    if (value === undefined || !collected.isFromFlagOrVariable(setting)) return [];
     return [`${setting}${from}: ${variable} is set too; use one of them`];
   });
   if (twice.length > 0) return { type: 'refused', problems: twice };

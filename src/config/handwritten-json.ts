@@ -9,7 +9,7 @@ import { type JSONVisitor, printParseErrorCode, visit } from 'jsonc-parser';
 
 type ReadJson<T = unknown> =
   | { readonly type: 'json'; readonly value: T }
-  | { readonly type: 'wrong'; readonly why: string };
+  | { readonly type: 'wrong'; readonly why: string; readonly isRepeatedName?: true };
 
 export function readJson(text: string): ReadJson {
   return attempt(() => new JsonReader(text).readAll());
@@ -39,12 +39,15 @@ function attempt<T>(read: () => T): ReadJson<T> {
   try {
     return { type: 'json', value: read() };
   } catch (error) {
+    if (error instanceof RepeatedName)
+      return { type: 'wrong', why: error.message, isRepeatedName: true };
     if (error instanceof WrongJson) return { type: 'wrong', why: error.message };
     throw error;
   }
 }
 
 class WrongJson extends Error {}
+class RepeatedName extends Error {}
 
 /** Thrown to stop jsonc-parser after one top-level value. It has no other way to stop early. */
 const VALUE_COMPLETE = new Error('the value is complete');
@@ -225,7 +228,7 @@ class JsonReader {
 
   #refuseRepeated(path: readonly string[], earlier: number, at: number): never {
     const lines = [earlier, at].map((place) => `line ${this.#positionOf(place).line}`);
-    throw new WrongJson(`${path.join('.')} is given twice, in ${lines.join(' and ')}: keep one`);
+    throw new RepeatedName(`${path.join('.')} is given twice, in ${lines.join(' and ')}: keep one`);
   }
 
   #refuse(problem: string, at: number): never {

@@ -1,5 +1,6 @@
 /** The reasons why a replica may outgrow its memory limit, each with its remedy. */
 import { totalmem } from 'node:os';
+import { type Notice, notice, textsOf } from '../notices/notice.ts';
 import { bufferSizesOf, memoryLimitOf, MIN_MEMORY_BYTES, SIZED_SETTINGS } from './memory-limit.ts';
 import type { Config } from './settings-schema.ts';
 
@@ -30,12 +31,12 @@ export function memoryWarningsAtStart(
   memory = processMemory(),
 ): readonly string[] {
   const limitBytes = limits.memoryBytes ?? memory.allowedBytes;
-  const warnings = memoryWarnings(limits, memory);
+  const warnings = textsOf(memoryWarnings(limits, memory));
   if (limitBytes >= MIN_MEMORY_BYTES) return warnings;
   const remedy =
     limits.memoryBytes === undefined ? 'give it more memory' : 'raise limits.memoryBytes';
   return [
-    `the memory limit of ${inMiB(limitBytes)} is below the minimum of ${inMiB(MIN_MEMORY_BYTES)}, ` +
+    `the memory limit of ${inMiB(limitBytes)} MiB is below the minimum of ${inMiB(MIN_MEMORY_BYTES)} MiB, ` +
       `so the replica may exceed it: ${remedy}`,
     ...warnings,
   ];
@@ -45,32 +46,28 @@ export function memoryWarningsAtStart(
 export function memoryWarnings(
   limits: Config['limits'],
   memory = processMemory(),
-): readonly string[] {
+): readonly Notice[] {
   const limitBytes = limits.memoryBytes ?? memory.allowedBytes;
+  const limitMiB = inMiB(limitBytes);
   const sizes = bufferSizesOf({ memoryBytes: limitBytes });
   const oversized = SIZED_SETTINGS.filter(
     (name) => limits[name] > Math.max(sizes[name], limitBytes / 4),
   );
-  const warnings = oversized.map(
-    (name) =>
-      `limits.${name} is more than a quarter of the memory limit of ${inMiB(limitBytes)}, ` +
-      'so the replica may exceed that limit: lower or remove the setting',
+  const warnings = oversized.map((name) =>
+    notice('setting_exceeds_memory', { setting: `limits.${name}`, limitMiB }),
   );
   if (limitBytes > memory.allowedBytes) {
     warnings.push(
-      `limits.memoryBytes is ${inMiB(limitBytes)}, but the system allows only ` +
-        `${inMiB(memory.allowedBytes)}, so the replica may be killed: lower or remove the setting`,
+      notice('memory_limit_too_high', { limitMiB, allowedMiB: inMiB(memory.allowedBytes) }),
     );
   }
   if (isHeapOversized(limitBytes, memory)) {
     // Suggest roughly the heap sizes that Node would choose if it saw the limit.
     const youngMiB = Math.floor(limitBytes / MIN_MEMORY_BYTES) * 2;
     const oldMiB = Math.floor(Math.max(MIN_MEMORY_BYTES, limitBytes / 2) / MIB);
-    warnings.push(
-      `Node has sized its heap for ${inMiB(memory.assumedBytes)}, so garbage may exceed the memory ` +
-        `limit of ${inMiB(limitBytes)}: put the limit on the replica's own cgroup, or start it with ` +
-        `NODE_OPTIONS="--max-semi-space-size=${youngMiB} --max-old-space-size=${oldMiB}"`,
-    );
+    const nodeOptions = `--max-semi-space-size=${youngMiB} --max-old-space-size=${oldMiB}`;
+    const assumedMiB = inMiB(memory.assumedBytes);
+    warnings.push(notice('heap_too_large', { assumedMiB, limitMiB, nodeOptions }));
   }
   return warnings;
 }
@@ -90,6 +87,6 @@ function isHeapOversized(
   return !isSized && assumedBytes > 2 * limitBytes;
 }
 
-function inMiB(bytes: number): string {
-  return `${Math.floor(bytes / MIB)} MiB`;
+function inMiB(bytes: number): number {
+  return Math.floor(bytes / MIB);
 }

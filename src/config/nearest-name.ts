@@ -2,11 +2,17 @@
 
 /** Minimum length of a mistyped name to be matched as an abbreviation of a longer one. */
 const MIN_LETTERS = 4;
+const SUGGESTION = '; did you mean ';
 
 /** Returns the error suffix `; did you mean NAME?`, or an empty string if no name is similar. */
 export function nearestOf(name: string, known: readonly string[]): string {
   const nearest = nearestName(name, known);
-  return nearest === undefined ? '' : `; did you mean ${nearest}?`;
+  return nearest === undefined ? '' : `${SUGGESTION}${nearest}?`;
+}
+
+/** A message without the suffix of `nearestOf`. */
+export function withoutNearest(message: string): string {
+  return message.split(SUGGESTION)[0] ?? message;
 }
 
 /**

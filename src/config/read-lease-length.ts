@@ -1,4 +1,5 @@
 /** Which lengths of a member's read lease fit the timing of a cluster. */
+import { type Notice, notice } from '../notices/notice.ts';
 import type { Config } from './settings-schema.ts';
 
 export const DEFAULT_READ_LEASE_MS = 1000;
@@ -10,30 +11,36 @@ export function readLeaseProblem(
   { heartbeatMs, leaderTimeoutMs, leaseDriftPerMille, requestMs }: Config['timing'],
   lengthMs: number,
   roundTripMs: number,
-): string | undefined {
+): Notice | undefined {
   const lease = `a read lease of ${lengthMs} ms`;
   const renewalMs = 3 * heartbeatMs + 2 * roundTripMs;
   const renewableMs = Math.ceil((renewalMs * 1000) / (1000 - 3 * leaseDriftPerMille));
   const watchableMs = Math.ceil((MIN_STANDSTILL_MS * 1000) / leaseDriftPerMille);
   if (lengthMs < watchableMs && renewableMs < watchableMs) {
-    return (
+    return notice(
+      'read_lease_too_short',
+      { lengthMs, minMs: watchableMs },
       `${lease} would end at pauses too short to detect: use at least ${watchableMs} ms, or ` +
-      'raise timing.leaseDriftPerMille'
+        'raise timing.leaseDriftPerMille',
     );
   }
   if (lengthMs < renewableMs) {
     const trips = roundTripMs === 0 ? '' : ` and two round trips of ${roundTripMs} ms`;
-    return (
+    return notice(
+      'read_lease_too_short',
+      { lengthMs, minMs: renewableMs },
       `${lease} could end before it is renewed, which takes up to three heartbeats of ` +
-      `${heartbeatMs} ms${trips}: use at least ${renewableMs} ms`
+        `${heartbeatMs} ms${trips}: use at least ${renewableMs} ms`,
     );
   }
   // If the holder leads when it fails, writes wait for an election and then for its lease.
   const maxMs = requestMs - 2 * leaderTimeoutMs;
   if (lengthMs <= maxMs) return undefined;
   const shorter = maxMs < Math.max(renewableMs, watchableMs) ? '' : `use at most ${maxMs} ms, or `;
-  return (
+  return notice(
+    'read_lease_too_long',
+    { lengthMs, maxMs },
     `with ${lease}, a failure of this member could stall all writes beyond their deadline of ` +
-    `${requestMs} ms: ${shorter}raise timing.requestMs`
+      `${requestMs} ms: ${shorter}raise timing.requestMs`,
   );
 }

@@ -48,6 +48,7 @@ type Collected =
       readonly isCheck: boolean;
       /** Where a setting came from, such as ` (from --flag)`; an empty string for a default. */
       readonly originOf: (path: readonly PropertyKey[]) => string;
+      readonly isFromFlagOrVariable: (setting: string) => boolean;
     }
   | { readonly type: 'refused'; readonly problems: readonly string[] }
   | { readonly type: 'help' }
@@ -168,6 +169,7 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
     adminTokenVariable: sources.env['SYNOD_ADMIN_TOKEN'],
     isCheck: flags.check,
     originOf: (path) => originOf(path.map(String), origins) ?? fromFile,
+    isFromFlagOrVariable: (setting) => origins.has(setting),
   };
 }
 

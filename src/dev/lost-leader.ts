@@ -13,6 +13,7 @@ import { untilReady } from './faults/readiness.ts';
 import { activeFaults } from './faults/status.ts';
 import { type ClusterChoice, findCluster } from './local-cluster/cluster-choice.ts';
 import { dataFolder } from './local-cluster/data-folder.ts';
+import { READY } from './local-cluster/greeting.ts';
 import { launcherCluster, type RunningCluster } from './local-cluster/running-cluster.ts';
 import { askReplica } from './processes/replica-requests.ts';
 import { clusterStatus, findLeader, isReady } from './processes/replica-status.ts';
@@ -184,7 +185,7 @@ function startCluster(folder: string): Promise<() => Promise<void>> {
     launcher.once('error', reject);
     launcher.once('close', (code) => reject(new Error(`the launcher ended with status ${code}`)));
     createInterface({ input: launcher.stdout }).on('line', (line) => {
-      if (/^\s*Ready\./.test(line)) resolve(stop);
+      if (line.trimStart().startsWith(READY)) resolve(stop);
     });
   });
 }

@@ -9,6 +9,7 @@ import {
 } from '../kv/access/access-records.ts';
 import { nextExpiryMs } from '../kv/access/token-secrets.ts';
 import type { Users } from '../kv/access/users.ts';
+import { type Notice, notice } from '../notices/notice.ts';
 
 /** A replica's view of access control. Cheap enough to be read for every request. */
 export interface Access extends Users {
@@ -68,12 +69,9 @@ export class KnownAccess implements Access {
   }
 
   /** Warns the operator if an admin token is configured but access control was turned off. */
-  get warning(): string | undefined {
+  get warning(): Notice | undefined {
     if (!this.hasAdminToken || this.#state?.isOn !== false) return undefined;
-    return (
-      'clients need no token, although this replica has an admin token: an admin has turned access ' +
-      'control off. Turn it on with PUT /v1/access and {"enabled":true}'
-    );
+    return notice('access_off');
   }
 
   get knowsTokens(): boolean {

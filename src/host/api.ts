@@ -3,6 +3,7 @@
  * says otherwise, and perhaps before the method returns. `leader` and `store.revision` are cheap
  * enough to be read for every request.
  */
+import type { Notice } from '../notices/notice.ts';
 import type {
   NotDoneReason,
   ReadGrant,
@@ -90,8 +91,10 @@ export interface ReplicaStatus {
   readonly ready: boolean;
   /** Why the replica is not ready. */
   readonly reasons: readonly string[];
+  readonly reasonCodes: readonly Notice[];
   /** Problems that an operator should look at, although the replica may be ready. */
   readonly warnings: readonly string[];
+  readonly warningCodes: readonly Notice[];
   readonly role: 'leader' | 'follower' | 'candidate' | 'starting';
   readonly leader?: ReplicaId;
   readonly ballot: Ballot;

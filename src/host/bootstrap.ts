@@ -21,6 +21,8 @@
  * A replica that an operator adds later introduces itself in the same way. The answer is the
  * membership that names it, which becomes its genesis. Its epoch is later than the first.
  */
+import { hasCode, type Notice, notice } from '../notices/notice.ts';
+import { noticeOfText } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Level, levelPart } from '../paxos/cluster-level.ts';
 import {
@@ -34,7 +36,6 @@ import {
 import type { BootstrapMessage, Introduce } from '../transport/messages/messages.ts';
 import type { Network } from '../transport/network.ts';
 import { newestLevelOf } from '../replica/membership/level-versions.ts';
-import { NOT_READY, type NotReadyReason } from './not-ready-reasons.ts';
 
 export interface InitialMember {
   readonly id: ReplicaId;
@@ -70,7 +71,7 @@ export interface BootstrapOptions {
   readonly drawClusterId: () => string;
   /** Called once, when the genesis record (the initial membership) is durable. */
   readonly onGenesis: (membership: Membership) => void;
-  readonly onRefused: (reason: string) => void;
+  readonly onRefused: (reason: Notice) => void;
 }
 
 /**
@@ -93,7 +94,7 @@ export class Bootstrap {
   #ticks = 0;
   /** Members that have confirmed storing the genesis record (the initial membership). */
   readonly #stored = new Set<ReplicaId>();
-  #refusal: NotReadyReason | undefined;
+  #refusal: Notice | undefined;
 
   constructor(options: BootstrapOptions) {
     this.#options = options;
@@ -103,26 +104,30 @@ export class Bootstrap {
   }
 
   /** Tells an operator what bootstrap is waiting for; `undefined` once it has finished. */
-  get waitsFor(): NotReadyReason | undefined {
+  get waitsFor(): Notice | undefined {
     const { directory, members } = this.#options;
     if (directory.genesis !== undefined) return undefined;
     if (this.#refusal !== undefined) return this.#refusal;
-    if (this.#options.mayFound === false) return NOT_READY.mayNotFound;
+    if (this.#options.mayFound === false) return notice('awaiting_admission');
     const missing = members.map(({ id }) => id).filter((id) => !this.#incarnations.has(id));
     if (missing.length === 0) return this.#waitsForFounder();
-    return NOT_READY.missingMembers(missing.join(', '));
+    return notice('awaiting_members', { replicas: missing });
   }
 
   /** Explains what bootstrap is waiting for once all members have introduced themselves. */
-  #waitsForFounder(): NotReadyReason {
+  #waitsForFounder(): Notice {
     const { members, self } = this.#options;
     const founder = this.#founder;
-    if (self !== founder) return NOT_READY.missingFounder(founder);
+    if (self !== founder) return notice('awaiting_founder', { replica: founder });
     const silent = members.filter(
       ({ id }) => !this.#versions.has(this.#incarnations.get(id) ?? ''),
     );
     const places = silent.map(({ id, peerUrl }) => `replica ${id} at ${peerUrl}`);
-    return NOT_READY.missingVersions(places.join(', '));
+    return notice(
+      'awaiting_versions',
+      { replicas: silent.map(({ id }) => id), peerUrls: silent.map(({ peerUrl }) => peerUrl) },
+      `the cluster is not founded yet: waiting for the version of ${places.join(', ')}; check that this replica can reach that address`,
+    );
   }
 
   get #founder(): ReplicaId {
@@ -137,8 +142,8 @@ export class Bootstrap {
       if (directory.genesis.epoch === 1) this.#sendGenesis(directory.genesis);
       return;
     }
-    if (this.#ticks === NO_CLUSTER_TICKS && this.waitsFor === NOT_READY.mayNotFound)
-      this.#options.onRefused(NOT_READY.mayNotFound);
+    if (this.#ticks === NO_CLUSTER_TICKS && hasCode(this.waitsFor, 'awaiting_admission'))
+      this.#options.onRefused(notice('awaiting_admission'));
     this.#found();
     for (const { id } of members) if (id !== self) this.#introduce(id);
   }
@@ -188,7 +193,8 @@ export class Bootstrap {
     } else {
       const { clusterId } = genesis;
       const isMember = memberOf(current ?? genesis, from) !== undefined;
-      const reason = isMember ? strangerReason(from) : notMemberReason(from);
+      // A stranger may run any version, so it gets no code at any level.
+      const reason = notice(isMember ? 'directory_lost' : 'stranger', { replica: from }).text;
       network.send(from, { type: 'genesisRefused', clusterId, reason });
     }
   }
@@ -274,24 +280,17 @@ export class Bootstrap {
   /** Reports that the cluster refused to admit this replica, unless it has already joined. */
   #receiveRefused(from: ReplicaId, clusterId: string, reason: string): void {
     if (this.#options.directory.genesis !== undefined || this.#refusal !== undefined) return;
-    const { autoRejoin = false, self } = this.#options;
-    const advice = this.#adviceAfter(reason, from);
-    this.#refusal =
-      autoRejoin && reason === strangerReason(self)
-        ? NOT_READY.rejoining
-        : NOT_READY.refused(from, clusterId, `${reason}. ${advice}`);
+    this.#refusal = this.#refusalBy(from, clusterId, noticeOfText(reason));
     this.#options.onRefused(this.#refusal);
   }
 
-  /** Advice after a refused join. A 0.1.0 peer gives the same reason for removal and disk loss. */
-  #adviceAfter(reason: string, from: ReplicaId): string {
-    if (reason === notMemberReason(this.#options.self)) {
-      return 'To let it join, add it like a new replica, with "synod members add"';
-    }
-    return (
-      'If it was removed from the cluster, add it like a new replica. ' +
-      `To use this empty replica as the replacement, run: ${this.#callToReplace(from)}`
-    );
+  /** A 0.1.0 peer gives the same cause for removal and disk loss. */
+  #refusalBy(replica: ReplicaId, clusterId: string, cause: Notice): Notice {
+    if (this.#options.autoRejoin === true && hasCode(cause, 'directory_lost'))
+      return notice('awaiting_rejoin');
+    const values = { replica, clusterId, cause };
+    if (hasCode(cause, 'stranger')) return notice('refused_until_added', values);
+    return notice('refused_until_replaced', { ...values, command: this.#callToReplace(replica) });
   }
 
   /** The CLI command that replaces this replica. Printed last, so that it is easy to copy. */
@@ -304,15 +303,4 @@ export class Bootstrap {
     const { id, peerUrl, clientUrl } = own;
     return `synod members replace ${id} ${id} ${peerUrl} ${clientUrl} --endpoints ${asked.clientUrl}`;
   }
-}
-
-function notMemberReason(id: ReplicaId): string {
-  return `replica ${id} is not a member`;
-}
-
-function strangerReason(id: ReplicaId): string {
-  return (
-    `replica ${id} is already a member with another data directory; the one it has now is empty or ` +
-    `belongs to another replica. Restore its own data directory, or replace replica ${id} by a new member`
-  );
 }

@@ -11,6 +11,7 @@
  *   again only on a peer's state. It remains a voter. If it has lost a fork (replica/forks.ts), it
  *   keeps its promise but drops its votes, which would bring its history back in a phase 1.
  */
+import { because, type Notice, notice, type Reasoned, withNote } from '../notices/notice.ts';
 import { Disagreement } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Epoch, latestOf, type Membership } from '../paxos/membership.ts';
@@ -21,11 +22,10 @@ import type { PromiseRecord, RecoveredLog } from '../storage/log/acceptor-log.ts
 import type { Lineage } from '../storage/state/lineage.ts';
 import type { State } from '../storage/state/state.ts';
 import { type DivergenceStore, type HostOptions, runOrFail } from './host-options.ts';
-import { withoutKey } from './replica-events.ts';
+import { damageReport } from './replica-events.ts';
 import type { ReplicaRun } from './replica-run.ts';
 import { type Scrub, startScrub } from './scrub.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
-import { NOT_READY } from './not-ready-reasons.ts';
 
 export interface DamagedStorageOptions extends HostOptions {
   readonly run: ReplicaRun;
@@ -63,7 +63,8 @@ export class DamagedStorage {
   /** Recovers from log or state damage; other errors are fatal. `state` is the store, if open. */
   repair(error: Error, state: State | undefined): void {
     if (error instanceof DamagedStateError) this.replaceState(error.message);
-    else if (isLogDamage(error)) this.abandonLog(error.message, state);
+    else if (isLogDamage(error))
+      this.abandonLog(notice('log_damaged', { detail: error.message }), state);
     else this.#options.onFatal(error);
   }
 
@@ -71,7 +72,7 @@ export class DamagedStorage {
   replicaFailed(replica: Replica, error: Error): void {
     const { onFatal, run, scheduler } = this.#options;
     if (error instanceof Disagreement) {
-      const reason = `its log differs from that of the leader at slot ${error.slot}`;
+      const reason = notice('log_differs_from_leader', { slot: error.slot });
       return runOrFail(this.#options, () => this.diverged(reason, { slot: error.slot }));
     }
     if (!(error instanceof DamagedStateError) && !isLogDamage(error)) return onFatal(error);
@@ -94,13 +95,12 @@ export class DamagedStorage {
    * Durably marks the replica as diverged, and restarts the server, which then sets the data aside.
    * The restart ends all watches and drops all else that refers to revisions of this state.
    */
-  diverged(finding: string, mark: DivergenceMark): void {
+  diverged(cause: Notice, mark: DivergenceMark): void {
     const { directory, observe, restartServer, run } = this.#options;
     directory.diverged.mark(mark);
-    const reason = `diverged: ${finding}; setting its data aside, and fetching the state from a peer`;
-    observe({ type: 'diverged', reason });
+    observe({ type: 'diverged', ...because(notice('divergence_found', { cause })) });
     run.defer(() => {
-      run.waitsFor = NOT_READY.diverged;
+      run.waitsFor = notice('diverged');
       run.end(restartServer);
     });
   }
@@ -112,8 +112,8 @@ export class DamagedStorage {
     const { storage } = run;
     if (genesis === undefined || storage === undefined || run.isClosed) return;
     const { log, recovered, store } = storage;
-    run.waitsFor = NOT_READY.diverged;
-    observe({ type: 'diverged', reason: NOT_READY.diverged });
+    run.waitsFor = notice('diverged');
+    observe({ type: 'diverged', ...because(run.waitsFor) });
     this.#isReported = true;
     restart(genesis, (done) => {
       const finish = (error: Error | undefined): void => {
@@ -135,10 +135,10 @@ export class DamagedStorage {
   replaceState(damage: string): void {
     const { directory, restart, run, staging } = this.#options;
     const { genesis } = directory;
-    this.#report(damage);
+    this.#report(damageReport(damage));
     this.#isReported = true;
     if (genesis === undefined || run.isClosed) return;
-    run.waitsFor = NOT_READY.damaged;
+    run.waitsFor = notice('replacing_state');
     restart(genesis, (done) => staging.setAside(done));
   }
 
@@ -146,7 +146,7 @@ export class DamagedStorage {
   reportStateSetAside(): void {
     if (this.#isReported || !this.#options.staging.hasSetAside()) return;
     this.#isReported = true;
-    this.#report('the state on the disk was damaged, and was moved aside');
+    this.#report(because(notice('state_set_aside')));
   }
 
   /** Deletes the damaged state that was moved aside. Call it once a complete state exists again. */
@@ -155,16 +155,16 @@ export class DamagedStorage {
     this.#isReported = false;
   }
 
-  #report(reason: string): void {
-    this.#options.observe({ type: 'damagedState', reason });
+  #report(why: Reasoned): void {
+    this.#options.observe({ type: 'damagedState', ...why });
   }
 
   /** Permanently stops using a damaged log, which is kept until the replica is readmitted. */
-  abandonLog(reason: string, state: State | undefined): void {
+  abandonLog(reason: Notice, state: State | undefined): void {
     const { directory, observe, run, useLatestMembership } = this.#options;
     directory.storeSuspicion(reason);
-    observe({ type: 'suspect', reason });
-    run.waitsFor = NOT_READY.suspect(reason);
+    observe({ type: 'suspect', ...because(reason) });
+    run.waitsFor = notice('suspect', { cause: reason });
     const known = [directory.genesis, state?.epoch.membership, run.replica?.core.membership];
     if (run.replica === undefined && directory.genesis !== undefined) {
       useLatestMembership(directory.genesis);
@@ -172,8 +172,8 @@ export class DamagedStorage {
     run.end();
     const membership = latestOf(known);
     if (state?.durablyApplied === 0 && this.#options.staging.hasSetAside()) {
-      const why = 'it was damaged, and was moved aside';
-      run.waitsFor = NOT_READY.withUnfetchableState(run.waitsFor, why);
+      const cause = notice('state_set_aside', {}, 'it was damaged, and was moved aside');
+      run.waitsFor = withNote(run.waitsFor, notice('state_not_offered', { cause }));
     }
     if (state === undefined || state.durablyApplied === 0 || run.isClosed) return;
     if (directory.diverged.marked !== undefined) return;
@@ -188,7 +188,8 @@ export class DamagedStorage {
       membership,
       onEnded: (reason) => {
         run.cancelDeferred();
-        run.waitsFor = NOT_READY.withUnfetchableState(run.waitsFor, withoutKey(reason));
+        const cause = damageReport(reason).reasonCode;
+        run.waitsFor = withNote(run.waitsFor, notice('state_not_offered', { cause }));
       },
     });
   }
@@ -205,12 +206,9 @@ function keptPromise(log: RecoveredLog, latest: Epoch, self: ReplicaId): Promise
   return { type: 'promised', epoch, ballot };
 }
 
-export function divergedWarning(self: ReplicaId, { keptIn }: DivergenceStore): string | undefined {
+export function divergedWarning(self: ReplicaId, { keptIn }: DivergenceStore): Notice | undefined {
   if (keptIn === undefined) return undefined;
-  return (
-    `replica ${self} had diverged from the cluster, which may lack acknowledged writes that ${keptIn} ` +
-    'holds; read that folder with "synod recover --dir", then move it away or delete it'
-  );
+  return notice('diverged_data_kept', { replica: self, folder: keptIn });
 }
 
 export interface OfferedStateOptions extends HostOptions {

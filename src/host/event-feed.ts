@@ -11,7 +11,6 @@ import {
   type SendingFact,
   type RoleStatus,
   type TimedEvent,
-  withoutKey,
 } from './replica-events.ts';
 import type { ReplicaLimits } from '../replica/limits.ts';
 import { MessageSampler } from './message-sampler.ts';
@@ -54,7 +53,8 @@ export class EventFeed {
 
   observe(event: ReplicaEvent): void {
     if (event.type === 'damagedState') {
-      return this.#send({ ...event, reason: withoutKey(event.reason) });
+      // `reason` may name a key, which only the process log may show.
+      return this.#send({ ...event, reason: event.reasonCode.text });
     }
     if (event.type !== 'role') return this.#send(event);
     const before = this.#role;

@@ -1,4 +1,5 @@
 /** The dependencies and settings that a replica's host is given for its whole lifetime. */
+import type { Notice } from '../notices/notice.ts';
 import { toError } from '../runtime/errors.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Membership } from '../paxos/membership.ts';
@@ -68,7 +69,7 @@ export interface HostOptions {
   readonly onMembership: (membership: Membership) => void;
   readonly network: Network;
   /** Returns warnings and advice for the operator, for example about incompatible peers. */
-  readonly peerWarnings?: () => readonly string[];
+  readonly peerWarnings?: () => readonly Notice[];
   /** Asks whether a member has room to migrate its storage. If absent, that check is skipped. */
   readonly askCapacity?: AskCapacity;
   /** Whether this replica has an admin token, which turns on access control for the cluster. */

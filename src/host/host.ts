@@ -9,8 +9,11 @@ import { NO_DEFERRED_WRITES } from '../kv/deferred-writes.ts';
 import type { Key } from '../kv/key.ts';
 import type { Operation } from '../kv/operation.ts';
 import { NO_QUOTAS, type Quotas } from '../kv/quotas/quota.ts';
+import { refusal } from '../notices/notice.ts';
+import { codedFor } from '../notices/older-replicas.ts';
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { leaderOf } from '../paxos/core-state.ts';
 import type { Membership } from '../paxos/membership.ts';
@@ -159,7 +162,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
       runStep: (step) => this.#runStep(step),
       drawClusterId: () => drawHex(options.drawInteger, 32),
       onGenesis: (membership) => this.#begin(membership, true),
-      onRefused: (reason) => options.observe({ type: 'refused', reason }),
+      onRefused: (reason) => options.observe(refusal(reason)),
     });
     const isInDoubt = (): boolean => this.#serving !== this.replica;
     this.#watches = new Watches({ ...options, store: () => this.store, isInDoubt });
@@ -261,7 +264,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
       const reason = this.#bootstrap.waitsFor ?? this.#lifecycle.waitsFor;
       return startingStatus(this.replicaId, this.#options.directory.genesis, reason, {
         transfers,
-        warnings,
+        warningCodes: warnings,
       });
     }
     const leader = this.leader()?.id;
@@ -487,8 +490,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
     request: MembershipRequest,
     done: (outcome: MembershipOutcome) => void,
   ): void {
-    if (this.replica !== undefined) this.replica.membershipRequests.execute(request, done);
-    else done({ type: 'notApplied', reason: 'notReady' });
+    if (this.replica === undefined) return done({ type: 'notApplied', reason: 'notReady' });
+    const level = levelOf(this.replica.core.membership);
+    this.replica.membershipRequests.execute(request, (outcome) => done(codedFor(level, outcome)));
   }
 
   /**

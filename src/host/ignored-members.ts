@@ -1,4 +1,5 @@
 /** Warns the operator that the `members` setting is ignored once the cluster exists. */
+import { type Notice, notice } from '../notices/notice.ts';
 import { leaderOf } from '../paxos/core-state.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { InitialMember } from './bootstrap.ts';
@@ -10,14 +11,17 @@ import type { InitialMember } from './bootstrap.ts';
 export function ignoredMembersWarning(
   configured: readonly InitialMember[],
   replica: Replica | undefined,
-): string | undefined {
+): Notice | undefined {
   if (replica?.isLongLeaderless !== true || leaderOf(replica.core) !== undefined) return undefined;
-  const stored = addressesOf(replica.core.membership.members);
+  const { members } = replica.core.membership;
+  const stored = addressesOf(members);
   if (stored === addressesOf(configured)) return undefined;
-  return (
+  return notice(
+    'members_ignored',
+    { replicas: members.map(({ id }) => id), peerUrls: members.map(({ peerUrl }) => peerUrl) },
     '`members` in the configuration is ignored: it only founds a cluster, and differs from the ' +
-    `stored members (${stored}). If their addresses have changed, see "All addresses have ` +
-    'changed" in docs/guide/backup.md'
+      `stored members (${stored}). If their addresses have changed, see "All addresses have ` +
+      'changed" in docs/guide/backup.md',
   );
 }
 

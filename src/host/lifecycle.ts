@@ -7,6 +7,7 @@
 import { readAccess } from '../kv/access/access-records.ts';
 import { readQuotas } from '../kv/quotas/quota-records.ts';
 import type { Key } from '../kv/key.ts';
+import { because, type Notice, notice } from '../notices/notice.ts';
 import { assert } from '../paxos/assert.ts';
 import type { Slot } from '../paxos/command.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
@@ -25,7 +26,6 @@ import { missingState } from './missing-state.ts';
 import { ReplicaRun } from './replica-run.ts';
 import { startScrub } from './scrub.ts';
 import { Snapshots, type SnapshotsOptions } from './snapshots/snapshots.ts';
-import { NOT_READY, type NotReadyReason } from './not-ready-reasons.ts';
 
 export interface LifecycleOptions extends HostOptions {
   readonly stepWatchers: StepWatchers;
@@ -94,7 +94,7 @@ export class Lifecycle {
   }
 
   /** Why the replica is not running, as a message for the operator. */
-  get waitsFor(): NotReadyReason {
+  get waitsFor(): Notice {
     return this.#run.waitsFor;
   }
 
@@ -145,11 +145,11 @@ export class Lifecycle {
     const missing = missingState(genesis, storage, options.staging.hasSetAside());
     if (missing !== undefined) {
       this.#run.waitsFor = missing.reason;
-      options.observe({ type: 'rebuilds', ...missing });
+      options.observe({ type: 'rebuilds', above: missing.above, ...because(missing.reason) });
       this.#useLatestMembership(genesis);
       return this.snapshots.rebuild(missing.above, genesis);
     }
-    this.#run.waitsFor = NOT_READY.checking;
+    this.#run.waitsFor = notice('checking_state');
     this.#run.scrub = startScrub(options, storage.store, {
       watchDisk: () => this.#run.watchDisk(),
       onServable: () => this.#startReplica(genesis, storage),
@@ -170,12 +170,12 @@ export class Lifecycle {
     if (this.#contradicted !== undefined && isSameMembership(later, this.#contradicted)) return;
     this.#leftBehind = { later, lineage: replica.forks.lineage };
     directory.noteMembership(later);
-    const reason = NOT_READY.missedEpoch(later.epoch);
+    const reason = notice('missed_epoch', { epoch: later.epoch });
     this.#run.waitsFor = reason;
     const former = replica.core.membership;
     this.#run.end(() => {
       const above = storage.store.appliedUpTo;
-      observe({ type: 'rebuilds', above, reason });
+      observe({ type: 'rebuilds', above, ...because(reason) });
       this.snapshots.begin(genesis, storage.store);
       this.#useLatestMembership(genesis);
       // If no peer has a newer state, restart on our own, which may be the latest that survives.
@@ -200,7 +200,7 @@ export class Lifecycle {
     const epoch = findEpoch(genesis, storage.store, storage.recovered);
     const gap = firstGap(epoch, storage);
     if (gap !== undefined) {
-      const reason = `the command of slot ${gap} is missing in its log, which says that it was chosen`;
+      const reason = notice('log_lacks_command', { slot: gap });
       return this.#run.defer(() => this.#damage.abandonLog(reason, storage.store));
     }
     const records = caught(() => ({
@@ -253,7 +253,7 @@ export class Lifecycle {
     const { base, floor } = storage.recovered;
     if (slot <= storage.store.appliedUpTo || slot < Math.max(base, floor)) return false;
     if (!this.#continuesHistory(storage, meta)) return false;
-    this.#run.waitsFor = NOT_READY.restarting;
+    this.#run.waitsFor = notice('installing_snapshot');
     this.#restart(genesis, (done) => {
       assertReplaceable(storage.store, slot);
       directory.noteLevel(levelOf(meta.membership ?? {}));
@@ -277,10 +277,7 @@ export class Lifecycle {
       return false;
     }
     const mark = { slot: meta.appliedUpTo, epoch: meta.membership?.epoch ?? FIRST_EPOCH };
-    this.#damage.diverged(
-      `its log differs from a peer's snapshot at slot ${comparison.slot}`,
-      mark,
-    );
+    this.#damage.diverged(notice('log_differs_from_snapshot', { slot: comparison.slot }), mark);
     return false;
   }
 

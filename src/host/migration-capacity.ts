@@ -5,6 +5,8 @@
  * A member short of disk space just stays on the legacy store for a while. One short of memory
  * could not load a migrated peer's snapshot, and would never catch up, so the change is refused.
  */
+import { isNotice, type Notice, notice, refusal, warningFields } from '../notices/notice.ts';
+import { warningsIn } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { STATE_ENGINE, levelOf } from '../paxos/cluster-level.ts';
 import { levelProblem } from '../replica/membership/change-report.ts';
@@ -49,11 +51,14 @@ export function startIfRoom(
   const answers = new Map<ReplicaId, MigrationCapacity | undefined>();
   const decide = (): void => {
     const warnings = judgeRoom(answers);
-    if (typeof warnings === 'string') return done({ type: 'refused', reason: warnings });
+    if (isNotice(warnings)) return done(refusal(warnings));
     membershipRequests.start(request, (outcome) => {
       if (!('report' in outcome)) return done(outcome);
       const { report } = outcome;
-      done({ ...outcome, report: { ...report, warnings: [...report.warnings, ...warnings] } });
+      done({
+        ...outcome,
+        report: { ...report, ...warningFields([...warningsIn(report), ...warnings]) },
+      });
     });
   };
   for (const { id } of members) {
@@ -63,30 +68,36 @@ export function startIfRoom(
   }
 }
 
-/** Checks the members' migration capacity. Returns warnings, or the refusal reason as a string. */
-export function judgeRoom(answers: Answers): readonly string[] | string {
+/** Checks the members' migration capacity. Returns a list of warnings, or one refusal. */
+export function judgeRoom(answers: Answers): readonly Notice[] | Notice {
   const rooms: (MigrationCapacity & { readonly id: ReplicaId })[] = [];
   for (const [id, answer] of [...answers].toSorted(([one], [other]) => one - other)) {
-    if (answer === undefined) return `replica ${id} did not report its free capacity; try again`;
+    if (answer === undefined) return notice('capacity_unknown', { replica: id });
     rooms.push({ ...answer, id });
   }
   const known = rooms.flatMap(({ needs }) => needs ?? []);
   if (known.length === 0) {
     const most = MEMORY_PER_STATE_BYTE * Math.max(...rooms.map(({ stateBytes }) => stateBytes));
-    const uncounted = 'no replica has counted its keys since it started';
     return rooms.every(({ room }) => most <= room.memoryBytes)
-      ? [`${uncounted}; each will log the disk space and memory that its migration needs`]
-      : `${uncounted}, so it is not known whether they fit into memory; try again later`;
+      ? [notice('migration_needs_unknown')]
+      : notice('keys_uncounted');
   }
   const needs = largestOf(known);
   const moves = `each replica migrates its state to a new format, which needs ${needsText(needs)}`;
   const short = rooms.filter(({ room }) => !fits(needs, room));
   const has = short.map(({ id, room }) => `replica ${id} has ${capacityText(room)}`);
-  if (short.some(({ room }) => room.memoryBytes < needs.memoryBytes)) {
+  const { diskBytes, memoryBytes } = needs;
+  const replicas = short.filter(({ room }) => room.memoryBytes < memoryBytes).map(({ id }) => id);
+  if (replicas.length > 0) {
     const advice = 'give it more memory (limits.memoryBytes), or delete keys';
-    return `at level ${STATE_ENGINE} ${moves}, but ${has.join(', and ')}; ${advice}`;
+    const text = `at level ${STATE_ENGINE} ${moves}, but ${has.join(', and ')}; ${advice}`;
+    return notice('migration_lacks_memory', { replicas, memoryBytes }, text);
   }
-  return [moves, ...has.map((text) => `${text}; it will migrate once it has more disk space`)];
+  const waiting = short.map(({ id }, at) => {
+    const text = `${has[at]}; it will migrate once it has more disk space`;
+    return notice('migration_awaits_disk', { replica: id }, text);
+  });
+  return [notice('migration_needs', { diskBytes, memoryBytes }, moves), ...waiting];
 }
 
 function largestOf(all: readonly Capacity[]): Capacity {

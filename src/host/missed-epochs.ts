@@ -15,6 +15,7 @@
  *
  * The later epoch may belong to another history. Then the rules of replica/forks.ts decide.
  */
+import type { Notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
@@ -50,7 +51,7 @@ export interface RunningReplica {
 
 export function runningReplica(
   replica: Replica | undefined,
-  { suspicion }: { readonly suspicion: string | undefined },
+  { suspicion }: { readonly suspicion: Notice | undefined },
   clock: Clock,
 ): RunningReplica | undefined {
   if (replica === undefined) return undefined;

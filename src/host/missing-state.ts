@@ -1,14 +1,14 @@
 /** Whether a replica must fetch its state from a peer before it can start. */
+import { type Notice, notice, withNote } from '../notices/notice.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { OpenedStorage } from '../replica/opened-storage.ts';
-import { NOT_READY, type NotReadyReason } from './not-ready-reasons.ts';
 
 export interface MissingState {
   /** An exclusive lower bound on the slot of the snapshot to fetch. */
   readonly above: Slot;
   /** Why the state must be fetched, as a message for the operator. */
-  readonly reason: NotReadyReason;
+  readonly reason: Notice;
 }
 
 /**
@@ -28,12 +28,12 @@ export function missingState(
   if (durablyApplied < Math.max(base, floor)) {
     const reason =
       base > floor
-        ? NOT_READY.missingBase(durablyApplied, base)
-        : NOT_READY.missingSlots(durablyApplied, floor);
+        ? notice('missing_base', { slot: durablyApplied, base })
+        : notice('missing_slots', { slot: durablyApplied, floor });
     const above = Math.max(base, floor) - 1;
-    return { above, reason: hasSetAside ? NOT_READY.withStateSetAside(reason) : reason };
+    return { above, reason: hasSetAside ? withNote(reason, notice('state_salvageable')) : reason };
   }
   const { epoch = 1 } = store.epoch.membership ?? {};
   if (epoch >= genesis.epoch) return undefined;
-  return { above: 0, reason: NOT_READY.joining(genesis.epoch) };
+  return { above: 0, reason: notice('fetching_first_state', { epoch: genesis.epoch }) };
 }

@@ -16,6 +16,8 @@
  * (replica/membership/auto-rejoin.ts). Its old data stays until an operator deletes it. Without
  * `autoRejoin`, it only warns.
  */
+import { because, type Notice, notice, refusal } from '../notices/notice.ts';
+import { reasonIn } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Epoch, type Incarnation, type Membership, memberOf } from '../paxos/membership.ts';
 import type { Network } from '../transport/network.ts';
@@ -24,7 +26,7 @@ import type { Clock, ReplicaEvent } from '../replica/ports.ts';
 /** The part of the data directory that readmission needs. */
 export interface ReadmissionStore {
   readonly incarnation: Incarnation;
-  readonly suspicion: string | undefined;
+  readonly suspicion: Notice | undefined;
   /** The new identity to rejoin under. Generated once and persisted. Throws if the disk fails. */
   nextIncarnation(): Incarnation;
   /** Makes the next readmission keep the data for good. Returns the folder for it. May throw. */
@@ -53,10 +55,6 @@ export const ASK_MS = 1_000;
 const MEMBERSHIP_REQUEST_MS = 5_000;
 /** Warn the operator if no peer has reached this replica this long after it announced itself. */
 const UNREACHED_MS = 5_000;
-const UNREACHED =
-  'no peer has reached this process at the address of its member. Start the other replicas; ' +
-  'if the address has changed, run "synod members move"; if this data directory is a copy, ' +
-  'stop this process';
 
 export class Readmission {
   readonly #options: ReadmissionOptions;
@@ -79,13 +77,10 @@ export class Readmission {
     return this.#outdatedIn > 0 && this.#outdatedIn >= (this.#options.membership()?.epoch ?? 0);
   }
 
-  get warning(): string | undefined {
+  get warning(): Notice | undefined {
     const { membership, self } = this.#options;
     if (this.#replacedIn <= (membership()?.epoch ?? 0)) return undefined;
-    return (
-      `replica ${self} has an outdated data directory, so its peers ignore it. ` +
-      'Start it with its newest one, or start it empty and run "synod members replace"'
-    );
+    return notice('directory_outdated', { replica: self });
   }
 
   /** Resends messages that may have been lost. */
@@ -99,7 +94,7 @@ export class Readmission {
     this.#introducedAtMs ??= nowMs;
     if (!this.#options.isReached()) {
       if (nowMs - this.#introducedAtMs >= UNREACHED_MS && others.length > 0)
-        this.#report(UNREACHED);
+        this.#report(notice('address_unreached'));
       return;
     }
     if (this.#isAsking || nowMs - this.#askedAtMs < ASK_MS) return;
@@ -132,11 +127,8 @@ export class Readmission {
   #noteOutdated(epoch: Epoch): void {
     const { directory, observe, self } = this.#options;
     if (!this.isOutdated) {
-      const reason =
-        `this data directory is outdated: replica ${self} has another one in epoch ${epoch}. ` +
-        `The replica will rejoin without its data, and keep that in ${directory.markOutdated()} ` +
-        'until you delete it';
-      observe({ type: 'refused', reason });
+      const folder = directory.markOutdated();
+      observe(refusal(notice('rejoining_without_data', { replica: self, epoch, folder })));
     }
     this.#outdatedIn = Math.max(this.#outdatedIn, epoch);
   }
@@ -148,7 +140,7 @@ export class Readmission {
     if (this.#replacedIn > known.epoch) return;
     this.#replacedIn = epoch;
     const reason = this.warning;
-    if (reason !== undefined) observe({ type: 'refused', reason });
+    if (reason !== undefined) observe(refusal(reason));
   }
 
   /** Announces this replica's new identity. Peers reply once their membership includes it. */
@@ -172,14 +164,14 @@ export class Readmission {
       { order, dryRun: false, remainingMs: MEMBERSHIP_REQUEST_MS },
       (outcome) => {
         this.#isAsking = false;
-        if (outcome?.type === 'refused') this.#report(outcome.reason);
+        if (outcome?.type === 'refused') this.#report(reasonIn(outcome));
       },
     );
   }
 
-  #report(reason: string): void {
-    if (reason === this.#refusal) return;
-    this.#refusal = reason;
-    this.#options.observe({ type: 'notLetIn', reason });
+  #report(reason: Notice): void {
+    if (reason.text === this.#refusal) return;
+    this.#refusal = reason.text;
+    this.#options.observe({ type: 'notLetIn', ...because(reason) });
   }
 }

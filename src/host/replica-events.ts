@@ -2,11 +2,13 @@
  * The events that a replica streams to clients of `/v1/events`: a superset of the events that it
  * logs. They never contain a key or a value.
  */
+import { notice, type Reasoned } from '../notices/notice.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { RoleName } from '../paxos/effects.ts';
 import type { Epoch } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
+import type { RoleCause } from '../paxos/role-causes.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 
 export type RoleEvent = Extract<ReplicaEvent, { type: 'role' }>;
@@ -34,6 +36,7 @@ export interface Election {
   /** The new leader. */
   readonly leader?: ReplicaId;
   readonly why: string;
+  readonly reasonCode: RoleCause;
 }
 
 /** The replica's current role and progress, sent as the first event of each event stream. */
@@ -67,14 +70,21 @@ export interface TimedEvent {
 }
 
 /** Converts a role change to an election event. `before` is the previous role. */
-export function electionOf({ ballot, leader, role, why }: RoleEvent, before: RoleName): Election {
-  if (role === 'candidate') return { type: 'campaign', ballot, why };
-  if (leader !== undefined) return { type: 'leader', ballot, leader, why };
-  if (before === 'leader') return { type: 'steppedDown', ballot, why };
-  return { type: before === 'candidate' ? 'campaignFailed' : 'leaderLost', ballot, why };
+export function electionOf(event: RoleEvent, before: RoleName): Election {
+  const { ballot, leader, reasonCode, role, why } = event;
+  if (role === 'candidate') return { type: 'campaign', ballot, why, reasonCode };
+  if (leader !== undefined) return { type: 'leader', ballot, leader, why, reasonCode };
+  if (before === 'leader') return { type: 'steppedDown', ballot, why, reasonCode };
+  return {
+    type: before === 'candidate' ? 'campaignFailed' : 'leaderLost',
+    ballot,
+    why,
+    reasonCode,
+  };
 }
 
-/** Redacts the key or token in a damage report. Only the process log may show it. */
-export function withoutKey(damage: string): string {
-  return damage.replace(/ of key "(?:[^"\\]|\\.)*"/, ' of a key');
+/** Reports damage to the state. Only `reason`, which is for the process log, may name the key. */
+export function damageReport(damage: string): Reasoned {
+  const detail = damage.replace(/ of key "(?:[^"\\]|\\.)*"/, ' of a key');
+  return { reason: damage, reasonCode: notice('state_unreadable', { detail }) };
 }

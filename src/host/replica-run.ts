@@ -2,6 +2,7 @@
  * One run of the replica, from start to stop: first a scrub (integrity check) of the state on disk,
  * then normal operation. A process has several runs if it restarts its replica (lifecycle.ts).
  */
+import { type Notice, notice } from '../notices/notice.ts';
 import type { Slot } from '../paxos/command.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { OpenedStorage } from '../replica/opened-storage.ts';
@@ -9,7 +10,6 @@ import type { Replica } from '../replica/replica.ts';
 import { type HostOptions, runOrFail } from './host-options.ts';
 import type { Scrub } from './scrub.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
-import { NOT_READY, type NotReadyReason } from './not-ready-reasons.ts';
 
 /** No-op disk timer, used while no replica is running. */
 const NOTHING_WATCHED = (): void => undefined;
@@ -19,7 +19,7 @@ export class ReplicaRun {
   replica: Replica | undefined;
   scrub: Scrub | undefined;
   /** Why the replica is not running, as a message for the operator. */
-  waitsFor: NotReadyReason = NOT_READY.opening;
+  waitsFor: Notice = notice('opening');
   /** The highest slot applied before the replica last restarted within this process. */
   appliedBefore: Slot = 0;
   readonly #options: HostOptions;

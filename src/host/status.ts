@@ -1,4 +1,12 @@
 /** The status that a replica reports about itself, before and after it has a membership. */
+import {
+  hasCode,
+  type Notice,
+  notice,
+  reasonFields,
+  warningFields,
+  withNote,
+} from '../notices/notice.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { isFetchingSnapshot } from '../paxos/catch-up.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
@@ -11,14 +19,13 @@ import { levelProblem, reportOf } from '../replica/membership/change-report.ts';
 import type { RoleStatus } from './replica-events.ts';
 import { memoryWarning, responseMemoryWarning } from '../replica/memory-pressure.ts';
 import type { Replica } from '../replica/replica.ts';
-import { NOT_READY, type NotReadyReason } from './not-ready-reasons.ts';
 
 /** Whether the replica's state or disk keeps it from serving, so that another would do better. */
-export function hasOwnFault({ leader, reasons, replicaId, role }: ReplicaStatus): boolean {
+export function hasOwnFault({ leader, reasonCodes, replicaId, role }: ReplicaStatus): boolean {
   if (role === 'starting') return true;
-  if (reasons.includes(NOT_READY.inDoubt) || reasons.includes(NOT_READY.tooFarBehind)) return true;
+  if (hasCode(reasonCodes, 'in_doubt', 'too_far_behind')) return true;
   // A replica with a hung disk still leads only if no other disk is faster.
-  return reasons.includes(NOT_READY.hungDisk) && leader !== replicaId;
+  return hasCode(reasonCodes, 'disk_hung') && leader !== replicaId;
 }
 
 export function runningStatus(
@@ -28,7 +35,7 @@ export function runningStatus(
     readonly isClosed: boolean;
     readonly transfers: readonly SnapshotTransfer[];
     /** Warnings from outside the replica, such as from the network. */
-    readonly warnings: readonly string[];
+    readonly warnings: readonly Notice[];
   },
 ): ReplicaStatus {
   const { core, peers, store } = replica;
@@ -46,8 +53,8 @@ export function runningStatus(
   return {
     replicaId: core.self,
     ready: reasons.length === 0,
-    reasons,
-    warnings: warnings.filter((warning) => warning !== undefined),
+    ...reasonFields(reasons),
+    ...warningFields(warnings.filter((warning) => warning !== undefined)),
     role: core.role.name === 'checking' ? 'follower' : core.role.name,
     ...(leader === undefined ? {} : { leader }),
     // Report a leader's own ballot: during a handover, its promise may already be higher.
@@ -77,47 +84,50 @@ function withClusterLag(
 }
 
 /** Warns until an upgrade has raised the cluster level and migrated this replica's state. */
-function upgradeWarning({ core, peers, store }: Replica): string | undefined {
-  const parts = [
-    levelWarning(levelOf(core.membership), peers.members(core)),
-    store.migration?.report,
-  ];
-  return parts.filter((part) => part !== undefined).join('; ') || undefined;
+function upgradeWarning({ core, peers, store }: Replica): Notice | undefined {
+  const ofLevel = levelWarning(levelOf(core.membership), peers.members(core));
+  const detail = store.migration?.report;
+  if (detail === undefined) return ofLevel;
+  const migration = notice('state_migration', { detail });
+  return ofLevel === undefined ? migration : withNote(ofLevel, migration);
 }
 
 /** Warns if the cluster level is below the newest one that this version supports. */
-export function levelWarning(level: Level, members: readonly MemberStatus[]): string | undefined {
+export function levelWarning(level: Level, members: readonly MemberStatus[]): Notice | undefined {
   if (level >= NEWEST_LEVEL) return undefined;
-  const unfinished = `the upgrade is unfinished: the cluster is at level ${level} of ${NEWEST_LEVEL}`;
-  const problem = levelProblem(members, NEWEST_LEVEL);
-  return problem === undefined
-    ? `${unfinished}. Every replica supports level ${NEWEST_LEVEL}; finish the upgrade with "synod upgrade finish"`
-    : `${unfinished}. ${problem}; then finish the upgrade with "synod upgrade finish"`;
+  const levels = { level, newest: NEWEST_LEVEL };
+  const cause = levelProblem(members, NEWEST_LEVEL);
+  return cause === undefined
+    ? notice('upgrade_ready', levels)
+    : notice('upgrade_blocked', { ...levels, cause });
 }
 
 function reasonsOf(
   replica: Replica,
   host: { readonly leader: ReplicaId | undefined; readonly isClosed: boolean },
-): NotReadyReason[] {
+): Notice[] {
   const { core, suspicion } = replica;
-  const reasons: NotReadyReason[] = [];
-  if (!core.isNamed) reasons.push(NOT_READY.removed(core.membership.epoch));
-  if (suspicion !== undefined) reasons.push(NOT_READY.suspect(suspicion));
-  if (replica.divergence.isInDoubt(host.leader)) reasons.push(NOT_READY.inDoubt);
-  if (host.isClosed) reasons.push(NOT_READY.closing);
-  else if (replica.isStopped) reasons.push(NOT_READY.stopped);
-  if (replica.diskSpeed.isHung) reasons.push(NOT_READY.hungDisk);
-  if (host.leader === undefined) reasons.push(NOT_READY.noLeader);
-  if (isFetchingSnapshot(core) && core.role.name !== 'leader') reasons.push(NOT_READY.tooFarBehind);
+  const reasons: Notice[] = [];
+  if (!core.isNamed) reasons.push(notice('removed', { epoch: core.membership.epoch }));
+  if (suspicion !== undefined) reasons.push(notice('suspect', { cause: suspicion }));
+  if (replica.divergence.isInDoubt(host.leader)) reasons.push(notice('in_doubt'));
+  if (host.isClosed) reasons.push(notice('closing'));
+  else if (replica.isStopped) reasons.push(notice('stopped'));
+  if (replica.diskSpeed.isHung) reasons.push(notice('disk_hung'));
+  if (host.leader === undefined) reasons.push(notice('no_leader'));
+  if (isFetchingSnapshot(core) && core.role.name !== 'leader')
+    reasons.push(notice('too_far_behind'));
   const obstacle = replica.peers.readObstacle(core);
   if (obstacle === 'behind' || isCatchingUp(core)) {
     const { announced, appliedUpTo, chosenUpTo } = core.learner;
-    reasons.push(NOT_READY.catchingUp(appliedUpTo, Math.max(announced.upTo, chosenUpTo)));
+    reasons.push(
+      notice('catching_up', { slot: appliedUpTo, goal: Math.max(announced.upTo, chosenUpTo) }),
+    );
   } else if (obstacle === 'unheard') {
-    reasons.push(NOT_READY.unheard);
+    reasons.push(notice('unheard'));
   }
   // Whoever replaces replicas in turn takes the next one away as soon as this one is ready.
-  if (memberOf(core.membership, core.self)?.role === 'joining') reasons.push(NOT_READY.noVote);
+  if (memberOf(core.membership, core.self)?.role === 'joining') reasons.push(notice('joining'));
   return reasons;
 }
 
@@ -144,14 +154,14 @@ export function roleStatusOf(status: ReplicaStatus): RoleStatus {
 export function startingStatus(
   replicaId: ReplicaId,
   genesis: Membership | undefined,
-  reason: NotReadyReason,
-  { transfers, warnings }: Pick<ReplicaStatus, 'transfers' | 'warnings'>,
+  reason: Notice,
+  { transfers, warningCodes }: Pick<ReplicaStatus, 'transfers' | 'warningCodes'>,
 ): ReplicaStatus {
   return {
     replicaId,
     ready: false,
-    reasons: [reason],
-    warnings,
+    ...reasonFields([reason]),
+    ...warningFields(warningCodes),
     role: 'starting',
     ballot: ZERO_BALLOT,
     epoch: genesis?.epoch ?? 0,

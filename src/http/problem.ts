@@ -5,6 +5,7 @@
  * Asynchronous callbacks call `refuse` instead. `Problem` does not extend `Error`, because
  * capturing a stack trace would cost more than the rest of a 404.
  */
+import type { Notice } from '../notices/notice.ts';
 
 /** The HTTP status and title for each error code. */
 const KINDS = {
@@ -91,6 +92,7 @@ export type Json =
   | number
   | boolean
   | null
+  | Notice
   | readonly Json[]
   | { readonly [name: string]: Json };
 
@@ -156,6 +158,15 @@ export class Problem {
     const { code, status } = this;
     return status === 503 || status === 429 || status === 408 || code === 'lock_held';
   }
+}
+
+/** An error whose `code` has several causes, which `reasonCode` tells apart. */
+export function problemOf(
+  code: ProblemCode,
+  reasonCode: Notice,
+  options: Pick<ProblemOptions, 'headers'> = {},
+): Problem {
+  return new Problem(code, reasonCode.text, { ...options, extra: { reasonCode } });
 }
 
 /** Narrows a caught value to a `Problem`. Anything else is a bug, and is rethrown. */

@@ -15,6 +15,7 @@ import { hearHolder } from './lease-holders.ts';
 import { isPhase1Quorum } from './membership.ts';
 import type { CampaignChecked, Prepare, PromiseMessage, Rejected, TakeOver } from './messages.ts';
 import { isBoundByLease } from './read-lease.ts';
+import { roleCause } from './role-causes.ts';
 import { mayCampaign } from './suspect.ts';
 import { graceTicksOf, leaderTimeoutTicksOf } from './timeouts.ts';
 import { peersOf, reportRole, sendAfter, sendNow, type StepContext } from './step-context.ts';
@@ -39,7 +40,7 @@ export function tickElection(
     role.ticks += 1;
     // Retry a refused pre-vote quickly: the peer may be about to notice that the leader is gone.
     const mayRelent = role.wasRefused && role.ticks < limits.heartbeatTicks;
-    if (role.ticks >= leaderTimeoutTicksOf(core)) backOff(context, 'no quorum would promise');
+    if (role.ticks >= leaderTimeoutTicksOf(core)) backOff(context, roleCause('campaign_unwanted'));
     else if (mayRelent || role.ticks % limits.retransmitTicks === 0) askPeers(context, role);
   } else if (role.name === 'candidate') {
     tickCandidate(context, role);
@@ -60,7 +61,7 @@ function tickCandidate(context: StepContext, role: Candidate): void {
     role.ticks >=
     withBackoff(core.election, 2 * core.limits.leaderTimeoutTicks) + core.extraTicks
   ) {
-    backOff(context, 'the campaign found no quorum');
+    backOff(context, roleCause('campaign_timed_out'));
     return;
   }
   if (role.ticks % core.limits.retransmitTicks === 0) sendPrepare(context, role);
@@ -95,7 +96,7 @@ function loseLeader(context: StepContext): void {
   const { election } = context.core;
   if (election.leader === undefined) return;
   election.leader = undefined;
-  reportRole(context, 'the leader is silent');
+  reportRole(context, roleCause('leader_silent'));
 }
 
 function askPeers(context: StepContext, { ballot, granted }: Checking): void {
@@ -167,7 +168,7 @@ export function startCampaign(context: StepContext, succeeds: Ballot | undefined
   };
   core.role = role;
   promise(context, role.ballot);
-  reportRole(context, 'campaigns');
+  reportRole(context, roleCause('campaign_started'));
   sendPrepare(context, role);
   answerPrepare(context, core.self, prepareOf(core, role, core.self));
 }
@@ -287,7 +288,7 @@ export function receiveRejected(context: StepContext, from: ReplicaId, message: 
   noteRound(core, message.promised);
   if (role.name !== 'leader' && role.name !== 'candidate') return;
   if (!isSame(role.ballot, message.ballot) || !isHigher(message.promised, role.ballot)) return;
-  stepDown(context, 'a higher ballot was promised');
+  stepDown(context, roleCause('higher_promise'));
 }
 
 function nextBallot(core: CoreState): Ballot {

@@ -13,6 +13,7 @@ import type { CoreState, Fetching, LearnerState } from './core-state.ts';
 import type { Input } from './effects.ts';
 import { isRoundTooHigh, stepDown, yieldTo } from './election.ts';
 import { chooseAnnounced, chooseNext } from './learner.ts';
+import { roleCause } from './role-causes.ts';
 import { leaderTimeoutTicksOf } from './timeouts.ts';
 import { peersOf, type StepContext } from './step-context.ts';
 
@@ -257,6 +258,6 @@ export function fetchSnapshot(context: StepContext, from: ReplicaId): void {
   const fromLeader = from === core.election.leader;
   learner.fetching = { from, what: 'snapshot', fromLeader, ticks: 0 };
   const stays = core.role.name === 'leader' && learner.failedSnapshots.includes(from);
-  if (core.role.name !== 'follower' && !stays) stepDown(context, 'it needs a snapshot');
+  if (core.role.name !== 'follower' && !stays) stepDown(context, roleCause('snapshot_needed'));
   context.effects.push({ type: 'fetchSnapshot', to: from, above: learner.appliedUpTo });
 }

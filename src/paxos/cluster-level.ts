@@ -31,6 +31,7 @@
  *      - members can have priorities for leadership
  *      - replicas pass on each other's etcd URLs, and snapshot chunks have XXH64 digests
  *   7  - recorded requests between replicas cannot be replayed (transport/replay-guard.ts)
+ *      - warnings, reasons and refusals keep their codes between replicas (notices)
  *      - the membership remembers the operator's quorum sizes while a voter rejoins
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
@@ -123,6 +124,8 @@ export const PRIORITIES: Level = 6;
 export const XXH64_CHUNKS: Level = 6;
 /** From this cluster level on, there can be quotas, and tokens can expire. */
 export const TEAMS: Level = 6;
+/** From this cluster level on, messages and `suspect.json` have codes beside their texts. */
+export const NOTICE_CODES: Level = 7;
 /** From this cluster level on, a membership can have `intendedQuorums`. */
 export const INTENDED_QUORUMS: Level = 7;
 

@@ -10,6 +10,7 @@ import type { Ballot, ReplicaId } from './ballot.ts';
 import type { Command, EpochProposal, Slot } from './command.ts';
 import type { Epoch, Membership } from './membership.ts';
 import type { Message } from './messages.ts';
+import type { RoleCause } from './role-causes.ts';
 
 export type Input =
   | { readonly type: 'message'; readonly from: ReplicaId; readonly message: Message }
@@ -118,6 +119,7 @@ export type Effect =
       readonly ballot: Ballot;
       readonly leader: ReplicaId | undefined;
       readonly why: string;
+      readonly reasonCode: RoleCause;
     }
   | {
       readonly type: 'readIndexed';

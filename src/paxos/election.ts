@@ -7,6 +7,7 @@ import { type CoreState, isNoopChosen, type Leader } from './core-state.ts';
 import { votersOf } from './membership.ts';
 import type { Heartbeat } from './messages.ts';
 import { draw } from './random.ts';
+import { type RoleCause, roleCause } from './role-causes.ts';
 import { graceTicksOf, leaderTimeoutTicksOf } from './timeouts.ts';
 import { reportRole, type StepContext } from './step-context.ts';
 
@@ -44,7 +45,8 @@ export function hearBallot(
   if (leads && election.timeoutTicks > longestTimeout(core))
     election.timeoutTicks = drawTimeout(core);
   if (core.role.name === 'checking') core.role = { name: 'follower' };
-  if (election.leader !== before || (isNew && leads)) reportRole(context, 'heard a leader');
+  if (election.leader !== before || (isNew && leads))
+    reportRole(context, roleCause('leader_heard'));
 }
 
 /**
@@ -88,14 +90,15 @@ export function isSticky(core: CoreState, candidate: ReplicaId, succeeds?: Ballo
 export function yieldTo(context: StepContext, ballot: Ballot): void {
   const { role } = context.core;
   if (role.name !== 'leader' && role.name !== 'candidate') return;
-  if (isHigher(ballot, role.ballot)) stepDown(context, `ballot ${ballot.round}.${ballot.leader}`);
+  if (isHigher(ballot, role.ballot))
+    stepDown(context, roleCause('overtaken', { ballot: `${ballot.round}.${ballot.leader}` }));
 }
 
 /**
  * Makes this replica a follower, and delays its next campaign so that another can win. The delay
  * grows while nothing is chosen, or two replicas with slow disks could preempt each other forever.
  */
-export function stepDown(context: StepContext, why: string): void {
+export function stepDown(context: StepContext, why: RoleCause): void {
   const { core } = context;
   const { election, limits } = core;
   const timeoutTicks = limits.leaderTimeoutTicks + draw(election, 1, limits.leaderTimeoutTicks);
@@ -109,7 +112,7 @@ export function stepDown(context: StepContext, why: string): void {
 }
 
 /** Gives up a campaign or its pre-vote. The next one waits for a backoff with jitter. */
-export function backOff(context: StepContext, why: string): void {
+export function backOff(context: StepContext, why: RoleCause): void {
   const { core } = context;
   const { election } = core;
   const wasCandidate = core.role.name === 'candidate';
@@ -136,7 +139,7 @@ export function receiveLinkClosed(context: StepContext, peer: ReplicaId): void {
     limits.leaderTimeoutTicks + placeAfter(core, peer) * limits.heartbeatTicks;
   if (election.leader === undefined) return;
   election.leader = undefined;
-  reportRole(context, 'the leader closed its connection');
+  reportRole(context, roleCause('leader_disconnected'));
 }
 
 /**

@@ -21,6 +21,7 @@ import { isVoter } from './membership.ts';
 import type { EpochEnded, Message } from './messages.ts';
 import { draw } from './random.ts';
 import { isBoundByLease } from './read-lease.ts';
+import { roleCause } from './role-causes.ts';
 import { mayCampaign } from './suspect.ts';
 import { reportRole, sendNow, type StepContext } from './step-context.ts';
 
@@ -48,7 +49,7 @@ export function startNextEpoch(
   const isFree = mayCampaign(core) && !core.diskStalled && !isBoundByLease(context, core.self);
   const goesFirst = leaderOf(before) === core.self && isFree;
   if (goesFirst) startCampaign(context, undefined);
-  else reportRole(context, `epoch ${core.membership.epoch} begins`);
+  else reportRole(context, roleCause('epoch_began', { epoch: core.membership.epoch }));
   fetchIfBehind(context, 0);
   return { core, effects: context.effects };
 }

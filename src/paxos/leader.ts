@@ -33,6 +33,7 @@ import { isPhase2Quorum, isVoter, type Membership, successorProblem } from './me
 import type { Accept, Accepted } from './messages.ts';
 import { newLease } from './read-lease.ts';
 import { startReadRound, tickReads } from './reads.ts';
+import { roleCause } from './role-causes.ts';
 import { learnersAmong, sharesWith, shareVote } from './shared-votes.ts';
 import { leaderTimeoutTicksOf, retransmitTicksOf } from './timeouts.ts';
 import { endBatches, isHandingOver, offerLeadership, tickTransfer } from './transfer.ts';
@@ -82,7 +83,7 @@ export function lead(
   for (const from of reports.keys()) hearHolder(role, from, 0);
   core.role = role;
   core.election.leader = undefined;
-  reportRole(context, 'a quorum promised');
+  reportRole(context, roleCause('campaign_won'));
   startClusterTime(context, inherited.values());
   while (role.nextSlot <= lastInherited) {
     const command = inherited.get(role.nextSlot)?.command ?? noop(context, ballot);
@@ -269,11 +270,11 @@ export function tickLeader(context: StepContext, role: Leader, diskStalled: bool
   const { core } = context;
   for (const [peer, ticks] of role.ticksSinceHeard) role.ticksSinceHeard.set(peer, ticks + 1);
   if (diskStalled) {
-    stepDown(context, 'its disk does not answer');
+    stepDown(context, roleCause('own_disk_silent'));
     return;
   }
   if (!reachesQuorum(core, role)) {
-    stepDown(context, 'it reaches no quorum');
+    stepDown(context, roleCause('quorum_lost'));
     return;
   }
   tickHolders(context, role);

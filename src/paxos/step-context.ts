@@ -4,6 +4,7 @@ import { type CoreState, leaderOf } from './core-state.ts';
 import type { Effect, LogRecord, RoleName } from './effects.ts';
 import type { Message } from './messages.ts';
 import { unreachable } from './assert.ts';
+import type { RoleCause } from './role-causes.ts';
 
 /** One call of `step` in progress: the state, the monotonic time, and the effects so far. */
 export interface StepContext {
@@ -51,11 +52,18 @@ function roleName(core: CoreState): RoleName {
   }
 }
 
-export function reportRole(context: StepContext, why: string): void {
+export function reportRole(context: StepContext, reasonCode: RoleCause): void {
   const { core } = context;
   const { role } = core;
   const ballot =
     role.name === 'leader' || role.name === 'candidate' ? role.ballot : core.election.heard;
   const leader = leaderOf(core);
-  context.effects.push({ type: 'roleChanged', role: roleName(core), ballot, leader, why });
+  context.effects.push({
+    type: 'roleChanged',
+    role: roleName(core),
+    ballot,
+    leader,
+    why: reasonCode.text,
+    reasonCode,
+  });
 }

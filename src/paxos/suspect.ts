@@ -18,6 +18,7 @@ import { hearBallot, hearHeartbeat, stepDown } from './election.ts';
 import { learnAnnounced } from './learner.ts';
 import { isVoter } from './membership.ts';
 import type { Accept, Heartbeat } from './messages.ts';
+import { roleCause } from './role-causes.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Whether this replica may vote: it is not a suspect, and the membership names its incarnation. */
@@ -35,7 +36,7 @@ export function becomeSuspect(context: StepContext): void {
   const { core } = context;
   if (core.isSuspect) return;
   core.isSuspect = true;
-  if (core.role.name !== 'follower') stepDown(context, 'it may have forgotten votes');
+  if (core.role.name !== 'follower') stepDown(context, roleCause('votes_forgotten'));
   // Forget a candidate's ballot. If that candidate loses, its higher ballot would make this
   // non-voting replica ignore the actual leader.
   if (core.election.leader === undefined) core.election.heard = ZERO_BALLOT;

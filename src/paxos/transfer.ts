@@ -20,6 +20,7 @@ import { stepDown } from './election.ts';
 import { sendHeartbeats } from './heartbeats.ts';
 import { isVoter } from './membership.ts';
 import type { HandOver, TakeOver } from './messages.ts';
+import { roleCause } from './role-causes.ts';
 import { leaderTimeoutTicksOf } from './timeouts.ts';
 import { sendNow, type StepContext } from './step-context.ts';
 
@@ -97,7 +98,7 @@ function giveUp(context: StepContext, role: Leader): void {
   const { acceptor, election } = context.core;
   role.transfer = undefined;
   if (isSame(acceptor.promised, role.ballot)) return;
-  stepDown(context, 'its successor did not take over');
+  stepDown(context, roleCause('handover_failed'));
   election.timeoutTicks = 0;
 }
 

@@ -13,6 +13,7 @@ import { dateText, type Validity } from '../certificates/validity.ts';
 import { rereadProblem } from '../config/config-file.ts';
 import type { Config, RunnableConfig } from '../config/config.ts';
 import { readSecrets, type Secrets, type SecretVariables } from '../config/secret.ts';
+import { type Notice, notice, textsOf } from '../notices/notice.ts';
 import type { PeerSecrets } from '../transport/peer-keys.ts';
 import type { PendingRestart } from './pending-restart.ts';
 import {
@@ -66,8 +67,8 @@ export class Credentials {
   #addresses: Addresses;
   #user: SecretUser | undefined;
   /** Reload errors, keyed by port name or `secret`. */
-  readonly #refused = new Map<string, string>();
-  #warnings: readonly string[] = [];
+  readonly #refused = new Map<string, Notice>();
+  #warnings: readonly Notice[] = [];
   #stamps: Promise<string>;
 
   constructor({ loaded, logger, ports, restart, variables }: CredentialsOptions) {
@@ -84,7 +85,7 @@ export class Credentials {
     this.#plan();
   }
 
-  get warnings(): readonly string[] {
+  get warnings(): readonly Notice[] {
     return this.#warnings;
   }
 
@@ -155,7 +156,7 @@ export class Credentials {
     }
     this.#forgetReplaced();
     // If the warnings changed, for example because a certificate expired, retest TLS on each port.
-    if (this.#currentWarnings().join() !== this.#warnings.join()) {
+    if (textsOf(this.#currentWarnings()).join() !== textsOf(this.#warnings).join()) {
       await this.#forEachPort((port) => this.#tryAgain(port));
     }
     this.#plan();
@@ -268,14 +269,15 @@ export class Credentials {
       ?.text;
   }
 
-  #refuse(what: string, problem: string): void {
-    this.#refused.set(what, problem);
+  #refuse(what: Port | 'secret', detail: string): void {
+    const code = what === 'secret' ? 'secret_not_reloaded' : 'certificate_not_reloaded';
+    this.#refused.set(what, notice(code, { detail }));
     this.#report();
   }
 
-  #currentWarnings(): readonly string[] {
+  #currentWarnings(): readonly Notice[] {
     const validationErrors = tlsValidationErrors(this.#ports, this.#addresses).map(
-      ({ text }) => text,
+      ({ code, text, values }) => ({ code, values, text }),
     );
     const ofClients = this.tls.client?.clients.warnings ?? [];
     return [
@@ -288,12 +290,11 @@ export class Credentials {
 
   /** Logs each warning when it first appears and when it is resolved. */
   #report(): void {
-    const now = this.#currentWarnings();
-    for (const text of now) if (!this.#warnings.includes(text)) this.#logger.warn(text);
-    for (const text of this.#warnings) {
-      if (!now.includes(text)) this.#logger.info(`resolved: ${text}`);
-    }
-    this.#warnings = now;
+    const before = textsOf(this.#warnings);
+    this.#warnings = this.#currentWarnings();
+    const now = textsOf(this.#warnings);
+    for (const text of now) if (!before.includes(text)) this.#logger.warn(text);
+    for (const text of before) if (!now.includes(text)) this.#logger.info(`resolved: ${text}`);
   }
 }
 

@@ -2,6 +2,7 @@
 import type { Config } from '../config/config.ts';
 import { isLoopback } from '../config/loopback.ts';
 import { etcdAddressOf } from '../config/etcd-settings.ts';
+import { type Notice, notice } from '../notices/notice.ts';
 
 interface OpenPort {
   readonly name: string;
@@ -12,7 +13,7 @@ interface OpenPort {
 }
 
 /** A warning if the client port is exposed without TLS or access control; else `undefined`. */
-export function openPortWarning(config: Config, isAccessControlled: boolean): string | undefined {
+export function openPortWarning(config: Config, isAccessControlled: boolean): Notice | undefined {
   const url = config.members.find(({ id }) => id === config.replicaId)?.clientUrl;
   return warningOf({ name: 'client', ...config.listen.client, url }, config, isAccessControlled);
 }
@@ -21,7 +22,7 @@ export function openPortWarning(config: Config, isAccessControlled: boolean): st
 export function openEtcdPortWarning(
   config: Config,
   isAccessControlled: boolean,
-): string | undefined {
+): Notice | undefined {
   const address = etcdAddressOf(config);
   if (address === undefined) return undefined;
   return warningOf(
@@ -35,17 +36,20 @@ function warningOf(
   { host, name, port, url }: OpenPort,
   config: Config,
   isAccessControlled: boolean,
-): string | undefined {
+): Notice | undefined {
   if (isLoopback(host)) return undefined;
   // An `https:` URL without `tls.client` means that a proxy terminates TLS for this port.
   const isEncrypted = config.tls.client !== undefined || url?.startsWith('https:');
   const missing = [
-    ...(isEncrypted === true ? [] : ['TLS (set tls.client)']),
-    ...(isAccessControlled ? [] : ['access control (set adminTokenFile)']),
+    ...(isEncrypted === true ? [] : [{ what: 'TLS', setting: 'tls.client' }]),
+    ...(isAccessControlled ? [] : [{ what: 'access control', setting: 'adminTokenFile' }]),
   ];
   if (missing.length === 0) return undefined;
   const risk = isAccessControlled
     ? 'whoever can read the network can read values and tokens'
     : 'whoever reaches it can read and change everything';
-  return `other machines can reach the ${name} port, ${port}, without ${missing.join(' and without ')}: ${risk}`;
+  const settings = missing.map(({ setting }) => setting);
+  const lacks = missing.map(({ setting, what }) => `${what} (set ${setting})`);
+  const text = `other machines can reach the ${name} port, ${port}, without ${lacks.join(' and without ')}: ${risk}`;
+  return notice('port_open', { name, port, settings }, text);
 }

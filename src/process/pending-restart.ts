@@ -3,9 +3,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { rereadProblem } from '../config/config-file.ts';
 import { loadConfig, type LoadedConfig, type RunnableConfig } from '../config/config.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
+import { type Notice, notice } from '../notices/notice.ts';
 
 export class PendingRestart {
-  warnings: readonly string[] = [];
+  warnings: readonly Notice[] = [];
   readonly files: readonly string[];
   readonly #sources: ConfigSources;
   readonly #started: object;
@@ -21,8 +22,8 @@ export class PendingRestart {
     if (this.files.some((file) => rereadProblem(file) !== undefined)) return;
     const loaded = loadAgain(this.#sources);
     if (loaded.type !== 'config') return;
-    const names = differences(this.#started, fixedPartOf(loaded), []).join(', ');
-    this.warnings = names === '' ? [] : [`restart this replica to apply the change of ${names}`];
+    const settings = differences(this.#started, fixedPartOf(loaded), []);
+    this.warnings = settings.length === 0 ? [] : [notice('restart_needed', { settings })];
   }
 }
 

@@ -3,7 +3,7 @@ import { unreachable } from '../kv/unreachable.ts';
 import { formatBallot } from '../paxos/ballot.ts';
 import { diskWarning } from '../replica/disk-pressure.ts';
 import { memoryWarning, responseMemoryWarning } from '../replica/memory-pressure.ts';
-import { SUSPECT_ADVICE } from '../replica/lost-writes.ts';
+import { SUSPECT_ADVICE } from '../notices/catalogue.ts';
 import type { LogFields } from '../api/logger.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 import type { LinkChange } from '../transport/http-network.ts';
@@ -49,12 +49,13 @@ export function replicaLine(event: ReplicaEvent): LogLine {
     case 'refused':
       return { level: 'warn', fields: {}, text: event.reason };
     case 'disk': {
-      const text = diskWarning(event.level) ?? 'the disk has enough free space again';
+      const text = diskWarning(event.level)?.text ?? 'the disk has enough free space again';
       return { level: CAPACITY_LOG_LEVELS[event.level], fields: { disk: event.level }, text };
     }
     case 'responseMemory': {
       const text =
-        responseMemoryWarning(event.level) ?? 'there is enough memory for stored responses again';
+        responseMemoryWarning(event.level)?.text ??
+        'there is enough memory for stored responses again';
       return {
         level: CAPACITY_LOG_LEVELS[event.level],
         fields: { responseMemory: event.level },
@@ -62,7 +63,7 @@ export function replicaLine(event: ReplicaEvent): LogLine {
       };
     }
     case 'memory': {
-      const text = memoryWarning(event.level) ?? 'there is enough memory for keys again';
+      const text = memoryWarning(event.level)?.text ?? 'there is enough memory for keys again';
       return { level: CAPACITY_LOG_LEVELS[event.level], fields: { memory: event.level }, text };
     }
     case 'diverged':

@@ -105,7 +105,7 @@ export async function openSurvivor(
   const identity = identify(root, files, summary);
   const { state, notWhole } = await checkStates(states, identity, problems);
   const damaged = damagedOf([...notWhole, ...setAside], identity);
-  if (files.suspicion !== undefined) problems.push(`suspect: ${files.suspicion}`);
+  if (files.suspicion !== undefined) problems.push(`suspect: ${files.suspicion.text}`);
   const log = await openLog(databases.get(LOG), { root, scratch, files, identity }, problems);
   const { fence, genesis, suspicion } = files;
   const isSuspect = suspicion !== undefined;

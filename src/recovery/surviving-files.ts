@@ -4,6 +4,7 @@
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Notice } from '../notices/notice.ts';
 import type { Membership } from '../paxos/membership.ts';
 import {
   type DirectoryIdentity,
@@ -22,7 +23,7 @@ import { OtherFormatError, StorageError } from '../storage/database/storage-erro
 export interface SurvivingFiles {
   readonly identity: DirectoryIdentity | undefined;
   readonly genesis: Membership | undefined;
-  readonly suspicion: string | undefined;
+  readonly suspicion: Notice | undefined;
   readonly fence: Fence | 'damaged' | undefined;
   /**
    * Directories that may hold the state. Usually one; several if the file that names it is damaged
@@ -39,6 +40,7 @@ export interface SurvivingFiles {
 /** Throws a `StorageError` if another version wrote the files, or if they cannot be accessed. */
 export function readSurvivingFiles(root: string): SurvivingFiles {
   const problems: string[] = [];
+  const damaged = new Set<string>();
   const read = <T>(name: string, parse: (path: string, text: string) => T): T | undefined => {
     const path = join(root, name);
     const text = readFileIfThere(path);
@@ -47,6 +49,7 @@ export function readSurvivingFiles(root: string): SurvivingFiles {
       return parse(path, text);
     } catch (error) {
       if (!(error instanceof StorageError) || error instanceof OtherFormatError) throw error;
+      damaged.add(name);
       problems.push(`${name} is damaged`);
       return undefined;
     }
@@ -59,7 +62,7 @@ export function readSurvivingFiles(root: string): SurvivingFiles {
   const number = read('state.json', parseStateNumber);
   const names = readdirSync(root);
   const found = names.filter((name) => stateNumberOf(name) !== undefined);
-  const isDamaged = problems.includes('state.json is damaged');
+  const isDamaged = damaged.has('state.json');
   const isLost = number === undefined && found.length > 0 && !found.includes(stateNameOf(0));
   if (isLost && !isDamaged) problems.push('state.json is missing');
   const states = isDamaged || isLost ? found : [stateNameOf(number ?? 0)];

@@ -10,6 +10,7 @@
  * A peer that has been silent for a while does not count as having space. So with one of three
  * replicas down, a single full disk stops writes that add data.
  */
+import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { leaderOf } from '../paxos/core-state.ts';
 import { isPhase2Quorum } from '../paxos/membership.ts';
@@ -61,7 +62,7 @@ export class DiskPressure {
   }
 
   /** The operator's warning about low disk space; `undefined` if there is enough. */
-  get warning(): string | undefined {
+  get warning(): Notice | undefined {
     return diskWarning(this.#options.diskSpace.level);
   }
 
@@ -134,15 +135,7 @@ function hasRoom({ disk, reachable }: MemberStatus): boolean {
   return reachable && disk !== 'full';
 }
 
-const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
-  ok: undefined,
-  low: 'the disk is filling up: free space is below the soft watermark',
-  full:
-    'the disk is nearly full: free space is below the hard watermark. If a quorum needs this ' +
-    'replica, writes that add data are refused until space is freed; deletes are still accepted',
-};
-
 /** The warning about low disk space; `undefined` if there is enough space. */
-export function diskWarning(level: CapacityLevel): string | undefined {
-  return WARNINGS[level];
+export function diskWarning(level: CapacityLevel): Notice | undefined {
+  return level === 'ok' ? undefined : notice(`disk_${level}`);
 }

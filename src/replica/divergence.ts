@@ -13,6 +13,7 @@
  *
  * From cluster level 6, different logs are found earlier, by forks.ts.
  */
+import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import { majorities, type Membership, memberOf, votersOf } from '../paxos/membership.ts';
@@ -38,7 +39,7 @@ export interface DivergenceOptions {
   /** The state's slot and hash at startup. */
   readonly start: HashedSlot;
   /** Called once, when a majority of the voters agrees on a state that differs from ours. */
-  readonly onDiverged: (reason: string, slot: Slot) => void;
+  readonly onDiverged: (reason: Notice, slot: Slot) => void;
 }
 
 export class Divergence {
@@ -99,12 +100,15 @@ export class Divergence {
   }
 
   /** The operator's warning about divergence; `undefined` if no peer's state is known to differ. */
-  get warning(): string | undefined {
-    if (this.#differing.size === 0) return this.#options.forks.warning;
-    const names = [...this.#differing].map(([id, reports]) => {
-      return `replica ${id} at slot ${[...reports.keys()].at(-1)}`;
-    });
-    return `its state differs from that of ${names.join(', ')}`;
+  get warning(): Notice | undefined {
+    return this.#differing.size === 0 ? this.#options.forks.warning : this.#difference();
+  }
+
+  #difference(): Notice {
+    const replicas = [...this.#differing.keys()];
+    const slots = [...this.#differing.values()].map((reports) => [...reports.keys()].at(-1) ?? 0);
+    const names = replicas.map((id, at) => `replica ${id} at slot ${slots[at]}`).join(', ');
+    return notice('state_differs', { replicas, slots }, `its state differs from that of ${names}`);
   }
 
   applied(slot: Slot, hash: string): void {
@@ -178,7 +182,7 @@ export class Divergence {
     });
     if (this.#isDiverged || !isOutvoted) return;
     this.#isDiverged = true;
-    onDiverged(this.warning ?? '', slot);
+    onDiverged(this.#difference(), slot);
   }
 
   #isMajority(counts: (id: ReplicaId) => boolean): boolean {

@@ -10,6 +10,7 @@
  *   A suspect counts: it has forgotten votes, but it still holds a history.
  * - A replica without such a majority serves no clients, and gives way to a peer that has one.
  */
+import { type Notice, notice } from '../notices/notice.ts';
 import { isAtLeast, isSame, type ReplicaId } from '../paxos/ballot.ts';
 import { HISTORY_HASHES, type Level, levelOf } from '../paxos/cluster-level.ts';
 import { type Command, type EpochProposal, isSameCommand, type Slot } from '../paxos/command.ts';
@@ -38,7 +39,7 @@ export interface ForksOptions {
   readonly validMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
   /** Called once, when a majority holds another history. */
-  readonly onLost: (reason: string, mark: DivergenceMark) => void;
+  readonly onLost: (reason: Notice, mark: DivergenceMark) => void;
 }
 
 interface Heard {
@@ -97,13 +98,10 @@ export class Forks {
     return this.#currentRivals().some(([, { slot }]) => !this.#hasMajority(slot));
   }
 
-  get warning(): string | undefined {
+  get warning(): Notice | undefined {
     const { rivals } = this;
     if (rivals.length === 0) return undefined;
-    return (
-      `the log of replica ${this.#options.self} differs from that of replica ${rivals.join(', ')}; ` +
-      'each may hold acknowledged writes, so delete no data directory, and start all voters'
-    );
+    return notice('log_forked', { replica: this.#options.self, replicas: rivals });
   }
 
   /** The peers that are heard, and have another history. They need not be members in ours. */
@@ -165,7 +163,7 @@ export class Forks {
     if (!this.#shownRivals.has(from)) this.#raiseAlarm(from, slot);
     this.#shownRivals.add(from);
     if (!report.hasMajority || this.#hasMajority(slot)) return { type: 'ignored' };
-    const difference = `its log differs from that of replica ${from} at slot ${slot}`;
+    const difference = notice('log_differs_from_majority', { replica: from, slot });
     return {
       type: 'prevails',
       giveWay: () => this.#giveWay(difference, report.lineage.slot, epoch),
@@ -201,7 +199,7 @@ export class Forks {
     this.#rivals.set(from, { slot, claimedAtMs });
     // A claim may rest on what a peer said before it was reset. Such a claim ends within `validMs`.
     if (message.type === 'status' && atMs - claimedAtMs > validMs() && !this.#hasMajority(slot)) {
-      const difference = `its log differs from that of replica ${from} at slot ${slot}`;
+      const difference = notice('log_differs_from_majority', { replica: from, slot });
       this.#giveWay(difference, report.lineage.slot, message.epoch);
     }
     return false;
@@ -234,10 +232,10 @@ export class Forks {
     this.#options.observe({ type: 'alarm', from, reason });
   }
 
-  #giveWay(difference: string, slot: Slot, epoch: Epoch): void {
+  #giveWay(difference: Notice, slot: Slot, epoch: Epoch): void {
     if (this.#hasLost) return;
     this.#hasLost = true;
-    this.#options.onLost(`${difference}, and a majority holds that history`, { slot, epoch });
+    this.#options.onLost(difference, { slot, epoch });
   }
 
   /** Whether a majority of the voters has our history up to this slot. */

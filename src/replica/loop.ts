@@ -7,6 +7,7 @@
  *
  * The core's effects are executed only here, in the order in which the core returned them.
  */
+import type { RoleCause } from '../paxos/role-causes.ts';
 import { toError } from '../runtime/errors.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
@@ -29,6 +30,7 @@ export interface RoleChange {
   readonly ballot: Ballot;
   readonly leader: ReplicaId | undefined;
   readonly why: string;
+  readonly reasonCode: RoleCause;
 }
 
 export interface LoopHandlers {

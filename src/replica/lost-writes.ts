@@ -7,6 +7,7 @@
  * Replicas only ever report durable writes. So while a disk works correctly, its log is never
  * behind what the peers remember of it.
  */
+import { because, type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Incarnation, memberOf } from '../paxos/membership.ts';
 import { DiskFullError } from '../storage/database/storage-error.ts';
@@ -20,23 +21,16 @@ import type { ReplicaEvent } from './ports.ts';
 /** The part of the data directory that records that the log may have lost votes. */
 export interface SuspicionStore {
   /** Why this replica may have forgotten votes; `undefined` if there is no sign of that. */
-  readonly suspicion: string | undefined;
+  readonly suspicion: Notice | undefined;
   /** Durably marks the replica as suspect. The first reason is kept. Throws if the disk fails. */
-  storeSuspicion(reason: string): void;
+  storeSuspicion(reason: Notice): void;
 }
-
-/** Advice for the operator of a suspect replica, appended to the reason. */
-export const SUSPECT_ADVICE =
-  'the replica may have forgotten votes, so it no longer votes. It rejoins the cluster by itself ' +
-  'once the leader can reach a quorum of the other replicas';
 
 /** Marks the replica as suspect if its log is shorter than the separately stored durable length. */
 export function suspectIfLogIsShort(directory: SuspicionStore, recovered: RecoveredLog): void {
   const { sequence, witnessed } = recovered;
   if (sequence >= witnessed) return;
-  directory.storeSuspicion(
-    `its log ends at write ${sequence}, but the witness file says that write ${witnessed} was durable`,
-  );
+  directory.storeSuspicion(notice('log_behind_witness', { sequence, witnessed }));
 }
 
 export interface Sender {
@@ -103,7 +97,7 @@ export class LostWriteDetector {
   writeFailed(error: Error): void {
     if (error instanceof DiskFullError) return;
     try {
-      this.#options.directory.storeSuspicion(`a write of its log failed: ${error.message}`);
+      this.#options.directory.storeSuspicion(notice('log_write_failed', { detail: error.message }));
     } catch {
       // Safe to ignore: peers and the `witness` file track the log's length to detect any loss.
     }
@@ -114,8 +108,7 @@ export class LostWriteDetector {
     const { durableSequence } = log;
     if (witnessed <= durableSequence || directory.suspicion !== undefined) return;
     directory.storeSuspicion(
-      `its log ends at write ${durableSequence}, but replica ${from} knows that write ${witnessed} ` +
-        'was durable',
+      notice('log_behind_peer', { sequence: durableSequence, replica: from, witnessed }),
     );
     loop.suspect();
     this.#report();
@@ -124,6 +117,6 @@ export class LostWriteDetector {
   #report(): void {
     const { directory, observe } = this.#options;
     const { suspicion } = directory;
-    if (suspicion !== undefined) observe({ type: 'suspect', reason: suspicion });
+    if (suspicion !== undefined) observe({ type: 'suspect', ...because(suspicion) });
   }
 }

@@ -17,6 +17,7 @@ import type { IdempotencyLimits } from '../kv/idempotency.ts';
 import { type ClientCommand, grows, type Operation, writesKey } from '../kv/operation.ts';
 import { queuedRecordKey } from '../kv/responses/expiry-queue.ts';
 import { candidateRecords } from '../kv/responses/generations.ts';
+import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { levelOf, RESPONSE_GENERATIONS } from '../paxos/cluster-level.ts';
 import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
@@ -189,15 +190,9 @@ const MEMORY_ADVICE = 'delete keys, or restart the replicas with more memory (li
 /** The error message that HTTP and etcd clients get when the memory for keys is full. */
 export const MEMORY_REFUSAL = `a replica is nearly out of memory for keys, so new keys are refused: ${MEMORY_ADVICE}`;
 
-const WARNINGS: { readonly [Level in CapacityLevel]: string | undefined } = {
-  ok: undefined,
-  low: `the memory for keys is filling up, and new keys will be refused when it is nearly full: ${MEMORY_ADVICE}`,
-  full: `the memory for keys is nearly full, so new keys are refused while this replica votes: ${MEMORY_ADVICE}`,
-};
-
 /** The operator's warning about the memory for keys; `undefined` if there is enough. */
-export function memoryWarning(level: CapacityLevel): string | undefined {
-  return WARNINGS[level];
+export function memoryWarning(level: CapacityLevel): Notice | undefined {
+  return level === 'ok' ? undefined : notice(`memory_${level}`);
 }
 
 const RESPONSE_ADVICE =
@@ -206,8 +201,8 @@ const RESPONSE_ADVICE =
 export const RESPONSE_REFUSAL = `the responses stored for retries fill their share of a replica's memory: ${RESPONSE_ADVICE}`;
 
 /** The operator's warning about the memory for stored responses; `undefined` if there is enough. */
-export function responseMemoryWarning(level: CapacityLevel): string | undefined {
+export function responseMemoryWarning(level: CapacityLevel): Notice | undefined {
   if (level === 'ok') return undefined;
-  const writes = level === 'full' ? 'all writes' : 'puts and increments';
-  return `the responses stored for retries fill their share of the memory, so ${writes} with a new \`Idempotency-Key\` are refused while this replica votes: ${RESPONSE_ADVICE}`;
+  const warning = notice(`response_memory_${level}`);
+  return { ...warning, text: `${warning.text}: ${RESPONSE_ADVICE}` };
 }

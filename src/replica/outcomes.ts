@@ -6,6 +6,7 @@ import type { Sender } from '../kv/access/access-operations.ts';
 import type { IdempotencyKey } from '../kv/idempotency.ts';
 import type { Key } from '../kv/key.ts';
 import type { Fence } from '../kv/leases/lease-operations.ts';
+import type { Refusal } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { WriteTrace } from '../transport/write-trace.ts';
@@ -107,5 +108,5 @@ export interface ReadOptions {
 export type TransferOutcome =
   | { readonly type: 'transferred'; readonly leader: ReplicaId }
   /** `reason` is a message for the operator. */
-  | { readonly type: 'refused'; readonly reason: string }
+  | Refusal
   | { readonly type: 'notApplied'; readonly reason: NotDoneReason };

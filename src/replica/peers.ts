@@ -1,4 +1,5 @@
 /** What this replica knows about its peers: their last reported status, and which one leads. */
+import type { Notice } from '../notices/notice.ts';
 import type { Slot } from '../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
@@ -253,7 +254,7 @@ export class Peers {
   }
 
   /** A warning about missing voters; `undefined` if all respond, or have had no time to yet. */
-  missingVoters(core: CoreState): string | undefined {
+  missingVoters(core: CoreState): Notice | undefined {
     if (!core.isNamed) return undefined;
     const others = core.membership.members.filter(({ id }) => id !== this.#options.self);
     const silent = new Set(others.map(({ id }) => id).filter((id) => this.#isSilent(id)));

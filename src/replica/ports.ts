@@ -3,12 +3,14 @@
  * code: clock, scheduler, disk space and observers. The network and database interfaces are defined
  * in their own folders.
  */
+import type { Reasoned } from '../notices/notice.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect, Input, RoleName } from '../paxos/effects.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../paxos/membership.ts';
 import type { CapacityLevel, Message } from '../paxos/messages.ts';
+import type { RoleCause } from '../paxos/role-causes.ts';
 import type { DiskCapacity, HistoryCut } from '../storage/state/space-reclaimer.ts';
 
 export interface Clock {
@@ -74,6 +76,7 @@ export type ReplicaEvent =
       readonly ballot: Ballot;
       readonly leader: ReplicaId | undefined;
       readonly why: string;
+      readonly reasonCode: RoleCause;
     }
   /** A new membership takes effect at slot `from`. */
   | {
@@ -85,16 +88,16 @@ export type ReplicaEvent =
   | { readonly type: 'alarm'; readonly from: ReplicaId; readonly reason: string }
   | { readonly type: 'caughtUp'; readonly chosenUpTo: number }
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
-  | { readonly type: 'refused'; readonly reason: string }
+  | ({ readonly type: 'refused' } & Reasoned)
   | { readonly type: 'disk' | 'memory' | 'responseMemory'; readonly level: CapacityLevel }
   /** This replica's state has diverged from the majority's. Reported again after its restart. */
-  | { readonly type: 'diverged'; readonly reason: string }
+  | ({ readonly type: 'diverged' } & Reasoned)
   /** The replica may have forgotten votes. Reported again at each start. */
-  | { readonly type: 'suspect'; readonly reason: string }
+  | ({ readonly type: 'suspect' } & Reasoned)
   /** The cluster has readmitted this suspect replica, which now restarts with an empty disk. */
   | { readonly type: 'letIn'; readonly epoch: number }
   /** The leader has refused to readmit this suspect replica, which keeps asking. */
-  | { readonly type: 'notLetIn'; readonly reason: string }
+  | ({ readonly type: 'notLetIn' } & Reasoned)
   /** The log was trimmed past a damaged record, whose slot is already applied. */
   | { readonly type: 'cutDamaged'; readonly slot: number }
   /** The log above this slot is retained for a peer that is fetching a snapshot. */
@@ -103,9 +106,9 @@ export type ReplicaEvent =
   /** History was dropped early. Reported at most once a minute for each cause. */
   | ({ readonly type: 'historyCut' } & HistoryCut)
   /** The state on the disk is damaged. It is moved aside, and a peer's state replaces it. */
-  | { readonly type: 'damagedState'; readonly reason: string }
+  | ({ readonly type: 'damagedState' } & Reasoned)
   /** The replica needs a peer's state at a slot above `above` before it can start. */
-  | { readonly type: 'rebuilds'; readonly above: number; readonly reason: string }
+  | ({ readonly type: 'rebuilds'; readonly above: number } & Reasoned)
   /** Progress of a snapshot download. The slot is 0 until it is known. */
   | {
       readonly type: 'snapshot';

@@ -2,6 +2,7 @@
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { Key } from '../kv/key.ts';
 import type { Quotas } from '../kv/quotas/quota.ts';
+import type { Notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { assert } from '../paxos/assert.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
@@ -65,7 +66,7 @@ export interface ReplicaOptions extends OpenedStorage {
   readonly onFatal: (error: Error) => void;
   readonly fetchSnapshot: FetchSnapshot;
   /** Called if the state or the log differs from the majority's. It must no longer be served. */
-  readonly onWrongState: (reason: string, mark: DivergenceMark) => void;
+  readonly onWrongState: (reason: Notice, mark: DivergenceMark) => void;
 }
 
 /** Creates the Paxos core from the log and state recovered from disk. */

@@ -9,6 +9,7 @@ import { isEtcdOperation } from '../kv/etcd-operations.ts';
 import { withoutLongKeys } from '../kv/long-keys.ts';
 import { grows, type Operation } from '../kv/operation.ts';
 import { isQuotaOperation, type Quotas } from '../kv/quotas/quota.ts';
+import type { Notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
@@ -478,7 +479,7 @@ export class Replica {
   }
 
   /** Why this replica may have forgotten votes and so must not vote; `undefined` if it may vote. */
-  get suspicion(): string | undefined {
+  get suspicion(): Notice | undefined {
     return this.#options.directory.suspicion;
   }
 

@@ -5,6 +5,7 @@
  *
  * This file joins the three parts: outgoing-links.ts, incoming-links.ts and outgoing-requests.ts.
  */
+import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { AddressBook, type FindAddresses } from './address-book.ts';
@@ -197,14 +198,14 @@ export class HttpNetwork implements Network {
   }
 
   /** For the operator: peers that cannot work with this replica, and what to do about it. */
-  warnings(): readonly string[] {
+  warnings(): readonly Notice[] {
     const behind = this.#keys.behind.filter((peer) => this.#otherMembers.includes(peer));
-    if (behind.length === 0) return this.#warnings.messages;
+    if (behind.length === 0) return this.#warnings.all;
     const who = behind.length === 1 ? 'replica' : 'replicas';
     const text =
       `${who} ${behind.join(', ')} still ${behind.length === 1 ? 'uses' : 'use'} the previous ` +
       'secret of the cluster: set the new one there too';
-    return [text, ...this.#warnings.messages];
+    return [notice('peer_old_secret', { replicas: behind }, text), ...this.#warnings.all];
   }
 
   /** Applies changed cluster secrets without interrupting any link. */

@@ -2,6 +2,7 @@
  * Warns the operator about incompatible peers, naming the peer, the cause and the fix. Each warning
  * is reported when it first occurs, periodically while it persists, and when it clears.
  */
+import { type Notice, notice, type NoticeCode } from '../notices/notice.ts';
 import { REFUSAL_STATUS, type RefusalReason } from './refusal.ts';
 import type { Timers } from './timers.ts';
 
@@ -22,15 +23,18 @@ export class PeerWarnings {
   readonly #timers: Timers;
   readonly #report: (news: PeerWarning) => void;
   /** Active warnings, keyed by their message. */
-  readonly #lasting = new Map<string, { isSeen: boolean; cancelTimer: () => void }>();
+  readonly #lasting = new Map<
+    string,
+    { warning: Notice; isSeen: boolean; cancelTimer: () => void }
+  >();
 
   constructor(timers: Timers, report: (news: PeerWarning) => void) {
     this.#timers = timers;
     this.#report = report;
   }
 
-  get messages(): readonly string[] {
-    return [...this.#lasting.keys()];
+  get all(): readonly Notice[] {
+    return Array.from(this.#lasting.values(), ({ warning }) => warning);
   }
 
   /**
@@ -38,16 +42,19 @@ export class PeerWarnings {
    * identifies the peer as far as it is known, as in `replica 3 at ADDRESS`.
    */
   note(who: string, reason: RefusalReason): void {
-    const what = WHAT[reason];
-    if (what !== undefined) this.say(who, what);
+    const code = CODES[reason];
+    if (code !== undefined) this.#raise(notice(code, { peer: who }));
   }
 
   /** Raises or refreshes a warning about the peer `who`. `what` states the problem and its fix. */
   say(who: string, what: string): void {
-    const text = `${who} ${what}`;
-    const lasting = this.#lasting.get(text);
+    this.#raise(notice('peer_connection_failed', { peer: who, detail: what }));
+  }
+
+  #raise(warning: Notice): void {
+    const lasting = this.#lasting.get(warning.text);
     if (lasting !== undefined) lasting.isSeen = true;
-    else if (this.#lasting.size < MAX_WARNINGS) this.#begin(text);
+    else if (this.#lasting.size < MAX_WARNINGS) this.#begin(warning);
   }
 
   close(): void {
@@ -55,8 +62,9 @@ export class PeerWarnings {
     this.#lasting.clear();
   }
 
-  #begin(text: string): void {
-    const lasting = { isSeen: false, cancelTimer: () => {} };
+  #begin(warning: Notice): void {
+    const { text } = warning;
+    const lasting = { warning, isSeen: false, cancelTimer: () => {} };
     let periods = 0;
     const plan = (): void => {
       lasting.cancelTimer = this.#timers.after(QUIET_MS, () => {
@@ -78,21 +86,20 @@ export class PeerWarnings {
   }
 }
 
-const OTHER_VERSION = 'runs an incompatible version: upgrade the older replica';
-const OTHER_ADDRESS =
-  'is not the replica that is expected there: check the addresses of the members';
+type PeerCode = Exclude<
+  Extract<NoticeCode, `peer_${string}`>,
+  'peer_old_secret' | 'peer_connection_failed'
+>;
 
-const WHAT: { readonly [Reason in RefusalReason]?: string } = {
-  badMac: 'has another secret: start all replicas of the cluster with the same one',
-  needsTls: 'only accepts TLS: change its peerUrl to https://',
-  badCertificate:
-    'refuses the certificate of this replica: check tls.peer.certFile here and tls.peer.caFile there',
-  badVersion: OTHER_VERSION,
-  badMessage: OTHER_VERSION,
-  wrongCluster:
-    'belongs to another cluster: check its data directory and the addresses of the members',
-  wrongDestination: OTHER_ADDRESS,
-  noRoute: OTHER_ADDRESS,
+const CODES: { readonly [Reason in RefusalReason]?: PeerCode } = {
+  badMac: 'peer_other_secret',
+  needsTls: 'peer_needs_tls',
+  badCertificate: 'peer_refuses_certificate',
+  badVersion: 'peer_other_version',
+  badMessage: 'peer_other_version',
+  wrongCluster: 'peer_other_cluster',
+  wrongDestination: 'peer_unexpected',
+  noRoute: 'peer_unexpected',
 };
 
 /** Finds out from a response why the server at a peer's address refused our stream. */

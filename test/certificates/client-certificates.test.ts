@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { expect, test, vi } from 'vitest';
 import { ClientCertificates } from '../../src/certificates/client-certificates.ts';
+import { textsOf } from '../../src/notices/notice.ts';
 import { TestCa } from '../support/certificates.ts';
 import { useFakeClock } from '../support/fake-clock.ts';
 
@@ -17,5 +18,5 @@ test('a certificate that expires right after its handshake is disconnected, with
   const clients = new ClientCertificates();
   clients.add(socket, certificate, true);
   expect(socket.destroyed).toBe(true);
-  expect(clients.warnings).toEqual([expect.stringContaining('of "web" expired on')]);
+  expect(textsOf(clients.warnings)).toEqual([expect.stringContaining('of "web" expired on')]);
 });

@@ -41,7 +41,7 @@ test('a file that cannot be used is named with its setting and the reason', asyn
 });
 
 test('docs/guide/tls.md explains messages that exist', () => {
-  const source = readSources('src/certificates', 'src/transport')
+  const source = readSources('src/certificates', 'src/notices', 'src/transport')
     .map(({ text }) => text)
     .join('\n');
   const [, table = ''] = readFileSync('docs/guide/tls.md', 'utf8').split('\n| message');

@@ -9,6 +9,7 @@ import { type CertificateFiles, readCertificate } from '../../src/certificates/p
 import { PortTls, type PortTlsSettings } from '../../src/certificates/port-tls.ts';
 import type { TlsRefusal } from '../../src/certificates/tls-failures.ts';
 import { speakTls } from '../../src/certificates/tls-server.ts';
+import { textsOf } from '../../src/notices/notice.ts';
 import { TestCa } from '../support/certificates.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 
@@ -253,7 +254,9 @@ test('neither a resumed session nor an open connection outlasts a certificate', 
   for (const [port, agent] of clients)
     expect(await ask('https', { port, agent })).toBe('200 hello');
   await Promise.all(clients.map(([port, agent]) => refusal(port, agent)));
-  expect(tls.clients.warnings).toEqual([expect.stringMatching(/of "web" expired on .* renew/)]);
+  expect(textsOf(tls.clients.warnings)).toEqual([
+    expect.stringMatching(/of "web" expired on .* renew/),
+  ]);
   const agent = agentOf(await issuer.certify({ name: 'web' }), {});
   expect(await ask('https', { port: ofClients.port, agent })).toBe('200 hello');
   expect(tls.clients.warnings).toEqual([]);

@@ -11,6 +11,7 @@ import type {
   ChangeReport,
   ClusterStatus,
 } from '../../src/client/routes/cluster.ts';
+import { isNotice, notice, warningFields } from '../../src/notices/notice.ts';
 import { ZERO_BALLOT } from '../../src/paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { majorities, type Membership, votersOf } from '../../src/paxos/membership.ts';
@@ -114,7 +115,7 @@ export class ModelCluster {
 
   #plan(order: RequestedChange): Membership {
     const next = planChange(this.membership, order, INCARNATION);
-    if (typeof next === 'string') throw refusal(next);
+    if (isNotice(next)) throw refusal(next.text);
     return next;
   }
 
@@ -123,9 +124,15 @@ export class ModelCluster {
     const probed = 'address' in order ? order.id : 0;
     if (this.foreign.has(probed)) throw refusal(`replica ${probed} belongs to another cluster`);
     const isSilent = this.starting.has(probed) || this.dead.has(probed);
-    const warnings = isSilent ? [`replica ${probed} did not answer at its address`] : [];
+    // Its own wording, so that only the code can tell the CLI to wait.
+    const silent = notice(
+      'member_silent',
+      { replica: probed, peerUrl: '' },
+      `replica ${probed} did not answer`,
+    );
+    const warnings = warningFields(isSilent ? [silent] : []);
     const [before, after] = [reportOf(this.membership, []), reportOf(next, [])];
-    const report = { dryRun, epoch: next.epoch, before, after, warnings };
+    const report = { dryRun, epoch: next.epoch, before, after, ...warnings };
     if (dryRun) return report;
     assert.ok(!isSilent, 'a silent replica is neither added nor moved');
     if (this.random(8) === 0) throw refusal('another membership change came first; try again');

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { health } from '../../src/cli/cluster/health.ts';
 import { status } from '../../src/cli/cluster/status.ts';
+import { notice, warningFields } from '../../src/notices/notice.ts';
 import { startStore } from '../client/store.ts';
 import { run } from './undo-commands.ts';
 
@@ -10,7 +11,7 @@ test('status ends with the warnings and full disks, and points to health', async
   const healthy = replica.status();
   vi.spyOn(replica, 'status').mockReturnValue({
     ...healthy,
-    warnings: ['a token expires'],
+    ...warningFields([notice('token_expiring', { name: 'web' }, 'a token expires')]),
     members: healthy.members.map((member) => ({ ...member, disk: 'full' })),
   });
   expect(await run({ endpoints: url }, status, '', {})).toMatch(

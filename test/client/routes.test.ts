@@ -3,6 +3,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { collect } from '../../src/backup/stores/object-store.ts';
 import { type Client, pagesOf, UnknownOutcome } from '../../src/client/client.ts';
+import { reasonFields, warningFields } from '../../src/notices/notice.ts';
 import { API } from '../http/openapi/api-document.ts';
 import { A, answer, B, broken, down, problem, replicas, silent } from './replicas.ts';
 import { startStore, type StoreFixture } from './store.ts';
@@ -120,7 +121,11 @@ async function useAuth({ store: { auth } }: StoreFixture): Promise<void> {
 
 async function useMaintenance({ replica, store: { maintenance } }: StoreFixture): Promise<void> {
   await maintenance.live();
-  expect(await maintenance.health()).toEqual({ ready: true, reasons: [], warnings: [] });
+  expect(await maintenance.health()).toEqual({
+    ready: true,
+    ...reasonFields([]),
+    ...warningFields([]),
+  });
   expect(await maintenance.metrics()).toContain('# TYPE synod_');
   expect(await maintenance.limits()).toMatchObject({ keyBytes: 1536 });
   expect((await maintenance.traffic()).writes.count).toBeGreaterThan(0);
@@ -179,8 +184,13 @@ test('every route of the OpenAPI document has a call that works', async () => {
 test('a replica that is not ready is reported with its reasons', async () => {
   const { replica, store } = await startStore();
   replica.ready = false;
-  const { reasons } = replica.status();
-  expect(await store.maintenance.health()).toEqual({ ready: false, reasons, warnings: [] });
+  const { reasonCodes, reasons } = replica.status();
+  expect(await store.maintenance.health()).toEqual({
+    ready: false,
+    reasons,
+    reasonCodes,
+    ...warningFields([]),
+  });
   const busy = replicas({ [A]: problem(503, 'overloaded') }).store;
   expect(await busy.maintenance.health()).toMatchObject({ reasons: ['overloaded happened'] });
 });

@@ -81,7 +81,7 @@ describe('the etcd port', () => {
   test('has the host of the client port, unless another is given', () => {
     const { config } = accepted({ argv: [...argv, '--listen-client-host', '0.0.0.0'] });
     expect(etcdAddressOf(config)).toEqual({ host: '0.0.0.0', port: 7602 });
-    expect(openEtcdPortWarning(config, true)).toMatch(/the etcd port, 7602, without TLS/);
+    expect(openEtcdPortWarning(config, true)?.text).toMatch(/the etcd port, 7602, without TLS/);
     expect(etcdUrlOf(config, 'http://[::1]:7600')).toBe('http://[::1]:7602');
     const other = accepted({ argv: [...argv, '--listen-etcd-url', 'https://nat:2379/'] }).config;
     expect(etcdUrlOf(other, 'http://a:7600')).toBe('https://nat:2379');

@@ -12,5 +12,5 @@ test.each([
   [100, 0, { leaseDriftPerMille: 1 }, /too short to detect: use at least 2000 ms/],
 ])('a read lease of %i ms at a distance of %i ms, with %j', (lengthMs, tripMs, given, said) => {
   const timing = configSchema.shape.timing.parse(given);
-  expect(readLeaseProblem(timing, lengthMs, tripMs) ?? 'fits').toMatch(said);
+  expect(readLeaseProblem(timing, lengthMs, tripMs)?.text ?? 'fits').toMatch(said);
 });

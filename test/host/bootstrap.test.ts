@@ -80,7 +80,7 @@ class Bench {
         return String(this.#drawn).padStart(32, 'c');
       },
       onGenesis: () => this.begun.push(id),
-      onRefused: (reason) => this.refusals.push(reason),
+      onRefused: (reason) => this.refusals.push(reason.text),
     });
     this.replicas.set(id, bootstrap);
   }
@@ -160,10 +160,12 @@ describe('the founder', () => {
     bench.tick(1, 2, 3);
     bench.deliver();
     expect(bench.founded).toEqual([]);
-    expect(bench.replicas.get(1)?.waitsFor).toMatch(
+    expect(bench.replicas.get(1)?.waitsFor?.text).toMatch(
       /version.* replica 3 at http:\/\/replica-3:7601/,
     );
-    expect(bench.replicas.get(2)?.waitsFor).toContain('waiting for replica 1 to found the cluster');
+    expect(bench.replicas.get(2)?.waitsFor?.text).toContain(
+      'waiting for replica 1 to found the cluster',
+    );
     bench.unprobed.clear();
     bench.tick(1);
     bench.deliver();
@@ -176,7 +178,7 @@ describe('the founder', () => {
     bench.tick(1, 2);
     bench.deliver();
     expect(bench.founded).toEqual([]);
-    expect(bench.replicas.get(1)?.waitsFor).toContain('waiting for replica 3');
+    expect(bench.replicas.get(1)?.waitsFor?.text).toContain('waiting for replica 3');
     bench.start(3, new Directory('3'));
     bench.tick(1, 2, 3);
     bench.deliver();
@@ -219,7 +221,7 @@ describe('the founder', () => {
     bench.deliver();
     expect(bench.founded).toEqual(['by 1']);
     expect(bench.refusals[0]).toContain('Restore its own data directory');
-    expect(bench.replicas.get(1)?.waitsFor).toContain('refused');
+    expect(bench.replicas.get(1)?.waitsFor?.text).toContain('refused');
     expect(bench.clusterOf(2)).toBe(cluster);
   });
 

@@ -1,7 +1,13 @@
 /** The events that a replica streams to its readers. */
 import { describe, expect, test } from 'vitest';
 import { EventFeed, type EventReader } from '../../src/host/event-feed.ts';
-import type { StreamedEvent, RoleStatus } from '../../src/host/replica-events.ts';
+import {
+  damageReport,
+  type RoleStatus,
+  type StreamedEvent,
+} from '../../src/host/replica-events.ts';
+import { because, notice } from '../../src/notices/notice.ts';
+import { roleCause } from '../../src/paxos/role-causes.ts';
 import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
@@ -40,7 +46,14 @@ class Room {
   }
 
   role(role: 'follower' | 'candidate' | 'leader', leader?: number): void {
-    this.feed.observe({ type: 'role', role, ballot, leader, why: 'so' });
+    this.feed.observe({
+      type: 'role',
+      role,
+      ballot,
+      leader,
+      why: 'so',
+      reasonCode: roleCause('leader_heard'),
+    });
   }
 }
 
@@ -64,11 +77,15 @@ describe('a reader', () => {
     const room = new Room();
     const told = read(room.feed.open());
     const reason = 'damaged record: the item of key "a \\"secret\\"": its checksum is wrong';
-    room.feed.observe({ type: 'damagedState', reason });
+    room.feed.observe({ type: 'damagedState', ...damageReport(reason) });
     room.turn();
     expect(told.at(-1)).toEqual({
       type: 'damagedState',
-      reason: 'damaged record: the item of a key: its checksum is wrong',
+      ...because(
+        notice('state_unreadable', {
+          detail: 'damaged record: the item of a key: its checksum is wrong',
+        }),
+      ),
     });
   });
 
@@ -102,7 +119,7 @@ describe('a reader', () => {
     room.role('follower');
     room.turn();
     const why = 'so';
-    expect(told.slice(1)).toEqual([
+    expect(told.slice(1)).toMatchObject([
       { type: 'steppedDown', ballot, why },
       { type: 'campaign', ballot, why },
       { type: 'campaignFailed', ballot, why },

@@ -1,6 +1,7 @@
 /** The capacity check before a migration: its warnings and its refusals. */
 import { expect, test } from 'vitest';
 import { judgeRoom } from '../../src/host/migration-capacity.ts';
+import { isNotice, textsOf } from '../../src/notices/notice.ts';
 import type { MigrationCapacity } from '../../src/transport/messages/probe-messages.ts';
 
 const MIB = 1024 * 1024;
@@ -18,7 +19,9 @@ const NEEDS =
   'each replica migrates its state to a new format, which needs about 300 MiB of disk space and 20 MiB of memory';
 
 const judge = (...answers: (MigrationCapacity | undefined)[]) =>
-  judgeRoom(new Map(answers.map((answer, at) => [at + 1, answer])));
+  worded(judgeRoom(new Map(answers.map((answer, at) => [at + 1, answer]))));
+const worded = (verdict: ReturnType<typeof judgeRoom>) =>
+  isNotice(verdict) ? verdict.text : textsOf(verdict);
 
 test('the largest estimate applies to all replicas', () => {
   expect(judge({ ...ROOMY, needs: mib(1, 1) }, ROOMY, UNCOUNTED)).toEqual([NEEDS]);

@@ -1,5 +1,7 @@
 /** A suspect asks to rejoin the cluster, and restarts with an empty disk only when it may. */
 import { beforeEach, describe, expect, test } from 'vitest';
+import { type Notice, notice, refusal } from '../../src/notices/notice.ts';
+import { noticeOfText } from '../../src/notices/older-replicas.ts';
 import type { Incarnation, Membership } from '../../src/paxos/membership.ts';
 import type {
   MembershipOutcome,
@@ -23,7 +25,7 @@ function letIn(incarnation: Incarnation = NEXT): Membership {
 
 class Mark {
   readonly incarnation = THREE.members[2]?.incarnation ?? '';
-  suspicion: string | undefined = 'its log ends at write 5';
+  suspicion: Notice | undefined = notice('log_lacks_command', { slot: 5 });
   readonly stored: Membership[] = [];
 
   nextIncarnation(): Incarnation {
@@ -107,7 +109,9 @@ describe('a suspect', () => {
     isReached = false;
     tickFor(10_000);
     expect(ordered).toEqual([]);
-    expect(events).toEqual([{ type: 'notLetIn', reason: expect.stringContaining('is a copy') }]);
+    expect(events).toMatchObject([
+      { type: 'notLetIn', reason: expect.stringContaining('is a copy') },
+    ]);
     isReached = true;
     readmission.tick();
     expect(ordered).toHaveLength(1);
@@ -135,7 +139,7 @@ describe('a suspect', () => {
       tickFor(1_200);
       ordered.at(-1)?.done({ type: 'refused', reason: 'the cluster would stop' });
     }
-    expect(events).toEqual([{ type: 'notLetIn', reason: 'the cluster would stop' }]);
+    expect(events).toMatchObject([{ type: 'notLetIn', reason: 'the cluster would stop' }]);
   });
 
   test('restarts once, when a membership names its new incarnation', () => {
@@ -172,13 +176,13 @@ test.each([
   ['suspect', 'its log ends at write 5'],
   ['sound replica', undefined],
 ])('a %s warns once if its member has another data directory in a later epoch', (_, suspicion) => {
-  mark.suspicion = suspicion;
+  mark.suspicion = suspicion === undefined ? undefined : noticeOfText(suspicion);
   const replaced = letIn('c'.repeat(32));
   readmission.takes({ ...replaced, epoch: THREE.epoch });
   expect(readmission.warning).toBeUndefined();
   readmission.takes(replaced);
   readmission.takes(replaced);
-  expect(readmission.warning).toContain('replica 3 has an outdated data directory');
-  expect(events).toEqual([{ type: 'refused', reason: readmission.warning }]);
+  expect(readmission.warning?.text).toContain('replica 3 has an outdated data directory');
+  expect(events).toEqual([refusal(notice('directory_outdated', { replica: 3 }))]);
   expect([readmission.isOutdated, mark.stored]).toEqual([false, []]);
 });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { importCircles, wrongImports } from './imports.ts';
 import {
   barrels,
+  decisionsByWording,
   forcedCollections,
   impureImports,
   runTimeV8Flags,
@@ -27,6 +28,7 @@ describe('the house', () => {
     expect(unsafeTeardowns(all)).toEqual([]));
   test('sets no V8 flag at run time', () => expect(runTimeV8Flags(all)).toEqual([]));
   test('forces no garbage collection in src', () => expect(forcedCollections(src)).toEqual([]));
+  test('decides by codes, not by wording', () => expect(decisionsByWording(src)).toEqual([]));
   test('names folders by subject', () => expect(vagueFolders(all)).toEqual([]));
 });
 
@@ -56,6 +58,10 @@ describe('docs/internals/write-path.md', () => {
 const at = (path: string, text: string) => [{ path, text }];
 
 describe('each rule finds what it forbids', () => {
+  test.each(["reason.startsWith('suspect')", 'IS_SILENT.test(error.detail)'])('%s', (code) =>
+    expect(decisionsByWording(at('src/cli/a.ts', code))).toHaveLength(1),
+  );
+
   test.each([
     ['src/kv/a.ts', "import { b } from '../paxos/b.ts';"],
     ['src/paxos/a.ts', "import type { Key } from '../kv/key.ts';"],

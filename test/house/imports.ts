@@ -7,6 +7,7 @@ export const ORDER = [
   'src/paxos',
   'src/kv',
   'src/runtime',
+  'src/notices',
   'src/config',
   'src/certificates',
   'src/storage',
@@ -51,7 +52,7 @@ const ONLY: Readonly<Record<string, readonly string[]>> = {
   'src/kv': [],
   'src/runtime': [],
   'src/client': [],
-  'src/ui': ['src/paxos', 'src/client', 'src/course'],
+  'src/ui': ['src/paxos', 'src/notices', 'src/client', 'src/course'],
 };
 
 /** What a port shares with the other is in `src/api`. */

@@ -72,6 +72,18 @@ export function unsafeTeardowns(files: readonly SourceFile[]): readonly string[]
   });
 }
 
+const WORDED = String.raw`\b(reasons?|warnings?|detail|problems)`;
+const BY_WORDING = new RegExp(
+  String.raw`${WORDED}(\.text)?\??\.(includes|startsWith|endsWith|match)\(|[A-Z/]\.(test|exec)\([\w.]*${WORDED}(\.text)?\)`,
+);
+
+/** A program decides by the code of a notice, because its text may change. This goes by names. */
+export function decisionsByWording(files: readonly SourceFile[]): readonly string[] {
+  return files.flatMap(({ path: file, text }) =>
+    matchingLines(text, BY_WORDING).map((line) => `${file}: ${line} (use hasCode)`),
+  );
+}
+
 export function vagueFolders(files: readonly SourceFile[]): readonly string[] {
   return files
     .filter((file) => FORBIDDEN_FOLDERS.test(`/${file.path}`))

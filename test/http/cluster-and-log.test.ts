@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { configSchema } from '../../src/config/settings-schema.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
+import { notice } from '../../src/notices/notice.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { call } from './raw-client.ts';
 
@@ -108,7 +109,16 @@ test('only explains a transfer with ?dryRun', async () => {
   const deciders = replica.deciders();
   expect([planned.status, JSON.parse(planned.body)]).toEqual([
     200,
-    { dryRun: true, leader: 1, to: 2, epoch: 1, before: deciders, after: deciders, warnings: [] },
+    {
+      dryRun: true,
+      leader: 1,
+      to: 2,
+      epoch: 1,
+      before: deciders,
+      after: deciders,
+      warnings: [],
+      warningCodes: [],
+    },
   ]);
   const own = await lead('{"to":1}', '?dryRun');
   expect(JSON.parse(own.body).warnings).toEqual(['replica 1 is already the leader']);
@@ -277,12 +287,20 @@ test('a limit with the name of a setting has its value', () => {
 test('probes report whether the replica is alive and ready', async () => {
   expect((await call(http.port, 'GET', '/livez')).status).toBe(200);
   expect((await call(http.port, 'GET', '/readyz')).status).toBe(200);
-  expect(await get('/readyz?verbose')).toEqual({ ready: true, reasons: [], warnings: [] });
-  http.replica.warnings = ['the disk'];
   expect(await get('/readyz?verbose')).toEqual({
     ready: true,
     reasons: [],
+    reasonCodes: [],
+    warnings: [],
+    warningCodes: [],
+  });
+  http.replica.warnings = [notice('disk_low', {}, 'the disk')];
+  expect(await get('/readyz?verbose')).toEqual({
+    ready: true,
+    reasons: [],
+    reasonCodes: [],
     warnings: ['the disk'],
+    warningCodes: [{ code: 'disk_low', values: {}, text: 'the disk' }],
   });
   expect(await get('/v1/cluster')).toMatchObject({ warnings: ['the disk'] });
   http.replica.ready = false;

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, expectTypeOf, test } from 'vitest';
 import type { z } from 'zod';
 import type { StreamedEvent } from '../../src/host/replica-events.ts';
 import type { happeningSchema as Documented } from '../../src/http/status/events.ts';
+import { roleCause } from '../../src/paxos/role-causes.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
 import { hastenHeartbeats } from './quick-heartbeats.ts';
@@ -90,11 +91,12 @@ test('sends lines of JSON, with a line as the heartbeat', async () => {
     leader: undefined,
     ballot,
     why: 'w',
+    reasonCode: roleCause('campaign_started'),
   });
   http.replica.feed.snapshotSent('whole', 3, 12);
   await until(() => reading.lines.length === 3);
   expect(reading.lines.slice(1)).toEqual([
-    { event: 'campaign', at: AT, ballot, why: 'w' },
+    { event: 'campaign', at: AT, ballot, why: 'w', reasonCode: roleCause('campaign_started') },
     { event: 'snapshotSent', at: AT, fact: 'whole', to: 3, slot: 12 },
   ]);
   await until(() => reading.text.includes('{"event":"heartbeat"}\n{"event":"heartbeat"}\n'));

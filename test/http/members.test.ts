@@ -1,5 +1,6 @@
 /** The routes that change the members: what they accept, and how each outcome is answered. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { notice, warningFields } from '../../src/notices/notice.ts';
 import type {
   ChangeReport,
   RequestedChange,
@@ -26,7 +27,7 @@ const REPORT: ChangeReport = {
     reachable: [1, 2],
     tolerates: 0,
   },
-  warnings: ['the cluster will stop if any voter fails'],
+  ...warningFields([notice('no_spare_for_writes')]),
 };
 
 let http: HttpFixture;

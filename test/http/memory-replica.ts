@@ -12,6 +12,13 @@ import type {
   ReplicaStatus,
   BackupOutcome,
 } from '../../src/host/api.ts';
+import {
+  type Notice,
+  notice,
+  reasonFields,
+  refusal,
+  warningFields,
+} from '../../src/notices/notice.ts';
 import type {
   ReadGrant,
   ReadOptions,
@@ -60,7 +67,7 @@ export class MemoryReplica implements ReplicaApi {
   transfers: number[] = [];
   backupOutcome: BackupOutcome = { type: 'notDone', reason: 'noLeader' };
   readonly membershipRequests: { readonly order: RequestedChange; readonly dryRun: boolean }[] = [];
-  orderOutcome: MembershipOutcome = { type: 'refused', reason: 'replica 4 is already a member' };
+  orderOutcome: MembershipOutcome = refusal(notice('already_member', { replica: 4 }));
   ready = true;
   /** `undefined` on a replica that has just started and does not know its cluster yet. */
   clusterId: string | undefined = CLUSTER_ID;
@@ -71,7 +78,7 @@ export class MemoryReplica implements ReplicaApi {
   readonly plannedGrants: ReadGrant[] = [];
   readonly readOptions: ReadOptions[] = [];
   readonly writeDeadlines: number[] = [];
-  warnings: readonly string[] = [];
+  warnings: readonly Notice[] = [];
   /** While true, writes wait for `release`. */
   isHeld = false;
   readonly #held: (() => void)[] = [];
@@ -123,8 +130,10 @@ export class MemoryReplica implements ReplicaApi {
     return {
       replicaId: 1,
       ready: this.ready,
-      reasons: this.ready ? [] : ['it has not heard from a leader'],
-      warnings: this.warnings,
+      ...reasonFields(
+        this.ready ? [] : [notice('no_leader', {}, 'it has not heard from a leader')],
+      ),
+      ...warningFields(this.warnings),
       role: this.leaderId === 1 ? 'leader' : 'follower',
       ...(this.leaderId === undefined ? {} : { leader: this.leaderId }),
       ballot: BALLOT,
@@ -216,7 +225,8 @@ export class MemoryReplica implements ReplicaApi {
 
   transferLeadership(to: number, done: (outcome: TransferOutcome) => void): void {
     this.transfers.push(to);
-    if (to === 3) done({ type: 'refused', reason: 'replica 3 is 12 slots behind' });
+    if (to === 3)
+      done(refusal(notice('successor_behind', { replica: 3 }, 'replica 3 is 12 slots behind')));
     else done({ type: 'transferred', leader: to });
   }
 

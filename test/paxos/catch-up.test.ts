@@ -5,6 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Command } from '../../src/paxos/command.ts';
 import type { Accept, Status } from '../../src/paxos/messages.ts';
+import { roleCause } from '../../src/paxos/role-causes.ts';
 import { Cores } from './cores.ts';
 
 const EPOCH = 1;
@@ -117,6 +118,7 @@ describe('a replica whose missing slots are gone from the logs of its peers', ()
     expect(cores.effects(3, 'roleChanged').at(-1)).toMatchObject({
       role: 'follower',
       why: 'it needs a snapshot',
+      reasonCode: roleCause('snapshot_needed'),
     });
   });
 

@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { loadConfig, type RunnableConfig } from '../../src/config/config.ts';
+import { textsOf } from '../../src/notices/notice.ts';
 import { Credentials } from '../../src/process/credentials.ts';
 import { openPortWarning } from '../../src/process/open-port.ts';
 import { openTls } from '../../src/process/port-certificates.ts';
@@ -40,7 +41,7 @@ test('a certificate that expires soon, or lacks the name of the replica, causes 
   const before = configOf({ tls: { peer: await ca.certify({ from: -2000, until: 24 }) } });
   const { credentials, log } = await open(before);
   expect(log).toEqual([expect.stringMatching(/^tls\.peer\.certFile: .* expires on .*replace it$/)]);
-  expect(credentials.warnings).toEqual(log);
+  expect(textsOf(credentials.warnings)).toEqual(log);
 
   credentials.setAddresses({ peerUrl: 'https://kv.example', clientUrl: 'http://kv.example' });
   credentials.setAddresses({ peerUrl: 'https://kv.example', clientUrl: 'http://kv.example' });
@@ -60,7 +61,7 @@ test('a certificate that works is not replaced by one that has expired', async (
   const expired = await ca.certify({ from: -2, until: -1 });
   await credentials.reload(configOf({ tls: { peer: expired } }));
   expect(credentials.certificates).toEqual(before);
-  expect(credentials.warnings).toEqual([
+  expect(textsOf(credentials.warnings)).toEqual([
     expect.stringMatching(/expired on .*the port keeps its certificate$/),
   ]);
   await credentials.reload(configOf({ tls: { peer: await ca.certify({ until: 2000 }) } }));
@@ -98,7 +99,7 @@ test('a running replica does not wait for a named pipe', async () => {
   const peer = await (await TestCa.create()).certify();
   const { credentials } = await open(configOf({ tls: { peer } }));
   await credentials.reload(configOf({ tls: { peer: { ...peer, certFile: pipe } } }));
-  expect(credentials.warnings).toEqual([
+  expect(textsOf(credentials.warnings)).toEqual([
     expect.stringMatching(/is a pipe.*keeps its certificate$/),
   ]);
   expect(loadConfig({ argv: ['--config', pipe], env: {}, isReload: true })).toEqual({
@@ -117,7 +118,7 @@ test('a peer certificate that works is not replaced by one without `clientAuth`'
   // Until it restarts, the port asks for certificates whatever the setting says now.
   for (const requireCertificate of [true, false]) {
     await credentials.reload(configOf({ tls: { peer: { ...renewed, requireCertificate } } }));
-    expect(credentials.warnings).toEqual([
+    expect(textsOf(credentials.warnings)).toEqual([
       expect.stringMatching(/lacks the purpose `clientAuth`.*the port keeps its certificate$/),
     ]);
   }
@@ -129,7 +130,9 @@ test('a port that asks for certificates never falls back to the CAs of the machi
   const { credentials } = await open(configOf({ tls: { client } }));
   await credentials.reload(configOf({ tls: { client: own } }));
   expect(credentials.tls.client?.context.ca).toContain('BEGIN CERTIFICATE');
-  expect(credentials.warnings).toEqual([expect.stringContaining('is needed until a restart')]);
+  expect(textsOf(credentials.warnings)).toEqual([
+    expect.stringContaining('is needed until a restart'),
+  ]);
 });
 
 test('the metrics have the end of the CA if that comes first', async () => {
@@ -166,7 +169,7 @@ test('a certificate that OpenSSL does not take leaves the port as it is', async 
   const { credentials } = await open(configOf({ tls: { peer: await ca.certify() } }));
   credentials.tls.peer?.onReplaced(() => expect.unreachable());
   await credentials.reload(configOf({ tls: { peer: await ca.certify({ isWeak: true }) } }));
-  expect(credentials.warnings).toEqual([
+  expect(textsOf(credentials.warnings)).toEqual([
     expect.stringMatching(/OpenSSL .*: ee key too small; the/),
   ]);
 });
@@ -197,7 +200,7 @@ test.each<[string, object, boolean, RegExp]>([
   ['open with tokens', { host: '0.0.0.0' }, true, /7600, without TLS \(set tls\.client\): whoever/],
 ])('a client port is reported if it is %s', (_name, client, isAccessControlled, expected) => {
   const { config } = configOf({ listen: { client } });
-  expect(openPortWarning(config, isAccessControlled) ?? 'none').toMatch(expected);
+  expect(openPortWarning(config, isAccessControlled)?.text ?? 'none').toMatch(expected);
 });
 
 test('a client port with TLS, its own or that of a proxy, only lacks access control', async () => {
@@ -207,6 +210,6 @@ test('a client port with TLS, its own or that of a proxy, only lacks access cont
   const members = [{ ...MEMBERS[0], clientUrl: 'https://kv.example' }];
   for (const { config } of [own, configOf({ listen, members })]) {
     expect(openPortWarning(config, true)).toBeUndefined();
-    expect(openPortWarning(config, false)).toMatch(/7600, without access control/);
+    expect(openPortWarning(config, false)?.text).toMatch(/7600, without access control/);
   }
 });

@@ -3,6 +3,8 @@ import { rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { waitFor } from '../../src/dev/processes/wait.ts';
+import { WARNING_CODES } from '../../src/notices/notice-schema.ts';
+import { notice } from '../../src/notices/notice.ts';
 import { clientOf, clientsOf, sharedCluster } from '../support/cluster.ts';
 import { startFakeServer } from '../support/fake-server.ts';
 import { order, addressOf, done, votersAt, voters } from '../support/members.ts';
@@ -15,6 +17,7 @@ const REPORT = z.looseObject({
   before: z.looseObject({ voters: z.array(z.number()), tolerates: z.number() }),
   after: z.looseObject({ voters: z.array(z.number()), tolerates: z.number() }),
   warnings: z.array(z.string()),
+  warningCodes: WARNING_CODES,
 });
 
 describe('a cluster of three replicas', () => {
@@ -31,6 +34,7 @@ describe('a cluster of three replicas', () => {
       before: { voters: [1, 2, 3], tolerates: 1 },
       after: { voters: [1, 2], tolerates: 0 },
       warnings: expect.arrayContaining(['the cluster will stop if any voter fails']),
+      warningCodes: expect.arrayContaining([notice('no_spare_for_writes')]),
     });
     expect(await votersAt(cluster, 2)).toEqual([1, 2, 3]);
     const cases: readonly (readonly [string, string, object | undefined, RegExp])[] = [

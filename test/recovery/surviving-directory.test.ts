@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { notice } from '../../src/notices/notice.ts';
 import { openScratch } from '../../src/recovery/scratch-directory.ts';
 import { judge } from '../../src/recovery/verdicts.ts';
 import { stateNumberText } from '../../src/storage/directory/directory-files.ts';
@@ -248,7 +249,9 @@ describe('a state', () => {
 
 test('a directory that is marked as suspect says so, and makes nothing certain', async () => {
   const root = await directory();
-  await withDirectory(root, 1, (one) => Promise.resolve(one.storeSuspicion('a write failed')));
+  await withDirectory(root, 1, (one) =>
+    Promise.resolve(one.storeSuspicion(notice('log_damaged', { detail: 'a write failed' }))),
+  );
   const { survivors } = await readAll([root]);
   expect(survivors).toMatchObject([
     { mayHaveForgotten: true, problems: ['suspect: a write failed'] },

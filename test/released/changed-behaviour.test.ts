@@ -303,7 +303,7 @@ test('an upgrade could be finished just after a replica had died', () => {
   const finished = new Pending<MembershipOutcome>();
   const order = { type: 'level', level: NEWEST_LEVEL } as const;
   world.host(world.leader).changeMembership(order, false, (outcome) => finished.settle(outcome));
-  expect(world.answered(finished)).toEqual([
+  expect(world.answered(finished)).toMatchObject([
     { type: 'refused', reason: expect.stringContaining('does not answer') },
   ]);
 });

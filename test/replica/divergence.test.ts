@@ -15,7 +15,7 @@ function divergence(replicas: number, self = 1): Divergence {
     self,
     membership,
     start,
-    onDiverged: (reason) => reasons.push(reason),
+    onDiverged: (reason) => reasons.push(reason.text),
   });
 }
 
@@ -55,7 +55,7 @@ describe('of three replicas', () => {
     own.hear(3, { slot: 2, hash: 'y' });
     own.hear(3, { slot: 1, hash: 'z' });
     expect(reasons).toEqual([]);
-    expect(own.warning).toBe(
+    expect(own.warning?.text).toBe(
       'its state differs from that of replica 2 at slot 1, replica 3 at slot 1',
     );
   });
@@ -86,7 +86,7 @@ describe('of three replicas', () => {
     const own = divergence(3);
     own.applied(1, 'a');
     own.hear(2, { slot: 1, hash: 'x' });
-    expect(own.warning).toBe('its state differs from that of replica 2 at slot 1');
+    expect(own.warning?.text).toBe('its state differs from that of replica 2 at slot 1');
     own.applied(2, 'b');
     own.hear(2, { slot: 2, hash: 'b' });
     expect([own.warning, reasons]).toEqual([undefined, []]);
@@ -99,7 +99,7 @@ describe('of three replicas', () => {
     own.applied(1, 'a');
     expect(own.warning).toBeUndefined();
     own.applied(2, 'b');
-    expect(own.warning).toBe('its state differs from that of replica 2 at slot 2');
+    expect(own.warning?.text).toBe('its state differs from that of replica 2 at slot 2');
   });
 
   test('a report about a slot whose hash is no longer kept is ignored', () => {
@@ -110,7 +110,7 @@ describe('of three replicas', () => {
     expect([own.warning, reasons]).toEqual([undefined, []]);
     own.hear(2, { slot: 2, hash: '2' });
     own.hear(3, { slot: 3, hash: 'x' });
-    expect(own.warning).toBe('its state differs from that of replica 3 at slot 3');
+    expect(own.warning?.text).toBe('its state differs from that of replica 3 at slot 3');
   });
 });
 

@@ -1,5 +1,6 @@
 /** Replicas remember how long each other's logs were, and so notice when one has lost writes. */
 import { beforeEach, describe, expect, test } from 'vitest';
+import { type Notice, notice } from '../../src/notices/notice.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
 import {
   suspectIfLogIsShort,
@@ -53,10 +54,10 @@ const OWN = { forks: { reportFor: () => undefined }, self: 3 };
 
 class Mark implements SuspicionStore {
   readonly incarnation = lifeOf(3);
-  suspicion: string | undefined;
+  suspicion: Notice | undefined;
   isBroken = false;
 
-  storeSuspicion(reason: string): void {
+  storeSuspicion(reason: Notice): void {
     if (this.isBroken) throw new Error('EIO');
     this.suspicion ??= reason;
   }
@@ -106,11 +107,13 @@ describe('a replica whose log has become shorter', () => {
     ['a peer that heard it from another one', NO_KNOWN_WRITES, statusOf([{ id: 3, sequence: 2 }])],
   ])('becomes a suspect when it learns that from %s', (_how, said, message) => {
     lostWrites.hear(lostWrites.senderOf(2), said, message);
-    expect(mark.suspicion).toBe(
+    expect(mark.suspicion?.text).toBe(
       'its log ends at write 1, but replica 2 knows that write 2 was durable',
     );
     expect(bench.loop.core.isSuspect).toBe(true);
-    expect(events).toEqual([{ type: 'suspect', reason: mark.suspicion }]);
+    expect(events).toEqual([
+      { type: 'suspect', reason: mark.suspicion?.text, reasonCode: mark.suspicion },
+    ]);
     lostWrites.hear(lostWrites.senderOf(1), { sequence: 0, witnessed: 9 }, HEARTBEAT);
     expect(events).toHaveLength(1);
   });
@@ -166,7 +169,7 @@ describe('when the log is opened', () => {
 
   test('a log that ends before its witness makes the replica a suspect', () => {
     suspectIfLogIsShort(mark, { ...recovered, sequence: 89, witnessed: 90 });
-    expect(mark.suspicion).toMatch(
+    expect(mark.suspicion?.text).toMatch(
       /ends at write 89, but the witness file says that write 90 was durable/,
     );
   });
@@ -181,18 +184,18 @@ describe('when the log is opened', () => {
   });
 
   test('a suspect reports its reason again', () => {
-    mark.storeSuspicion('an old reason');
+    mark.storeSuspicion(notice('log_damaged', { detail: 'an old reason' }));
     const { log, loop } = bench;
     const observe = (event: ReplicaEvent): void => void events.push(event);
     expect(new LostWriteDetector({ ...OWN, log, directory: mark, loop, observe })).toBeDefined();
-    expect(events).toEqual([{ type: 'suspect', reason: 'an old reason' }]);
+    expect(events).toMatchObject([{ type: 'suspect', reason: 'an old reason' }]);
   });
 });
 
 describe('a write of the log that failed', () => {
   test('makes the replica a suspect, since the data may or may not be on the disk', () => {
     lostWrites.writeFailed(new Error('IO error: Input/output error'));
-    expect(mark.suspicion).toBe('a write of its log failed: IO error: Input/output error');
+    expect(mark.suspicion?.text).toBe('a write of its log failed: IO error: Input/output error');
   });
 
   test('does not if the disk was full', () => {

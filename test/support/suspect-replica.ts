@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync, statSync, truncateSync } from 'n
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { z } from 'zod';
+import { hasCode } from '../../src/notices/notice.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { notReadyReasons } from '../../src/dev/processes/replica-status.ts';
@@ -19,7 +20,7 @@ const IDENTITY = z.looseObject({ content: z.looseObject({ incarnation: z.string(
 export async function suspicionOf(replica: ReplicaProcess): Promise<string> {
   const ask = async (): Promise<string | undefined> => {
     const reasons = await notReadyReasons(replica.clientUrl);
-    return reasons?.find((reason) => reason.startsWith('suspect: '));
+    return reasons?.find((reason) => hasCode(reason, 'suspect'))?.text;
   };
   return waitFor(ask, { what: `suspicion of replica ${replica.id}`, limitMs: LIMIT_MS });
 }

@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer';
 import { createServer } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
+import { textsOf } from '../../src/notices/notice.ts';
 import {
   PeerWarnings,
   QUIET_MS,
@@ -42,7 +43,7 @@ describe('both ends report a peer', () => {
       [two, one],
     ] as const) {
       await until(() => here.network.warnings().length === 2);
-      expect(here.network.warnings().toSorted()).toEqual([
+      expect(textsOf(here.network.warnings()).toSorted()).toEqual([
         `a peer at 127.0.0.1 ${what}`,
         `replica ${there.id} at ${there.url} ${what}`,
       ]);
@@ -122,10 +123,10 @@ describe('a warning', () => {
       pass();
     }
     expect(news.map(({ isOver }) => isOver)).toEqual([false, false]);
-    expect(troubles.messages).toHaveLength(1);
+    expect(troubles.all).toHaveLength(1);
     pass();
     expect(news.map(({ isOver }) => isOver)).toEqual([false, false, true]);
-    expect(troubles.messages).toEqual([]);
+    expect(troubles.all).toEqual([]);
     expect(plans.size).toBe(0);
   });
 

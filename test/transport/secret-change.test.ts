@@ -1,6 +1,7 @@
 /** The secret of a cluster is changed on one replica after the other, and no message is lost. */
 import { Buffer } from 'node:buffer';
 import { afterEach, expect, it } from 'vitest';
+import { textsOf } from '../../src/notices/notice.ts';
 import { majorities } from '../../src/paxos/membership.ts';
 import type { PeerSecrets } from '../../src/transport/peer-keys.ts';
 import { type Cluster, heartbeat, openCluster } from './network-kit.ts';
@@ -81,12 +82,12 @@ it('names the replicas that still use the previous one', async () => {
   network.setSecrets(BOTH);
   await talk(running);
   expect(network.isSecretEverywhere).toBe(false);
-  expect(network.warnings()).toEqual([
+  expect(textsOf(network.warnings())).toEqual([
     'replicas 2, 3 still use the previous secret of the cluster: set the new one there too',
   ]);
   running.station(2).network.setSecrets(BOTH);
   const expected = /^replica 3 still uses the previous secret/;
-  await until(() => expected.test(network.warnings()[0] ?? ''));
+  await until(() => expected.test(network.warnings()[0]?.text ?? ''));
 });
 
 it('brings replicas together that only share the newest secret', async () => {
@@ -113,7 +114,7 @@ it('reaches a replica that has missed two changes', async () => {
     running.station(id).network.setSecrets(secrets);
   }
   await talk(running);
-  expect(running.station(1).network.warnings()[0]).toMatch(/^replica 3 still uses/);
+  expect(running.station(1).network.warnings()[0]?.text).toMatch(/^replica 3 still uses/);
 });
 
 it('is changed without a replica that was removed', async () => {

@@ -1,5 +1,6 @@
 /** Warns of tokens that clients use at this replica and that expire soon or have expired. */
 import type { ReplicaApi } from '../../host/api.ts';
+import { type Notice, notice } from '../../notices/notice.ts';
 import { gauge, type MetricTable } from '../metrics/metrics.ts';
 import type { KnownToken } from './known-token.ts';
 
@@ -56,7 +57,7 @@ export class ExpiringTokens {
   }
 
   /** The texts name no time, because each new text is logged. */
-  get warnings(): readonly string[] {
+  get warnings(): readonly Notice[] {
     const soonest = [...this.#expiring()].toSorted((a, b) => a.untilMs - b.untilMs);
     return [
       ...Array.from(this.#refused(), refusedWarning),
@@ -103,14 +104,10 @@ export class ExpiringTokens {
   }
 }
 
-function expiringWarning({ isReplaced, name }: KnownToken): string {
-  return isReplaced === true
-    ? `an old secret of the token "${name}" is still in use, and expires soon: give its clients the new one`
-    : `the token "${name}" is in use, and expires soon: "synod access" shows when. Run "synod access renew ${name} --overlap 1h", and give its clients the new secret`;
+function expiringWarning({ isReplaced, name }: KnownToken): Notice {
+  return notice(isReplaced === true ? 'old_secret_expiring' : 'token_expiring', { name });
 }
 
-function refusedWarning({ isReplaced, name }: KnownToken): string {
-  return isReplaced === true
-    ? `an old secret of the token "${name}" has expired, and its clients are refused: give them the new one`
-    : `the token "${name}" has expired, and its clients are refused: run "synod access renew ${name}", and give them the new secret`;
+function refusedWarning({ isReplaced, name }: KnownToken): Notice {
+  return notice(isReplaced === true ? 'old_secret_expired' : 'token_expired', { name });
 }

@@ -1,6 +1,7 @@
 /** What a caller's secret or certificate stands for. */
 import type { IssuedToken } from '../../kv/access/access-records.ts';
 import type { Token } from '../../kv/access/rules.ts';
+import { type Notice, notice } from '../../notices/notice.ts';
 
 /**
  * An access token, or a user treated as one. Only stored tokens have an `issuedRevision`; the admin
@@ -12,8 +13,16 @@ export interface KnownToken extends Token, Pick<Partial<IssuedToken>, 'expiry' |
 }
 
 /** Tells the holder of an expired secret what has happened, and what to do. */
-export function expiryText({ isReplaced, name }: KnownToken): string {
+export function expiryNotice({ isReplaced, name }: KnownToken): Notice {
   return isReplaced === true
-    ? `this secret of the token "${name}" has expired after a renewal: use the new one`
-    : `the token "${name}" has expired: an admin can renew it with "synod access renew ${name}"`;
+    ? notice(
+        'old_secret_expired',
+        { name },
+        `this secret of the token "${name}" has expired after a renewal: use the new one`,
+      )
+    : notice(
+        'token_expired',
+        { name },
+        `the token "${name}" has expired: an admin can renew it with "synod access renew ${name}"`,
+      );
 }

@@ -1,4 +1,5 @@
 /** Tracks the leader changes that a replica sees: how many there were, and the cause of each. */
+import { hasCode } from '../../notices/notice.ts';
 import { formatBallot, type ReplicaId } from '../../paxos/ballot.ts';
 import type { ReplicaEvent } from '../../replica/ports.ts';
 import type { RoleEvent } from '../../host/replica-events.ts';
@@ -74,9 +75,11 @@ export class Elections {
     return { leader, ballot, before: last?.leader, cause: why, leaderlessMs };
   }
 
-  #whyLost({ why }: RoleEvent): string {
-    const isOvertaken = /^(heard a leader|campaigns|ballot |a higher ballot)/.test(why);
-    if (!isOvertaken) return why.startsWith('the ') ? why : `this replica stepped down: ${why}`;
+  #whyLost({ reasonCode, why }: RoleEvent): string {
+    if (hasCode(reasonCode, 'leader_silent', 'leader_disconnected', 'campaign_timed_out'))
+      return why;
+    if (!hasCode(reasonCode, 'leader_heard', 'campaign_started', 'overtaken', 'higher_promise'))
+      return `this replica stepped down: ${why}`;
     return this.#handedOver === this.#last?.ballot ? HANDED_OVER : OVERTAKEN;
   }
 }

@@ -5,6 +5,7 @@
  * Size limits are not covered: an oversized request is invalid at any load, and its response says
  * so. Running out of disk space or memory has separate warnings.
  */
+import { type Notice, notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { PERIOD_MS, type WriteLine } from './bounded-log.ts';
 
@@ -73,8 +74,12 @@ export class LimitWarnings {
     this.#logger = logger;
   }
 
-  get warnings(): readonly string[] {
-    return Array.from(this.#reached.values(), ({ text }) => text);
+  get warnings(): readonly Notice[] {
+    return Array.from(this.#reached.values(), ({ fields: { limit, port }, text }) => {
+      const ports = port === undefined ? ['client', 'etcd'] : [port];
+      const values = { replica: this.#self, limit, ports, detail: ADVICE[limit] };
+      return notice('limit_reached', values, text);
+    });
   }
 
   add(limit: LimitName, port: PortName | undefined, nowMs: number): void {

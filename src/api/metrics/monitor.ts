@@ -3,6 +3,7 @@
  * histograms, and remembers when each of them delayed the replica. Those records drive the warnings
  * and the cause that is logged for a slow request. It never sees a key or a value.
  */
+import type { Notice } from '../../notices/notice.ts';
 import { isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import type { Meter, ReplicaEvent } from '../../replica/ports.ts';
@@ -97,7 +98,7 @@ export class Monitor implements Meter {
     });
   }
 
-  get warnings(): readonly string[] {
+  get warnings(): readonly Notice[] {
     const slow = [...this.#tooSlow].map((resource) => slowWarning(resource, this.#options.self));
     return [...slow, ...this.#limits.warnings];
   }
@@ -246,7 +247,7 @@ export class Monitor implements Meter {
       logger.info({ resource }, `resolved: the ${resource} is fast enough again`);
     } else {
       this.#tooSlow.add(resource);
-      logger.warn({ resource }, slowWarning(resource, self));
+      logger.warn({ resource }, slowWarning(resource, self).text);
     }
   }
 }

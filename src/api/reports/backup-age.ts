@@ -1,6 +1,7 @@
 /** Reports the age of the cluster's last good backup, as a status, as metrics and as a warning. */
 import type { ReplicaApi } from '../../host/api.ts';
 import { LAST_BACKUP_KEY, type LastBackup, lastBackupIn } from '../../kv/last-backup.ts';
+import { type Notice, notice } from '../../notices/notice.ts';
 import { gauge, type MetricTable, MS_PER_S } from '../metrics/metrics.ts';
 
 export interface BackupStatus {
@@ -35,19 +36,12 @@ export class BackupAge {
     return { time: new Date(wallMs).toISOString(), ageMs, everyMs, overdue };
   }
 
-  get warnings(): readonly string[] {
+  get warnings(): readonly Notice[] {
     const { status } = this;
-    if (this.#last?.wallMs === 0)
-      return ['this cluster has had no backup since it was restored: run "synod backup"'];
+    if (this.#last?.wallMs === 0) return [notice('backup_missing')];
     if (status?.overdue !== true) return [];
-    if (status.ageMs === 0) {
-      return [
-        `the last backup is dated in the future (${status.time}), so its age is unknown. Check the clocks of the replicas, and run "synod backup"`,
-      ];
-    }
-    return [
-      `backups have stopped: the last good one is from ${status.time}. Check that "synod backup" is running, and read its log`,
-    ];
+    const { ageMs, time } = status;
+    return [notice(ageMs === 0 ? 'backup_in_future' : 'backup_overdue', { time })];
   }
 
   get metrics(): MetricTable {

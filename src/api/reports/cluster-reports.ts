@@ -3,7 +3,8 @@
  * the peer port, so a client needs to reach only one replica, and its token goes nowhere else.
  */
 import type { ReplicaApi } from '../../host/api.ts';
-import { CATCHING_UP } from '../../host/not-ready-reasons.ts';
+import { hasCode, reasonFields } from '../../notices/notice.ts';
+import { codedFor, reasonIn, reasonsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { MemberStatus } from '../../replica/peers.ts';
 import type { CallerLoad, Figures, Report } from '../../transport/messages/report-schema.ts';
@@ -56,16 +57,20 @@ export class ClusterReports {
     const { callerLoads, clock, replica, sources, traffic } = this.#options;
     const nowMs = clock.nowMs();
     const uptimeMs = Math.round(nowMs - traffic.startMs);
-    const { reasons, transfers } = replica.status();
+    const { reasonCodes, transfers } = replica.status();
     return {
       ...sources.figures(),
       uptimeMs,
       traffic: traffic.report(nowMs),
       load: callerLoads.report(nowMs),
-      ...(reasons.length > 0 ? { reasons: [...reasons] } : {}),
-      ...(reasons.some((reason) => reason.startsWith(CATCHING_UP)) ? { catchingUp: true } : {}),
+      ...(reasonCodes.length > 0 ? reasonFields(reasonCodes) : {}),
+      ...(hasCode(reasonCodes, 'catching_up') ? { catchingUp: true } : {}),
       ...(transfers.length > 0 ? { transfers: [...transfers] } : {}),
     };
+  }
+
+  forPeer(): Report {
+    return codedFor(this.#options.replica.status().level, this.own());
   }
 
   /** All members' reports, sorted by id. Includes this replica even while it knows no members. */
@@ -92,8 +97,15 @@ export class ClusterReports {
     if (OLD_VERSION.test(version)) return { id, report: null, missing: 'oldVersion' };
     const { askPeer } = this.#options.sources;
     const report = await new Promise<Report | undefined>((done) => askPeer(id, done));
-    return report === undefined ? silent : { id, report };
+    return report === undefined ? silent : { id, report: withCodes(report) };
   }
+}
+
+function withCodes(report: Report): Report {
+  const events = report.events.map((one) =>
+    one.reason === undefined || one.event === 'alarm' ? one : { ...one, reasonCode: reasonIn(one) },
+  );
+  return { ...report, events, ...(report.reasons && reasonFields(reasonsIn(report))) };
 }
 
 /** Sums the load by caller over the replicas, and lists those that did not report theirs. */

@@ -1,4 +1,5 @@
 /** Warns about members that have their read lease on, but stay without it. */
+import { type Notice, notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { MemberStatus } from '../../replica/peers.ts';
 
@@ -21,7 +22,7 @@ interface Balance {
 }
 
 export class MissingLeases {
-  warnings: readonly string[] = [];
+  warnings: readonly Notice[] = [];
   #balances: readonly Balance[] = [];
   #reviewedAtMs = 0;
 
@@ -41,9 +42,10 @@ export class MissingLeases {
   }
 }
 
-function warningOf({ id, reachable, readLeaseMs }: Member): string {
+function warningOf({ id, reachable, readLeaseMs }: Member): Notice {
   const advice = reachable
     ? 'its reads ask a quorum. Check its disk, its lag and its link to the leader, lengthen the lease'
     : `it does not answer, so each change of leader or members stalls writes for ${readLeaseMs} ms. Bring it back`;
-  return `replica ${id} stays without its read lease: ${advice}, or run "synod members read-lease ${id} off"`;
+  const text = `replica ${id} stays without its read lease: ${advice}, or run "synod members read-lease ${id} off"`;
+  return notice('read_lease_missing', { replica: id }, text);
 }

@@ -2,7 +2,8 @@
  * This replica's recent events, for operators. They are kept in memory, and
  * never contain a key or a value.
  */
-import { electionOf, type RoleEvent, withoutKey } from '../../host/replica-events.ts';
+import { electionOf, type RoleEvent } from '../../host/replica-events.ts';
+import { because, hasCode } from '../../notices/notice.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { MemberStatus } from '../../replica/peers.ts';
@@ -57,14 +58,14 @@ export class PastEvents {
   #factsOfRole(event: RoleEvent): Facts | undefined {
     const before = this.#role;
     this.#role = event;
-    const { ballot, leader, type, why } = electionOf(event, before.role);
+    const { ballot, leader, reasonCode, type, why } = electionOf(event, before.role);
     // During a handover, a follower still reports the old leader while the successor campaigns.
     if (type === 'leader') {
       return leader === ballot.leader ? { event: type, member: leader, ballot } : undefined;
     }
     const isNews = type !== 'campaign' && (type !== 'leaderLost' || before.leader !== undefined);
-    const reason = why.replace(/^ballot /, 'overtaken by ballot ');
-    return isNews ? { event: type, reason } : undefined;
+    const text = hasCode(reasonCode, 'overtaken') ? `overtaken by ${why}` : why;
+    return isNews ? { event: type, ...because({ ...reasonCode, text }) } : undefined;
   }
 
   #add({ reason, ...others }: Facts): void {
@@ -97,7 +98,7 @@ function factsOf(happened: Exclude<ReplicaEvent, RoleEvent>): Facts | undefined 
     case 'notLetIn':
     case 'damagedState':
     case 'rebuilds':
-      return { event, reason: withoutKey(happened.reason) };
+      return { event, ...because(happened.reasonCode) };
     case 'cutDamaged':
       return { event };
     case 'caughtUp':

@@ -1,6 +1,7 @@
 /** Reports how full the quotas are, as metrics and as a warning. */
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Quota } from '../../kv/quotas/quota.ts';
+import { type Notice, notice } from '../../notices/notice.ts';
 import { auditedName } from '../access/audited-names.ts';
 import { gauge, labelled, type Metric, type MetricTable } from '../metrics/metrics.ts';
 import { quotaName } from '../quota-refusal.ts';
@@ -13,7 +14,7 @@ const MEASURED_QUOTAS = 256;
 
 export class QuotaUsage {
   /** As of the last review, because the status is read much more often. */
-  warnings: readonly string[] = [];
+  warnings: readonly Notice[] = [];
   readonly #replica: Pick<ReplicaApi, 'quotas'>;
 
   constructor(replica: Pick<ReplicaApi, 'quotas'>) {
@@ -22,15 +23,21 @@ export class QuotaUsage {
 
   /** The warning has no figures of usage, because it is logged whenever its text changes. */
   review(): void {
-    const names = [...this.#replica.quotas().values()]
+    const full = [...this.#replica.quotas().values()]
       .filter((quota) => ratioOf(quota) >= WARNING_PERCENT / 100)
-      .map(({ prefix }) => quotaName(prefix))
-      .toSorted();
-    const more = names.length > NAMED_QUOTAS ? ' and others' : '';
+      .map(({ prefix }) => prefix)
+      .toSorted((a, b) => (quotaName(a) < quotaName(b) ? -1 : 1));
+    const named = full.slice(0, NAMED_QUOTAS);
+    const more = full.length > NAMED_QUOTAS ? ' and others' : '';
     const text =
-      `quotas are at least ${WARNING_PERCENT}% used: ${names.slice(0, NAMED_QUOTAS).join(', ')}${more}. ` +
+      `quotas are at least ${WARNING_PERCENT}% used: ${named.map(quotaName).join(', ')}${more}. ` +
       'See "synod quota", and delete keys or raise the limits';
-    this.warnings = names.length === 0 ? [] : [text];
+    const values = {
+      count: full.length,
+      percent: WARNING_PERCENT,
+      prefixes: named.map(auditedName),
+    };
+    this.warnings = full.length === 0 ? [] : [notice('quotas_nearly_full', values, text)];
   }
 
   get metrics(): MetricTable {

@@ -2,6 +2,8 @@
 import { reliableSpare, type Unready } from '../../client/member-readiness.ts';
 import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
 import { SynodError } from '../../client/client.ts';
+import { type Notice, textsOf } from '../../notices/notice.ts';
+import { warningsIn } from '../../notices/older-replicas.ts';
 import { CommandError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 
@@ -81,16 +83,25 @@ export async function reportsFrom(
 export function warningsOf(
   best: ClusterStatus | undefined,
   views: readonly (ClusterStatus | undefined)[],
-): readonly string[] {
-  const known = best?.warnings ?? [];
+): readonly Notice[] {
+  const known = warningsIn(best ?? {});
   const others = views
     .filter((view) => view !== undefined)
-    .flatMap(({ replica, warnings }) =>
-      warnings
-        .filter((text) => !known.includes(text))
-        .map((text) => `replica ${replica} says: ${text}`),
+    .flatMap((view) =>
+      warningsIn(view)
+        .filter(({ text }) => !textsOf(known).includes(text))
+        .map(({ code, text, values }) => ({
+          code,
+          values: { ...values, reportedBy: view.replica },
+          text: `replica ${view.replica} says: ${text}`,
+        })),
     );
-  return [...known, ...new Set(others)];
+  return [...known, ...distinct(others)];
+}
+
+/** Several endpoints may lead to the same replica. */
+export function distinct(notices: readonly Notice[]): readonly Notice[] {
+  return [...new Map(notices.map((one) => [one.text, one])).values()];
 }
 
 export interface Voters {

@@ -1,6 +1,8 @@
 /** `synod health`: exit status 8 if a check fails, for monitoring and scripts. */
-import { type Unready, unreadyMembers } from '../../client/member-readiness.ts';
+import { type Reasons, type Unready, unreadyMembers } from '../../client/member-readiness.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
+import { type Notice, notice, textsOf, warningFields } from '../../notices/notice.ts';
+import { reasonsIn } from '../../notices/older-replicas.ts';
 import type { Call } from '../command-tree.ts';
 import type { Session } from '../session.ts';
 import { roundedDuration } from '../durations.ts';
@@ -8,6 +10,7 @@ import { EXIT } from '../../process/exit-status.ts';
 import {
   bestOf,
   countVoters,
+  distinct,
   reportsFrom,
   viewFrom,
   votersSentence,
@@ -52,12 +55,12 @@ export async function health({ session }: Call<object>): Promise<number> {
     );
   }
   const isHealthy = checks.every(({ ok }) => ok);
-  const warnings = [...warningsOf(view, views), ...new Set(unreadyWarnings(views))];
+  const warnings = [...warningsOf(view, views), ...distinct(unreadyWarnings(views))];
   if (session.isJson) {
-    out.json({ healthy: isHealthy, checks, warnings });
+    out.json({ healthy: isHealthy, checks, ...warningFields(warnings) });
   } else {
     for (const { check, detail, ok } of checks) out.verdict(ok, check, detail);
-    for (const warning of warnings) out.note(`Warning: ${warning}`);
+    for (const warning of textsOf(warnings)) out.note(`Warning: ${warning}`);
   }
   return isHealthy ? EXIT.done : EXIT.unhealthy;
 }
@@ -80,9 +83,13 @@ async function findUnready(session: Session, { endpoint, own, view }: Views): Pr
   const mute = unasked
     .filter(({ id }) => canReport && !reports.some((one) => one.id === id && one.report !== null))
     .map(
-      ({ id }) => [id, `its report could not be fetched through replica ${view.replica}`] as const,
+      ({ id }) =>
+        [
+          id,
+          { reasons: [`its report could not be fetched through replica ${view.replica}`] },
+        ] as const,
     );
-  return new Map([...mute, ...unreadyMembers(view, reports, own)]);
+  return new Map<number, Reasons>([...mute, ...unreadyMembers(view, reports, own)]);
 }
 
 function endpointCheck(check: string, view: ClusterStatus | undefined): Check {
@@ -104,10 +111,12 @@ function sameClusterChecks(
   return [{ check: 'cluster', ok: false, detail }];
 }
 
-function unreadyWarnings(views: readonly (ClusterStatus | undefined)[]): readonly string[] {
-  return views.flatMap((view) =>
-    view?.ready === false ? `replica ${view.replica} is not ready: ${view.reasons.join('; ')}` : [],
-  );
+function unreadyWarnings(views: readonly (ClusterStatus | undefined)[]): readonly Notice[] {
+  return views.flatMap((view) => {
+    if (view?.ready !== false) return [];
+    const text = `replica ${view.replica} is not ready: ${view.reasons.join('; ')}`;
+    return notice('replica_not_ready', { replica: view.replica, causes: reasonsIn(view) }, text);
+  });
 }
 
 function backupChecks({ backup }: ClusterStatus): readonly Check[] {
@@ -130,7 +139,9 @@ function memberChecks({ members }: ClusterStatus, unready: Unready): readonly Ch
       ...(reachable && disk !== 'ok' ? [`its disk is ${disk}`] : []),
       ...(reachable && isShort ? [`its memory for keys is ${memory}`] : []),
       ...(reachable && lag > MAX_LAG ? [`is ${lag} slots behind`] : []),
-      ...(unready.has(id) && role !== 'suspect' ? [`is not ready: ${unready.get(id)}`] : []),
+      ...(unready.has(id) && role !== 'suspect'
+        ? [`is not ready: ${unready.get(id)?.reasons.join('; ')}`]
+        : []),
       // Versions before 0.7.0 call themselves ready while they join.
       ...(role === 'joining' && !unready.has(id) ? ['is joining, and has no vote yet'] : []),
       ...(role === 'suspect' ? ['may have lost votes, and has to rejoin'] : []),

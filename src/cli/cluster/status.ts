@@ -2,6 +2,7 @@
 import { type CatchUp, catchUpOf } from '../../client/catch-up.ts';
 import { unreadyMembers } from '../../client/member-readiness.ts';
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
+import { textsOf } from '../../notices/notice.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { roundedDuration } from '../durations.ts';
@@ -49,7 +50,7 @@ export async function status({ session }: Call<object>): Promise<void> {
     const catchUp = catchUpOf(member, view.members, reports);
     if (catchUp !== undefined) out.note(catchUpSentence(member.id, catchUp));
     else if (unready.has(member.id))
-      out.note(`Replica ${member.id} is not ready: ${unready.get(member.id)}.`);
+      out.note(`Replica ${member.id} is not ready: ${unready.get(member.id)?.reasons.join('; ')}.`);
   }
   for (const warning of warnings) out.note(`Warning: ${warning}`);
   if (warnings.length > 0) out.note('For all checks, run:  synod health');
@@ -67,7 +68,7 @@ async function findWarnings(session: Session, view: ClusterStatus): Promise<read
       ({ id }) =>
         `the disk of replica ${id} is full: writes that add data fail if a quorum needs it`,
     );
-  return [...warningsOf(view, await Promise.all(views)), ...fullDisks];
+  return [...textsOf(warningsOf(view, await Promise.all(views))), ...fullDisks];
 }
 
 function catchUpSentence(id: number, catchUp: CatchUp): string {

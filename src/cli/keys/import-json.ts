@@ -51,7 +51,7 @@ function valuesOf(text: string, firstLine: number): readonly Located[] {
   if (JSON.stringify(quick) === text) return [{ json: quick, line: () => firstLine }];
   const read = readJsonValues(text, firstLine);
   if (read.type === 'wrong') {
-    const isSyntax = read.why.startsWith('is not JSON');
+    const isSyntax = read.isRepeatedName !== true;
     const why = isSyntax ? `the file ${read.why}` : read.why;
     throw new CommandError(EXIT.failed, why, isSyntax ? [FORMS] : []);
   }

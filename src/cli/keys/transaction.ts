@@ -29,7 +29,8 @@ export async function transaction(call: Call<WriteOptions>): Promise<void> {
 
 function parse(text: string): JsonObject {
   const read = readJson(text);
-  if (read.type === 'wrong') throw new UsageError(read.why.replace(/^is not/, 'this is not'));
+  if (read.type === 'wrong')
+    throw new UsageError(read.isRepeatedName ? read.why : `this ${read.why}`);
   if (isObject(read.value)) return read.value;
   throw new UsageError('a transaction is a JSON object: {"if":[...],"then":[...],"else":[...]}');
 }

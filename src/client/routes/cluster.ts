@@ -1,5 +1,6 @@
 /** `client.cluster`: the members, the leader, the quorums and upgrades. */
 import { argument, fields, FINITE, oneOf, options, TEXT, WHOLE } from '../arguments.ts';
+import type { Notice } from '../notice.ts';
 import { CALL, FLAG } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
 import { type Ballot, change, get, jsonBody, type Method, returning, route } from './call.ts';
@@ -80,7 +81,9 @@ export interface ClusterStatus {
   readonly ready: boolean;
   /** Why the replica is not ready. */
   readonly reasons: readonly string[];
+  readonly reasonCodes?: readonly Notice[];
   readonly warnings: readonly string[];
+  readonly warningCodes?: readonly Notice[];
   readonly chosenUpTo: number;
   readonly appliedUpTo: number;
   readonly revision: number;
@@ -101,6 +104,7 @@ export interface PastEvent {
   /** The new state, for disk, memory and snapshot events. */
   readonly state?: string;
   readonly reason?: string;
+  readonly reasonCode?: Notice;
 }
 
 export interface LoadCounts {
@@ -145,6 +149,7 @@ export interface ReplicaReport {
   readonly traffic: Traffic;
   /** Why the replica is not ready; absent if it is. */
   readonly reasons?: readonly string[];
+  readonly reasonCodes?: readonly Notice[];
   /** Present while the replica lags too far behind to be ready. */
   readonly catchingUp?: boolean;
   /** The snapshots that the replica is sending or receiving, if any. */
@@ -173,11 +178,16 @@ export interface ChangeReport {
   readonly before: QuorumReport;
   readonly after: QuorumReport;
   readonly warnings: readonly string[];
+  readonly warningCodes?: readonly Notice[];
 }
 
 /** The result of a leadership transfer. A dry run returns the current leader and a preview. */
 export type LeaderMoved =
-  | { readonly leader: number; readonly warnings?: readonly string[] }
+  | {
+      readonly leader: number;
+      readonly warnings?: readonly string[];
+      readonly warningCodes?: readonly Notice[];
+    }
   | (ChangeReport & { readonly leader: number; readonly to: number });
 
 export interface StatusOptions extends CallOptions {

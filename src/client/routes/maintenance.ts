@@ -3,6 +3,7 @@ import { argument, kind, NUMBER, options, TEXT, WHOLE } from '../arguments.ts';
 import { serverEventsIn } from '../event-stream.ts';
 import { wholeMs } from '../item.ts';
 import { isObject, type JsonObject } from '../json.ts';
+import { isNotice, type Notice } from '../notice.ts';
 import { CALL } from '../options.ts';
 import type { CallOptions } from '../requests.ts';
 import type { BufferedResponse, StreamedResponse } from '../responses.ts';
@@ -12,7 +13,9 @@ export interface Health {
   readonly ready: boolean;
   /** Why the replica is not ready. */
   readonly reasons: readonly string[];
+  readonly reasonCodes?: readonly Notice[];
   readonly warnings: readonly string[];
+  readonly warningCodes?: readonly Notice[];
 }
 
 /** Request count and latency. The percentiles are `null` if there were no requests. */
@@ -270,8 +273,21 @@ export const MAINTENANCE = {
 /** Parses a `/readyz` response. For a generic 503, such as overload, uses the error's `detail`. */
 function healthOf(response: BufferedResponse): Health {
   const json = response.json();
-  const { detail, ready, reasons = [detail], warnings = [] } = isObject(json) ? json : {};
-  return { ready: ready === true, reasons: stringsIn(reasons), warnings: stringsIn(warnings) };
+  const {
+    detail,
+    ready,
+    reasons = [detail],
+    warnings = [],
+    reasonCodes,
+    warningCodes,
+  } = isObject(json) ? json : {};
+  return {
+    ready: ready === true,
+    reasons: stringsIn(reasons),
+    warnings: stringsIn(warnings),
+    ...(Array.isArray(reasonCodes) && { reasonCodes: reasonCodes.filter(isNotice) }),
+    ...(Array.isArray(warningCodes) && { warningCodes: warningCodes.filter(isNotice) }),
+  };
 }
 
 function stringsIn(list: unknown): readonly string[] {

@@ -109,7 +109,7 @@ export const SOURCE_LINES = {
     'learner.ts',
     "context.effects.push({ type: 'chosen', slot, command: entry.command });",
   ),
-  logStepDown: at('campaign.ts', "stepDown(context, 'a higher ballot was promised');"),
+  logStepDown: at('campaign.ts', "stepDown(context, roleCause('higher_promise'));"),
   logHeartbeat: at(
     'voting.ts',
     'if (hearHeartbeat(context, message)) answerHeartbeat(context, from, message);',

@@ -4,6 +4,8 @@
  * (docs/guide/operations.md). This needs no restart, and a cluster without faults has no proxy
  * overhead.
  */
+import { hasCode } from '../../notices/notice.ts';
+import { reasonIn } from '../../notices/older-replicas.ts';
 import type { PeerAddress, RunningCluster } from '../local-cluster/running-cluster.ts';
 import { sendOnce } from '../processes/replica-requests.ts';
 import { CLUSTER, type ClusterStatus } from '../../client/routes/cluster.ts';
@@ -17,8 +19,6 @@ const KNOWN_MS = 10_000;
 const REQUEST_MS = 8_000;
 /** Statuses to retry: there is no leader, or the server does not know the outcome. */
 const RETRIED_STATUSES = new Set([503, 504]);
-/** Matches the 409 error message for losing a race with another membership change. */
-const OVERTAKEN = /not the next epoch|change came first/;
 
 /** The cluster's replicas and addresses, cached because querying Docker is slow. */
 interface Site {
@@ -135,7 +135,7 @@ async function requestMove(leaderUrl: string, { id, ...address }: Move): Promise
     return { status: response.status, text: await response.text() };
   }).catch((error: unknown) => ({ status: undefined, text: String(error) }));
   const { status, text } = response;
-  const isOvertaken = status === 409 && OVERTAKEN.test(text);
+  const isOvertaken = status === 409 && hasCode(reasonIn(JSON.parse(text)), 'change_overtaken');
   const isDone = status === undefined || status < 300;
   if (isDone || RETRIED_STATUSES.has(status) || isOvertaken) return text;
   throw new Error(`replica ${id} could not be moved: ${status} ${text}`);

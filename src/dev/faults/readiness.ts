@@ -1,14 +1,14 @@
 /**
  * Waits until replicas are ready, or fails at once if something keeps one from ever becoming ready.
  */
+import { hasCode } from '../../notices/notice.ts';
+import { reasonsIn } from '../../notices/older-replicas.ts';
 import type { LinkTable } from '../links/link-rules.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { poll } from '../processes/wait.ts';
 import { findMembers, isSuspect, type Member, namesOf } from './members.ts';
 
 const READY_MS = 30_000;
-/** Matches the error that a replica reports when peers reject it for an empty data directory. */
-const REFUSED = /^replica \d+ of cluster \w+ refused this replica: /;
 const SUSPECT_PAGE = 'docs/guide/operations.md, "A replica may have forgotten votes"';
 const CUT_OFF = 'cut links separate it from every majority';
 /** The launcher's and Docker's names for states in which a replica is down. */
@@ -62,8 +62,10 @@ export function obstacleOf(
     const why = harm.length === 0 ? '' : ` because of this fault: ${harm.join(', ')}`;
     return state === 'waiting' ? `its process keeps ending${why}` : `it is ${state}`;
   }
-  const refusal = one.status?.reasons.find((reason) => REFUSED.test(reason));
-  if (refusal !== undefined) return refusal;
+  const refusal = reasonsIn(one.status ?? {}).find((reason) =>
+    hasCode(reason, 'refused_until_added', 'refused_until_replaced'),
+  );
+  if (refusal !== undefined) return refusal.text;
   const suspects = members.filter(isSuspect);
   if (!isMajority(members.length - suspects.length, members)) {
     return (

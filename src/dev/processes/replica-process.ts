@@ -8,6 +8,7 @@
  *     any --stop--> ended
  */
 import { readFileSync, statSync } from 'node:fs';
+import { type Notice, textsOf } from '../../notices/notice.ts';
 import { type Child, type ChildOptions, type ExitStatus, startChild } from './child.ts';
 import type { ReplicaPlan } from './cluster-layout.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
@@ -246,16 +247,16 @@ export class ReplicaProcess {
 
   async #waitForReadiness(
     limitMs: number,
-    isEnough: (reasons: readonly string[] | undefined) => boolean,
+    isEnough: (reasons: readonly Notice[] | undefined) => boolean,
   ): Promise<void> {
-    let reasons: readonly string[] | undefined;
+    let reasons: readonly Notice[] | undefined;
     const isDone = async (): Promise<true | undefined> => {
       if (!this.isRunning() && this.#options.backOff === undefined) return true;
       reasons = this.isRunning() ? await notReadyReasons(this.clientUrl) : undefined;
       return isEnough(reasons) || undefined;
     };
     await waitFor(isDone, { what: 'readiness', limitMs, everyMs: ASK_EVERY_MS }).catch(() => {
-      const why = reasons?.join('; ') ?? 'it does not answer';
+      const why = reasons === undefined ? 'it does not answer' : textsOf(reasons).join('; ');
       throw new Error(`replica ${this.id} is not ready after ${limitMs} ms: ${why}`);
     });
     if (!isEnough(reasons)) throw new Error(`replica ${this.id} ended\n${this.logTail()}`);

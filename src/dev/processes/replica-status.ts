@@ -3,16 +3,17 @@ import { z } from 'zod';
 import { isObject } from '../../client/json.ts';
 import { AUTH } from '../../client/routes/auth.ts';
 import { CLUSTER, type ClusterStatus } from '../../client/routes/cluster.ts';
+import { REASON_CODES } from '../../notices/notice-schema.ts';
+import { hasCode, type Notice } from '../../notices/notice.ts';
+import { reasonsIn } from '../../notices/older-replicas.ts';
 import { askReplica } from './replica-requests.ts';
 import { withinMs } from './wait.ts';
 
 const LIMIT_MS = 1_000;
-/** The only not-ready reason that concerns the whole cluster rather than the replica itself. */
-const NO_LEADER = 'no leader is known';
 
 /** The `members` field distinguishes a cluster status from an error response. */
 const statusSchema = z.custom<ClusterStatus>((json) => isObject(json) && 'members' in json);
-const readinessSchema = z.looseObject({ reasons: z.array(z.string()) });
+const readinessSchema = z.looseObject({ reasons: z.array(z.string()), reasonCodes: REASON_CODES });
 const accessSchema = z.looseObject({ enabled: z.boolean(), code: z.string() }).partial();
 
 /** Fetches a replica's cluster status; `undefined` if it does not respond within a second. */
@@ -23,8 +24,9 @@ export async function clusterStatus(clientUrl: string): Promise<ClusterStatus | 
 /**
  * Why the replica is not ready: empty if it is, `undefined` if it does not answer within a second.
  */
-export async function notReadyReasons(clientUrl: string): Promise<readonly string[] | undefined> {
-  return (await askJson(`${clientUrl}/readyz?verbose`, readinessSchema))?.reasons;
+export async function notReadyReasons(clientUrl: string): Promise<readonly Notice[] | undefined> {
+  const readiness = await askJson(`${clientUrl}/readyz?verbose`, readinessSchema);
+  return readiness && reasonsIn(readiness);
 }
 
 export async function isReady(clientUrl: string): Promise<boolean> {
@@ -47,15 +49,15 @@ export async function needsToken(clientUrl: string): Promise<boolean | undefined
 }
 
 /** Whether a replica has finished starting: it is ready, or is only waiting for a leader. */
-export function hasStarted(reasons: readonly string[] | undefined): boolean {
-  return reasons?.every((reason) => reason === NO_LEADER) === true;
+export function hasStarted(reasons: readonly Notice[] | undefined): boolean {
+  return reasons?.every((reason) => hasCode(reason, 'no_leader')) === true;
 }
 
 /** Whether the replica is ready, or never will be because it was removed from the cluster. */
 export async function isReadyOrRemoved(clientUrl: string): Promise<boolean> {
   const reasons = await notReadyReasons(clientUrl);
   if (reasons === undefined) return false;
-  return reasons.length === 0 || reasons.some((reason) => reason.startsWith('removed:'));
+  return reasons.length === 0 || hasCode(reasons, 'removed');
 }
 
 /** Returns the peers that a replica reports as reachable. */

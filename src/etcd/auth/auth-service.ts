@@ -2,7 +2,7 @@
  * Authentication in etcd's Auth service. A native Synod token also works as a login, with its
  * secret as the password. `Authenticate` returns a token valid on every member (passwords.ts).
  */
-import { expiryText } from '../../api/access/known-token.ts';
+import { expiryNotice } from '../../api/access/known-token.ts';
 import { anyRules } from '../../api/caller.ts';
 import { mayWriteAccess } from '../../kv/access/rules.ts';
 import { ROOT } from '../../kv/access/users.ts';
@@ -57,7 +57,7 @@ function authenticate(
     if (expired?.name !== name) return call.fail(FAILURES.authFailed);
     call.caller.countAs(expired);
     access.expiring.noteRefusal(expired);
-    call.fail(ofServer('invalidArgument', `authentication failed, ${expiryText(expired)}`));
+    call.fail(ofServer('invalidArgument', `authentication failed, ${expiryNotice(expired).text}`));
   };
   if (!isOn && !needsManager(call)) return grant(undefined);
   const token = access.tokenWith(secret);

@@ -122,7 +122,7 @@ function moveLeader({ targetID }: RequestOf<'MoveLeader'>, call: CallOf<'MoveLea
     if (call.replica.deciders()?.voters.includes(targetID) !== true)
       return call.fail(FAILURES.badTransferee);
     const refusal = successorRefusal(targetID, call.replica.status());
-    if (refusal !== undefined) return call.fail(badTransferee(refusal));
+    if (refusal !== undefined) return call.fail(badTransferee(refusal.text));
     call.replica.transferLeadership(targetID, (outcome) => {
       const failure = failureOf(outcome);
       call.record([`${targetID}`], failure ?? {});

@@ -2,6 +2,7 @@
  * `/health`, `/livez` and `/readyz`, as in etcd 3.5. They need no token, so their errors omit
  * details.
  */
+import { hasCode } from '../../notices/notice.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import { notDone } from '../failures.ts';
 import type { PortContext } from '../port-context.ts';
@@ -24,9 +25,7 @@ const CHECKS: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   livez: { serializable_read: (port) => (port.replica.isRemoved() ? notDone('removed').text : '') },
   readyz: {
     data_corruption: ({ replica }) =>
-      replica.status().reasons.some((reason) => reason.startsWith('suspect'))
-        ? 'this member may have lost data'
-        : '',
+      hasCode(replica.status().reasonCodes, 'suspect') ? 'this member may have lost data' : '',
     serializable_read: (port) => read(port, 'local'),
     linearizable_read: (port) => illnessOf(port) || read(port, 'linearizable'),
     non_learner: (port) =>

@@ -9,6 +9,7 @@
 import type { Clock } from '../../api/deadline.ts';
 import type { ReplicaApi, ReplicaStatus } from '../../host/api.ts';
 import { hasOwnFault } from '../../host/status.ts';
+import { hasCode } from '../../notices/notice.ts';
 
 export interface GateOptions {
   readonly replica: Pick<ReplicaApi, 'isRemoved' | 'status'>;
@@ -66,6 +67,6 @@ export class GrpcGate {
 }
 
 /** This reason needs no grace, because it is given only after several seconds. */
-function isUnheard({ reasons }: ReplicaStatus): boolean {
-  return reasons.some((reason) => reason.startsWith('the leader does not hear'));
+function isUnheard({ reasonCodes }: ReplicaStatus): boolean {
+  return hasCode(reasonCodes, 'unheard');
 }

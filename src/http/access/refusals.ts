@@ -1,7 +1,8 @@
 /** Error responses for requests that access control denies. They reveal no stored data. */
 import type { Caller, Denial } from '../../api/caller.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { Problem } from '../problem.ts';
+import { notice } from '../../notices/notice.ts';
+import { Problem, problemOf } from '../problem.ts';
 import { notDone } from '../response/outcome.ts';
 
 export function denied(denial: Denial): Problem {
@@ -10,7 +11,7 @@ export function denied(denial: Denial): Problem {
     case 'invalidToken':
       return unauthorized();
     case 'expiredToken':
-      return new Problem('unauthorized', denial.why, { headers: ['WWW-Authenticate', 'Bearer'] });
+      return problemOf('unauthorized', denial.why, { headers: ['WWW-Authenticate', 'Bearer'] });
     case 'badCertificate':
     case 'unknownName':
       return unauthorized(`${denial.why}. Without a valid one, a token is required`);
@@ -37,9 +38,7 @@ export function unauthorized(why = 'a valid token is required'): Problem {
 }
 
 function forbidden(): Problem {
-  const detail =
-    'the rules of this token do not allow this request: GET /v1/access/self lists them';
-  return new Problem('forbidden', detail);
+  return problemOf('forbidden', notice('right_missing'));
 }
 
 function tooManyRequests(ratePerSecond: number, retryAfterS: number): Problem {

@@ -19,10 +19,11 @@ import {
   type Token,
 } from '../../kv/access/rules.ts';
 import { isPrefix, type Key, keyFromText } from '../../kv/key.ts';
+import { notice } from '../../notices/notice.ts';
 import { jsonExpiry, jsonRemaining, parseRenewal, RENEWAL_PARAMETERS } from './expiry-fields.ts';
 import { lacksRight } from './refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { Problem } from '../problem.ts';
+import { Problem, problemOf } from '../problem.ts';
 import { invalidJson } from '../request/strict-json.ts';
 import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
@@ -374,9 +375,7 @@ function parseChange(
   const token = caller.sentToken;
   if (token !== undefined && mayWriteAccess(token.rules)) return options;
   if (access.hasAdmin) throw lacksRight(caller);
-  const detail =
-    'this replica has no admin token: set `adminTokenFile` or SYNOD_ADMIN_TOKEN and restart it first';
-  throw new Problem('access_refused', detail);
+  throw problemOf('access_refused', notice('admin_token_missing'));
 }
 
 function parseTokenName(exchange: HttpExchange): string {

@@ -7,6 +7,8 @@ import type { FastifyInstance } from 'fastify';
 import type { z } from 'zod';
 import { DEFAULT_READ_LEASE_MS } from '../../config/read-lease-length.ts';
 import { unreachable } from '../../kv/unreachable.ts';
+import { warningFields } from '../../notices/notice.ts';
+import { reasonIn, warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type {
@@ -17,7 +19,7 @@ import type {
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone, unknownOutcome } from '../response/outcome.ts';
-import { Problem } from '../problem.ts';
+import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
@@ -332,7 +334,7 @@ function respond(exchange: HttpExchange, order: RequestedChange, outcome: Member
       );
     }
     case 'refused':
-      return exchange.refuse(new Problem('membership_refused', outcome.reason));
+      return exchange.refuse(problemOf('membership_refused', reasonIn(outcome)));
     case 'notApplied':
       return exchange.refuse(notDone(outcome.reason));
     case 'unknown':
@@ -344,9 +346,16 @@ function respond(exchange: HttpExchange, order: RequestedChange, outcome: Member
 
 function jsonReport(
   order: RequestedChange,
-  { after, before, epoch, warnings }: ChangeReport,
+  { after, before, epoch, ...rest }: ChangeReport,
   dryRun: boolean,
 ): string {
   const level = order.type === 'level' ? { level: order.level } : {};
-  return JSON.stringify({ dryRun, epoch, ...level, before, after, warnings });
+  return JSON.stringify({
+    dryRun,
+    epoch,
+    ...level,
+    before,
+    after,
+    ...warningFields(warningsIn(rest)),
+  });
 }

@@ -5,6 +5,7 @@ import { loadIn, type MemberReport } from '../../api/reports/cluster-reports.ts'
 import { successorRefusal, successorWarnings } from '../../api/successor.ts';
 import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
+import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { electionRefusal } from '../../replica/membership/election-check.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';
@@ -12,7 +13,7 @@ import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpContext } from '../context.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
-import { Problem } from '../problem.ts';
+import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { readLatest } from '../request/consistency.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
@@ -213,8 +214,8 @@ function jsonStatus(status: ReplicaStatus, context: HttpContext): string {
     role,
     ballot,
     ready: status.ready,
-    reasons: status.reasons,
-    warnings: status.warnings,
+    ...reasonFields(status.reasonCodes),
+    ...warningFields(status.warningCodes),
     chosenUpTo: status.chosenUpTo,
     appliedUpTo: status.appliedUpTo,
     revision: status.revision,
@@ -232,7 +233,7 @@ function serveLeaderTransfer(exchange: HttpExchange): void {
   readJson(exchange, TRANSFER.body.schema, ({ to }) => {
     const status = replica.status();
     const refusal = successorRefusal(to, status);
-    if (refusal !== undefined) throw new Problem('transfer_refused', refusal);
+    if (refusal !== undefined) throw problemOf('transfer_refused', refusal);
     if (dryRun) return explainTransfer(exchange, to, status);
     exchange.willChange([`${to}`]);
     whileAllowed(exchange, () => {
@@ -247,13 +248,13 @@ function explainTransfer(exchange: HttpExchange, to: ReplicaId, status: ReplicaS
   const deciders = exchange.context.replica.deciders();
   if (leader === undefined || deciders === undefined) return exchange.refuse(notDone('noLeader'));
   const refusal = to === leader ? undefined : electionRefusal(deciders);
-  if (refusal !== undefined) throw new Problem('transfer_refused', refusal);
+  if (refusal !== undefined) throw problemOf('transfer_refused', refusal);
   const warnings = [...successorWarnings(to, status)];
-  if (to === leader) warnings.push(`replica ${to} is already the leader`);
+  if (to === leader) warnings.push(notice('already_leader', { replica: to }));
   else if (!deciders.reachable.includes(to)) {
-    warnings.push(`this replica cannot reach replica ${to}, so the transfer may fail`);
+    warnings.push(notice('successor_unreachable', { replica: to }));
   }
-  const report = { epoch, before: deciders, after: deciders, warnings };
+  const report = { epoch, before: deciders, after: deciders, ...warningFields(warnings) };
   exchange.respondJson(200, revision, JSON.stringify({ dryRun: true, leader, to, ...report }));
 }
 
@@ -262,12 +263,12 @@ function respondToTransfer(exchange: HttpExchange, outcome: TransferOutcome): vo
     case 'transferred': {
       const { leader } = outcome;
       const warnings = successorWarnings(leader, exchange.context.replica.status());
-      const json = JSON.stringify({ leader, ...(warnings.length > 0 && { warnings }) });
+      const json = JSON.stringify({ leader, ...(warnings.length > 0 && warningFields(warnings)) });
       exchange.respondJson(200, exchange.context.replica.store.revision, json);
       return;
     }
     case 'refused':
-      exchange.refuse(new Problem('transfer_refused', outcome.reason));
+      exchange.refuse(problemOf('transfer_refused', outcome.reasonCode));
       return;
     case 'notApplied':
       exchange.refuse(notDone(outcome.reason));

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { clientUrlProblem, peerUrlProblem } from '../../config/member-url.ts';
 import { DEFAULT_READ_LEASE_MS } from '../../config/read-lease-length.ts';
+import { REASON_CODES, WARNING_CODES } from '../../notices/notice-schema.ts';
 import { CALLER_LOAD, REPORT } from '../../transport/messages/report-schema.ts';
 import {
   ballot,
@@ -64,9 +65,11 @@ export const clusterSchema = z
     ballot,
     ready: z.boolean(),
     reasons: z.array(z.string()).describe('why it is not ready'),
+    reasonCodes: REASON_CODES,
     warnings: z
       .array(z.string())
       .describe('problems that need attention although the replica works'),
+    warningCodes: WARNING_CODES,
     chosenUpTo: slot,
     appliedUpTo: slot,
     revision,
@@ -111,7 +114,11 @@ export const loadSchema = z
   .register(COMPONENTS, { id: 'Load' });
 
 export const leaderTransferredSchema = z
-  .object({ leader: replicaId, warnings: z.array(z.string()).optional() })
+  .object({
+    leader: replicaId,
+    warnings: z.array(z.string()).optional(),
+    warningCodes: WARNING_CODES,
+  })
   .describe('The new leader.')
   .register(COMPONENTS, { id: 'LeaderTransferred' });
 
@@ -130,6 +137,7 @@ export const changeReportSchema = z
     before: QuorumReport,
     after: QuorumReport,
     warnings: z.array(z.string()),
+    warningCodes: WARNING_CODES,
   })
   .describe('The voters and quorums before and after a change.')
   .register(COMPONENTS, { id: 'ChangeReport' });
@@ -150,6 +158,7 @@ export const transferReportSchema = z
     before: QuorumReport,
     after: QuorumReport.describe('the same as before: a transfer changes no quorum'),
     warnings: z.array(z.string()),
+    warningCodes: WARNING_CODES,
   })
   .describe('What a transfer of leadership would do.')
   .register(COMPONENTS, { id: 'TransferReport' });

@@ -3,6 +3,7 @@
  * defined once, and yields both a runtime check and its JSON Schema.
  */
 import { z } from 'zod';
+import { NOTICE } from '../../notices/notice-schema.ts';
 import {
   DURATION_PATTERN,
   DURATION_RULE,
@@ -22,7 +23,7 @@ export interface Rule {
 }
 
 /** The registry of named schemas in `/openapi.json`. Every body schema must be registered. */
-export const COMPONENTS = z.registry<{ id: string }>();
+export const COMPONENTS = z.registry<{ id: string }>().add(NOTICE, { id: 'Notice' });
 
 export const revision = z.int().min(0).describe('a revision of the store');
 export const slot = z.int().min(0).describe('a position in the log');

@@ -1,5 +1,6 @@
 /** The schema of error responses (problem.ts). */
 import { z } from 'zod';
+import { NOTICE, REASON_CODES, WARNING_CODES } from '../../notices/notice-schema.ts';
 import { COMPONENTS, revision, slot } from './building-blocks.ts';
 import { QUOTA_PREFIX } from '../quotas/schemas.ts';
 import { TRACE_FIELD } from '../response/trace-schema.ts';
@@ -14,6 +15,7 @@ export const problemSchema = z
     status: z.int().min(400).max(599),
     detail: z.string(),
     code: z.string(),
+    reasonCode: NOTICE.optional(),
     outcome: z
       .enum(['not_applied', 'applied', 'unknown'])
       .describe('whether the write was applied; `unknown`: it may have been, or may still be'),
@@ -45,7 +47,9 @@ export const problemSchema = z
     oldestRevision: revision.optional().describe('the oldest revision that can be read'),
     oldestSlot: slot.optional().describe('the oldest slot that is kept'),
     reasons: z.array(z.string()).optional().describe('why the replica is not ready'),
+    reasonCodes: REASON_CODES,
     warnings: z.array(z.string()).optional(),
+    warningCodes: WARNING_CODES,
     ...TRACE_FIELD,
   })
   .describe(

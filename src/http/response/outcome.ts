@@ -1,5 +1,6 @@
 /** Maps the outcome of a read or a write to an HTTP response or a `Problem`. */
-import { Problem, type ProblemCode, tooLarge } from '../problem.ts';
+import { notice } from '../../notices/notice.ts';
+import { Problem, problemOf, type ProblemCode, tooLarge } from '../problem.ts';
 import type { NotDoneReason, UnknownReason, WriteOutcome } from '../../replica/outcomes.ts';
 import type {
   AccessAnswer,
@@ -165,7 +166,8 @@ function notApplied(reason: NotDoneReason, operation: Operation | undefined): Pr
   if (reason === 'levelTooLow' && operation !== undefined && isQuotaOperation(operation))
     return new Problem('level_too_low', needsLevel(TEAMS));
   if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
-  return new Problem('access_refused', needsLevel(setsExpiry(operation) ? TEAMS : ACCESS_CONTROL));
+  const level = setsExpiry(operation) ? TEAMS : ACCESS_CONTROL;
+  return problemOf('access_refused', notice('upgrade_needed', { level }, needsLevel(level)));
 }
 
 /** Has the code that the same place of a request gets for a key that no cluster level allows. */

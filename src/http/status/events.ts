@@ -1,5 +1,6 @@
 /** Schemas for `GET /v1/events`: the events of host/replica-events.ts, plus a timestamp. */
 import { z } from 'zod';
+import { NOTICE } from '../../notices/notice-schema.ts';
 import { ballot, COMPONENTS, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
 
 const why = z.string().describe('the reason, as text');
@@ -29,6 +30,7 @@ const election = event(['campaign', 'campaignFailed', 'leader', 'leaderLost', 's
   ballot,
   leader: replicaId.optional().describe('the new leader'),
   why,
+  reasonCode: NOTICE,
 });
 
 const message = event(['message'], {
@@ -51,8 +53,11 @@ const EVENTS = [
   event(['epoch'], { epoch, from: slot, isRemoved: z.boolean() }),
   event(['letIn'], { epoch }),
   event(['alarm'], { from: replicaId, reason: why }),
-  event(['refused', 'diverged', 'suspect', 'notLetIn', 'damagedState'], { reason: why }),
-  event(['rebuilds'], { above: slot, reason: why }),
+  event(['refused', 'diverged', 'suspect', 'notLetIn', 'damagedState'], {
+    reason: why,
+    reasonCode: NOTICE,
+  }),
+  event(['rebuilds'], { above: slot, reason: why, reasonCode: NOTICE }),
   event(['caughtUp'], { chosenUpTo: slot }),
   event(['genesis'], { clusterId: z.string(), members: z.array(replicaId) }),
   event(['disk', 'memory', 'responseMemory'], { level: z.enum(['ok', 'low', 'full']) }),

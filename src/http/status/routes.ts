@@ -1,5 +1,6 @@
 /** Routes that describe this replica: health, metrics, limits, events and API documentation. */
 import { SHORT_KEY_BYTES } from '../../kv/key.ts';
+import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
 import { LONG_KEYS } from '../../paxos/cluster-level.ts';
 import type { FastifyInstance } from 'fastify';
 import { mayReadAccess, mayReadCluster } from '../../kv/access/rules.ts';
@@ -202,20 +203,18 @@ function serveReadyz(exchange: HttpExchange): void {
 
 function respondWithReadiness(exchange: HttpExchange, verbose: boolean): void {
   const status = exchange.context.replica.status();
+  const warnings = warningFields(status.warningCodes);
   if (status.ready && !exchange.context.isClosing) {
-    const { warnings } = status;
-    const json = JSON.stringify({ ready: true, reasons: [], warnings });
+    const json = JSON.stringify({ ready: true, ...reasonFields([]), ...warnings });
     respondToProbe(exchange, verbose, json, 'ready\n');
     return;
   }
-  const closing = exchange.context.isClosing ? ['the replica is shutting down'] : [];
-  const reasons = [...status.reasons, ...closing];
+  const closing = exchange.context.isClosing
+    ? [notice('closing', {}, 'the replica is shutting down')]
+    : [];
+  const reasons = reasonFields([...status.reasonCodes, ...closing]);
   const detail = 'this replica cannot serve requests: /readyz?verbose says why';
-  throw new Problem(
-    'not_ready',
-    detail,
-    verbose ? { extra: { reasons, warnings: status.warnings } } : {},
-  );
+  throw new Problem('not_ready', detail, verbose ? { extra: { ...reasons, ...warnings } } : {});
 }
 
 function serveLimits(exchange: HttpExchange): void {

@@ -1,6 +1,7 @@
 /** Schemas for limits, the log level, health checks, traffic and the OpenAPI document. */
 import { z } from 'zod';
 import { LOG_LEVELS } from '../../config/log-levels.ts';
+import { REASON_CODES, WARNING_CODES } from '../../notices/notice-schema.ts';
 import { TRAFFIC } from '../../transport/messages/report-schema.ts';
 import { DEFAULT_HTTP_LIMITS, HISTORY_AND_LOG_LIMITS } from '../limits.ts';
 import { COMPONENTS } from '../openapi/building-blocks.ts';
@@ -29,7 +30,13 @@ export const liveSchema = z
   .register(COMPONENTS, { id: 'Live' });
 
 export const readySchema = z
-  .object({ ready: z.literal(true), reasons: z.array(z.string()), warnings: z.array(z.string()) })
+  .object({
+    ready: z.literal(true),
+    reasons: z.array(z.string()),
+    reasonCodes: REASON_CODES,
+    warnings: z.array(z.string()),
+    warningCodes: WARNING_CODES,
+  })
   .describe('The replica can serve requests.')
   .register(COMPONENTS, { id: 'Ready' });
 

@@ -6,6 +6,8 @@
  * quorum of the current voters, without that member, has applied its log. With a majority lost
  * there is no such quorum, and nothing is replaced.
  */
+import { notice, refusal } from '../../notices/notice.ts';
+import { reasonIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { isPhase1Quorum, isPhase2Quorum, type Member } from '../../paxos/membership.ts';
@@ -90,7 +92,7 @@ export class AutoRejoin {
     membershipRequests.executeProbed(request, probed, (outcome) => {
       if (outcome.type !== 'refused' || outcome.reason === absence.refusal) return;
       absence.refusal = outcome.reason;
-      observe({ type: 'refused', reason: `replica ${id} cannot rejoin: ${outcome.reason}` });
+      observe(refusal(notice('rejoin_refused', { replica: id, cause: reasonIn(outcome) })));
     });
   }
 

@@ -1,4 +1,5 @@
 /** Checks a planned membership change at the leader, and reports its effect on the quorums. */
+import { type Notice, notice, warningFields } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
@@ -28,8 +29,8 @@ export interface CheckedChange {
   readonly wallMs: number;
 }
 
-/** Checks a membership change. Returns its report, or the refusal reason as a string. */
-export function checkChange(change: CheckedChange): ChangeReport | string {
+/** Checks a membership change. Returns its report, or why it is refused. */
+export function checkChange(change: CheckedChange): ChangeReport | Notice {
   const { core, members, next, order, probed } = change;
   const refusal =
     probedProblem(change, probed) ??
@@ -40,10 +41,11 @@ export function checkChange(change: CheckedChange): ChangeReport | string {
   const after = reportOf(next, order.type === 'move' ? moved(change, order.id) : members);
   const needed = Math.max(next.quorums.phase1, next.quorums.phase2);
   if (after.reachable.length < needed) {
-    return (
-      `the cluster would stop: of the voters ${textOf(after.voters)}, the leader can only reach ` +
-      `${textOf(after.reachable)}, and ${needed} are needed`
-    );
+    return notice('cluster_would_stop', {
+      voters: after.voters,
+      reachable: after.reachable,
+      needed,
+    });
   }
   const warnings = [
     ...probedWarnings(change, probed),
@@ -51,7 +53,7 @@ export function checkChange(change: CheckedChange): ChangeReport | string {
     ...leaseWarnings(change),
     ...priorityWarnings(change),
   ];
-  return { epoch: next.epoch, before, after, warnings };
+  return { epoch: next.epoch, before, after, ...warningFields(warnings) };
 }
 
 /** Member statuses, where replica `id` counts as reachable only if its new address responded. */
@@ -83,28 +85,31 @@ function probedId(order: RequestedChange): ReplicaId {
 function probedProblem(
   { core, order }: CheckedChange,
   probed: Probed | undefined,
-): string | undefined {
+): Notice | undefined {
   if (probed === undefined) return undefined;
   const { clusterId } = core.membership;
   const id = probedId(order);
   if (probed.clusterId !== '' && probed.clusterId !== clusterId) {
-    return (
-      `replica ${id} belongs to cluster ${probed.clusterId}, not to ${clusterId}; ` +
-      'start it with an empty data directory'
-    );
+    return notice('member_other_cluster', {
+      replica: id,
+      otherClusterId: probed.clusterId,
+      clusterId,
+    });
   }
   const isOther =
     order.type === 'move' && memberOf(core.membership, id)?.incarnation !== probed.incarnation;
   if (isOther) {
-    return `the replica that answers at the new address does not have the data directory of replica ${id}`;
+    return notice('directory_not_moved', { replica: id });
   }
-  if (probed.disk === 'full') return `the disk of replica ${id} is full; free some space first`;
+  if (probed.disk === 'full') return notice('member_disk_full', { replica: id });
   const level = levelOf(core.membership);
   if (newestLevelOf(probed.version) < level) {
-    return (
-      `replica ${id} runs version ${probed.version}, which does not support level ${level} of this ` +
-      `cluster; install version ${firstVersionOf(level)} or later there`
-    );
+    return notice('member_too_old', {
+      replica: id,
+      version: probed.version,
+      level,
+      neededVersion: firstVersionOf(level),
+    });
   }
   return undefined;
 }
@@ -113,52 +118,57 @@ function probedProblem(
  * Why the cluster cannot be raised to `level`; `undefined` if every member is reachable and
  * supports it. An unreachable member might restart on an older version and be unable to take part.
  */
-export function levelProblem(members: readonly MemberStatus[], level: Level): string | undefined {
+export function levelProblem(members: readonly MemberStatus[], level: Level): Notice | undefined {
   const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
   if (silent.length > 0) {
-    return (
-      `replica ${silent.join(', ')} does not answer, so its version is not known; ` +
-      'start it, or remove it from the cluster'
-    );
+    return notice('versions_unknown', { replicas: silent });
   }
   const old = members.filter(({ version }) => newestLevelOf(version) < level);
   if (old.length === 0) return undefined;
   const runs = old.map(({ id, version }) => `replica ${id} runs version ${version || 'unknown'}`);
-  return `${runs.join(', ')}; upgrade to version ${firstVersionOf(level)} or later first`;
+  const neededVersion = firstVersionOf(level);
+  return notice(
+    'versions_too_old',
+    {
+      replicas: old.map(({ id }) => id),
+      versions: old.map(({ version }) => version),
+      neededVersion,
+    },
+    `${runs.join(', ')}; upgrade to version ${neededVersion} or later first`,
+  );
 }
 
 /** Why a joining replica cannot become a voter yet. It should catch up before it starts voting. */
-function promotionProblem({ core, members, order }: CheckedChange): string | undefined {
+function promotionProblem({ core, members, order }: CheckedChange): Notice | undefined {
   if (order.type !== 'promote') return undefined;
   const { id } = order;
   const member = members.find((one) => one.id === id);
   if (member?.role === 'suspect') {
-    return `replica ${id} may have forgotten votes; wait until it has rejoined, or replace it`;
+    return notice('member_suspect', { replica: id });
   }
-  if (member?.reachable !== true) return `the leader cannot reach replica ${id}`;
+  if (member?.reachable !== true) return notice('member_unreachable', { replica: id });
   const { openSlots } = core.limits;
   if (member.lag <= openSlots) return undefined;
-  return (
-    `replica ${id} is ${member.lag} slots behind; it can become a voter when it is at most ` +
-    `${openSlots} behind`
-  );
+  return notice('member_behind', { replica: id, lag: member.lag, maxLag: openSlots });
 }
 
 function probedWarnings(
   { order, version, wallMs }: CheckedChange,
   probed: Probed | undefined,
-): readonly string[] {
+): readonly Notice[] {
   if (probed === undefined) return [];
-  const warnings: string[] = [];
-  const name = `replica ${probedId(order)}`;
+  const warnings: Notice[] = [];
+  const replica = probedId(order);
   const skewMs = Math.abs(probed.wallMs - wallMs);
-  if (probed.disk === 'low') warnings.push(`the disk of ${name} is nearly full`);
+  if (probed.disk === 'low') warnings.push(notice('member_disk_low', { replica }));
   if (probed.version !== version) {
-    warnings.push(`${name} runs version ${probed.version}, and the leader runs ${version}`);
+    warnings.push(
+      notice('member_other_version', { replica, version: probed.version, leaderVersion: version }),
+    );
   }
   if (skewMs > MAX_SKEW_MS) {
     const seconds = Math.round(skewMs / 1000);
-    warnings.push(`the wall clock of ${name} differs from the leader's by ${seconds} s`);
+    warnings.push(notice('member_clock_differs', { replica, seconds }));
   }
   return warnings;
 }
@@ -166,47 +176,37 @@ function probedWarnings(
 function quorumWarnings(
   { core, members, next }: CheckedChange,
   after: QuorumReport,
-): readonly string[] {
-  const warnings: string[] = [];
+): readonly Notice[] {
+  const warnings: Notice[] = [];
   if (memberOf(next, core.self)?.role !== 'voter') {
-    warnings.push(`replica ${core.self} is the leader; another one will be elected`);
+    warnings.push(notice('leader_leaves', { replica: core.self }));
   }
   const full = after.reachable.filter((id) =>
     members.some((one) => one.id === id && one.disk === 'full'),
   );
   if (after.reachable.length - full.length < after.quorums.phase2) {
-    warnings.push(
-      `writes that add data will be refused: the disk of replica ${textOf(full)} is full`,
-    );
+    warnings.push(notice('quorum_disks_full', { replicas: full }));
   }
   if (after.tolerates === 0 && after.voters.length > 1) {
     const stops = after.quorums.phase2 === after.voters.length;
-    const effect = stops ? 'the cluster will stop' : 'no new leader can be elected';
-    warnings.push(`${effect} if any voter fails`);
+    warnings.push(notice(stops ? 'no_spare_for_writes' : 'no_spare_for_elections'));
   }
   return warnings;
 }
 
 /** The leader of a new epoch waits out the read lease of each member that it does not hear. */
-function leaseWarnings({ members, next }: CheckedChange): readonly string[] {
+function leaseWarnings({ members, next }: CheckedChange): readonly Notice[] {
   const silent = next.members.filter(
     ({ id, readLeaseMs }) =>
       readLeaseMs !== undefined && !members.some((one) => one.id === id && one.reachable),
   );
   if (silent.length === 0) return [];
   const stallMs = Math.max(...silent.map(({ readLeaseMs = 0 }) => readLeaseMs));
-  return [
-    `this change stalls writes for up to ${stallMs} ms, because replica ` +
-      `${textOf(silent.map(({ id }) => id))} has its read lease on and does not follow the leader`,
-  ];
+  return [notice('change_stalls_writes', { stallMs, replicas: silent.map(({ id }) => id) })];
 }
 
-function priorityWarnings({ next, order }: CheckedChange): readonly string[] {
+function priorityWarnings({ next, order }: CheckedChange): readonly Notice[] {
   if (order.type !== 'priority' || order.priority === 0) return [];
   if (memberOf(next, order.id)?.role !== 'nonVoting') return [];
-  return [`replica ${order.id} has no vote, so its priority has no effect until it is promoted`];
-}
-
-function textOf(ids: readonly ReplicaId[]): string {
-  return ids.length === 0 ? 'none' : ids.join(', ');
+  return [notice('priority_without_vote', { replica: order.id })];
 }

@@ -6,6 +6,7 @@
  * leader proposes an empty command, and hands over only when a phase 1 quorum has voted for it.
  */
 import type { Expire } from '../../kv/leases/lease-operations.ts';
+import { type Notice, notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Leader } from '../../paxos/core-state.ts';
@@ -59,7 +60,7 @@ export class ElectionCheck {
   }
 
   /** Why a handover is known to fail, if it is. */
-  get refusal(): string | undefined {
+  get refusal(): Notice | undefined {
     return electionRefusal(reportOf(this.#options.loop.core.membership, this.electors));
   }
 
@@ -104,11 +105,8 @@ function votersSince({ from, role }: PendingHandover): ReadonlySet<ReplicaId> {
 }
 
 /** Why a handover would leave a working cluster without a leader, if it would. */
-export function electionRefusal(report: QuorumReport): string | undefined {
+export function electionRefusal(report: QuorumReport): Notice | undefined {
   const { quorums, reachable } = report;
   if (!isHarderToElect(report) || reachable.length >= quorums.phase1) return undefined;
-  return (
-    `an election needs ${quorums.phase1} voters, and only ${reachable.length} can take part, so ` +
-    'the cluster would be left without a leader; bring back those that "synod health" names'
-  );
+  return notice('election_impossible', { needed: quorums.phase1, able: reachable.length });
 }

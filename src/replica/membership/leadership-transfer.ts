@@ -1,4 +1,5 @@
 /** Leadership transfer: picks the best successor, and handles an operator's transfer request. */
+import { notice, refusal } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type CoreState, leaderOf } from '../../paxos/core-state.ts';
 import { isVoter } from '../../paxos/membership.ts';
@@ -88,16 +89,16 @@ export class LeadershipTransfer {
     const { membership, self } = core;
     const { to } = transfer;
     const leader = leaderOf(core);
-    const { refusal } = this.#electionCheck;
+    const obstacle = this.#electionCheck.refusal;
     if (!isVoter(membership, to)) {
       const reason = `replica ${to} is not a voter of this cluster`;
-      this.#endOne(transfer, { type: 'refused', reason });
+      this.#endOne(transfer, refusal(notice('not_a_voter', { replica: to }, reason)));
     } else if (leader === to) {
       this.#endOne(transfer, { type: 'transferred', leader: to });
     } else if (leader === undefined) {
       this.#endOne(transfer, { type: 'notApplied', reason: 'noLeader' });
-    } else if (refusal !== undefined) {
-      this.#endOne(transfer, { type: 'refused', reason: refusal });
+    } else if (obstacle !== undefined) {
+      this.#endOne(transfer, refusal(obstacle));
     } else if (leader === self) {
       const handOver = (): void => this.#loop.input({ type: 'transfer', to });
       if (transfer.isLeaving === true) handOver();
@@ -124,10 +125,8 @@ export class LeadershipTransfer {
   tick(nowMs: number): void {
     this.#end(
       (transfer) => transfer.deadlineAtMs <= nowMs,
-      ({ to }) => ({
-        type: 'refused',
-        reason: this.#electionCheck.refusal ?? `replica ${to} did not take over in time`,
-      }),
+      ({ to }) =>
+        refusal(this.#electionCheck.refusal ?? notice('transfer_timed_out', { replica: to })),
     );
   }
 

@@ -1,4 +1,5 @@
 /** Ends the current epoch at the leader, so that the next one has another membership. */
+import { notice, type Refusal, refusal } from '../../notices/notice.ts';
 import { canStop } from '../../paxos/leader.ts';
 import { isSameMembership, type Membership, successorProblem } from '../../paxos/membership.ts';
 import type { MembershipNotDone } from '../../transport/membership-request.ts';
@@ -8,8 +9,7 @@ import type { Loop, RoleChange } from '../loop.ts';
 export type ChangeOutcome =
   /** The membership change succeeded: its stop (reconfiguration) command was chosen. */
   | { readonly type: 'changed' }
-  /** The membership change was refused. `reason` is a message for the operator. */
-  | { readonly type: 'refused'; readonly reason: string }
+  | Refusal
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The outcome is unknown: the membership change may have been chosen, or may yet be. */
   | { readonly type: 'unknown'; readonly reason: 'deadline' | 'steppedDown' };
@@ -61,7 +61,11 @@ export class MembershipChange {
     for (let change = this.#waiting[0]; change !== undefined; change = this.#waiting[0]) {
       const problem = successorProblem(core.membership, change.membership);
       if (problem !== undefined) {
-        this.#drop({ type: 'refused', reason: problem });
+        const isOvertaken = change.membership.epoch <= core.membership.epoch;
+        const reason = isOvertaken
+          ? notice('change_overtaken', {}, problem)
+          : notice('membership_invalid', { detail: problem }, problem);
+        this.#drop(refusal(reason));
       } else if (core.role.name !== 'leader') {
         this.#drop({ type: 'notApplied', reason: 'noLeader' });
       } else {
@@ -83,7 +87,7 @@ export class MembershipChange {
     if (change === undefined) return;
     const isOurs = isSameMembership(membership, change.membership);
     if (isOurs) this.#end({ type: 'changed' });
-    else this.#end({ type: 'refused', reason: 'another membership change came first; try again' });
+    else this.#end(refusal(notice('change_overtaken')));
   }
 
   /** On stepping down, reports the membership change as `unknown`: a new leader may finish it. */

@@ -2,6 +2,7 @@
  * Plans the next membership from the current one and an operator's request, or says why the request
  * is not possible. At most one voter changes at a time.
  */
+import { isNotice, type Notice, notice } from '../../notices/notice.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import {
@@ -22,25 +23,31 @@ import {
 import type { RequestedChange } from '../../transport/membership-request.ts';
 import { planQuorums } from './quorum-plan.ts';
 
-/** Why a membership change is refused, as a message for the operator. */
-type Refusal = string;
-
 const UPGRADE_FIRST = 'once the upgrade of the cluster is finished; see "synod upgrade finish"';
 
 /** Refuses a change that older versions cannot parse, and that would leave them behind. */
-export function upgradeProblem(
-  membership: Membership,
-  order: RequestedChange,
-): Refusal | undefined {
+export function upgradeProblem(membership: Membership, order: RequestedChange): Notice | undefined {
   const level = levelOf(membership);
   if ('address' in order && order.address.peerUrl.startsWith('https:') && level < PEERS_WITH_TLS) {
-    return `peerUrl can only be https:// ${UPGRADE_FIRST}`;
+    return notice(
+      'upgrade_needed',
+      { level: PEERS_WITH_TLS },
+      `peerUrl can only be https:// ${UPGRADE_FIRST}`,
+    );
   }
   if (order.type === 'priority' && level < PRIORITIES) {
-    return `members can only have priorities ${UPGRADE_FIRST}`;
+    return notice(
+      'upgrade_needed',
+      { level: PRIORITIES },
+      `members can only have priorities ${UPGRADE_FIRST}`,
+    );
   }
   return order.type === 'readLease' && level < FOLLOWER_LEASES
-    ? `members can only have read leases ${UPGRADE_FIRST}`
+    ? notice(
+        'upgrade_needed',
+        { level: FOLLOWER_LEASES },
+        `members can only have read leases ${UPGRADE_FIRST}`,
+      )
     : undefined;
 }
 
@@ -49,25 +56,29 @@ export function planChange(
   membership: Membership,
   order: RequestedChange,
   incarnation: Incarnation | undefined,
-): Membership | Refusal {
+): Membership | Notice {
   const changed = upgradeProblem(membership, order) ?? changeOf(membership, order, incarnation);
-  if (typeof changed === 'string') return changed;
+  if (isNotice(changed)) return changed;
   const { members } = changed;
   const { intendedQuorums: _, ...kept } = membership;
   const sizes =
     order.type === 'quorums' ? { quorums: order.quorums } : planQuorums(membership, members);
   const next = { ...kept, epoch: membership.epoch + 1, ...changed, ...sizes };
   const problem = membershipProblem(next);
-  if (problem !== undefined) return `the new membership would be invalid: ${problem}`;
+  if (problem !== undefined) return notice('membership_invalid', { detail: problem });
   return ('address' in order ? sharedClientUrl(members, order.address) : undefined) ?? next;
 }
 
 /** Refuses a duplicate client URL, because a redirect to it could reach the wrong replica. */
-function sharedClientUrl(members: readonly Member[], { clientUrl }: Address): Refusal | undefined {
+function sharedClientUrl(members: readonly Member[], { clientUrl }: Address): Notice | undefined {
   const ids = members.filter((one) => one.clientUrl === clientUrl).map(({ id }) => id);
   return ids.length < 2
     ? undefined
-    : `replicas ${ids.join(' and ')} would have the same clientUrl; give each replica its own`;
+    : notice(
+        'client_url_shared',
+        { replicas: ids },
+        `replicas ${ids.join(' and ')} would have the same clientUrl; give each replica its own`,
+      );
 }
 
 type Changed = Pick<Membership, 'members' | 'level'>;
@@ -76,7 +87,7 @@ function changeOf(
   membership: Membership,
   order: RequestedChange,
   incarnation: Incarnation | undefined,
-): Changed | Refusal {
+): Changed | Notice {
   switch (order.type) {
     case 'add':
       return add(membership, order, incarnation);
@@ -107,23 +118,23 @@ function add(
   membership: Membership,
   { address, id, role }: Extract<RequestedChange, { type: 'add' }>,
   incarnation: Incarnation | undefined,
-): Changed | Refusal {
-  if (memberOf(membership, id) !== undefined) return `replica ${id} is already a member`;
+): Changed | Notice {
+  if (memberOf(membership, id) !== undefined) return notice('already_member', { replica: id });
   if (incarnation === undefined) return didNotAnswer(id);
   const { members } = membership;
   return { members: [...members, { id, incarnation, role, ...address }] };
 }
 
-function remove(membership: Membership, id: ReplicaId): Changed | Refusal {
+function remove(membership: Membership, id: ReplicaId): Changed | Notice {
   if (memberOf(membership, id) === undefined) return noMember(id);
   const members = without(membership.members, id);
   return { members };
 }
 
-function promote(membership: Membership, id: ReplicaId): Changed | Refusal {
+function promote(membership: Membership, id: ReplicaId): Changed | Notice {
   const member = memberOf(membership, id);
   if (member === undefined) return noMember(id);
-  if (member.role === 'voter') return `replica ${id} is already a voter`;
+  if (member.role === 'voter') return notice('already_voter', { replica: id });
   const { replaces, ...rest } = member;
   const left = replaces === undefined ? membership.members : without(membership.members, replaces);
   const members = left.map((one) => (one.id === id ? { ...rest, role: 'voter' as const } : one));
@@ -139,7 +150,7 @@ function replace(
   membership: Membership,
   { address, by, id }: Extract<RequestedChange, { type: 'replace' }>,
   incarnation: Incarnation | undefined,
-): Changed | Refusal {
+): Changed | Notice {
   const { members } = membership;
   const old = memberOf(membership, id);
   if (old === undefined) return noMember(id);
@@ -150,13 +161,13 @@ function replace(
   const joining = withOptions({ id: by, incarnation, role, ...address, ...heir }, old);
   if (by === id) {
     if (old.incarnation === incarnation) {
-      return `replica ${id} still has its data directory, so there is nothing to replace`;
+      return notice('nothing_to_replace', { replica: id });
     }
     return withMember(membership, joining);
   }
-  if (memberOf(membership, by) !== undefined) return `replica ${by} is already a member`;
+  if (memberOf(membership, by) !== undefined) return notice('already_member', { replica: by });
   const pending = members.find(({ replaces }) => replaces === id);
-  if (pending !== undefined) return `replica ${pending.id} is already replacing replica ${id}`;
+  if (pending !== undefined) return notice('already_replacing', { replica: id, by: pending.id });
   if (old.role !== 'voter') {
     return { members: [...without(members, id), joining] };
   }
@@ -167,11 +178,11 @@ function replace(
 function readmit(
   membership: Membership,
   { from, id, to }: Extract<RequestedChange, { type: 'readmit' }>,
-): Changed | Refusal {
+): Changed | Notice {
   const old = memberOf(membership, id);
   if (old === undefined) return noMember(id);
   if (old.incarnation !== from) {
-    return `replica ${id} is a member with another data directory (incarnation ${old.incarnation})`;
+    return notice('directory_superseded', { replica: id, incarnation: old.incarnation });
   }
   const role = old.role === 'voter' ? ('joining' as const) : old.role;
   return withMember(membership, { ...old, incarnation: to, role });
@@ -183,12 +194,12 @@ function withMember(membership: Membership, member: Member): Changed {
   return { members };
 }
 
-function move(membership: Membership, id: ReplicaId, address: Address): Changed | Refusal {
+function move(membership: Membership, id: ReplicaId, address: Address): Changed | Notice {
   const member = memberOf(membership, id);
   if (member === undefined) return noMember(id);
   const { members } = membership;
   if (member.peerUrl === address.peerUrl && member.clientUrl === address.clientUrl) {
-    return `replica ${id} already has this address`;
+    return notice('already_at_address', { replica: id });
   }
   return {
     members: members.map((one) => (one.id === id ? { ...one, ...address } : one)),
@@ -201,7 +212,7 @@ function setOptions(
   membership: Membership,
   id: ReplicaId,
   options: MemberOptions,
-): Changed | Refusal {
+): Changed | Notice {
   const member = memberOf(membership, id);
   if (member === undefined) return noMember(id);
   return withMember(membership, withOptions(member, { ...member, ...options }));
@@ -217,10 +228,10 @@ function withOptions(member: Member, { readLeaseMs = 0, priority = 0 }: MemberOp
   };
 }
 
-function raise(membership: Membership, level: Level): Changed | Refusal {
+function raise(membership: Membership, level: Level): Changed | Notice {
   const { members } = membership;
   if (level > levelOf(membership)) return { members, level };
-  return `the cluster is already at level ${levelOf(membership)}`;
+  return notice('already_at_level', { level: levelOf(membership) });
 }
 
 /** Removes a member. One that was about to replace it becomes an ordinary joining member. */
@@ -234,10 +245,10 @@ function without(members: readonly Member[], id: ReplicaId): readonly Member[] {
     });
 }
 
-function noMember(id: ReplicaId): Refusal {
-  return `replica ${id} is not a member of the cluster`;
+function noMember(id: ReplicaId): Notice {
+  return notice('not_a_member', { replica: id });
 }
 
-function didNotAnswer(id: ReplicaId): Refusal {
-  return `replica ${id} did not answer, so its data directory is not known`;
+function didNotAnswer(id: ReplicaId): Notice {
+  return notice('directory_unknown', { replica: id });
 }

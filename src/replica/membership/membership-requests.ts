@@ -4,6 +4,8 @@
  * membership, reports the quorums before and after, and refuses a change that would leave the
  * cluster without a reachable quorum of voters. Then it ends the epoch.
  */
+import { isNotice, type Notice, notice, refusal, warningFields } from '../../notices/notice.ts';
+import { warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { leaderOf } from '../../paxos/core-state.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
@@ -44,13 +46,13 @@ const UNKNOWN: Incarnation = '0'.repeat(32);
 /** The probe response of the joining or moving replica, or the reason that there is none. */
 interface ProbeResult {
   readonly probed?: Probed;
-  readonly missing?: string;
+  readonly missing?: Notice;
   /** Member statuses with freshly probed versions. Set only if all members were probed. */
   readonly members?: readonly MemberStatus[];
 }
 
 /** Says why an operator may not give a member a read lease of this length, if there is a reason. */
-export type ReadLeaseCheck = (lengthMs: number, roundTripMs: number) => string | undefined;
+export type ReadLeaseCheck = (lengthMs: number, roundTripMs: number) => Notice | undefined;
 
 export interface MembershipRequestsOptions {
   readonly self: ReplicaId;
@@ -86,14 +88,14 @@ export class MembershipRequests {
     }
     // A leader on an old version could not parse the request, so it cannot refuse it itself.
     const tooEarly = upgradeProblem(loop.core.membership, request.order);
-    if (tooEarly !== undefined) return done({ type: 'refused', reason: tooEarly });
+    if (tooEarly !== undefined) return done(refusal(tooEarly));
     const level = this.#higherLevel(request.order);
     if (level === undefined) return this.#relay(leader, request, done);
     // Check versions before forwarding: a leader on an old version cannot parse the request.
     const deadlineAtMs = clock.nowMs() + request.remainingMs;
     this.#askVersions(done, (members) => {
       const problem = levelProblem(members, level);
-      if (problem !== undefined) return done({ type: 'refused', reason: problem });
+      if (problem !== undefined) return done(refusal(problem));
       // If the leader was removed meanwhile, the check above has not covered its version.
       if (!members.some(({ id }) => id === leader)) {
         return done({ type: 'notApplied', reason: 'noLeader' });
@@ -124,20 +126,18 @@ export class MembershipRequests {
     const asked = replicaToAsk(request.order);
     if (asked === undefined) return this.#decide(request, {}, deadlineAtMs, done);
     const plan = planChange(loop.core.membership, request.order, UNKNOWN);
-    if (typeof plan === 'string') return done({ type: 'refused', reason: plan });
+    if (isNotice(plan)) return done(refusal(plan));
     this.#waiting.set(done, CLOSING);
     network.probe(asked, (probed) => {
       loop.post(() => {
         if (!this.#waiting.delete(done)) return;
         if (probed !== undefined) return this.#decide(request, { probed }, deadlineAtMs, done);
         const { id, peerUrl } = asked;
-        const missing =
-          `replica ${id} did not answer at ${peerUrl}; check that it runs there with this id, with ` +
-          'the same version of the peer protocol and with the secret of this cluster';
+        const missing = notice('member_silent', { replica: id, peerUrl });
         // An unreachable replica need not fail a dry run or an address change: it may start later.
         const canWait = request.dryRun || request.order.type === 'move';
         if (canWait) this.#decide(request, { missing }, deadlineAtMs, done);
-        else done({ type: 'refused', reason: missing });
+        else done(refusal(missing));
       });
     });
   }
@@ -169,11 +169,11 @@ export class MembershipRequests {
     }
     const incarnation = missing === undefined ? probed?.incarnation : UNKNOWN;
     const next = planChange(core.membership, order, incarnation);
-    if (typeof next === 'string') return done({ type: 'refused', reason: next });
+    if (isNotice(next)) return done(refusal(next));
     const checked = this.#leaseProblem(order) ?? this.#check(order, next, result);
-    if (typeof checked === 'string') return done({ type: 'refused', reason: checked });
-    const warnings = missing === undefined ? checked.warnings : [missing, ...checked.warnings];
-    const report = { ...checked, warnings };
+    if (isNotice(checked)) return done(refusal(checked));
+    const warnings = [...(missing === undefined ? [] : [missing]), ...warningsIn(checked)];
+    const report = { ...checked, ...warningFields(warnings) };
     if (dryRun) {
       return done({ type: 'planned', report });
     }
@@ -230,10 +230,15 @@ export class MembershipRequests {
     const report = reportOf(core.membership, peers.members(core));
     const problem = this.#leaseProblem(order);
     const warnings = problem === undefined ? [] : [problem];
-    return { epoch: core.membership.epoch, before: report, after: report, warnings };
+    return {
+      epoch: core.membership.epoch,
+      before: report,
+      after: report,
+      ...warningFields(warnings),
+    };
   }
 
-  #leaseProblem(order: RequestedChange): string | undefined {
+  #leaseProblem(order: RequestedChange): Notice | undefined {
     if (order.type !== 'readLease' || order.readLeaseMs === 0) return undefined;
     const { checkReadLease, distances, loop, self } = this.#options;
     const roundTripMs =

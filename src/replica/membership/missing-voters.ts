@@ -1,4 +1,5 @@
 /** Warns an operator about missing voters: which ones are missing, and how many more may fail. */
+import { type Notice, notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Membership, votersOf } from '../../paxos/membership.ts';
 
@@ -13,7 +14,7 @@ export interface MissingVoters {
 export function missingVotersWarning(
   membership: Membership,
   { silent, suspect }: MissingVoters,
-): string | undefined {
+): Notice | undefined {
   const voters = votersOf(membership).map(({ id }) => id);
   const away = voters.filter((id) => silent.has(id));
   const mute = voters.filter((id) => !silent.has(id) && suspect.has(id));
@@ -23,7 +24,10 @@ export function missingVotersWarning(
     mute.length === 0 ? [] : [`${replicas(mute)} cannot vote`],
   ].flat();
   const left = voters.length - away.length - mute.length;
-  return `${missing.join(', ')}; ${consequence(membership.quorums, left)}`;
+  const { quorums } = membership;
+  const spare = left - Math.max(quorums.phase1, quorums.phase2);
+  const text = `${missing.join(', ')}; ${consequence(quorums, left)}`;
+  return notice('voters_missing', { silent: away, suspect: mute, spare }, text);
 }
 
 /** Describes the cluster's remaining fault tolerance when only `left` voters can vote. */

@@ -24,6 +24,7 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { Notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Level, levelOf, LONG_ITEMS } from '../../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../../paxos/membership.ts';
@@ -234,7 +235,7 @@ export class DataDirectory {
    * upgrade that was proposed but not chosen.
    */
   #level: Level;
-  #suspicion: string | undefined;
+  #suspicion: Notice | undefined;
   #next: Incarnation | undefined;
   #witness: WitnessFile | undefined;
 
@@ -244,7 +245,7 @@ export class DataDirectory {
       readonly identity: DirectoryIdentity;
       readonly genesis: Membership | undefined;
       readonly latest: Membership | undefined;
-      readonly suspicion: string | undefined;
+      readonly suspicion: Notice | undefined;
       readonly next: NextIncarnation | undefined;
       readonly stateBytes: number;
     },
@@ -325,14 +326,14 @@ export class DataDirectory {
   }
 
   /** Why this replica may have forgotten votes, or `undefined` if it has not. */
-  get suspicion(): string | undefined {
+  get suspicion(): Notice | undefined {
     return this.#suspicion;
   }
 
   /** Durably marks this replica as suspect. Keeps the first reason. Throws if the disk fails. */
-  storeSuspicion(reason: string): void {
+  storeSuspicion(reason: Notice): void {
     if (this.#suspicion !== undefined) return;
-    writeDurableFile(join(this.path, 'suspect.json'), suspicionText(reason));
+    writeDurableFile(join(this.path, 'suspect.json'), suspicionText(reason, this.#level));
     this.#suspicion = reason;
   }
 

@@ -13,6 +13,9 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { NOTICE } from '../../notices/notice-schema.ts';
+import { because, type Notice, notice } from '../../notices/notice.ts';
+import { codedFor, reasonIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { FIRST_LEVEL, type Level, levelOf, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -72,7 +75,7 @@ const divergedSchema = z.strictObject({
   epoch: positive.exactOptional(),
 });
 
-const suspicionSchema = z.strictObject({ reason: z.string() });
+const suspicionSchema = z.strictObject({ reason: z.string(), reasonCode: NOTICE.optional() });
 
 const nextIncarnationSchema = z.strictObject({
   incarnation: hexId,
@@ -106,16 +109,16 @@ export function parseGenesis(path: string, text: string): Membership {
   return unwrap(path, text, membershipSchema);
 }
 
-export function suspicionText(reason: string): string {
-  return wrap({ reason });
+export function suspicionText(reason: Notice, level: Level): string {
+  return wrap(codedFor(level, because(reason)));
 }
 
 /** Parses the reason from `suspect.json`. A damaged file still marks the replica as suspect. */
-export function parseSuspicion(path: string, text: string): string {
+export function parseSuspicion(path: string, text: string): Notice {
   try {
-    return unwrap(path, text, suspicionSchema).reason;
+    return reasonIn(unwrap(path, text, suspicionSchema));
   } catch (error) {
-    if (error instanceof StorageError) return `the reason is unknown, because ${path} is damaged`;
+    if (error instanceof StorageError) return notice('cause_unreadable', { file: path });
     throw error;
   }
 }

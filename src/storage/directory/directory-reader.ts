@@ -1,6 +1,7 @@
 /** Reads and validates a data directory's metadata files. Throws if the replica cannot use them. */
 import { accessSync, chmodSync, constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Notice } from '../../notices/notice.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Membership } from '../../paxos/membership.ts';
@@ -89,7 +90,7 @@ export function readLatest(root: string, genesis: Membership | undefined): Membe
   return isLater ? latest : undefined;
 }
 
-export function readSuspicion(root: string): string | undefined {
+export function readSuspicion(root: string): Notice | undefined {
   const path = join(root, 'suspect.json');
   const text = readOwnFile(path);
   return text === undefined ? undefined : parseSuspicion(path, text);

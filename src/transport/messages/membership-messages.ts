@@ -3,6 +3,7 @@
  * in the response are only shown to the operator, so only their length is checked.
  */
 import { z } from 'zod';
+import { NOTICE } from '../../notices/notice-schema.ts';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import { MAX_MEMBERSHIP_REQUEST_MS, MAX_REASON_CHARS, MAX_WARNINGS } from '../limits.ts';
 import {
@@ -57,11 +58,12 @@ const REPORT = z.strictObject({
   before: QUORUM_REPORT,
   after: QUORUM_REPORT,
   warnings: listOf(REASON, MAX_WARNINGS),
+  warningCodes: listOf(NOTICE, MAX_WARNINGS).exactOptional(),
 });
 const OUTCOME = z.discriminatedUnion('type', [
   variant('planned', { report: REPORT }),
   variant('changed', { report: REPORT }),
-  variant('refused', { reason: REASON }),
+  variant('refused', { reason: REASON, reasonCode: NOTICE.exactOptional() }),
   variant('notApplied', { reason: z.enum(MEMBERSHIP_NOT_DONE) }),
   variant('unknown', { reason: z.enum(['deadline', 'steppedDown']) }),
 ]);

@@ -3,6 +3,7 @@
  * are dropped rather than rejected, so that later versions can add fields.
  */
 import { z } from 'zod';
+import { NOTICE, REASON_CODES } from '../../notices/notice-schema.ts';
 
 const count = z.int().min(0);
 const ifKnown = (about: string) => z.union([count, z.null()]).describe(about);
@@ -37,6 +38,7 @@ const PAST_EVENT = z.object({
   epoch: count.optional(),
   state: z.string().optional().describe('of the disk, the memory or a snapshot'),
   reason: z.string().optional(),
+  reasonCode: NOTICE.optional(),
 });
 
 export const FIGURES = z.object({
@@ -78,6 +80,7 @@ export const REPORT = FIGURES.extend({
   uptimeMs: count,
   traffic: TRAFFIC,
   reasons: z.array(z.string()).optional().describe('why it is not ready; absent if it is'),
+  reasonCodes: REASON_CODES,
   catchingUp: z.boolean().optional().describe('present while it lags too much to be ready'),
   transfers: z.array(TRANSFER).optional().describe('snapshots that it sends or receives, if any'),
   /** Absent before version 0.6.0. */

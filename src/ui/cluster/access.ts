@@ -5,6 +5,9 @@
 import { signal } from '@preact/signals';
 import { connect, SynodError } from '../../client/client.ts';
 import { durationMs } from '../../client/item.ts';
+import { isObject } from '../../client/json.ts';
+import { hasCode, isNotice } from '../../notices/notice.ts';
+import { noticeOfText } from '../../notices/older-replicas.ts';
 import { recall, remember } from '../app/memory.ts';
 import { REPLICA_URL } from './replica-url.ts';
 import { isAllowed, type Right, type Rule, ruleOf } from './rules.ts';
@@ -136,11 +139,13 @@ async function askForRights(text: string): Promise<Rights | Rejection> {
     return { isOn: enabled, name: name ?? undefined, rules: rules.map(ruleOf), untilMs };
   } catch (error) {
     if (!(error instanceof SynodError) || error.status !== 401) throw error;
-    return rejectionIn(error.detail);
+    return rejectionIn(error.problem);
   }
 }
 
-/** Reads the reason from the text of a 401, whose code is the same for both. */
-export function rejectionIn(text: string): Rejection {
-  return text.includes('has expired') ? 'expired' : 'unknown';
+/** Reads the reason from the body of a 401, which may also come from a proxy. */
+export function rejectionIn(body: unknown): Rejection {
+  const { detail, reasonCode } = isObject(body) ? body : {};
+  const reason = isNotice(reasonCode) ? reasonCode : noticeOfText(String(detail));
+  return hasCode(reason, 'token_expired', 'old_secret_expired') ? 'expired' : 'unknown';
 }

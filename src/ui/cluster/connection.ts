@@ -55,10 +55,10 @@ async function fetchWithToken(url: string, { headers, ...init }: RequestInit): P
   // Reload the permissions after a 403, because the token's rules may have changed.
   if (response.status === 403) void loadRights();
   if (response.status !== 401) return response;
-  const body = await response
+  const body: unknown = await response
     .clone()
-    .text()
-    .catch(() => '');
+    .json()
+    .catch(() => undefined);
   if (!askForToken(token, rejectionIn(body) === 'expired')) return response;
   // A request rejected with 401 had no effect. Report a retryable error, so that the client resends
   // it with the new token. Waiting for that token does not count against the client's retry limits.

@@ -2,10 +2,12 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { MemberReport } from '../../client/routes/cluster.ts';
+import type { Notice } from '../../notices/notice.ts';
+import { reasonIn } from '../../notices/older-replicas.ts';
 import { texts } from '../app/language.ts';
 import { momentText } from './clock.ts';
 import { type Happening, happeningsOf } from './happenings.ts';
-import { reasonInChinese } from './reason-texts.ts';
+import { inChinese } from './notice-text.ts';
 
 const SHOWN_AT_FIRST = 12;
 
@@ -26,7 +28,7 @@ interface EventTexts {
   readonly fewer: string;
   readonly seenBy: (ids: readonly number[]) => string;
   readonly states: ByName<string>;
-  readonly reason: (english: string) => string;
+  readonly reason: (reason: Notice) => string;
   readonly events: ByName<(facts: Facts) => string>;
 }
 
@@ -36,7 +38,7 @@ const TEXT = texts<EventTexts>(
     all: (count) => `Show all ${count} events`,
     fewer: 'Show fewer',
     seenBy: (ids) => `seen by ${ids.length === 1 ? 'replica' : 'replicas'} ${ids.join(', ')}`,
-    reason: (english) => english,
+    reason: ({ text }) => text,
     states: {
       ok: 'has enough room again',
       low: 'is nearly full',
@@ -80,7 +82,7 @@ const TEXT = texts<EventTexts>(
     all: (count) => `显示全部 ${count} 条`,
     fewer: '收起',
     seenBy: (ids) => `来源：副本 ${ids.join('、')}`,
-    reason: reasonInChinese,
+    reason: inChinese,
     states: {
       ok: '已恢复正常',
       low: '即将耗尽',
@@ -170,7 +172,7 @@ function Row({ happening }: { readonly happening: Happening }): JSX.Element {
       <span>
         {/* Fall back to the raw name for unknown event types from newer replicas. */}
         {text.events[event]?.(facts) ?? `${event} (${facts.own})`}{' '}
-        {reason !== undefined && <small>{text.reason(reason)}</small>}{' '}
+        {reason !== undefined && <small>{text.reason(reasonIn(happening))}</small>}{' '}
         {WITH_WITNESS.has(event) && <small>{text.seenBy(by)}</small>}
       </span>
     </li>

@@ -1,7 +1,9 @@
 /** Converts API errors into user-facing explanations with advice. */
 import { SynodError } from '../../client/errors.ts';
+import { filled, type Notice, type NoticeCode } from '../../notices/notice.ts';
 import { language } from '../app/language.ts';
 import { refusalText } from '../quotas/quota-name.ts';
+import { inChinese } from './notice-text.ts';
 import { type Advice, ADVICE, IN_CHINESE } from './problem-texts.ts';
 
 export interface Explanation {
@@ -28,9 +30,10 @@ export function explain(error: unknown): Explanation {
   if (error.code === 'quota_exceeded')
     return { what: refusalText(error), advice, detail: undefined };
   const translated = isChinese ? IN_CHINESE.get(error.code) : undefined;
-  return translated === undefined
-    ? { what: sentence(error.detail), advice, detail: undefined }
-    : { what: translated, advice, detail: error.detail };
+  if (translated === undefined) return { what: sentence(error.detail), advice, detail: undefined };
+  // The texts for 401 and 403 already say why.
+  const why = error.status === 409 && error.reasonCode ? noticeSentence(error.reasonCode) : '';
+  return { what: translated + why, advice, detail: error.detail };
 }
 
 function adviceFor(error: unknown): Advice | undefined {
@@ -43,6 +46,39 @@ function adviceFor(error: unknown): Advice | undefined {
 
 /** Capitalizes an API error detail and adds a full stop. */
 export function sentence(text: string): string {
-  const first = /^https?:/.test(text) ? text.charAt(0) : text.charAt(0).toUpperCase();
+  // A URL and the name of a setting keep their case.
+  const first = /^https?:|^[a-z]+(?:\.[a-z]|[A-Z])/.test(text)
+    ? text.charAt(0)
+    : text.charAt(0).toUpperCase();
   return `${first}${text.slice(1)}${/[.!?]$/.test(text) ? '' : '.'}`;
+}
+
+/** The web UI's own English, where a page or a link takes the place of details and commands. */
+const OWN_ENGLISH: ReadonlyMap<string, string> = new Map<NoticeCode, string>([
+  [
+    'upgrade_ready',
+    'The upgrade is not finished: every replica runs the new version, but the cluster does not use its new features yet.',
+  ],
+  [
+    'read_lease_missing',
+    'Replica {replica} stays without its read lease, and can stall writes at each failover. Check that it runs, and that its disk and its link are fast enough for the length of the lease.',
+  ],
+  [
+    'backup_overdue',
+    'Backups have stopped. Check that “synod backup” is running, and read its log.',
+  ],
+  [
+    'token_expiring',
+    'The token “{name}” is in use, and expires soon. Renew it with an overlap, and give its clients the new secret.',
+  ],
+  [
+    'token_expired',
+    'The token “{name}” has expired, and its clients are refused. Renew it, and give them the new secret.',
+  ],
+]);
+
+export function noticeSentence(told: Notice): string {
+  if (language.value === 'zh-CN') return `${inChinese(told)}。`;
+  const own = OWN_ENGLISH.get(told.code);
+  return own === undefined ? sentence(told.text) : filled(own, (name) => String(told.values[name]));
 }

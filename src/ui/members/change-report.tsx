@@ -1,8 +1,9 @@
 /** The response to a dry run: the voters and quorums before and after a change. */
 import type { JSX } from 'preact';
 import type { ChangeReport, QuorumReport } from '../../client/routes/cluster.ts';
+import { warningsIn } from '../../notices/older-replicas.ts';
 import { texts } from '../app/language.ts';
-import { sentence } from '../cluster/explain.ts';
+import { noticeSentence } from '../cluster/explain.ts';
 
 const TEXT = texts(
   {
@@ -60,9 +61,9 @@ export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX
           ))}
         </tbody>
       </table>
-      {report.warnings.map((warning) => (
-        <p key={warning} class="notice warn" lang="en">
-          {sentence(warning)}
+      {warningsIn(report).map((warning) => (
+        <p key={warning.text} class="notice warn">
+          {noticeSentence(warning)}
         </p>
       ))}
     </>

@@ -1,13 +1,14 @@
 /** Lists the cluster's members, with buttons for membership changes. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { hasCode } from '../../notices/notice.ts';
+import { warningsIn } from '../../notices/older-replicas.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { route, replaceRoute } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { refresh } from '../cluster/live.ts';
-import { problemsOf } from '../cluster/problems.ts';
 import { PriorityBadge, ReadLeaseBadge, RoleBadge } from '../cluster/replica-card.tsx';
 import { READ_CLUSTER, Screen, WRITE_CLUSTER } from '../cluster/screen.tsx';
 import { sizeText } from '../cluster/size.ts';
@@ -83,7 +84,7 @@ function Membership({ status }: { readonly status: ClusterStatus }): JSX.Element
         <div class="row buttons">
           <ChangeButton type="add" replica={0} look="primary" />
           <ChangeButton type="quorums" replica={0} />
-          {problemsOf(status).some(({ type }) => type === 'level') && (
+          {hasCode(warningsIn(status), 'upgrade_ready', 'upgrade_blocked') && (
             <ChangeButton type="level" replica={0} />
           )}
         </div>

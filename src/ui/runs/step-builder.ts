@@ -3,6 +3,8 @@
  * documented in docs/internals/histories.md, and torture-test events in
  * docs/learn/recorded-runs.md.
  */
+import { hasCode } from '../../notices/notice.ts';
+import { noticeOfText, reportTopic } from '../../notices/older-replicas.ts';
 import {
   type Fields,
   fieldsIn,
@@ -298,12 +300,7 @@ export class StepBuilder {
  * leader or steps down.
  */
 function followerTopic(why: string): string {
-  if (why.startsWith('epoch')) return 'follower';
-  return why === 'heard a leader' ? 'follows' : 'leaderless';
-}
-
-/** Picks the description template for a simulator `report` event, which has only plain text. */
-function reportTopic(text: string): string {
-  if (text === 'has stored the genesis') return 'founded';
-  return text.startsWith('has caught up') ? 'caughtUp' : 'report';
+  const cause = noticeOfText(why);
+  if (hasCode(cause, 'epoch_began')) return 'follower';
+  return hasCode(cause, 'leader_heard') ? 'follows' : 'leaderless';
 }

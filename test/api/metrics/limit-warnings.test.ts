@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { LimitWarnings } from '../../../src/api/metrics/limit-warnings.ts';
+import { textsOf } from '../../../src/notices/notice.ts';
 
 test('a limit is logged at once, then once a minute, and its warning ends after a quiet minute', () => {
   const lines: string[] = [];
@@ -9,7 +10,7 @@ test('a limit is logged at once, then once a minute, and its warning ends after 
     if (atMs < 90_000) limits.add('watches', 'etcd', atMs);
     limits.tick(atMs);
   }
-  const [warning] = limits.warnings;
+  const [warning] = textsOf(limits.warnings);
   expect(warning).toMatch(/^replica 2 turns clients away at the limit watches of the etcd port: /);
   limits.tick(149_000);
   expect(limits.warnings).toEqual([]);

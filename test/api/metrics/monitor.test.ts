@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { Monitor } from '../../../src/api/metrics/monitor.ts';
 import { slowWarning } from '../../../src/api/metrics/slow-warnings.ts';
+import { type RoleCause, roleCause } from '../../../src/paxos/role-causes.ts';
 import { CalmWorld } from '../../replica/calm-world.ts';
 import { samplesIn } from '../../support/prometheus.ts';
 
@@ -40,7 +41,7 @@ class Bench {
       },
     });
     this.replaceTimers();
-    this.role(1, 2, 'heard a leader');
+    this.role(1, 2, 'leader_heard');
     this.run(5_000);
   }
 
@@ -79,9 +80,17 @@ class Bench {
     this.monitor.metrics.timeRequest({ port: 'client', kind: 'put', fromMs, toMs: this.nowMs });
   }
 
-  role(round: number, leader: number | undefined, why: string): void {
+  role(round: number, leader: number | undefined, code: RoleCause['code']): void {
+    const reasonCode = roleCause(code);
     const ballot = { round, leader: leader ?? 2 };
-    this.monitor.observe({ type: 'role', role: 'follower', ballot, leader, why });
+    this.monitor.observe({
+      type: 'role',
+      role: 'follower',
+      ballot,
+      leader,
+      why: reasonCode.text,
+      reasonCode,
+    });
   }
 
   linesOf(start: string): readonly Record<string, unknown>[] {
@@ -126,7 +135,7 @@ describe('a slow request', () => {
       'noLeader',
       'no leader is found',
       (bench) => {
-        bench.role(1, undefined, 'the leader closed its connection');
+        bench.role(1, undefined, 'leader_disconnected');
         bench.run(600);
       },
     ],
@@ -135,9 +144,9 @@ describe('a slow request', () => {
       'a frozen leader is replaced',
       (bench) => {
         bench.run(580);
-        bench.role(1, undefined, 'the leader is silent');
+        bench.role(1, undefined, 'leader_silent');
         bench.run(20);
-        bench.role(2, 3, 'heard a leader');
+        bench.role(2, 3, 'leader_heard');
       },
     ],
     [
@@ -224,28 +233,28 @@ test.each([
   bench.run(30_000);
   expect(bench.monitor.warnings).toEqual([]);
   expect(bench.lines.map(({ text }) => text)).toEqual([
-    slowWarning(resource, 1),
+    slowWarning(resource, 1).text,
     `resolved: the ${resource} is fast enough again`,
   ]);
 });
 
 test('elections are counted and logged with their cause; a leader that is heard again is none', async () => {
   const bench = new Bench();
-  bench.role(1, undefined, 'the leader is silent');
-  bench.role(1, 2, 'heard a leader');
+  bench.role(1, undefined, 'leader_silent');
+  bench.role(1, 2, 'leader_heard');
   bench.stall(400);
   bench.run(10);
-  bench.role(1, undefined, 'the leader is silent');
+  bench.role(1, undefined, 'leader_silent');
   bench.run(50);
-  bench.role(2, 3, 'heard a leader');
+  bench.role(2, 3, 'leader_heard');
   bench.run(5_000);
   const succeeds = { round: 2, leader: 3 };
   const ballot = { round: 3, leader: 2 };
   bench.monitor.hear(2, { type: 'prepare', epoch: 1, ballot, from: 1, succeeds });
-  bench.role(3, undefined, 'heard a leader');
-  bench.role(3, 2, 'heard a leader');
+  bench.role(3, undefined, 'leader_heard');
+  bench.role(3, 2, 'leader_heard');
   bench.monitor.observe({ type: 'epoch', epoch: 2, from: 9, isRemoved: false });
-  bench.role(3, 2, 'heard a leader');
+  bench.role(3, 2, 'leader_heard');
   expect(bench.lines.map(({ text }) => text)).toEqual([
     'election: replica 3 leads in ballot 2.3 after replica 2: the leader is silent; this process stalled for 400 ms',
     'election: replica 2 leads in ballot 3.2 after replica 3: the leader handed over',
@@ -259,7 +268,14 @@ test('a successor that campaigns, and still knows the old leader, has not been e
   const ballot = { round: 2, leader: 1 };
   const old = { round: 1, leader: 2 };
   bench.monitor.hear(2, { type: 'takeOver', epoch: 1, ballot: old, chosenUpTo: 1 });
-  bench.monitor.observe({ type: 'role', role: 'candidate', ballot, leader: 2, why: 'campaigns' });
+  bench.monitor.observe({
+    type: 'role',
+    role: 'candidate',
+    ballot,
+    leader: 2,
+    why: 'campaigns',
+    reasonCode: roleCause('campaign_started'),
+  });
   bench.run(20);
   bench.monitor.observe({
     type: 'role',
@@ -267,6 +283,7 @@ test('a successor that campaigns, and still knows the old leader, has not been e
     ballot,
     leader: 1,
     why: 'a quorum promised',
+    reasonCode: roleCause('campaign_won'),
   });
   expect(bench.lines).toMatchObject([
     { leader: 1, before: 2, cause: 'the leader handed over', leaderlessMs: 20 },

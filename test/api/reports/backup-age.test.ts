@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { BackupAge } from '../../../src/api/reports/backup-age.ts';
+import { notice } from '../../../src/notices/notice.ts';
 import { CalmWorld } from '../../replica/calm-world.ts';
 
 const HOUR_MS = 3_600_000;
@@ -15,7 +16,7 @@ function reportOn(wallMs: number, everyMs: number) {
 test('the first backup of a restored cluster is overdue', () => {
   expect(reportOn(0, 0)).toEqual({
     metric: 1,
-    warnings: [expect.stringContaining('no backup since it was restored')],
+    warnings: [notice('backup_missing')],
   });
 });
 
@@ -23,7 +24,7 @@ test.each([0, 24 * HOUR_MS])('a backup from the future is overdue (every %i ms)'
   expect(reportOn(Date.now() + HOUR_MS, everyMs)).toEqual({
     metric: 1,
     overdue: true,
-    warnings: [expect.stringMatching(/in the future.*Check the clocks/)],
+    warnings: [expect.objectContaining({ code: 'backup_in_future' })],
   });
 });
 

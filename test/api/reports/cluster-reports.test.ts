@@ -7,11 +7,13 @@ import {
   NO_SOURCES,
   REUSE_MS,
 } from '../../../src/api/reports/cluster-reports.ts';
+import type { ReplicaStatus } from '../../../src/host/api.ts';
+import { notice, reasonFields } from '../../../src/notices/notice.ts';
 import type { MemberStatus } from '../../../src/replica/peers.ts';
 import { MemoryReplica } from '../../http/memory-replica.ts';
 
 /** Replica 1, whose peer 2 never answers. */
-async function reportsWith(third: Partial<MemberStatus>) {
+async function reportsWith(third: Partial<MemberStatus>, own: Partial<ReplicaStatus> = {}) {
   const status = (await MemoryReplica.open()).status();
   const members = status.members.map((one) => ({
     ...one,
@@ -22,7 +24,7 @@ async function reportsWith(third: Partial<MemberStatus>) {
   const asked: number[] = [];
   const time = { ms: 0 };
   const reports: ClusterReports = new ClusterReports({
-    replica: { status: () => ({ ...status, members }) },
+    replica: { status: () => ({ ...status, ...own, members }) },
     clock: { nowMs: () => time.ms },
     callerLoads: new CallerLoads(0),
     traffic: new Traffic(0),
@@ -30,7 +32,7 @@ async function reportsWith(third: Partial<MemberStatus>) {
       ...NO_SOURCES,
       askPeer(peer, done) {
         asked.push(peer);
-        done(peer === 2 ? undefined : reports.own());
+        done(peer === 2 ? undefined : reports.forPeer());
       },
     },
   });
@@ -68,4 +70,15 @@ test('many clients cost the peers one question a second', async () => {
   time.ms = REUSE_MS;
   expect((await reports.all())[2]?.report?.uptimeMs).toBe(REUSE_MS);
   expect(asked).toEqual([2, 3, 2, 3]);
+});
+
+test.each([
+  [6, ['no_leader', 'other']],
+  [7, ['no_leader', 'stopped']],
+])('at level %i, the reasons of a peer have the codes %j', async (level, codes) => {
+  const reasons = reasonFields([notice('no_leader'), notice('stopped')]);
+  const { reports } = await reportsWith({}, { level, ...reasons });
+  const [own, , peer] = await reports.all();
+  expect(own?.report).toMatchObject(reasons);
+  expect(peer?.report?.reasonCodes?.map(({ code }) => code)).toEqual(codes);
 });

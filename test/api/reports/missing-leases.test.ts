@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { MissingLeases } from '../../../src/api/reports/missing-leases.ts';
+import { textsOf } from '../../../src/notices/notice.ts';
 
 const HOLDER = { id: 2, readLeaseMs: 1000, holdsReadLease: true, reachable: true };
 
@@ -7,7 +8,7 @@ test('warns about a member that stays without its read lease while there is a le
   const missing = new MissingLeases();
   const at = (seconds: number, member: Partial<typeof HOLDER>, led: object = { leader: 1 }) => {
     missing.review({ ...led, members: [{ ...HOLDER, ...member }] }, seconds * 1000);
-    return missing.warnings.join();
+    return textsOf(missing.warnings).join();
   };
   const without = { holdsReadLease: false };
   expect([at(0, without), at(9, {}), at(10, without), at(19, without)].join('')).toBe('');

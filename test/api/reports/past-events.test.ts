@@ -1,9 +1,18 @@
 import { expect, test } from 'vitest';
 import { KEPT_EVENTS, PastEvents } from '../../../src/api/reports/past-events.ts';
 import type { RoleEvent } from '../../../src/host/replica-events.ts';
+import { damageReport } from '../../../src/host/replica-events.ts';
+import { roleCause } from '../../../src/paxos/role-causes.ts';
 
 function role(name: RoleEvent['role'], round: number, leader?: number): RoleEvent {
-  return { type: 'role', role: name, ballot: { round, leader: leader ?? 1 }, leader, why: 'why' };
+  return {
+    type: 'role',
+    role: name,
+    ballot: { round, leader: leader ?? 1 },
+    leader,
+    why: 'why',
+    reasonCode: roleCause('leader_silent'),
+  };
 }
 
 function told(events: PastEvents): readonly string[] {
@@ -38,7 +47,8 @@ test('campaigns that fail again and again are one event', () => {
 test('keeps only the latest events, and never the name of a key', () => {
   const events = new PastEvents(() => 0);
   for (let epoch = 1; epoch <= KEPT_EVENTS; epoch += 1) events.observe({ type: 'letIn', epoch });
-  events.observe({ type: 'damagedState', reason: 'the value of key "secret" is damaged' });
+  events.observe({ type: 'damagedState', ...damageReport('the value of key "secret" is damaged') });
   expect([events.all.length, events.all[0]?.epoch]).toEqual([KEPT_EVENTS, 2]);
   expect(events.all.at(-1)?.reason).toBe('the value of a key is damaged');
+  expect(JSON.stringify(events.all)).not.toContain('secret');
 });

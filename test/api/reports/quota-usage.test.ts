@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { QuotaUsage } from '../../../src/api/reports/quota-usage.ts';
 import type { Quota } from '../../../src/kv/quotas/quota.ts';
+import { textsOf } from '../../../src/notices/notice.ts';
 
 function reviewed(quotas: readonly Quota[]): QuotaUsage {
   const usage = new QuotaUsage({ quotas: () => new Map(quotas.map((one) => [one.prefix, one])) });
@@ -29,7 +30,7 @@ test('many quotas give one short warning, and series for the fullest', () => {
       maxKeys: 1000,
     })),
   );
-  expect(warnings).toEqual([expect.stringContaining('"802", "803" and others.')]);
+  expect(textsOf(warnings)).toEqual([expect.stringContaining('"802", "803" and others.')]);
   expect(prefixMetrics['synod_quota_keys']?.read().slice(255)).toEqual([[{ prefix: '745*' }, 745]]);
   expect(metrics['synod_quota_highest_usage_ratio']?.read()).toEqual([[{}, 1]]);
 });

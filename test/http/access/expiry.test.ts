@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { encodeToken } from '../../../src/kv/access/access-records.ts';
+import { textsOf } from '../../../src/notices/notice.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { eventually } from '../../support/until.ts';
 import { turnOn } from './tokens.ts';
@@ -57,7 +58,10 @@ test('a token works until its last millisecond, even beyond the range of a timer
   expect(await clientOf(token).auth.self()).toMatchObject({ remaining: '1ms' });
   expect(await writeWith(token)).toEqual(['done']);
   http.replica.ageTokens(1);
-  await expect(clientOf(token).get('a')).rejects.toThrow('the token "web" has expired');
+  await expect(clientOf(token).get('a')).rejects.toMatchObject({
+    detail: expect.stringContaining('the token "web" has expired'),
+    reasonCode: { code: 'token_expired', values: { name: 'web' } },
+  });
   expect((await auth.status()).tokens).toMatchObject([{ ttl: '8640000s', expired: true }]);
 });
 
@@ -121,13 +125,13 @@ test('a warning names a token in use, until its clients have the new secret', as
   passHours(74);
   expect(access.expiring.warnings).toEqual([]);
   passHours(1);
-  expect(access.expiring.warnings).toEqual([expect.stringContaining('"web" is in use')]);
+  expect(textsOf(access.expiring.warnings)).toEqual([expect.stringContaining('"web" is in use')]);
   expect(await metrics.text()).toContain('\nsynod_tokens_expiring 1\n');
   await writeWith(token, await renew({ overlap: '4h' }));
   passHours(3);
   expect(access.expiring.warnings).toEqual([]);
   await writeWith(token);
-  expect(access.expiring.warnings).toEqual([expect.stringContaining('an old secret')]);
+  expect(textsOf(access.expiring.warnings)).toEqual([expect.stringContaining('an old secret')]);
   passHours(1);
   expect(await metrics.text()).toContain('\nsynod_tokens_expiring 0\n');
 });
@@ -140,7 +144,7 @@ test('an open watch is a use of its old secret, and reports the expiry', async (
   await renew({ overlap: '4h' });
   expect(access.expiring.warnings).toEqual([]);
   passHours(3);
-  expect(access.expiring.warnings).toEqual([expect.stringContaining('is still in use')]);
+  expect(textsOf(access.expiring.warnings)).toEqual([expect.stringContaining('is still in use')]);
   passHours(1);
   expect(await ended).toContain('has expired after a renewal');
 });
@@ -150,7 +154,7 @@ test('a warning names an expired token while it is refused, until it is renewed'
   const token = await add('1h');
   passHours(1);
   await writeWith(token);
-  expect(expiring.warnings).toEqual([expect.stringContaining('"web" has expired')]);
+  expect(textsOf(expiring.warnings)).toEqual([expect.stringContaining('"web" has expired')]);
   passHours(1);
   expect(expiring.warnings).toEqual([]);
   await writeWith(token);

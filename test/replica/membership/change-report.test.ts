@@ -3,6 +3,7 @@
  * address cannot stop the cluster.
  */
 import { expect, test } from 'vitest';
+import { isNotice } from '../../../src/notices/notice.ts';
 import { ZERO_BALLOT } from '../../../src/paxos/ballot.ts';
 import type { Probed } from '../../../src/transport/membership-request.ts';
 import { checkChange } from '../../../src/replica/membership/change-report.ts';
@@ -43,7 +44,8 @@ function checked(
   };
   const order = { type: 'move', id: 3, address: ADDRESS } as const;
   const leader = { core: cores.core(1), version: '', wallMs: 0 };
-  return checkChange({ ...leader, order, next, members, probed });
+  const result = checkChange({ ...leader, order, next, members, probed });
+  return isNotice(result) ? result.text : result;
 }
 
 function answerOf(incarnation: string): Probed {

@@ -76,17 +76,19 @@ describe('a version', () => {
 describe('an upgrade', () => {
   test('cannot be finished while a member runs an old version or does not answer', () => {
     const old = [memberWith(1, '0.2.0'), memberWith(2, '0.1.0'), memberWith(3, '')];
-    expect(levelProblem(old, 2)).toMatch(/replica 2 runs version 0\.1\.0.*0\.2\.0 or later/);
-    expect(levelProblem(old, 2)).toContain('replica 3 runs version unknown');
+    expect(levelProblem(old, 2)?.text).toMatch(/replica 2 runs version 0\.1\.0.*0\.2\.0 or later/);
+    expect(levelProblem(old, 2)?.text).toContain('replica 3 runs version unknown');
     const silent = [memberWith(1, '0.2.0'), memberWith(2, '0.2.0', false)];
-    expect(levelProblem(silent, 2)).toContain('replica 2 does not answer');
+    expect(levelProblem(silent, 2)?.text).toContain('replica 2 does not answer');
     expect(levelProblem([memberWith(1, '0.2.0')], 2)).toBeUndefined();
   });
 
   test('causes a warning until it is finished', () => {
     const members = [memberWith(1, '0.4.0'), memberWith(2, '0.4.0')];
-    expect(levelWarning(1, members)).toContain('finish the upgrade with "synod upgrade finish"');
-    expect(levelWarning(1, [...members, memberWith(3, '0.1.0')])).toContain('replica 3');
+    expect(levelWarning(1, members)?.text).toContain(
+      'finish the upgrade with "synod upgrade finish"',
+    );
+    expect(levelWarning(1, [...members, memberWith(3, '0.1.0')])?.text).toContain('replica 3');
     expect(levelWarning(NEWEST_LEVEL, members)).toBeUndefined();
   });
 
@@ -128,7 +130,7 @@ describe('an upgrade', () => {
     replica.crash();
     replica.version = '0.3.0';
     if (fate === 'went back') replica.start();
-    expect(order(world, asked === 'the leader' ? leader : follower, false)).toEqual({
+    expect(order(world, asked === 'the leader' ? leader : follower, false)).toMatchObject({
       type: 'refused',
       reason: expect.stringContaining(`replica ${other} ${reason}`),
     });

@@ -1,5 +1,6 @@
 /** Membership changes in a simulated cluster, and what a replica finds after a restart. */
 import { describe, expect, test } from 'vitest';
+import { notice, refusal } from '../../../src/notices/notice.ts';
 import type { ReplicaId } from '../../../src/paxos/ballot.ts';
 import { majorities, type Membership } from '../../../src/paxos/membership.ts';
 import type { ChangeOutcome } from '../../../src/replica/membership/membership-change.ts';
@@ -92,7 +93,7 @@ describe('a change of membership', () => {
     const wrong = change(world, { ...next, epoch: 7 });
     const elsewhere = change(world, next, world.followers[0]);
     world.until(() => isAnswered(wrong) && isAnswered(elsewhere), 'the answers');
-    expect(wrong.answer).toEqual({ type: 'refused', reason: 'not the next epoch' });
+    expect(wrong.answer).toMatchObject({ type: 'refused', reason: 'not the next epoch' });
     expect(elsewhere.answer).toEqual({ type: 'notApplied', reason: 'noLeader' });
   });
 
@@ -203,10 +204,7 @@ describe('a proposed change may still happen, but a queued one will not,', () =>
 test('a change is refused if another one ends the epoch', () => {
   const { world, both, changes } = stuckChanges();
   changes?.onEpochEnded(nextOf(world, [2, 3]));
-  expect(both[0].answer).toEqual({
-    type: 'refused',
-    reason: expect.stringContaining('came first'),
-  });
+  expect(both[0].answer).toEqual(refusal(notice('change_overtaken')));
 });
 
 test('a closed replica starts no change', () => {

@@ -1,5 +1,6 @@
 /** Planning the next membership from an operator's request, and the reasons for a refusal. */
 import { describe, expect, test } from 'vitest';
+import { isNotice } from '../../../src/notices/notice.ts';
 import { majorities, type Member, type Membership } from '../../../src/paxos/membership.ts';
 import { planChange } from '../../../src/replica/membership/membership-plan.ts';
 import type { RequestedChange } from '../../../src/transport/membership-request.ts';
@@ -32,7 +33,7 @@ const TAKING_OVER: Membership = {
 
 function planned(from: Membership, order: RequestedChange, incarnation = LIFE) {
   const next = planChange(from, order, incarnation);
-  if (typeof next === 'string') return next;
+  if (isNotice(next)) return next.text;
   expect(next).toMatchObject({ clusterId: from.clusterId, epoch: from.epoch + 1 });
   const members = next.members.map(({ id, replaces, role }) => {
     return replaces === undefined ? `${id} ${role}` : `${id} ${role} for ${replaces}`;
@@ -61,7 +62,7 @@ describe('the next membership', () => {
     const add = { type: 'add', id: 4, address: addressOf(4), role: 'joining' } as const;
     expect(planned(THREE, add)).toEqual([...voters(1, 2, 3), '4 joining', '2 and 2']);
     const next = planChange(THREE, add, LIFE);
-    expect(typeof next === 'string' ? next : next.members[3]?.incarnation).toBe(LIFE);
+    expect(isNotice(next) ? next : next.members[3]?.incarnation).toBe(LIFE);
   });
 
   test('after a promotion has majority quorums of more voters', () => {
@@ -88,7 +89,7 @@ describe('the next membership', () => {
     const readmit = { type: 'readmit', id: 2, from, to: LIFE } as const;
     expect(planned(THREE, readmit)).toEqual(['1 voter', '2 joining', '3 voter', '2 and 2']);
     const next = planChange(THREE, readmit, undefined);
-    const member = typeof next === 'string' ? next : next.members[1];
+    const member = isNotice(next) ? next : next.members[1];
     expect(member).toEqual({ ...memberOf(2), role: 'joining', incarnation: LIFE });
     const again = { ...readmit, from: LIFE } as const;
     expect(planned(THREE, again)).toBe(
@@ -172,7 +173,7 @@ describe('a request is refused if', () => {
   test('the replacement still has the old data directory', () => {
     const order = { type: 'replace', id: 2, by: 2, address: addressOf(2) } as const;
     expect(planned(THREE, order, memberOf(2).incarnation)).toMatch(/still has its data directory/);
-    expect(planChange(THREE, order, undefined)).toMatch(/did not answer/);
+    expect(planChange(THREE, order, undefined)).toMatchObject({ code: 'directory_unknown' });
   });
 });
 
@@ -183,7 +184,9 @@ test.each<[RequestedChange, RegExp]>([
   [{ type: 'replace', id: 9, by: 4, address: addressOf(4) }, /9 is not a member/],
   [{ type: 'level', level: 2 }, /already at level 3/],
 ])('refuses the impossible change %j', (order, reason) => {
-  expect(planChange({ ...THREE, level: 3 }, order, undefined)).toMatch(reason);
+  expect(planChange({ ...THREE, level: 3 }, order, undefined)).toMatchObject({
+    text: expect.stringMatching(reason),
+  });
 });
 
 describe('a read lease', () => {

@@ -300,7 +300,8 @@ test('a replica whose version lacks the cluster level is not added', () => {
   world.replica(4).version = '0.3.0';
   world.replica(4).start();
   world.runMs(2_000);
-  expect(ordered(world, addOf(4))).toEqual({
+  expect(ordered(world, addOf(4))).toMatchObject({
+    reasonCode: { code: 'member_too_old', values: { replica: 4, version: '0.3.0' } },
     type: 'refused',
     reason: expect.stringContaining('does not support level'),
   });

@@ -40,12 +40,14 @@ describe('with majorities', () => {
     [7, [7], 'replica 7 does not answer; 2 more voters may fail'],
   ])('of %i voters, with %j away', (voters, away, expected) => {
     const silent = new Set(away);
-    expect(missingVotersWarning(membershipOf(voters), { silent, suspect: NONE })).toBe(expected);
+    expect(missingVotersWarning(membershipOf(voters), { silent, suspect: NONE })?.text).toBe(
+      expected,
+    );
   });
 
   it('a suspect counts as missing, but not twice', () => {
     const missing = { silent: new Set([2]), suspect: new Set([2, 3]) };
-    expect(missingVotersWarning(membershipOf(5), missing)).toBe(
+    expect(missingVotersWarning(membershipOf(5), missing)?.text).toBe(
       'replica 2 does not answer, replica 3 cannot vote; the cluster will stop if another voter fails',
     );
   });
@@ -68,7 +70,7 @@ test.each<[number, number, number[], string]>([
 ])('with quorums of %i and %i, and %j away', (phase1, phase2, away, expected) => {
   const membership = membershipOf(5, { phase1, phase2 });
   const silent = new Set(away);
-  expect(missingVotersWarning(membership, { silent, suspect: NONE })).toBe(expected);
+  expect(missingVotersWarning(membership, { silent, suspect: NONE })?.text).toBe(expected);
 });
 
 test('leader and follower warn while a voter is down, and stop when it is back', () => {

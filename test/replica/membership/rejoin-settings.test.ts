@@ -1,5 +1,6 @@
 /** Once a member has rejoined, everything is as the operator set it. */
 import { assert, expect, test } from 'vitest';
+import { isNotice } from '../../../src/notices/notice.ts';
 import type { Membership } from '../../../src/paxos/membership.ts';
 import { planChange } from '../../../src/replica/membership/membership-plan.ts';
 import type { RequestedChange } from '../../../src/transport/membership-request.ts';
@@ -14,7 +15,7 @@ const roleOf = (id: number) => (id === 5 ? 'nonVoting' : 'voter');
 function after(first: Membership, ...orders: readonly RequestedChange[]): Membership {
   return orders.reduce((membership, order) => {
     const next = planChange(membership, order, `${membership.epoch}`.padStart(32, 'e'));
-    assert(typeof next !== 'string');
+    assert(!isNotice(next));
     return next;
   }, first);
 }

@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { notice } from '../../../src/notices/notice.ts';
 import { majorities, type Membership } from '../../../src/paxos/membership.ts';
 import {
   type DataDirectory,
@@ -47,7 +48,7 @@ describe('a data directory', () => {
   async function suspect(): Promise<DataDirectory> {
     const directory = await openIt();
     directory.storeGenesis(genesisFor(directory.incarnation));
-    directory.storeSuspicion('its log ends at write 5');
+    directory.storeSuspicion(notice('log_damaged', { detail: 'its log ends at write 5' }));
     return directory;
   }
 
@@ -215,18 +216,18 @@ describe('a data directory', () => {
     it('is durable, and keeps the first reason', async () => {
       const directory = await openIt();
       expect(directory.suspicion).toBeUndefined();
-      directory.storeSuspicion('its log ends at write 5');
-      directory.storeSuspicion('another reason');
-      expect(directory.suspicion).toBe('its log ends at write 5');
+      directory.storeSuspicion(notice('log_damaged', { detail: 'its log ends at write 5' }));
+      directory.storeSuspicion(notice('log_damaged', { detail: 'another reason' }));
+      expect(directory.suspicion?.text).toBe('its log ends at write 5');
       await directory.close();
-      expect((await openIt()).suspicion).toBe('its log ends at write 5');
+      expect((await openIt()).suspicion?.text).toBe('its log ends at write 5');
       expect(statSync(join(path, 'suspect.json')).mode & 0o777).toBe(0o600);
     });
 
     it.each(['', 'x', '{"format":3}'])('counts when it cannot be read: %j', async (text) => {
       await createIt();
       writeFileSync(join(path, 'suspect.json'), text);
-      expect((await openIt()).suspicion).toMatch(/suspect.json is damaged/);
+      expect((await openIt()).suspicion?.text).toMatch(/suspect.json is damaged/);
     });
   });
 
@@ -240,7 +241,7 @@ describe('a data directory', () => {
       const { incarnation } = directory;
       await directory.close();
       const again = await openIt();
-      expect(again).toMatchObject({ incarnation, suspicion: 'its log ends at write 5' });
+      expect(again).toMatchObject({ incarnation, suspicion: { text: 'its log ends at write 5' } });
       expect(again.nextIncarnation()).toBe(next);
     });
 

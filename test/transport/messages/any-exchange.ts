@@ -4,6 +4,7 @@
  */
 import { Buffer } from 'node:buffer';
 import * as fc from 'fast-check';
+import type { Notice } from '../../../src/notices/notice.ts';
 import type { EpochProposal } from '../../../src/paxos/command.ts';
 import type { Address } from '../../../src/paxos/membership.ts';
 import { MAX_MEMBERSHIP_REQUEST_MS, MAX_SNAPSHOT_BYTES } from '../../../src/transport/limits.ts';
@@ -27,6 +28,7 @@ import { fields, optional, variants } from '../../support/complete-arbitraries.t
 import * as any from './any-value.ts';
 
 const { ballot, between, command, count, few, hex128, id, positive, quorums, text, url } = any;
+const notice = fields<Notice>({ code: text, text, values: fc.constant({ id: 1 }) });
 const maxBytes = between(1, MAX_SNAPSHOT_BYTES);
 const above = (least: number) => between(least + 1, Number.MAX_SAFE_INTEGER);
 
@@ -89,6 +91,7 @@ const report = fields<ChangeReport>({
   before: voters,
   after: voters,
   warnings: few(text),
+  warningCodes: optional(few(notice)),
 });
 
 export const membership = fc.tuple(
@@ -111,7 +114,7 @@ export const membership = fc.tuple(
   variants<MembershipOutcome>({
     planned: { report },
     changed: { report },
-    refused: { reason: text },
+    refused: { reason: text, reasonCode: optional(notice) },
     notApplied: { reason: fc.constantFrom(...MEMBERSHIP_NOT_DONE) },
     // `leaderLost` stands for a response that never came.
     unknown: { reason: fc.constantFrom('deadline', 'steppedDown') },

@@ -6,6 +6,8 @@
 import { pause } from '../../../client/cutoff.ts';
 import { SynodError } from '../../../client/errors.ts';
 import type { ClusterStatus } from '../../../client/routes/cluster.ts';
+import { hasCode, type Notice, notice, warningFields } from '../../../notices/notice.ts';
+import { reasonIn, warningsIn } from '../../../notices/older-replicas.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { roundedDuration } from '../../durations.ts';
 import type { DeclaredMember } from './declared-members.ts';
@@ -37,6 +39,7 @@ export interface Reconciled {
   readonly dryRun: boolean;
   readonly steps: readonly Step[];
   readonly warnings: readonly string[];
+  readonly warningCodes: readonly Notice[];
 }
 
 /** Resolves once the cluster is as declared, or after a dry run. Throws in every other case. */
@@ -51,10 +54,10 @@ export function applyMembers(
 const POLL_MS = 250;
 /** Most waits are an election that ends sooner than this, and are not worth a line. */
 const QUIET_MS = 1_000;
-/** The leader's words for a replica that may still be starting. They have no code of their own. */
-const IS_SILENT = /did not answer at|the cluster would stop/;
+/** What the leader says of a replica that may still be starting. */
+const SILENT = ['member_silent', 'cluster_would_stop'] as const;
 /** A warning about the quorums, which is outdated after the next step or promotion. */
-const IS_FRAGILE = /if any voter fails/;
+const FRAGILE = ['no_spare_for_writes', 'no_spare_for_elections'] as const;
 
 /** Ends a round that cannot go on yet. The message says why. */
 class NotYet extends Error {}
@@ -64,7 +67,7 @@ class Reconciliation {
   readonly #declared: readonly DeclaredMember[];
   readonly #options: ReconcileOptions;
   readonly #done: Step[] = [];
-  readonly #warnings = new Set<string>();
+  readonly #warnings = new Map<string, Notice>();
   /** Steps with an unknown outcome, by their description. */
   readonly #unknown = new Map<string, Step>();
   /** The descriptions of the steps that have passed their dry run or their confirmation. */
@@ -91,7 +94,12 @@ class Reconciliation {
       try {
         const steps = await this.#round();
         if (steps !== undefined) {
-          return { changed: steps.length > 0, dryRun, steps, warnings: [...this.#warnings] };
+          return {
+            changed: steps.length > 0,
+            dryRun,
+            steps,
+            ...warningFields([...this.#warnings.values()]),
+          };
         }
         progressAtMs = performance.now();
       } catch (error) {
@@ -120,7 +128,9 @@ class Reconciliation {
       if (!this.#options.dryRun && this.#waitsFor(id, next, view)) throw new NotYet(obstacle);
       const isLast = this.#options.dryRun === true || next === undefined;
       const { disk, reachable } = memberIn(view, id) ?? {};
-      if (isLast && (reachable === false || disk === 'full')) this.#warn(obstacle);
+      if (!isLast) continue;
+      if (reachable === false) this.#warn(notice('member_down', { replica: id }));
+      else if (disk === 'full') this.#warn(notice('member_disk_full', { replica: id }, obstacle));
     }
     if (this.#options.dryRun) return steps;
     if (next === undefined) return this.#done;
@@ -169,10 +179,10 @@ class Reconciliation {
   /** Checks all steps before the first one, so that a wrong list changes nothing. */
   async #checkPlan(steps: readonly Step[], view: ClusterStatus): Promise<void> {
     const unchecked = steps.filter((step) => !this.#checked.has(describeStep(step)));
-    const silent: string[] = [];
+    const silent: Notice[] = [];
     for (const step of unchecked) silent.push(...(await this.#tryOut(step, view)));
     if (this.#options.dryRun) return silent.forEach((warning) => this.#warn(warning));
-    if (silent[0] !== undefined) throw new NotYet(silent[0]);
+    if (silent[0] !== undefined) throw new NotYet(silent[0].text);
     const removed = unchecked.filter(({ type }) => type === 'remove').map(({ id }) => id);
     const askedAtMs = performance.now();
     if (removed.length > 0) await this.#options.confirm?.(removed);
@@ -183,17 +193,18 @@ class Reconciliation {
   }
 
   /** Sends a step as a dry run. Returns the leader's complaints about silent replicas. */
-  async #tryOut(step: Step, view: ClusterStatus): Promise<readonly string[]> {
+  async #tryOut(step: Step, view: ClusterStatus): Promise<readonly Notice[]> {
     // Whether these are possible depends on the steps before them.
     if (step.type === 'promote' || step.type === 'lead' || step.type === 'remove') return [];
     // The priority and the lease of a future member are tried on a present one.
     const id = step.type === 'add' || memberIn(view, step.id) ? step.id : view.replica;
     try {
-      const { warnings = [] } = await sendStep(this.#cluster, { ...step, id }, { dryRun: true });
-      return warnings.filter((warning) => IS_SILENT.test(warning));
+      const report = await sendStep(this.#cluster, { ...step, id }, { dryRun: true });
+      return warningsIn(report).filter((warning) => hasCode(warning, ...SILENT));
     } catch (error) {
       if (!(error instanceof SynodError) || error.code !== 'membership_refused') throw error;
-      if (IS_SILENT.test(error.detail)) return [error.detail];
+      const reason = reasonIn(error);
+      if (hasCode(reason, ...SILENT)) return [reason];
       await this.#expectUnchanged(view);
       throw new CommandError(EXIT.failed, `cannot ${describeStep(step)}: ${error.detail}`, [
         'check that the list is meant for this cluster:  synod members',
@@ -211,8 +222,7 @@ class Reconciliation {
   #obstacle(id: number, view: ClusterStatus): string | undefined {
     const member = memberIn(view, id);
     if (member === undefined) return undefined;
-    if (!member.reachable)
-      return `replica ${id} does not answer; start it, or take it off the list`;
+    if (!member.reachable) return notice('member_down', { replica: id }).text;
     if (member.role === 'suspect') return `replica ${id} may have forgotten votes, and must rejoin`;
     if (member.disk === 'full') return `the disk of replica ${id} is full; free some space`;
     const isBehind = member.appliedUpTo < (this.#first?.chosenUpTo ?? 0);
@@ -239,11 +249,12 @@ class Reconciliation {
   async #take(step: Step, isLast: boolean): Promise<void> {
     if (this.#latest?.leader === null) throw new NotYet('no replica leads');
     try {
-      const { warnings = [] } = await sendStep(this.#cluster, step, {});
+      const report = await sendStep(this.#cluster, step, {});
       this.#finish(step);
       // A transfer can only warn of the priority of the member that leaves next.
       if (step.type === 'lead') return;
-      for (const warning of warnings) if (isLast || !IS_FRAGILE.test(warning)) this.#warn(warning);
+      for (const warning of warningsIn(report))
+        if (isLast || !hasCode(warning, ...FRAGILE)) this.#warn(warning);
     } catch (error) {
       const isUnknown = error instanceof SynodError && error.outcome !== 'not_applied';
       if (isUnknown) this.#unknown.set(describeStep(step), step);
@@ -257,9 +268,9 @@ class Reconciliation {
     this.#options.log(`done: ${describeStep(step)}`);
   }
 
-  #warn(warning: string): void {
-    if (!this.#warnings.has(warning)) this.#options.log(`Warning: ${warning}`);
-    this.#warnings.add(warning);
+  #warn(warning: Notice): void {
+    if (!this.#warnings.has(warning.text)) this.#options.log(`Warning: ${warning.text}`);
+    this.#warnings.set(warning.text, warning);
   }
 
   #timeout(reason: string): CommandError {

@@ -6,6 +6,7 @@ import type {
   Member,
   MemberAddress,
 } from '../../../client/routes/cluster.ts';
+import type { Notice } from '../../../notices/notice.ts';
 import { unreachable } from '../../../paxos/assert.ts';
 import { UsageError } from '../../../process/exit-status.ts';
 import type { DeclaredMember } from './declared-members.ts';
@@ -86,7 +87,7 @@ export function sendStep(
   cluster: Cluster,
   step: Step,
   options: ChangeOptions,
-): Promise<{ readonly warnings?: readonly string[] }> {
+): Promise<{ readonly warnings?: readonly string[]; readonly warningCodes?: readonly Notice[] }> {
   const { id } = step;
   switch (step.type) {
     case 'add': {

@@ -17,7 +17,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: "  stepDown(context, 'a higher ballot was promised');",
+        find: "  stepDown(context, roleCause('higher_promise'));",
         replace: '  startCampaign(context, undefined);',
       },
     ],
@@ -32,12 +32,12 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/campaign.ts',
-        find: "  stepDown(context, 'a higher ballot was promised');",
+        find: "  stepDown(context, roleCause('higher_promise'));",
         replace: '',
       },
       {
         file: 'paxos/campaign.ts',
-        find: `    backOff(context, 'the campaign found no quorum');
+        find: `    backOff(context, roleCause('campaign_timed_out'));
     return;`,
         replace: '    role.ticks = 0;',
       },

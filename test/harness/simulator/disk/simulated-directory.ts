@@ -3,6 +3,7 @@
  * log may have forgotten votes. The real one keeps this in small files, each durable when the call
  * returns.
  */
+import type { Notice } from '../../../../src/notices/notice.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { FIRST_LEVEL, type Level, levelOf } from '../../../../src/paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../../../../src/paxos/membership.ts';
@@ -29,7 +30,7 @@ export class SimulatedDirectory
   #incarnation: Incarnation;
   #genesis: Membership | undefined;
   #latest: Membership | undefined;
-  #suspicion: string | undefined;
+  #suspicion: Notice | undefined;
   #next: Incarnation | undefined;
   #checkReturning: Membership | undefined;
   #level: Level = FIRST_LEVEL;
@@ -84,7 +85,7 @@ export class SimulatedDirectory
     this.#level = Math.max(this.#level, level);
   }
 
-  get suspicion(): string | undefined {
+  get suspicion(): Notice | undefined {
     return this.#suspicion;
   }
 
@@ -97,10 +98,10 @@ export class SimulatedDirectory
     return result;
   }
 
-  storeSuspicion(reason: string): void {
+  storeSuspicion(reason: Notice): void {
     if (this.#suspicion !== undefined) return;
     this.#suspicion = reason;
-    this.#onSuspicion(reason);
+    this.#onSuspicion(reason.text);
   }
 
   nextIncarnation(): Incarnation {

@@ -5,6 +5,7 @@
  * epochs or more members, and whether the voters are late or suspect.
  */
 import type { Operation } from '../../../../src/kv/operation.ts';
+import { notice } from '../../../../src/notices/notice.ts';
 import type { RequestedChange } from '../../../../src/transport/membership-request.ts';
 import { Director, without } from '../directed/director.ts';
 import { drawMove } from '../faults/membership-changes.ts';
@@ -205,7 +206,7 @@ export class ForkWorld {
     replica.crash();
     if (trouble === 'damagedLog' && durablyApplied === appliedUpTo)
       replica.disk.loseSlots(appliedUpTo - 1, appliedUpTo - 1);
-    replica.directory.storeSuspicion('the world says so');
+    replica.directory.storeSuspicion(notice('log_damaged', { detail: 'the world says so' }));
     this.#world.probes.reached('forkWithSuspect');
     this.#world.probes.reached('rejoinUnderWay');
   }
