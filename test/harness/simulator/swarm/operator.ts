@@ -214,7 +214,9 @@ export class Operator {
     for (const [replica, { role }] of this.#ordered) {
       const { id } = replica;
       const priority = this.#random.pick([0, 0, 1, 2]) * Number(has(plan, 'priorities'));
-      const readLeaseMs = Math.ceil(this.#random.pick([0, 0, 0.2, 0.2, 0.4, 1, 1]) * plan.heldLeaseMs);
+      const readLeaseMs = Math.ceil(
+        this.#random.pick([0, 0, 0.2, 0.2, 0.4, 1, 1]) * plan.heldLeaseMs,
+      );
       this.#order(
         { type: 'priority', id, priority },
         (now) => (memberOf(now, id)?.priority ?? 0) === priority,
