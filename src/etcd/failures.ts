@@ -173,7 +173,7 @@ export function denied(denial: Denial): Failure {
   if (denial.type === 'expiredToken')
     return new Failure(
       CODE.unauthenticated,
-      `${FAILURES.invalidToken.text}, because ${denial.why}`,
+      `${FAILURES.invalidToken.text}, because ${denial.why.text}`,
     );
   if (denial.type !== 'badCertificate') return DENIALS[denial.type];
   return new Failure(FAILURES.noToken.code, `${FAILURES.noToken.text}, because ${denial.why}`);

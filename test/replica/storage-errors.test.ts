@@ -68,7 +68,7 @@ test('a failed log write is fatal, and marks the replica as a suspect', () => {
   append.mockImplementationOnce((_, done) => done(EIO));
   world.write(world.leader, { type: 'increment', key: 'a', by: 1 });
   expect(fatalError(world)).toBe(EIO);
-  expect(suspect).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(EIO.message));
+  expect(suspect.mock.calls).toMatchObject([[{ values: { detail: EIO.message } }]]);
 });
 
 test('a failed log read for a peer is fatal, and is not mistaken for a damaged record', () => {

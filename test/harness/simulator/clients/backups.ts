@@ -1,4 +1,5 @@
 /** Takes a backup from a replica, as `GET /v1/snapshot` does, and decodes its keys. */
+import { Buffer } from 'node:buffer';
 import type { Backup } from '../../../../src/host/api.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import { isSystemKey } from '../../../../src/kv/system-records.ts';

@@ -2,6 +2,7 @@
  * The clients of a world that forks. No model can follow two histories, so each history uses the
  * world's features under its own name, and nothing may ever show both names.
  */
+import { Buffer } from 'node:buffer';
 import type { Host } from '../../../../src/host/host.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import { takeBackup } from '../clients/backups.ts';

@@ -62,6 +62,7 @@ export class SwarmWorld {
     operator.setUp();
     clients.start();
     this.#startChores();
+    weather.wait(plan.thinkMs);
     const outages = new Outages(this.#world, weather, operator);
     const inAnyWeather = (task: () => void) => () => {
       if (random.chance(0.5)) this.#storm();

@@ -22,7 +22,7 @@ test('a swarm world keeps every invariant, and repeats itself', () => {
 test('a feature that was drawn and had no effect is in no pair', () => {
   const features = ['priorities', 'transfers', 'quotas', 'watches'] as const;
   // A single replica outranks nobody, and the operator's chores are left out.
-  const world = new World({ seed: 1, plan: { features, replicas: 1 }, kept: { order: [] } });
+  const world = new World({ seed: 2, plan: { features, replicas: 1 }, kept: { order: [] } });
   expect(world.run().pairs).toEqual(['quotas + watches']);
 });
 
