@@ -15,11 +15,11 @@ function findingsOf(minutes: number, at: (minute: number) => Partial<Usage>, las
 }
 
 it('accepts a cache that fills, and files that are reclaimed in steps', () => {
-  const at = (minute: number) => ({
+  const findings = findingsOf(10, (minute) => ({
     memoryMiB: 100 + 40 * Math.min(minute, 3),
     diskMiB: 100 + ((20 * minute) % 64),
-  });
-  expect(findingsOf(10, at)).toEqual([]);
+  }));
+  expect(findings).toEqual([]);
 });
 
 it.each([
@@ -40,6 +40,10 @@ it('fails if a process that had to last was restarted, has ended, or was never s
 });
 
 it('holds a restarted process to the ceilings', () => {
-  const at = (minute: number) => ({ pid: Math.floor(minute), openFiles: 2_000 * (minute % 1) });
-  expect(findingsOf(10, at, [])).toEqual([expect.stringContaining('above')]);
+  const findings = findingsOf(
+    10,
+    (minute) => ({ pid: Math.floor(minute), openFiles: 2_000 * (minute % 1) }),
+    [],
+  );
+  expect(findings).toEqual([expect.stringContaining('above')]);
 });
