@@ -17,7 +17,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'this.forks.admits(sender.id, knownWrites.history, message);',
       },
     ],
-    hints: [1],
+    hints: [5],
   },
   {
     ...COMMON,
@@ -46,7 +46,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'if (epoch === undefined || slot > 0)',
       },
     ],
-    hints: [13],
+    hints: [20],
   },
   {
     ...COMMON,
@@ -109,7 +109,7 @@ export const FORKS: readonly Mutant[] = [
     id: 'O827',
     title: 'an open vote of another history is no evidence of a fork',
     expected: ['L1'],
-    plan: { features: ['forks'], replicas: 5, limits: DEFAULT_REPLICA_LIMITS },
+    plan: { features: ['forks'], replicas: 3, limits: DEFAULT_REPLICA_LIMITS },
     mutations: [
       {
         file: 'replica/forks.ts',

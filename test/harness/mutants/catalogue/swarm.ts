@@ -16,7 +16,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['memberLeases'], replicas: 3 },
-    hints: [1],
+    hints: [5],
   },
   {
     id: 'O941',
@@ -115,7 +115,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['memberLeases'], replicas: 3 },
-    hints: [5],
+    hints: [11],
   },
   {
     id: 'O948',

@@ -111,7 +111,7 @@ export class ForkWorld {
     for (const replica of side) replica.start();
     const leader = this.#director.elect(side);
     const slot = leader.host?.store.appliedUpTo ?? 0;
-    for (let left = this.#random.between(1, 4); left > 0; left -= 1) {
+    for (let left = this.#random.pick([1, 1, 2, 4]); left > 0; left -= 1) {
       this.#clients.write(leader, putOf('brief'));
       this.#director.wait(this.#random.between(1, 3));
     }
