@@ -108,7 +108,7 @@ export const FORKS: readonly Mutant[] = [
     ...COMMON,
     id: 'O827',
     title: 'an open vote of another history is no evidence of a fork',
-    expected: ['L1'],
+    expected: ['I31', 'L1'],
     plan: { features: ['forks'], replicas: 3, limits: DEFAULT_REPLICA_LIMITS },
     mutations: [
       {
@@ -117,6 +117,6 @@ export const FORKS: readonly Mutant[] = [
         replace: 'if (proposals.length > 0) return proposals;',
       },
     ],
-    hints: [5],
+    hints: [75],
   },
 ];

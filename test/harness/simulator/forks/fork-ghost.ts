@@ -46,7 +46,13 @@ export class ForkGhost extends BlindGhost {
     if (event.type === 'snapshot' && event.fact === 'installed')
       this.#probes.reached('snapshotInstalled');
     if (event.type !== 'diverged') return;
-    check(this.mayLose.includes(id), 'I31: a replica gives way only to a majority', text);
+    // That cause means that the core has seen a slot of the other history, and counted nobody.
+    const hasCounted = !text.includes('log_differs_from_leader');
+    check(
+      hasCounted && this.mayLose.includes(id),
+      'I31: a replica gives way only to a majority',
+      text,
+    );
     this.losers.add(id);
   }
 
