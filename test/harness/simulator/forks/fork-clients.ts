@@ -2,10 +2,9 @@
  * The clients of a world that forks. No model can follow two histories, so each history uses the
  * world's features under its own name, and nothing may ever show both names.
  */
-import { Buffer } from 'node:buffer';
 import type { Host } from '../../../../src/host/host.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
-import { takeBackup } from '../clients/backups.ts';
+import { takeBackup } from '../backups/taken-backup.ts';
 import { ADMIN } from '../clients/wallets.ts';
 import { check } from '../ghost/invariant.ts';
 import type { HealedWorld } from '../liveness/healed-world.ts';
@@ -21,7 +20,7 @@ export function putOf(key: string): Operation {
 }
 
 function hashOf(name: string): string {
-  return Buffer.from(name).toString('hex').padStart(64, 'f');
+  return name.charCodeAt(0).toString(16).padStart(64, 'f');
 }
 
 export class ForkClients {

@@ -4,7 +4,7 @@
  * changes of address go on beside them. A fork comes last, since it ends the usual invariants.
  */
 import { HISTORY_HASHES, levelOf } from '../../../../src/paxos/cluster-level.ts';
-import { checkBackup, takeBackup } from '../clients/backups.ts';
+import { checkBackup, takeBackup } from '../backups/taken-backup.ts';
 import type { Faults } from '../faults/faults.ts';
 import { drawMove } from '../faults/membership-changes.ts';
 import { ForkWorld } from '../forks/fork-world.ts';

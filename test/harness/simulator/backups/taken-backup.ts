@@ -1,5 +1,4 @@
 /** Takes a backup from a replica, as `GET /v1/snapshot` does, and decodes its keys. */
-import { Buffer } from 'node:buffer';
 import type { Backup } from '../../../../src/host/api.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import { isSystemKey } from '../../../../src/kv/system-records.ts';
@@ -12,7 +11,7 @@ import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check } from '../ghost/invariant.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
-import { isSameItem } from './equality.ts';
+import { isSameItem } from '../clients/equality.ts';
 
 /** The default of `timing.requestMs`. */
 const DEADLINE_MS = 5_000;
