@@ -41,6 +41,9 @@ async function filled(values: number) {
   const client = clientOf(clientsOf(cluster), victim);
   for (let at = 0; at < values; at += 1) await client.put(`large/${at}`, VALUE);
   await putSome(client, 'before/');
+  // A stop may skip its flush, but a backup waits until the state is in its files.
+  const backup = await fetch(`${victim.clientUrl}/v1/snapshot`);
+  expect((await backup.arrayBuffer()).byteLength).toBeGreaterThan(values * VALUE.length);
   await victim.stop();
   victim.environment = badSectors();
   await cluster.start();
