@@ -173,7 +173,7 @@ export class Forks {
   #forkSlot(epoch: Epoch, lineage: Lineage): Slot | undefined {
     const comparison = compareLineages(this.#compared, lineage);
     if (comparison.type === 'forked') return comparison.slot;
-    // A later epoch in a log that is no longer proves a fork that lineages may not reach back to.
+    // In one history, a later epoch has a longer log. This finds forks older than the lineages.
     const { learner, membership } = this.#options.core();
     return epoch > membership.epoch && lineage.slot <= learner.chosenUpTo
       ? lineage.slot
