@@ -5,6 +5,7 @@ import type { Epoch } from '../paxos/membership.ts';
 import { readVotedCommand } from '../storage/log/log-evidence.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 import type { Held } from './evidence.ts';
+import { refuseForks } from './forked-survivors.ts';
 import type { ReadSurvivor, SurvivorsRead } from './survivors.ts';
 import { judge, mayHaveChosenMore, type SlotVerdict } from './verdicts.ts';
 
@@ -26,6 +27,7 @@ export interface Plan {
 
 export function planRecovery(read: SurvivorsRead, options: { readonly pastLost: boolean }): Plan {
   const { evidence, survivors } = read;
+  refuseForks(survivors);
   const verdicts = [...judge(evidence)];
   const lost = verdicts.findIndex(({ verdict }) => verdict === 'lost');
   const lastTaken = verdicts.findLastIndex(({ taken }) => taken !== undefined);

@@ -39,6 +39,7 @@ export interface StateSummary {
   /** Slot of the last snapshot installed from a peer. The log may lack slots up to this one. */
   readonly base: Slot;
   readonly membership: Membership | undefined;
+  readonly lineage: StateMeta['lineage'];
 }
 
 /**
@@ -72,8 +73,8 @@ export async function openCopy(
 export function readStateSummary(database: Database): StateSummary | undefined {
   const stored = storedMeta(database);
   if (stored === undefined) return undefined;
-  const { appliedUpTo, base, membership } = stored.meta;
-  return { identity: stored.identity, appliedUpTo, base, membership };
+  const { appliedUpTo, base, lineage, membership } = stored.meta;
+  return { identity: stored.identity, appliedUpTo, base, lineage, membership };
 }
 
 /** Reads a state's metadata in either storage format; `undefined` if missing or unreadable. */

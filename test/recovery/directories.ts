@@ -121,7 +121,7 @@ export async function writeDirectory(root: string, written: Written): Promise<st
       if (record.type === 'accepted') last.set(record.slot, record.command);
     }
     const state = await openKind(written.kind ?? 'the engine', directory.state, identity);
-    const replay = new Replay(state, 2);
+    const replay = new Replay(state, genesis.level ?? 2);
     for (let slot = 1; slot <= appliedUpTo; slot += 1) {
       const command = last.get(slot);
       if (command === undefined) throw new Error(`nothing in slot ${slot}`);

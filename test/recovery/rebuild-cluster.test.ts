@@ -292,7 +292,7 @@ describe.each(KINDS)('from %s, which was set aside because one record is damaged
     expect(made).toMatchObject({ appliedUpTo: 3, revision: FIRST });
     const said = summaryLines(plan, read).join('\n');
     expect(said).toContain(
-      'slot 3, revision 3. It is damaged, but no intact state or log goes as far. 1 damaged record is',
+      'slot 3, revision 3. It is damaged, but no intact state or log goes as far. At least 1 damaged record is',
     );
     expect(said).toMatch(/left out: damaged record: the item of key "key 2"/);
     await openNew(dataDir, (store) => {

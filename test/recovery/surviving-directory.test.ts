@@ -11,6 +11,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { notice } from '../../src/notices/notice.ts';
+import { planRecovery } from '../../src/recovery/plan.ts';
 import { openScratch } from '../../src/recovery/scratch-directory.ts';
 import { judge } from '../../src/recovery/verdicts.ts';
 import { stateNumberText } from '../../src/storage/directory/directory-files.ts';
@@ -46,10 +47,8 @@ function directory(more: Partial<Written> = {}): Promise<string> {
 }
 
 async function verdictsOf(...roots: readonly string[]): Promise<readonly string[]> {
-  const { evidence } = await readAll(roots);
-  return [...judge(evidence)].map(({ from, upTo, verdict, reason }) =>
-    [from, upTo, verdict, reason].join(' '),
-  );
+  const { verdicts } = planRecovery(await readAll(roots), { pastLost: false });
+  return verdicts.map(({ from, upTo, verdict, reason }) => [from, upTo, verdict, reason].join(' '));
 }
 
 async function problemsOf(...roots: readonly string[]): Promise<readonly string[]> {
@@ -98,6 +97,35 @@ describe('directories that do not belong together', () => {
     );
     const copy = await directory();
     await expect(readAll([await directory(), copy])).rejects.toThrow('Name only one');
+  });
+
+  const forked = (round: number, more: Partial<Written>) =>
+    directory({
+      id: 2,
+      batches: FOUR.batches.with(2, [accepted(3, put('k', 'B'), round)]),
+      ...more,
+    });
+
+  test.each([
+    ['both have applied the slot', { appliedUpTo: 3 }],
+    ['one has no state', { appliedUpTo: 0 }],
+    ['one has only voted, in a higher ballot', { chosenUpTo: 2 }],
+  ])('are refused if their histories differ, and %s', async (_, more) => {
+    const roots = [await directory({ appliedUpTo: 3 }), await forked(2, more)];
+    await expect(verdictsOf(...roots)).rejects.toThrow(`${roots.join(' and ')} differ at slot 3`);
+  });
+
+  test.each([2, 3])('are refused if a snapshot contradicts a state at slot %i', async (slot) => {
+    const genesis = { ...genesisOf(IDS), level: 6 };
+    const snapshot = await directory({ genesis, appliedUpTo: 3 });
+    rmSync(join(snapshot, 'log'), { recursive: true });
+    const other = await forked(2, { genesis, appliedUpTo: slot });
+    await expect(verdictsOf(snapshot, other)).rejects.toThrow('different histories');
+  });
+
+  test('are not those that differ in a vote which a higher ballot has overruled', async () => {
+    const overruled = await directory({ chosenUpTo: 2 });
+    expect(await verdictsOf(overruled, await forked(2, {}))).toContain('3 3 certain known');
   });
 
   test('are refused if one is missing, cannot be identified, or has a newer format', async () => {

@@ -122,8 +122,8 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
   }
   refuseMixedDirectories(directories);
   const read = await readSurvivors(directories);
-  const plan = planRecovery(read, { pastLost: options.pastLost === true });
   for (const survivor of read.survivors) print(survivorLines(survivor, read));
+  const plan = planRecovery(read, { pastLost: options.pastLost === true });
   print([...slotLines(plan, options.slots === true), ...summaryLines(plan, read)]);
   if (options.backup !== undefined) {
     const paths = { file: options.backup, scratch: join(scratch.path, 'new') };

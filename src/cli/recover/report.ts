@@ -124,8 +124,8 @@ function certaintyOf(leftOut: SurvivorsRead['leftOut']): string {
   const records =
     leftOut.length === 1 ? '1 damaged record is' : `${leftOut.length} damaged records are`;
   return (
-    `It is damaged, but no intact state or log goes as far. ${records} left out; others may be ` +
-    'missing or outdated'
+    `It is damaged, but no intact state or log goes as far. At least ${records} left out; ` +
+    'others may be missing or outdated'
   );
 }
 
