@@ -206,6 +206,8 @@ export class Session {
       if (error.outcome === 'unknown') {
         throw await this.#unknown(error, { check, takesKey: 'idempotencyKey' in write });
       }
+      // The exit status cannot tell such refusals apart.
+      if (this.isJson && error.reasonCode !== undefined) this.out.json(error.problem);
       throw failureOf(error, undone);
     }
   }

@@ -241,6 +241,8 @@ export const CATALOGUE = {
   rejoining_without_data:
     'this data directory is outdated: replica {replica} has another one in epoch {epoch}. The replica will rejoin without its data, and keep that in {folder} until you delete it',
   rejoin_refused: 'replica {replica} cannot rejoin: {cause}',
+  rejoin_lacks_voters:
+    'the quorums need {needed} voters, and only {able} answer; start the others or, if a quorum needs every voter, run "synod members replace"',
   address_unreached:
     'no peer has reached this process at the address of its member. Start the other replicas; if the address has changed, run "synod members move"; if this data directory is a copy, stop this process',
   divergence_found: 'diverged: {cause}; setting its data aside, and fetching the state from a peer',

@@ -132,7 +132,7 @@ describe.skipIf(!hasBrowser)('undo', () => {
     const actions = [{ op: 'deletePrefix', prefix: 'full/a/' }, ...puts];
     const { revision } = await store.kv.txn(`{"then":${JSON.stringify(actions)}}`);
     const view = await openUndo('full/', revision);
-    await view.sees('etcd lock or election that was released');
+    await view.sees('etcd lock or election, which its owner must take again');
     await view.press('Set back 900 keys');
     await view.sees('Restored 300 keys. Deleted 600 keys. Left 1 key alone.');
     expect((await store.kv.count({ prefix: 'full/' })).count).toBe(300);

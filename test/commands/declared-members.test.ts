@@ -127,3 +127,21 @@ test('a preferred voter takes over without a failed write, and a restore drops p
     );
   }
 });
+
+test('with quorums 3 1, the CLI tells what works without a third voter', async () => {
+  const cluster = await startCluster({ replicas: 3 });
+  const { clientUrl, id } = await cluster.leader();
+  const preferred = id === 3 ? 2 : 3;
+  const synod = new SynodCommand([clientUrl]);
+  await synod.output('quorums', 'set', '3', '1');
+  for (const one of [id, preferred]) await synod.output('members', 'priority', `${one}`, '10');
+  await synod.output('leader', 'transfer', `${id}`);
+  expect(await synod.output('leader', 'transfer')).toBe(`replica ${preferred} leads\n`);
+  await cluster.replica(6 - id - preferred).kill();
+  const says = async () => (await synod.run(['status'])).stderr.match(/2 of 3 .*/)?.[0];
+  expect(await waitFor(says, { what: 'a missing voter', limitMs: LIMIT_MS })).toContain(
+    'the cluster serves, but can elect no new leader',
+  );
+  const { status, stdout } = await synod.run(['leader', 'transfer', `${id}`, '--json']);
+  expect([status, JSON.parse(stdout).reasonCode.code]).toEqual([1, 'election_impossible']);
+});

@@ -65,12 +65,15 @@
  *   (test/replica/membership/election-check.test.ts).
  * - A rejoin changed the quorum sizes, and a promotion could lower that of phase 1
  *   (test/replica/membership/rejoin-settings.test.ts).
+ * - `synod status` reported an outage if only elections were impossible, `leader transfer` ignored
+ *   priorities, and `--json` printed no refusal (test/commands/declared-members.test.ts).
  * - A recorded request between replicas was carried out again (test/transport/replay-guard.test.ts).
  *
  * Results of 0.6.0 in repairs:
  * - `recover` and restores kept records that contradicted each other, and revoked rights
  *   (test/recovery/damaged-records.test.ts). `verify --replay` passed such a state
  *   (test/processes/unsound-state.test.ts).
+ * - `recover` mixed the histories of a fork (test/recovery/surviving-directory.test.ts).
  * - `undo` and `rollback` brought released etcd locks back, and stopped at a full quota
  *   (test/cli/undo-features.test.ts).
  *

@@ -1,12 +1,14 @@
 /** Fetches and summarizes the cluster status that the replicas report. */
 import { reliableSpare, type Unready } from '../../client/member-readiness.ts';
-import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
+import type { ClusterStatus, MemberReport, Quorums } from '../../client/routes/cluster.ts';
 import { SynodError } from '../../client/client.ts';
 import { type Notice, textsOf } from '../../notices/notice.ts';
 import { warningsIn } from '../../notices/older-replicas.ts';
 import { CommandError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 
+/** Maximum healthy lag, in slots. Beyond it a replica is slow to serve reads or to take over. */
+export const MAX_LAG = 1000;
 const ASK_MS = 1_000;
 /** Exceeds the time that a replica waits for the reports of its peers. */
 const REPORTS_MS = 3_000;
@@ -109,6 +111,8 @@ export interface Voters {
   readonly answering: number;
   /** How many more voters can fail. Negative when the cluster has lost its quorum. */
   readonly spare: number;
+  /** Whether they are enough for writes, if not for an election. */
+  readonly canWrite: boolean;
 }
 
 /** Counts voters against the cluster's configured quorums, which need not be majorities. */
@@ -119,37 +123,41 @@ export async function countVoters(
 ): Promise<Voters> {
   const voters = view.members.filter(({ role }) => role === 'voter');
   const answering = voters.filter(({ reachable }) => reachable).length;
-  const needed = (await largestQuorum(session, view)) ?? Math.floor(voters.length / 2) + 1;
-  return { all: voters.length, answering, spare: reliableSpare(answering - needed, view, unready) };
+  const majority = Math.floor(voters.length / 2) + 1;
+  const { phase1 = majority, phase2 = majority } =
+    view.quorums ?? (await askQuorums(session, view)) ?? {};
+  const spare = reliableSpare(answering - Math.max(phase1, phase2), view, unready);
+  return { all: voters.length, answering, spare, canWrite: answering >= phase2 };
 }
 
-/**
- * Returns the larger of the two Paxos quorum sizes, read from a dry run of a leader transfer.
- * Returns `undefined` if the dry run fails or there is no leader.
- */
-async function largestQuorum(session: Session, view: ClusterStatus): Promise<number | undefined> {
+/** Version 0.1.0 tells its quorums only in a dry run, which needs a leader. */
+async function askQuorums(session: Session, view: ClusterStatus): Promise<Quorums | undefined> {
   if (view.leader === null) return undefined;
   try {
     const report = await session.client.cluster.moveLeader(view.leader, {
       dryRun: true,
       timeoutMs: ASK_MS,
     });
-    return 'before' in report
-      ? Math.max(report.before.quorums.phase1, report.before.quorums.phase2)
-      : undefined;
+    return 'before' in report ? report.before.quorums : undefined;
   } catch {
     return undefined;
   }
 }
 
-export function votersSentence({ all, answering, spare }: Voters, view: ClusterStatus): string {
+export function votersSentence(
+  { all, answering, canWrite, spare }: Voters,
+  view: ClusterStatus,
+): string {
   // A starting replica has no member list yet, so report what it is waiting for.
   if (all === 0) return `Replica ${view.replica} does not serve: ${view.reasons.join('; ')}.`;
   const count = `${answering} of ${all} ${all === 1 ? 'voter answers' : 'voters answer'}`;
   if (spare < 0) {
     const missing = spare === -1 ? 'one more voter' : `${-spare} more voters`;
-    return `${count}: the cluster does not serve until ${missing} can be reached.`;
+    const state =
+      canWrite && view.leader !== null ? 'serves, but can elect no new leader' : 'does not serve';
+    return `${count}: the cluster ${state} until ${missing} can be reached.`;
   }
+  if (view.leader === null) return `${count}: the cluster does not serve until it has a leader.`;
   if (all === 1) return `${count}: the cluster serves, without a copy of its data.`;
   if (spare === 0) return `${count}: the cluster serves, and can lose no more.`;
   return `${count}: the cluster serves, and can lose ${spare === 1 ? 'one' : spare} more.`;

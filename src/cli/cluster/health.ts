@@ -11,6 +11,7 @@ import {
   bestOf,
   countVoters,
   distinct,
+  MAX_LAG,
   reportsFrom,
   viewFrom,
   votersSentence,
@@ -23,8 +24,6 @@ interface Check {
   readonly detail: string;
 }
 
-/** Maximum healthy lag, in slots. Beyond it a replica is slow to serve reads or to take over. */
-const MAX_LAG = 1000;
 /** The versions that neither give nor relay reports. */
 const NO_REPORTS = /^0\.[1-3]\./;
 

@@ -3,7 +3,7 @@ import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { viewCluster } from './cluster-view.ts';
+import { MAX_LAG, viewCluster } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
 
 export async function leader({ session }: Call<object>): Promise<void> {
@@ -29,11 +29,13 @@ export async function transfer({ args, options, session }: Call<ChangeOptions>):
   for (const warning of moved.warnings ?? []) session.out.note(`Warning: ${warning}`);
 }
 
-/** Picks the next leader: the other reachable voter that has applied the most slots. */
+/** Picks the next leader: another reachable voter, by priority and then by applied slots. */
 function successorIn({ leader: id, members }: ClusterStatus): number {
+  const rank = ({ lag, priority = 0 }: (typeof members)[number]): number =>
+    lag <= MAX_LAG ? priority : 0;
   const [successor] = members
     .filter((member) => member.id !== id && member.role === 'voter' && member.reachable)
-    .toSorted((one, other) => other.appliedUpTo - one.appliedUpTo);
+    .toSorted((one, other) => rank(other) - rank(one) || other.appliedUpTo - one.appliedUpTo);
   if (successor !== undefined) return successor.id;
   throw new CommandError(EXIT.failed, 'no other voter can be reached, so none can lead');
 }

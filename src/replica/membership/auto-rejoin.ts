@@ -6,11 +6,11 @@
  * quorum of the current voters, without that member, has applied its log. With a majority lost
  * there is no such quorum, and nothing is replaced.
  */
-import { notice, refusal } from '../../notices/notice.ts';
+import { type Notice, notice, refusal } from '../../notices/notice.ts';
 import { reasonIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { isPhase1Quorum, isPhase2Quorum, type Member } from '../../paxos/membership.ts';
+import type { Member } from '../../paxos/membership.ts';
 import type { Probed } from '../../transport/membership-request.ts';
 import type { Network } from '../../transport/network.ts';
 import type { Loop } from '../loop.ts';
@@ -83,26 +83,30 @@ export class AutoRejoin {
 
   #readmit({ id, incarnation }: Member, probed: Probed, absence: Absence): void {
     const { change, loop, membershipRequests, observe, peers } = this.#options;
-    const { role } = loop.core;
+    const { membership, role } = loop.core;
     if (role.name !== 'leader' || !change.isIdle || peers.isReachable(id)) return;
     absence.logEnd ??= role.nextSlot - 1;
-    if (!this.#hasQuorumApplied(absence.logEnd)) return;
+    const report = (cause: Notice): void => {
+      if (cause.text === absence.refusal) return;
+      absence.refusal = cause.text;
+      observe(refusal(notice('rejoin_refused', { replica: id, cause })));
+    };
+    const needed = Math.max(membership.quorums.phase1, membership.quorums.phase2);
+    const able = this.#votersAt(0);
+    if (able < needed) return report(notice('rejoin_lacks_voters', { needed, able }));
+    if (this.#votersAt(absence.logEnd) < needed) return;
     const order = { type: 'readmit', id, from: incarnation, to: probed.incarnation } as const;
     const request = { order, dryRun: false, remainingMs: DEADLINE_MS };
     membershipRequests.executeProbed(request, probed, (outcome) => {
-      if (outcome.type !== 'refused' || outcome.reason === absence.refusal) return;
-      absence.refusal = outcome.reason;
-      observe(refusal(notice('rejoin_refused', { replica: id, cause: reasonIn(outcome) })));
+      if (outcome.type === 'refused') report(reasonIn(outcome));
     });
   }
 
-  #hasQuorumApplied(slot: Slot): boolean {
+  /** Counts the voters that answer, and have applied this slot. */
+  #votersAt(slot: Slot): number {
     const { loop, peers } = this.#options;
-    const { membership } = loop.core;
-    const upToDate = peers
+    return peers
       .members(loop.core)
-      .filter((one) => one.reachable && one.role === 'voter' && one.appliedUpTo >= slot);
-    const ids = new Set(upToDate.map(({ id }) => id));
-    return isPhase1Quorum(membership, ids) && isPhase2Quorum(membership, ids);
+      .filter((one) => one.reachable && one.role === 'voter' && one.appliedUpTo >= slot).length;
   }
 }

@@ -214,6 +214,8 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   rejoining_without_data:
     '数据目录已过时：副本 {replica} 在纪元 {epoch} 使用的是另一个目录。该副本将重新加入集群，旧数据保留在 {folder}，需手动删除',
   rejoin_refused: '副本 {replica} 无法重新加入：{cause}',
+  rejoin_lacks_voters:
+    '法定人数需要 {needed} 个投票成员，但只有 {able} 个有响应。请启动其余成员；如果法定人数要求全部投票成员，请运行“synod members replace”',
   address_unreached:
     '尚无其他副本通过成员地址连接到该进程。请启动其他副本；如果地址已变更，请运行“synod members move”；如果该数据目录是复制品，请停止该进程',
   divergence_found: '数据不一致：{cause}；已隔离本地数据，正在从其他副本获取状态数据',

@@ -76,3 +76,22 @@ test.each([undefined, '0.6.0'])('settings outlast a restart of all in a rejoin (
   world.runMs(2_000);
   expect(membership()).toMatchObject({ members, quorums });
 });
+
+test('a leader says once why a member cannot rejoin while a quorum needs every voter', () => {
+  const world = new CalmWorld(3, {}, 0, undefined, { autoRejoin: true }).start();
+  world.order({ type: 'quorums', quorums: { phase1: 3, phase2: 1 } });
+  const [lost = 0] = world.followers;
+  const reasons: unknown[] = [];
+  const reader = world.host(world.leader).events();
+  const pull = (): void =>
+    reader.pull((events = []) => {
+      for (const { event } of events) if (event.type === 'refused') reasons.push(event.reasonCode);
+      pull();
+    });
+  pull();
+  world.replica(lost).loseDisk();
+  world.replica(lost).start();
+  world.runMs(10_000);
+  const cause = { code: 'rejoin_lacks_voters', values: { needed: 3, able: 2 } };
+  expect(reasons).toMatchObject([{ code: 'rejoin_refused', values: { replica: lost, cause } }]);
+});

@@ -31,7 +31,7 @@ const LINES = {
   conflict: ['skip', 'it has changed again'],
   ended: ['skip', 'its lease or TTL has ended'],
   leased: ['skip', 'a live lease holds it'],
-  released: ['skip', 'it belongs to an etcd lock or election that was released'],
+  released: ['skip', 'it belongs to an etcd lock or election, which its owner must take again'],
   forbidden: ['skip', 'this token may not attach its lease'],
   tooLarge: ['skip', 'it exceeds the size limits'],
 } as const;
