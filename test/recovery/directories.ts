@@ -28,6 +28,9 @@ import {
 } from '../../src/storage/directory/data-directory.ts';
 import { genesisText, identityText } from '../../src/storage/directory/directory-files.ts';
 import { writeDurableFile } from '../../src/storage/directory/durable-file.ts';
+import { continueWith } from '../../src/storage/directory/new-state.ts';
+import { Engine } from '../../src/storage/engine/engine.ts';
+import { lineageAfter, type StoredLineage } from '../../src/storage/state/lineage.ts';
 import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
 import { append, flush, noteBase, openLog, write } from '../storage/calls.ts';
 import { flipIn, type Kind, openKind } from '../storage/state-kinds.ts';
@@ -121,12 +124,16 @@ export async function writeDirectory(root: string, written: Written): Promise<st
       if (record.type === 'accepted') last.set(record.slot, record.command);
     }
     const state = await openKind(written.kind ?? 'the engine', directory.state, identity);
-    const replay = new Replay(state, genesis.level ?? 2);
+    const replay = new Replay(state, 2);
+    let lineage: StoredLineage | undefined;
     for (let slot = 1; slot <= appliedUpTo; slot += 1) {
       const command = last.get(slot);
       if (command === undefined) throw new Error(`nothing in slot ${slot}`);
       await replay.apply(slot, command);
+      lineage = lineageAfter(lineage, slot, command);
     }
+    if (genesis.level === 6 && state instanceof Engine)
+      continueWith(state, { ...state.meta, lineage });
     if (appliedUpTo > 0) await flush(state);
   });
   return root;
