@@ -158,6 +158,21 @@ test('a profile is read and checked again when S3 rejects its keys', async () =>
 });
 
 test.for([
+  [401, 'Unauthorized'],
+  [401, ''],
+  [403, 'AccessDenied'],
+] as const)('new keys are read after %i %s', async ([status, code]) => {
+  const { signer, write } = await machine({
+    s3: (asked) => (signerOf(asked) === 'new' ? undefined : refusal(status, code)),
+  });
+  write('credentials', `[default]\n${keys('old')}`);
+  const store = await openS3({});
+  await expect(store.has('a')).rejects.toThrow(`${status}`);
+  write('credentials', `[default]\n${keys('new')}`);
+  expect(await signer(store)).toBe('new');
+});
+
+test.for([
   ['S3 needs credentials', '', {}],
   ['no profile "typo"', `[default]\n${keys('a')}`, { AWS_PROFILE: 'typo' }],
   ['requires AWS_ROLE_ARN', '', { AWS_WEB_IDENTITY_TOKEN_FILE: 'token' }],

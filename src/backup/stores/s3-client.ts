@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import type { XmlElement } from '@rgrove/parse-xml';
 import { AwsV4Signer } from 'aws4fetch';
 import type { Dispatcher } from 'undici';
@@ -100,10 +101,18 @@ export class S3Client {
         this.#url = virtualUrl;
         return this.#sendSigned(wanted, used);
       }
-      const fresh = BAD_CREDENTIALS.test(error.code) ? await this.#credentials.renew() : used;
-      if (fresh === used) throw error;
+      const fresh = await this.#credentialsAfter(error, used);
+      if (isDeepStrictEqual(fresh, used)) throw error;
       return this.#sendSigned(wanted, fresh);
     }
+  }
+
+  /** Many servers answer a revoked key like a missing right, or without any code. */
+  async #credentialsAfter({ code, httpStatus }: S3Error, used: Credentials): Promise<Credentials> {
+    if (BAD_CREDENTIALS.test(code)) return this.#credentials.renew();
+    if (httpStatus !== 401 && httpStatus !== 403) return used;
+    // If the keys are not the cause, a failure to read them must not hide it.
+    return this.#credentials.renew().catch(() => used);
   }
 
   async #sendSigned(wanted: S3Request, credentials: Credentials): Promise<S3Response> {

@@ -61,6 +61,7 @@ function adviceFor(
     const target = textOf(xml, 'Endpoint') || String(headers['location'] ?? 'another server');
     return [`the redirect to ${target} was not followed: check AWS_REGION and AWS_ENDPOINT_URL`];
   }
+  if (status === 401 && code === '') return [`check ${credentials.name}, and AWS_ENDPOINT_URL`];
   if (code === '') return ['check AWS_ENDPOINT_URL'];
   if (code === 'AuthorizationHeaderMalformed') return ["set AWS_REGION to the bucket's region"];
   if (code === 'NoSuchBucket') return ['create the bucket, or check its name and AWS_ENDPOINT_URL'];
@@ -70,7 +71,7 @@ function adviceFor(
     return ['set AWS_S3_ADDRESSING_STYLE=virtual, with a host name in AWS_ENDPOINT_URL'];
   if (code.startsWith('KMS') || /kms:|KMS/.test(textOf(xml, 'Message')))
     return ['the KMS key must be enabled, and allow kms:GenerateDataKey and kms:Decrypt'];
-  if (BAD_CREDENTIALS.test(code)) return [`check ${credentials.name}`];
+  if (status === 401 || BAD_CREDENTIALS.test(code)) return [`check ${credentials.name}`];
   if (!code.includes('AccessDenied')) return [];
   const rights = `check ${credentials.name}, and the rights to list, read, write and delete there`;
   if (method !== 'PUT' && method !== 'POST') return [rights];
