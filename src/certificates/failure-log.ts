@@ -77,6 +77,8 @@ function handshakeAdvice(code: string, settings: string): string {
     return `it hangs up, probably because it rejects the certificate of this port; ${check}`;
   }
   if (code.includes('TIMEOUT')) return 'it does not finish in time; check the network';
+  if (code.includes('UNSUPPORTED_PROTOCOL'))
+    return 'its version of TLS is older than tls.minVersion allows';
   if (code.includes('APPLICATION_PROTOCOL')) {
     return 'it asks for a protocol that this port does not speak; gRPC needs the etcd port';
   }

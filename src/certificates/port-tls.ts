@@ -12,6 +12,7 @@ export interface PortTlsSettings extends CertificateFiles {
   readonly requireCertificate: boolean;
   /** Whether the port also takes connections without TLS. */
   readonly allowPlainText: boolean;
+  readonly minVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined;
 }
 
 export class PortTls {
@@ -40,7 +41,7 @@ export class PortTls {
   get context(): SecureContextOptions {
     const { ca, cert, key } = this.#certificate;
     const trusted = ca === undefined ? {} : { ca, allowPartialTrustChain: true };
-    return { cert, key, minVersion: 'TLSv1.2', ...trusted };
+    return { cert, key, minVersion: this.#settings.minVersion ?? 'TLSv1.2', ...trusted };
   }
 
   replace(settings: PortTlsSettings, certificate: PortCertificate): void {

@@ -132,6 +132,10 @@ function portTlsSchema(whom: string) {
 }
 
 const tlsSchema = z.strictObject({
+  minVersion: z
+    .enum(['TLSv1.2', 'TLSv1.3'])
+    .default('TLSv1.2')
+    .describe('lowest version of TLS on all ports'),
   client: portTlsSchema('clients'),
   peer: portTlsSchema('the other replicas'),
 });

@@ -40,7 +40,11 @@ export interface FileSettings {
   readonly previousSecretFile?: string;
   readonly adminTokenFile?: string;
   readonly allowedHosts?: readonly string[];
-  readonly tls?: { readonly client?: PortTls; readonly peer?: PortTls };
+  readonly tls?: {
+    readonly minVersion?: 'TLSv1.2' | 'TLSv1.3';
+    readonly client?: PortTls;
+    readonly peer?: PortTls;
+  };
   readonly quorums?: { readonly phase1?: number; readonly phase2?: number };
   readonly mayFound?: boolean;
   readonly autoRejoin?: boolean;

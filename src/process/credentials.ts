@@ -232,8 +232,9 @@ export class Credentials {
     const wanted = this.#files.tls[port];
     if (current === undefined || wanted === undefined) return;
     const { tls } = current;
-    // `requireCertificate` keeps its value from startup; changing it needs a restart.
-    const settings = { ...wanted, requireCertificate: tls.settings.requireCertificate };
+    // These keep their values from startup; changing them needs a restart.
+    const { minVersion, requireCertificate } = tls.settings;
+    const settings = { ...wanted, minVersion, requireCertificate };
     if (settings.requireCertificate && settings.caFile === undefined) {
       const problem = `tls.${port}.caFile: is needed until a restart ends requireCertificate`;
       return this.#refuse(port, `${problem}; the port keeps its certificate`);

@@ -49,7 +49,7 @@ function fixedPartOf({ adminToken, config, secrets }: RunnableConfig): object {
     adminTokenFile: undefined,
     'the admin token': adminToken,
     log: { ...config.log, level: undefined },
-    tls: { client, peer },
+    tls: { ...config.tls, client, peer },
   };
 }
 

@@ -26,8 +26,9 @@ export async function openTls(config: Config): Promise<TlsOpened> {
   const ports: Partial<Record<Port, TriedTls>> = {};
   const problems: string[] = [];
   for (const port of PORTS) {
-    const settings = config.tls[port];
-    if (settings === undefined) continue;
+    const own = config.tls[port];
+    if (own === undefined) continue;
+    const settings = { ...own, minVersion: config.tls.minVersion };
     const read = readCertificate(`tls.${port}`, settings);
     if (read.type === 'refused') problems.push(read.problem);
     else ports[port] = await tryTls(port, new PortTls(settings, read.certificate));
