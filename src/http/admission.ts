@@ -54,7 +54,8 @@ function beginTrace({ context, request, response, routing }: Arrived): RequestTr
   if (context.tracer === undefined || route === undefined || route.spec.isProbe === true)
     return traceOf(parent, undefined);
   const { method = route.method } = request;
-  const span = context.tracer.start({ port: 'client', method, route: route.path }, parent);
+  const scheme = 'encrypted' in request.socket ? 'https' : 'http';
+  const span = context.tracer.start({ port: 'client', method, route: route.path, scheme }, parent);
   if (span !== undefined)
     response.once('close', () => span.end(response.headersSent ? response.statusCode : undefined));
   return traceOf(parent, span);

@@ -54,7 +54,11 @@ test('both ports export requests with their steps, and audit their trace ids', a
   await eventually(async () => (await fetch(key, { headers, ...PUT })).ok);
   const steps = ['batch', 'log sync', 'replicate', 'apply'];
   const put = await traced(key, PUT);
-  expect(await spansOf(collector, put)).toMatchObject({ name: 'PUT /v1/kv/{key}', steps });
+  expect(await spansOf(collector, put)).toMatchObject({
+    name: 'PUT /v1/kv/{key}',
+    'url.scheme': 'http',
+    steps,
+  });
   expect(await spansOf(collector, await traced(key))).toMatchObject({ steps: ['confirm read'] });
   const refused = await traced(key, PUT, 'hidden-but-wrong');
   expect(await spansOf(collector, refused)).toMatchObject({ 'http.response.status_code': 401 });
@@ -75,10 +79,13 @@ test('both ports export requests with their steps, and audit their trace ids', a
   expect(await spansOf(collector, grpc)).toMatchObject({
     name: 'etcdserverpb.KV/Put',
     'rpc.grpc.status_code': 0,
+    'rpc.status_code': 'OK',
+    'rpc.system.name': 'grpc',
     steps,
   });
   for (const id of [put, refused, grpc])
     await eventually(() => new RegExp(`"audit":true.*"traceId":"${id}"`).test(replica.wholeLog()));
+  expect(collector.exports.at(-1)?.resource['service.instance.id']).toMatch(/^\w{32}-1$/);
   expect(collector.exports[0]?.request.headers['content-encoding']).toBe('gzip');
   expect(collector.exports.filter(({ body }) => body.includes('hidden'))).toEqual([]);
 });

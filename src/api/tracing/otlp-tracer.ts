@@ -48,7 +48,8 @@ const REJECTION = z.object({
 });
 
 export class OtlpTracer implements Tracer {
-  readonly tracer: SdkTracer;
+  /** The server sets this. A replica has no cluster until it has founded or joined one. */
+  clusterId: () => string | undefined = () => undefined;
   readonly metrics: MetricTable = {
     synod_dropped_spans_total: counter(
       'Spans that were lost, because the export failed, was rejected, or had a full queue.',
@@ -56,7 +57,8 @@ export class OtlpTracer implements Tracer {
     ),
   };
   readonly #options: OtlpTracerOptions;
-  readonly #provider: TracerProvider;
+  readonly #processor: BatchSpanProcessor;
+  #current: { readonly clusterId: string; readonly tracer: SdkTracer } | undefined;
   /** Node's own lookup would take a thread from the disk while the DNS server is silent. */
   readonly #addresses = new AddressBook({ find: new NameLookup().find, timers: SYSTEM_TIMERS });
   readonly #warnedAtMs = { queue: -Infinity, export: -Infinity };
@@ -66,30 +68,39 @@ export class OtlpTracer implements Tracer {
   #isFailing = false;
 
   constructor(options: OtlpTracerOptions) {
-    const { replicaId, settings, version } = options;
+    const { settings } = options;
     this.#options = options;
-    const resource = resourceFromAttributes({
-      'service.name': 'synod',
-      'service.version': version,
-      'service.instance.id': `${replicaId}`,
-      ...settings.resource,
-    });
-    const processor = new BatchSpanProcessor({
+    this.#processor = new BatchSpanProcessor({
       exporter: this.#exporter(settings),
       maxQueueSize: settings.queueSpans,
       maxExportBatchSize: settings.batchSpans,
       scheduledDelayMillis: settings.delayMs,
       exportTimeoutMillis: settings.batchTimeoutMs,
     });
-    this.#provider = new TracerProvider({
-      resource: defaultResource().merge(resource),
-      sampler: samplerOf(settings.sampler),
-      spanProcessors: [processor],
-    });
-    this.tracer = this.#provider.getTracer('synod', version);
     onRejection((spans, reason) =>
       this.#drop(spans, 'export', `the collector rejected them (${reason}). See its log`),
     );
+  }
+
+  /** A provider's resource cannot change, so a new one follows when the cluster becomes known. */
+  get tracer(): SdkTracer {
+    const clusterId = this.clusterId() ?? 'none';
+    if (this.#current?.clusterId === clusterId) return this.#current.tracer;
+    const { replicaId, settings, version } = this.#options;
+    const resource = resourceFromAttributes({
+      'service.name': 'synod',
+      'service.version': version,
+      'service.instance.id': `${clusterId}-${replicaId}`,
+      'synod.replica.id': `${replicaId}`,
+      ...settings.resource,
+    });
+    const provider = new TracerProvider({
+      resource: defaultResource().merge(resource),
+      sampler: samplerOf(settings.sampler),
+      spanProcessors: [this.#processor],
+    });
+    this.#current = { clusterId, tracer: provider.getTracer('synod', version) };
+    return this.#current.tracer;
   }
 
   start(request: TracedRequest, parent: TraceParent | undefined): RequestSpan | undefined {
@@ -109,7 +120,7 @@ export class OtlpTracer implements Tracer {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise((done) => (timer = setTimeout(done, this.#isFailing ? 0 : waitMs)));
     // The exporter's callback logs a failure.
-    await Promise.race([late, this.#provider.shutdown().catch(() => undefined)]);
+    await Promise.race([late, this.#processor.shutdown().catch(() => undefined)]);
     clearTimeout(timer);
     this.#addresses.close();
   }

@@ -26,6 +26,25 @@ interface TimedStep {
 export const MAX_STEPS = 32;
 /** The gRPC codes that OpenTelemetry's conventions count as errors of the server. */
 const SERVER_ERRORS: ReadonlySet<number> = new Set([2, 4, 12, 13, 14, 15]);
+const GRPC_STATUSES = [
+  'OK',
+  'CANCELLED',
+  'UNKNOWN',
+  'INVALID_ARGUMENT',
+  'DEADLINE_EXCEEDED',
+  'NOT_FOUND',
+  'ALREADY_EXISTS',
+  'PERMISSION_DENIED',
+  'RESOURCE_EXHAUSTED',
+  'FAILED_PRECONDITION',
+  'ABORTED',
+  'OUT_OF_RANGE',
+  'UNIMPLEMENTED',
+  'INTERNAL',
+  'UNAVAILABLE',
+  'DATA_LOSS',
+  'UNAUTHENTICATED',
+];
 
 export class RecordedRequest implements RequestSpan {
   readonly #recorder: Recorder;
@@ -88,15 +107,26 @@ export class RecordedRequest implements RequestSpan {
   #setStatus(status: number): void {
     const isHttp = this.#port === 'client';
     this.#span.setAttribute(isHttp ? 'http.response.status_code' : 'rpc.grpc.status_code', status);
+    const name = (isHttp ? undefined : GRPC_STATUSES[status]) ?? `${status}`;
+    // The conventions have renamed this attribute twice, and collectors follow each version.
+    if (!isHttp)
+      this.#span.setAttributes({ 'rpc.status_code': name, 'rpc.response.status_code': name });
     if (isHttp ? status >= 500 : SERVER_ERRORS.has(status))
-      this.#span.setStatus({ code: SpanStatusCode.ERROR });
+      this.#span.setStatus({ code: SpanStatusCode.ERROR }).setAttribute('error.type', name);
   }
 }
 
 function described(request: TracedRequest): { name: string; attributes: Record<string, string> } {
   const { method } = request;
   if (request.port === 'etcd')
-    return { name: method, attributes: { 'rpc.system': 'grpc', 'rpc.method': method } };
-  const attributes = { 'http.request.method': method, 'http.route': request.route };
+    return {
+      name: method,
+      attributes: { 'rpc.system': 'grpc', 'rpc.system.name': 'grpc', 'rpc.method': method },
+    };
+  const attributes = {
+    'http.request.method': method,
+    'http.route': request.route,
+    'url.scheme': request.scheme,
+  };
   return { name: `${method} ${request.route}`, attributes };
 }

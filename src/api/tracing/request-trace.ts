@@ -12,7 +12,12 @@ export interface TraceParent {
 
 /** Names from the server's own tables, so that no key can get into a span. */
 export type TracedRequest =
-  | { readonly port: 'client'; readonly method: string; readonly route: string }
+  | {
+      readonly port: 'client';
+      readonly method: string;
+      readonly route: string;
+      readonly scheme: string;
+    }
   | { readonly port: 'etcd'; readonly method: string };
 
 export type Step = WriteStep | 'queue' | 'confirm read';

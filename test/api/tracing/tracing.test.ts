@@ -8,7 +8,7 @@ import { startCollector } from '../../support/otlp-collector.ts';
 import { eventually } from '../../support/until.ts';
 
 const IDS = `${'a'.repeat(32)}-${'b'.repeat(16)}`;
-const GET = { port: 'client', method: 'GET', route: '/v1/kv' } as const;
+const GET = { port: 'client', method: 'GET', route: '/v1/kv', scheme: 'http' } as const;
 const ENDPOINT = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1/base/' };
 const FOREVER_MS = 3_600_000;
 
@@ -165,4 +165,13 @@ test('a failed export names a doubled /v1/traces, but not the rest of the path',
 test('a ratio without its sampler gets a warning that names the sampler', () => {
   const { warnings } = tracingOf({ ...ENDPOINT, OTEL_TRACES_SAMPLER_ARG: '0.1' });
   expect(warnings).toEqual([expect.stringContaining('=parentbased_traceidratio')]);
+});
+
+test("only the server's own failures have an error.type", async () => {
+  const { collector, tracer } = await setUp({ OTEL_TRACES_SAMPLER: 'always_on' });
+  for (const status of [404, 503]) tracer.start(GET, undefined)?.end(status);
+  for (const code of [5, 14]) tracer.start({ port: 'etcd', method: 'a/b' }, undefined)?.end(code);
+  await tracer.close(FOREVER_MS);
+  const types = collector.spans.map(({ attributes }) => attributes?.['error.type']);
+  expect(types).toEqual([undefined, '503', undefined, 'UNAVAILABLE']);
 });
