@@ -11,6 +11,7 @@ import { Monitor } from './api/metrics/monitor.ts';
 import { runningMetrics } from './api/metrics/replica-metrics.ts';
 import { MissingLeases } from './api/reports/missing-leases.ts';
 import { PastEvents } from './api/reports/past-events.ts';
+import { historyWarnings } from './api/reports/history-age.ts';
 import type { OtlpTracer } from './api/tracing/otlp-tracer.ts';
 import { tlsFailureLog } from './certificates/failure-log.ts';
 import { ignoredMembersWarning } from './host/ignored-members.ts';
@@ -150,6 +151,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     diskSpace.neededBytes = () => host.replica?.store.memoryBytes ?? 0;
     monitor.metrics.add(runningMetrics(host));
     monitor.metrics.add(options.tracer?.metrics ?? {});
+    if (options.tracer) options.tracer.clusterId = () => directory.genesis?.clusterId;
     opened.push(() => new Promise((done) => host.close(stopMsOf(config), done)));
     let logged: readonly string[] = [];
     const stopReviews = CHORES.every(REVIEW_MS, () => {
@@ -367,6 +369,7 @@ function reviewedWarnings({ api, host, missingLeases, options }: Parts): readonl
   return [
     ...(ignored === undefined ? [] : [ignored]),
     ...(api?.backupAge.warnings ?? []),
+    ...(host === undefined ? [] : historyWarnings(host)),
     ...(api?.quotaUsage.warnings ?? []),
     ...(api?.access.expiring.warnings ?? []),
     ...missingLeases.warnings,

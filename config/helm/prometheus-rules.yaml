@@ -145,13 +145,14 @@ groups:
       # Backups from cron have no schedule that the cluster knows, so they are expected daily.
       - alert: SynodBackupIsOld
         expr: >-
-          min by (job) (synod_backup_overdue) == 1
-          or min by (job) (synod_backup_age_seconds unless synod_backup_overdue) > 26 * 3600
+          min by (job, destination) (synod_backup_destination_overdue) == 1
+          or on (job) min by (job) (synod_backup_overdue) == 1
+          or on (job) min by (job) (synod_backup_age_seconds unless synod_backup_overdue) > 26 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The backups of {{ $labels.job }} have stopped.'
-          description: Check that "synod backup" is running, and read its log. After a restore, an archive needs a new path.
+          summary: 'The backups of {{ $labels.job }}{{ with $labels.destination }} to {{ . }}{{ end }} have stopped.'
+          description: Check that "synod backup" is running, and read its log. After a restore, an archive needs a new path. If they ended on purpose, run "synod backup retire".
 
       # The clusters that ever had a backup. Like `synod:up`, the rule refers to itself.
       - record: synod:backed_up
@@ -169,6 +170,14 @@ groups:
         annotations:
           summary: '{{ $labels.job }} had backups, and now knows of none: it may have lost its data.'
           description: If its keys are gone, restore it. If it is a new cluster on purpose, take a backup.
+
+      - alert: SynodHistoryCutShort
+        expr: max by (job) (synod_history_cut_short) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Undo in {{ $labels.job }} reaches back less than half of timing.historyMs.'
+          description: '"synod health" names the limit. Find the writer with "synod load" and limit its rate, or raise the limit.'
 
       - alert: SynodTokenExpiresSoon
         expr: max by (job) (synod_tokens_expiring) > 0

@@ -17,6 +17,7 @@ import { certificateMetrics, statusMetrics, type Validity } from './metrics/repl
 import { Traffic } from './metrics/traffic.ts';
 import { Outage } from './outage.ts';
 import { BackupAge } from './reports/backup-age.ts';
+import { historyMetrics } from './reports/history-age.ts';
 import { ClusterReports, NO_SOURCES, type ReportSources } from './reports/cluster-reports.ts';
 import { QuotaUsage } from './reports/quota-usage.ts';
 import { ResumePoints } from './resume-points.ts';
@@ -36,8 +37,8 @@ export interface ApiContext {
   readonly metrics: Metrics;
   readonly onLimit: OnLimit;
   readonly outage: Outage;
-  /** Apart from `metrics`, because they name prefixes. */
-  readonly quotaMetrics: MetricSet;
+  /** Apart from `metrics`, because they name prefixes and backup destinations. */
+  readonly pathMetrics: MetricSet;
   readonly quotaUsage: QuotaUsage;
   readonly reports: ClusterReports;
   readonly resumePoints: ResumePoints;
@@ -70,13 +71,14 @@ export function createApiContext(options: ApiOptions): ApiContext {
   const sources = options.reportSources ?? NO_SOURCES;
   const backupAge = new BackupAge(replica);
   const quotaUsage = new QuotaUsage(replica);
-  const quotaMetrics = new MetricSet();
-  quotaMetrics.add(quotaUsage.prefixMetrics);
+  const pathMetrics = new MetricSet();
+  pathMetrics.add({ ...quotaUsage.prefixMetrics, ...backupAge.destinationMetrics });
   const access = new AccessControl(options);
   metrics.add({
     ...access.expiring.metrics,
     ...statusMetrics(replica),
     ...backupAge.metrics,
+    ...historyMetrics(replica),
     ...quotaUsage.metrics,
     ...certificateMetrics(certificates),
   });
@@ -93,7 +95,7 @@ export function createApiContext(options: ApiOptions): ApiContext {
     metrics,
     onLimit,
     outage: new Outage(replica),
-    quotaMetrics,
+    pathMetrics,
     quotaUsage,
     reports: new ClusterReports({ replica, clock, callerLoads, traffic, sources }),
     resumePoints: new ResumePoints(replica, capacity.turns),

@@ -29,10 +29,12 @@ export interface WriterOptions extends CopierOptions {
   readonly machine: Machine;
   readonly baseEveryMs: number;
   readonly retainMs: number;
+  /** The name under which the cluster watches the archive. */
+  readonly destination?: string;
 }
 
 /** How often the writer checks the archive, and reports a good backup to the cluster. */
-const REPORT_MS = 30_000;
+export const REPORT_MS = 30_000;
 /** A long log is listed less often: after this long for each file, but at least once an hour. */
 const LIST_MS_PER_FILE = 100;
 const MAX_LIST_MS = 3_600_000;
@@ -237,7 +239,7 @@ export class ArchiveWriter {
 
   /** Reports a good backup, if the archive can restore what the round at `startMs` has reached. */
   async #report(end: Position, startMs: number): Promise<void> {
-    const { encryption, feed, machine, reporter, store } = this.#options;
+    const { destination, encryption, feed, machine, reporter, store } = this.#options;
     const [{ clusterId }, before] = [this.#archive, this.#base];
     await claimArchive(store, clusterId, encryption);
     const found = await this.#check(end);
@@ -249,7 +251,12 @@ export class ArchiveWriter {
       this.#maintain();
     }
     if (!isGood) return;
-    await feed.record({ clusterId, ageMs: machine.nowMs() - startMs, everyMs: REPORT_MS });
+    await feed.record({
+      clusterId,
+      ageMs: machine.nowMs() - startMs,
+      everyMs: REPORT_MS,
+      destination,
+    });
     this.#jobs.report.notBeforeMs = startMs + REPORT_MS;
   }
 

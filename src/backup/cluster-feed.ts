@@ -2,7 +2,7 @@
 import { type Client, SynodError } from '../client/client.ts';
 import type { StreamedResponse } from '../client/responses.ts';
 import { messageOf } from '../runtime/errors.ts';
-import { BACKUP_RECORD } from '../paxos/cluster-level.ts';
+import { BACKUP_DESTINATIONS, BACKUP_RECORD } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
 import { type DecodedLog, decodeLogFile, type LogHead } from '../storage/log/log-file.ts';
@@ -17,6 +17,8 @@ export interface GoodBackup {
   readonly clusterId: string;
   readonly ageMs: number;
   readonly everyMs: number;
+  /** The name of its destination, if it has a schedule. */
+  readonly destination?: string | undefined;
 }
 
 /** A download is given up if the replica sends nothing for this long. */
@@ -88,8 +90,9 @@ export async function recordBackup(client: Client, backup: GoodBackup): Promise<
   const { clusterId, level } = await client.cluster.status();
   if (clusterId !== backup.clusterId)
     throw new BackupError('interrupted', 'the replica that answered is not in that cluster');
+  const destination = level >= BACKUP_DESTINATIONS ? backup.destination : undefined;
   if (level >= BACKUP_RECORD)
-    await client.maintenance.recordBackup({ ageMs: Math.ceil(ageMs), everyMs });
+    await client.maintenance.recordBackup({ ageMs: Math.ceil(ageMs), everyMs, destination });
 }
 
 export async function* download(response: StreamedResponse, silenceMs = SILENCE_MS): ByteStream {

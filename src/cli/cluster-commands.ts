@@ -100,6 +100,7 @@ export function addClusterCommands(program: StrictCommand): void {
     .option('--keep <N>', 'with --every: number of backups to keep (default: 24)')
     .option('--follow', 'keep an archive of backups and the log between them')
     .option('--retain <time>', 'with --follow: how far back it reaches (default: 7d)')
+    .option('--name <name>', 'what warnings call this schedule (default: DEST)')
     .addOption(
       new StrictOption(
         '--encrypt-to <recipient>',
@@ -124,6 +125,19 @@ export function addClusterCommands(program: StrictCommand): void {
     withoutCluster(withIdentity(verify)),
     async () => (await import('./backup/verify.ts')).verifyBackup,
   );
+
+  const retire = declare(
+    backup,
+    {
+      usage: 'retire DEST',
+      summary: 'stop expecting backups at a destination',
+      description:
+        'DEST is as you gave it to "synod backup", or as "synod health" shows it. Stop its schedule first. No file is deleted.',
+      examples: [['backup retire s3://backups/old', '']],
+    },
+    '<place>',
+  );
+  runs(retire, async () => (await import('./backup/destinations.ts')).retire);
 
   const compact = declare(
     program,

@@ -72,7 +72,7 @@ export function metricsPage(
   port: PortContext,
   sources: Sources,
 ): (namesCallers: boolean) => Promise<string> {
-  const { callerMetrics, metrics, quotaMetrics } = port.api;
+  const { callerMetrics, metrics, pathMetrics } = port.api;
   const own = new MetricSet();
   let stateBytes = 0;
   own.add(tableOf(port, sources, () => stateBytes));
@@ -81,7 +81,7 @@ export function metricsPage(
     const texts = [
       await metrics.text(),
       ...(namesCallers ? [await callerMetrics.text()] : []),
-      await quotaMetrics.text(),
+      await pathMetrics.text(),
       await metrics.textOfRenamed(RENAMED),
       await own.text(),
     ];

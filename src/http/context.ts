@@ -107,7 +107,7 @@ export class HttpContext implements ApiContext {
   readonly audit: Audit;
   readonly callerLoads: ApiContext['callerLoads'];
   readonly callerMetrics: ApiContext['callerMetrics'];
-  readonly quotaMetrics: ApiContext['quotaMetrics'];
+  readonly pathMetrics: ApiContext['pathMetrics'];
   readonly quotaUsage: ApiContext['quotaUsage'];
   readonly capacity: Capacity;
   readonly catchUp: CatchUp;
@@ -159,7 +159,7 @@ export class HttpContext implements ApiContext {
     this.audit = api.audit;
     this.callerLoads = api.callerLoads;
     this.callerMetrics = api.callerMetrics;
-    this.quotaMetrics = api.quotaMetrics;
+    this.pathMetrics = api.pathMetrics;
     this.quotaUsage = api.quotaUsage;
     this.capacity = api.capacity;
     this.catchUp = api.catchUp;

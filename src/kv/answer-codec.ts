@@ -48,6 +48,8 @@ const TYPES = [
   'quotaAbsent',
   'tooManyQuotas',
   'quotaExceeded',
+  'destinationAbsent',
+  'tooManyDestinations',
 ] as const satisfies readonly KeptAnswer['type'][];
 const RESULTS = [
   'put',
@@ -104,6 +106,8 @@ function writeAnswer(sink: ByteSink, answer: KeptAnswer): void {
     case 'absent':
     case 'futureRevision':
     case 'hasRevision':
+    case 'destinationAbsent':
+    case 'tooManyDestinations':
     case 'leaseExists':
     case 'quotaChanged':
     case 'quotaAbsent':
@@ -155,6 +159,8 @@ function readAnswer(reader: ByteReader): KeptAnswer {
     case 'absent':
     case 'futureRevision':
     case 'hasRevision':
+    case 'destinationAbsent':
+    case 'tooManyDestinations':
     case 'leaseExists':
     case 'quotaChanged':
     case 'quotaAbsent':

@@ -190,7 +190,8 @@ type RevisionAnswer =
   | ({ readonly type: 'compacted' | 'alreadyCompacted'; readonly compacted: number } & OfRevision)
   /** The compaction was refused because it targets a future revision. */
   | ({ readonly type: 'futureRevision' } & OfRevision)
-  | ({ readonly type: 'hasRevision' } & OfRevision);
+  | ({ readonly type: 'hasRevision' } & OfRevision)
+  | ({ readonly type: 'destinationAbsent' | 'tooManyDestinations' } & OfRevision);
 
 export type LeaseAnswer =
   | ({ readonly type: 'leaseGranted' | 'leaseRenewed'; readonly lease: LeaseId } & OfTtl)

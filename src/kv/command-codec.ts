@@ -26,7 +26,7 @@ import { COMMAND_ID_BYTES, readCommandId, writeCommandId } from './command-id.ts
 import { HASH_BYTES, MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from './idempotency.ts';
 import { MAX_CONTENT_TYPE_BYTES, USUAL_CONTENT_TYPES } from './item.ts';
 import { type Key, MAX_KEY_BYTES, MIN_KEY_BYTES } from './key.ts';
-import { readLastBackup, writeLastBackup } from './last-backup.ts';
+import { readRecordBackup, writeRecordBackup } from './last-backup.ts';
 import {
   isLeaseOperation,
   readFence,
@@ -72,6 +72,7 @@ const LEASE_OR_LOCK = DELETE_RANGE + IF_MATCH_UNIT;
 const COMPACT = TRANSACTION + IF_MATCH_UNIT;
 const FIRST_REVISION = DELETE_RANGE + 2 * IF_MATCH_UNIT;
 const RECORD_BACKUP = TRANSACTION + 2 * IF_MATCH_UNIT;
+const BACKUP_DESTINATION = TRANSACTION + 3 * IF_MATCH_UNIT;
 const IF_NONE_MATCH_UNIT = 32;
 const ACCESS = DELETE_RANGE + IF_NONE_MATCH_UNIT;
 const QUOTA = TRANSACTION + IF_NONE_MATCH_UNIT;
@@ -154,7 +155,7 @@ function writeOperation(sink: ByteSink, operation: Operation): void {
   if (operation.type === 'transaction') return writeTransaction(sink, operation);
   if (operation.type === 'compact') return sink.writeCount(operation.revision);
   if (operation.type === 'firstRevision') return undefined;
-  if (operation.type === 'recordBackup') return writeLastBackup(sink, operation);
+  if (operation.type === 'recordBackup') return writeRecordBackup(sink, operation);
   if (isLeaseOperation(operation)) return writeLeaseOperation(sink, operation);
   if (isQuotaOperation(operation)) return writeQuotaOperation(sink, operation);
   if (!('key' in operation)) return writeAccessOperation(sink, operation);
@@ -224,7 +225,7 @@ function shapeOf(operation: Operation): number {
     case 'firstRevision':
       return FIRST_REVISION;
     case 'recordBackup':
-      return RECORD_BACKUP;
+      return operation.destination === undefined ? RECORD_BACKUP : BACKUP_DESTINATION;
     case 'quotaSet':
     case 'quotaDelete':
       return QUOTA;
@@ -281,7 +282,8 @@ function readOperation(reader: ByteReader, shape: number): Operation {
   if (shape === TRANSACTION) return readTransaction(reader);
   if (shape === COMPACT) return { type: 'compact', revision: reader.readCount() };
   if (shape === FIRST_REVISION) return { type: 'firstRevision' };
-  if (shape === RECORD_BACKUP) return { type: 'recordBackup', ...readLastBackup(reader) };
+  if (shape === RECORD_BACKUP || shape === BACKUP_DESTINATION)
+    return readRecordBackup(reader, shape === BACKUP_DESTINATION);
   if (shape === LEASE_OR_LOCK) return readLeaseOperation(reader);
   if (shape === QUOTA) return readQuotaOperation(reader);
   if (shape === ACCESS) return readAccessOperation(reader);

@@ -73,6 +73,12 @@ export const CATALOGUE = {
     'backups have stopped: the last good one is from {time}. Check that "synod backup" is running, and read its log',
   backup_in_future:
     'the last backup is dated in the future ({time}), so its age is unknown. Check the clocks of the replicas, and run "synod backup"',
+  destination_overdue:
+    'backups have stopped at {destination}: the last good one is from {time}. Check that "synod backup" is running, and read its log. If they ended on purpose, run "synod backup retire"',
+  destination_failing:
+    'no backup to {destination} has succeeded since the first attempt at {time}. Read the log of "synod backup". If it was a mistake, run "synod backup retire"',
+  destination_in_future:
+    'the last backup to {destination} is dated in the future ({time}), so its age is unknown until the next one. Check the clocks of the replicas',
   backup_missing: 'this cluster has had no backup since it was restored: run "synod backup"',
   replica_not_ready: 'replica {replica} is not ready: {causes}',
 
@@ -94,6 +100,12 @@ export const CATALOGUE = {
     'the responses stored for retries fill their share of the memory, so all writes with a new `Idempotency-Key` are refused while this replica votes',
   limit_reached:
     'replica {replica} turns clients away at the limit {limit} of the {ports} port: {detail}',
+  history_limited:
+    'undo reaches back less than half of timing.historyMs, because the history has filled {setting}. Find the writer with "synod load" and limit its rate, or raise that setting',
+  history_lacks_disk:
+    'undo reaches back less than half of timing.historyMs, because history was dropped to free disk space. Give the replica a larger disk',
+  history_lacks_memory:
+    'undo reaches back less than half of timing.historyMs, because history was dropped to free memory. Raise limits.memoryBytes',
   quotas_nearly_full: '{count} quotas are at least {percent}% used: {prefixes}',
 
   // Warnings: settings.

@@ -31,6 +31,7 @@
  *      - members can have priorities for leadership
  *      - replicas pass on each other's etcd URLs, and snapshot chunks have XXH64 digests
  *   7  - recorded requests between replicas cannot be replayed (transport/replay-guard.ts)
+ *      - backups are recorded by destination
  *      - warnings, reasons and refusals keep their codes between replicas (notices)
  *      - the membership remembers the operator's quorum sizes while a voter rejoins
  *
@@ -106,6 +107,8 @@ export const SHARED_VOTES: Level = 5;
 export const WALL_CLOCK: Level = 5;
 /** From this cluster level on, the state records the last good backup (kv/last-backup.ts). */
 export const BACKUP_RECORD: Level = 5;
+/** From this cluster level on, it does so for each scheduled destination too. */
+export const BACKUP_DESTINATIONS: Level = 7;
 /** From this cluster level on, replicas compare their histories by a chained hash. */
 export const HISTORY_HASHES: Level = 6;
 /** From this cluster level on, a replica tells its peers the etcd URLs of the other members. */

@@ -16,6 +16,7 @@ import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
 import type { Slot } from '../paxos/command.ts';
 import {
   ACCESS_CONTROL,
+  BACKUP_DESTINATIONS,
   BACKUP_RECORD,
   ETCD_OPERATIONS,
   type Level,
@@ -594,6 +595,7 @@ export class Replica {
     if (level < TEAMS && isAccessOperation(operation) && setsExpiry(operation))
       return 'levelTooLow';
     if (level < USERS_AND_ROLES && operation.type === 'usersChange') return 'levelTooLow';
+    if (level < BACKUP_DESTINATIONS && 'destination' in operation) return 'levelTooLow';
     if (level < BACKUP_RECORD && operation.type === 'recordBackup') return 'levelTooLow';
     if (level < TEAMS && isQuotaOperation(operation)) return 'levelTooLow';
     if (level < LOCK_TICKETS && operation.type === 'lockAcquire' && operation.ticket)

@@ -156,6 +156,8 @@ async function useMaintenance({ replica, store: { maintenance } }: StoreFixture)
     'synod-log',
   );
   expect(await maintenance.recordBackup()).toHaveProperty('revision');
+  await maintenance.expectBackups('磁带 1+', { everyMs: 1000 });
+  expect(await maintenance.retireDestination('磁带 1+')).toHaveProperty('revision');
 }
 
 test('every route of the OpenAPI document has a call that works', async () => {

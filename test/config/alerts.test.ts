@@ -172,6 +172,20 @@ const STORIES: readonly Story[] = [
     firing: { '9m': [], '19m': ['SynodBackupIsOld'] },
   },
   {
+    name: 'one destination stops beside another, and is retired',
+    series: {
+      [`synod_backup_overdue{${A}}`]: '0x9 1x9 0x5',
+      [`synod_backup_destination_overdue{${A},destination="near"}`]: '0x25',
+      [`synod_backup_destination_overdue{${A},destination="far"}`]: '0x9 1x9 stale',
+    },
+    firing: { '9m': [], '19m': ['SynodBackupIsOld'], '21m': [] },
+  },
+  {
+    name: 'a writer pushes the changes of others out of the history',
+    series: { [`synod_history_cut_short{${A}}`]: '0x9 1x10' },
+    firing: { '9m': [], '19m': ['SynodHistoryCutShort'] },
+  },
+  {
     name: 'a daily backup from cron is missed',
     series: { [`synod_backup_age_seconds{${A}}`]: '93000+60x20' },
     firing: { '9m': [], '19m': ['SynodBackupIsOld'] },

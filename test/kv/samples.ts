@@ -224,11 +224,18 @@ export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
     maxKeys: fc.option(fc.maxSafeNat(), { nil: undefined }),
     maxBytes: fc.option(fc.maxSafeNat(), { nil: undefined }),
   }),
-  fc.record({
-    type: fc.constant('recordBackup' as const),
-    wallMs: fc.maxSafeNat(),
-    everyMs: fc.nat(),
-  }),
+  fc.record(
+    {
+      type: fc.constant('recordBackup' as const),
+      wallMs: fc.maxSafeNat(),
+      everyMs: fc.nat(),
+      destination: fc.record({
+        name: fc.string(),
+        event: fc.constantFrom('expected', 'good', 'retired'),
+      }),
+    },
+    { requiredKeys: ['type', 'wallMs', 'everyMs'] },
+  ),
 );
 
 const anyId = fc
@@ -501,6 +508,7 @@ export const anyAnswer: fc.Arbitrary<KeptAnswer> = fc.oneof(
     revision,
   }),
   fc.record({ type: fc.constantFrom(...ACCESS_ANSWERS), revision }),
+  fc.record({ type: fc.constantFrom('destinationAbsent', 'tooManyDestinations'), revision }),
   fc.record({ type: fc.constantFrom('quotaChanged', 'quotaAbsent', 'tooManyQuotas'), revision }),
   fc.record({
     type: fc.constant('quotaExceeded' as const),

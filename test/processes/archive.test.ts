@@ -114,6 +114,41 @@ test('health and the metrics show the age of the last backup, also after a resta
   expect(await synod.output('health')).toMatch(/^ok\tbackup\tthe last good one is \d+ s old$/m);
 });
 
+test('destinations are watched from their first attempt, until they are retired or a restore', async () => {
+  const cluster = await startCluster({ replicas: 1 });
+  const { clientUrl } = cluster.replica(1);
+  const [client, synod] = [connect(clientUrl), new SynodCommand([clientUrl])];
+  const watched = async () => (await client.cluster.status()).backupDestinations ?? [];
+  expect((await synod.run(['backup', '--follow', 's3://no/keys'])).stderr).toContain('retire');
+  const folder = temporaryFolder();
+  const hourly = synod.start(['backup', '--every=1h', '--name', '每小时', folder]);
+  await eventually(async () => (await watched()).some(({ hasBackup }) => hasBackup));
+  hourly.signal('SIGKILL');
+  expect(await watched()).toMatchObject([
+    { name: 's3://no/keys/archive.json', hasBackup: false, everyMs: 30_000 },
+    { name: '每小时', hasBackup: true, everyMs: 3_600_000 },
+  ]);
+  await client.maintenance.recordBackup({ ageMs: 3_600_000, everyMs: 1000, destination: 'dead' });
+  await synod.output('backup', folder);
+  expect(await synod.run(['health'])).toMatchObject({
+    status: 8,
+    stdout: expect.stringContaining('failed\tbackup to dead\tthe last good one is 1 h old'),
+  });
+  expect(await synod.run(['backup', 'retire', 'deed'])).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('synod backup retire dead'),
+  });
+  for (const place of ['dead', 's3://no/keys']) await synod.output('backup', 'retire', place);
+  expect(await watched()).toMatchObject([{ name: '每小时' }]);
+  await synod.output('health');
+
+  const restored = (await layOutCluster({ replicas: 1 })).replica(1);
+  await synod.output('restore', folder, '--config', restored.plan.configFile);
+  restored.start();
+  await eventually(() => restored.wholeLog().includes('no backup since it was restored'));
+  expect((await connect(restored.clientUrl).cluster.status()).backupDestinations).toBeUndefined();
+});
+
 test.for(['--follow', '--every=1s'])(
   'backup %s exits if it is too old for its cluster',
   async (flag) => {

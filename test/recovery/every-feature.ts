@@ -62,7 +62,7 @@ export function history(random: () => number): readonly Operation[] {
     users({ type: 'userDelete', user: 'eve' }),
     { type: 'accessSwitch', isOn: true },
     { type: 'compact', revision: 1 },
-    { type: 'recordBackup', wallMs: 1, everyMs: 0 },
+    { type: 'recordBackup', wallMs: 1, everyMs: 9, destination: { name: 'far', event: 'good' } },
     { type: 'quotaDelete', prefix: 'c/' },
     { type: 'lockRelease', name: 'other' },
     { type: 'leaseRenew', lease: 2 },
@@ -96,7 +96,9 @@ export function everyCommand(
     ],
     compact: [{ type: 'compact', revision: store.revision }],
     firstRevision: [{ type: 'firstRevision' }],
-    recordBackup: [{ type: 'recordBackup', wallMs: 2, everyMs: 0 }],
+    recordBackup: [
+      { type: 'recordBackup', wallMs: 2, everyMs: 9, destination: { name: 'far', event: 'good' } },
+    ],
     quotaSet: QUOTAS.map((prefix) => ({ type: 'quotaSet', prefix, maxKeys: 50 })),
     quotaDelete: QUOTAS.map((prefix) => ({ type: 'quotaDelete', prefix })),
     leaseGrant: [

@@ -43,9 +43,12 @@ export function namesIn(operation: Operation): readonly string[] {
       return namesInChange(operation.change);
     case 'accessSwitch':
       return [operation.isOn ? 'on' : 'off'];
+    case 'recordBackup': {
+      const { destination } = operation;
+      return destination === undefined ? [] : [destination.event, auditedName(destination.name)];
+    }
     case 'accessBegin':
     case 'firstRevision':
-    case 'recordBackup':
     case 'expire':
       return [];
     default:

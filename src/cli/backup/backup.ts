@@ -18,6 +18,7 @@ import { refuseBeside } from '../option-pairs.ts';
 import { reporterOf } from '../progress.ts';
 import { runReported, type Session } from '../session.ts';
 import { type Target, targetOf, writeBackup } from './backup-target.ts';
+import { watched } from './destinations.ts';
 import { follow } from './follow.ts';
 import { reportBackup } from './verify.ts';
 
@@ -27,6 +28,7 @@ export interface BackupOptions {
   readonly force?: boolean;
   readonly follow?: boolean;
   readonly retain?: string;
+  readonly name?: string;
   readonly encryptTo?: readonly string[];
 }
 
@@ -35,6 +37,7 @@ interface Job {
   readonly encryption: Encryption;
   /** 0 without a schedule. */
   readonly everyMs: number;
+  readonly destination?: string;
 }
 
 const DEFAULT_KEPT = '24';
@@ -74,6 +77,7 @@ async function backupOnce(
 ): Promise<void> {
   const [place = ''] = args;
   if (options.keep !== undefined) throw new UsageError('--keep requires --every');
+  if (options.name !== undefined) throw new UsageError('--name requires --every or --follow');
   if (place === '')
     throw new UsageError('name the file, or - for standard output: synod backup FILE');
   if (place.endsWith('.age') && encryption.suffix === '')
@@ -92,10 +96,8 @@ async function backupOnce(
 }
 
 /** Takes backups until a signal arrives. A failure is reported, and the schedule continues. */
-async function backupBySchedule(
-  { args, options, session }: Call<BackupOptions>,
-  encryption: Encryption,
-): Promise<void> {
+async function backupBySchedule(call: Call<BackupOptions>, encryption: Encryption): Promise<void> {
+  const { args, options, session } = call;
   const everyMs = parseDuration('--every', options.every ?? '');
   const keep = parseWhole('--keep', options.keep ?? DEFAULT_KEPT, 1);
   const [folder = ''] = args;
@@ -106,17 +108,19 @@ async function backupBySchedule(
   if (options.force === true) {
     session.out.note('Warning: --force has no effect with --every: each backup has a new name.');
   }
-  const store = await openFolder(folder, '--every');
-  await keepTakingBackups({
-    ...inFolder({ session, encryption, everyMs }, store),
-    everyMs,
-    keep,
-    reporter: reporterOf(session.out),
-    onFailure: async (failure, step) => {
-      await runReported(session.out, () => Promise.reject(failure));
-      if (step === 'pruning') session.out.note('old backups were not deleted');
-      else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
-    },
+  await watched(call, everyMs, async (destination) => {
+    const store = await openFolder(folder, '--every');
+    await keepTakingBackups({
+      ...inFolder({ session, encryption, everyMs, destination }, store),
+      everyMs,
+      keep,
+      reporter: reporterOf(session.out),
+      onFailure: async (failure, step) => {
+        await runReported(session.out, () => Promise.reject(failure));
+        if (step === 'pruning') session.out.note('old backups were not deleted');
+        else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
+      },
+    });
   });
 }
 
@@ -147,7 +151,7 @@ function inFolder(job: Job, store: ObjectStore): FolderOptions {
 }
 
 async function save(job: Job, target: Target, source: ByteStream, startMs: number): Promise<void> {
-  const { encryption, everyMs, session } = job;
+  const { destination, encryption, everyMs, session } = job;
   const { clusterId } = await reportBackup(session, target, source, (bytes) =>
     writeBackup(target, bytes, encryption),
   );
@@ -155,6 +159,7 @@ async function save(job: Job, target: Target, source: ByteStream, startMs: numbe
     clusterId,
     ageMs: performance.now() - startMs,
     everyMs,
+    destination,
   }).catch((error: unknown) => {
     session.out.note(
       `Warning: the backup is good, but the cluster was not told: ${messageOf(error)}`,

@@ -1,6 +1,6 @@
 /** `synod backup --follow`: runs an archive's writer until a signal arrives. */
 import { keepWriting } from '../../backup/archive-loop.ts';
-import { UNFINISHED } from '../../backup/archive-writer.ts';
+import { REPORT_MS, UNFINISHED } from '../../backup/archive-writer.ts';
 import { ClusterFeed } from '../../backup/cluster-feed.ts';
 import type { Encryption } from '../../backup/encryption.ts';
 import { THIS_MACHINE } from '../../backup/machine.ts';
@@ -9,25 +9,24 @@ import { EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { reporterOf } from '../progress.ts';
+import { watched } from './destinations.ts';
 
 interface FollowOptions {
   readonly every?: string;
   readonly retain?: string;
+  readonly name?: string;
 }
 
 /** How long to keep archiving the remaining writes after a termination signal. */
 const STOP_MS = 5_000;
 
-export async function follow(
-  { args, options, session }: Call<FollowOptions>,
-  encryption: Encryption,
-): Promise<void> {
+export async function follow(call: Call<FollowOptions>, encryption: Encryption): Promise<void> {
+  const { args, options, session } = call;
   const [place = ''] = args;
   if (place === '' || place === '-')
     throw new UsageError('name a folder or s3://BUCKET/PATH: synod backup --follow DEST');
   const baseEveryMs = parseDuration('--every', options.every ?? '1d');
   const retainMs = parseDuration('--retain', options.retain ?? '7d');
-  const store = await openStore(place);
   const feed = new ClusterFeed(session.endpoints, (endpoints) => session.connectTo(endpoints));
   const reporter = reporterOf(session.out);
   const stopping = new AbortController();
@@ -40,8 +39,8 @@ export async function follow(
       }, STOP_MS).unref();
     });
   }
-  await keepWriting(
-    { feed, store, encryption, baseEveryMs, retainMs, reporter, machine: THIS_MACHINE },
-    stopping.signal,
+  const writer = { feed, encryption, baseEveryMs, retainMs, reporter, machine: THIS_MACHINE };
+  await watched(call, REPORT_MS, async (destination) =>
+    keepWriting({ ...writer, destination, store: await openStore(place) }, stopping.signal),
   );
 }

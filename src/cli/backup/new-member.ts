@@ -14,6 +14,10 @@ const ACCESS_WARNING =
   'Before clients connect, check "synod access" and ' +
   '"etcdctl user list", and repeat those changes, as with "synod access remove NAME" or "renew NAME"';
 
+const NEWER_SECRETS_WARNING =
+  'tokens, secrets and passwords that were made after this data do not work, which may include ' +
+  'that of "synod backup". Issue them again with "synod access add" or "renew", and hand them out';
+
 const CLOCK_WARNING =
   "the revisions in this data are ahead of this machine's clock, so new revisions and lease " +
   'ids may repeat those of an earlier restore. If the clock is wrong, set it and start over';
@@ -50,11 +54,13 @@ export function repairWarnings(repairs: NewCluster['repairs']): readonly string[
 export function dataWarnings({
   hasCredentials,
   isClockBehind,
+  isGuarded,
   repairs,
 }: NewCluster): readonly string[] {
   return [
     ...repairWarnings(repairs),
     ...(hasCredentials ? [ACCESS_WARNING] : []),
+    ...(hasCredentials || isGuarded ? [NEWER_SECRETS_WARNING] : []),
     ...(isClockBehind ? [CLOCK_WARNING] : []),
   ];
 }

@@ -1,6 +1,6 @@
 /** `synod health`: exit status 8 if a check fails, for monitoring and scripts. */
 import { type Reasons, type Unready, unreadyMembers } from '../../client/member-readiness.ts';
-import type { ClusterStatus } from '../../client/routes/cluster.ts';
+import type { BackupAge, ClusterStatus } from '../../client/routes/cluster.ts';
 import { type Notice, notice, textsOf, warningFields } from '../../notices/notice.ts';
 import { reasonsIn } from '../../notices/older-replicas.ts';
 import type { Call } from '../command-tree.ts';
@@ -118,11 +118,18 @@ function unreadyWarnings(views: readonly (ClusterStatus | undefined)[]): readonl
   });
 }
 
-function backupChecks({ backup }: ClusterStatus): readonly Check[] {
-  if (backup === undefined) return [];
-  const age = roundedDuration(`${Math.ceil(backup.ageMs / 1000)}s`);
-  const when = backup.overdue && backup.ageMs === 0 ? 'dated in the future' : `${age} old`;
-  return [{ check: 'backup', ok: !backup.overdue, detail: `the last good one is ${when}` }];
+function backupChecks({ backup, backupDestinations = [] }: ClusterStatus): readonly Check[] {
+  return [
+    ...(backup === undefined ? [] : [backupCheck('backup', backup, true)]),
+    ...backupDestinations.map((one) => backupCheck(`backup to ${one.name}`, one, one.hasBackup)),
+  ];
+}
+
+function backupCheck(check: string, { ageMs, overdue }: BackupAge, hasBackup: boolean): Check {
+  const age = roundedDuration(`${Math.ceil(ageMs / 1000)}s`);
+  const when = overdue && ageMs === 0 ? 'dated in the future' : `${age} old`;
+  const what = hasBackup ? 'the last good one' : 'none yet; the first attempt';
+  return { check, ok: !overdue, detail: `${what} is ${when}` };
 }
 
 function leaderOf({ leader }: ClusterStatus): string {

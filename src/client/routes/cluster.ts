@@ -6,6 +6,13 @@ import type { CallOptions, Request } from '../requests.ts';
 import { type Ballot, change, get, jsonBody, type Method, returning, route } from './call.ts';
 import type { RequestFigures, Traffic } from './maintenance.ts';
 
+export interface BackupAge {
+  readonly time: string;
+  readonly ageMs: number;
+  readonly everyMs: number;
+  readonly overdue: boolean;
+}
+
 /** How many voters each phase of Paxos needs. */
 export interface Quorums {
   readonly phase1: number;
@@ -70,12 +77,12 @@ export interface ClusterStatus {
   /** The URL of the replica's etcd port, if enabled. */
   readonly etcdUrl?: string;
   /** The last successful backup, if any. `everyMs` is the backup interval, or 0 if unscheduled. */
-  readonly backup?: {
-    readonly time: string;
-    readonly ageMs: number;
-    readonly everyMs: number;
-    readonly overdue: boolean;
-  };
+  readonly backup?: BackupAge;
+  /** The same for each scheduled destination. Without a backup, the time is of its first attempt. */
+  readonly backupDestinations?: readonly (BackupAge & {
+    readonly name: string;
+    readonly hasBackup: boolean;
+  })[];
   readonly role: 'leader' | 'follower' | 'candidate' | 'starting';
   readonly ballot: Ballot;
   readonly ready: boolean;

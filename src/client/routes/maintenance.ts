@@ -1,5 +1,5 @@
 /** `client.maintenance`: the health, metrics, log, events and backups of one replica. */
-import { argument, kind, NUMBER, options, TEXT, WHOLE } from '../arguments.ts';
+import { argument, fields, kind, NUMBER, options, TEXT, WHOLE } from '../arguments.ts';
 import { serverEventsIn } from '../event-stream.ts';
 import { wholeMs } from '../item.ts';
 import { isObject, type JsonObject } from '../json.ts';
@@ -7,7 +7,7 @@ import { isNotice, type Notice } from '../notice.ts';
 import { CALL } from '../options.ts';
 import type { CallOptions } from '../requests.ts';
 import type { BufferedResponse, StreamedResponse } from '../responses.ts';
-import { type Ballot, get, jsonBody, type Method, returning, route } from './call.ts';
+import { type Ballot, change, get, jsonBody, type Method, returning, route } from './call.ts';
 
 export interface Health {
   readonly ready: boolean;
@@ -76,6 +76,8 @@ export interface GoodBackup extends CallOptions {
   readonly ageMs?: number | undefined;
   /** How soon the next backup is expected. The cluster warns if it is overdue. */
   readonly everyMs?: number | undefined;
+  /** The name of a destination that is watched by itself. It needs `everyMs`. */
+  readonly destination?: string | undefined;
 }
 
 /** An event from a replica. Its other fields depend on `event`. */
@@ -191,9 +193,26 @@ export type MaintenanceMethods = {
    * await store.maintenance.recordBackup({ everyMs: 3_600_000 });
    */
   readonly recordBackup: Method<typeof MAINTENANCE.recordBackup>;
+  /**
+   * Has the cluster warn if backups to a destination stop, or never succeed.
+   *
+   * @example
+   * await store.maintenance.expectBackups('tape', { everyMs: 86_400_000 });
+   */
+  readonly expectBackups: Method<typeof MAINTENANCE.expectBackups>;
+  /**
+   * Ends the warnings about a destination that gets no more backups.
+   *
+   * @example
+   * await store.maintenance.expectBackups('old tape', { everyMs: 86_400_000 });
+   * await store.maintenance.retireDestination('old tape');
+   */
+  readonly retireDestination: Method<typeof MAINTENANCE.retireDestination>;
 };
 
 const PLAIN = [options(CALL)];
+const DESTINATIONS = '/v1/backup/destinations';
+const DESTINATION = argument('the name', TEXT);
 const KINDS = kind('an array of strings', (all) => Array.isArray(all) && all.every(TEXT.accepts));
 
 export const MAINTENANCE = {
@@ -257,7 +276,7 @@ export const MAINTENANCE = {
     }),
   ),
   recordBackup: route(
-    [options({ ageMs: NUMBER, everyMs: NUMBER, ...CALL })],
+    [options({ ageMs: NUMBER, everyMs: NUMBER, destination: TEXT, ...CALL })],
     (options: GoodBackup = {}) =>
       returning<{ readonly revision: number }>('revision', {
         ...get('/v1/backup/done', options),
@@ -265,8 +284,24 @@ export const MAINTENANCE = {
         ...jsonBody({
           ageMs: options.ageMs && wholeMs(options.ageMs),
           everyMs: options.everyMs && wholeMs(options.everyMs),
+          destination: options.destination,
         }),
       }),
+  ),
+  expectBackups: route(
+    [DESTINATION, fields({ everyMs: NUMBER }, CALL)],
+    (name: string, options: CallOptions & { readonly everyMs: number }) =>
+      returning<{ readonly revision: number }>('revision', {
+        ...get(DESTINATIONS, options, { name }),
+        method: 'PUT',
+        ...jsonBody({ everyMs: wholeMs(options.everyMs) }),
+      }),
+  ),
+  retireDestination: route([DESTINATION, ...PLAIN], (name: string, options?: CallOptions) =>
+    returning<{ readonly revision: number }>('revision', {
+      ...change('DELETE', DESTINATIONS, options),
+      query: { name },
+    }),
   ),
 };
 

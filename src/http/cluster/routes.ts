@@ -201,6 +201,7 @@ function respondFromReports(
 
 function jsonStatus(status: ReplicaStatus, context: HttpContext): string {
   const { backupAge, etcdUrl, leaderUrl, replica } = context;
+  const { destinations } = backupAge;
   const { clusterId, epoch, leader, members, replicaId, role, ballot } = status;
   return JSON.stringify({
     clusterId: clusterId ?? null,
@@ -223,6 +224,7 @@ function jsonStatus(status: ReplicaStatus, context: HttpContext): string {
     transfers: status.transfers,
     members,
     backup: backupAge.status,
+    backupDestinations: destinations.length === 0 ? undefined : destinations,
   });
 }
 

@@ -51,6 +51,13 @@ const Transfer = z.object({
 
 export const quorums = z.object({ phase1: z.int().min(1), phase2: z.int().min(1) });
 
+const backup = z.object({
+  time: z.string().describe('in ISO 8601'),
+  ageMs: z.int().min(0),
+  everyMs: z.int().min(0).describe('how often backups are expected; 0 without a schedule'),
+  overdue: z.boolean(),
+});
+
 export const clusterSchema = z
   .object({
     clusterId: z.union([z.string(), z.null()]),
@@ -76,15 +83,18 @@ export const clusterSchema = z
     floor: slot,
     transfers: z.array(Transfer).describe('snapshots that are being sent or received'),
     members: z.array(Member),
-    backup: z
-      .object({
-        time: z.string().describe('in ISO 8601'),
-        ageMs: z.int().min(0),
-        everyMs: z.int().min(0).describe('how often backups are expected; 0 without a schedule'),
-        overdue: z.boolean(),
-      })
+    backup: backup.optional().describe('the last good backup, if one has been taken'),
+    backupDestinations: z
+      .array(
+        backup.extend({
+          name: z.string(),
+          hasBackup: z
+            .boolean()
+            .describe('if false, `time` and `ageMs` are those of its first attempt'),
+        }),
+      )
       .optional()
-      .describe('the last good backup, if one has been taken'),
+      .describe('the last good backup at each scheduled destination, if there are any'),
   })
   .describe('The cluster as this replica sees it.')
   .register(COMPONENTS, { id: 'Cluster' });

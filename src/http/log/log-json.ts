@@ -150,7 +150,7 @@ function jsonOperationFields(operation: Operation): Texts {
       return `"op":"quotaDelete",${jsonBytesField('prefix', operation.prefix)}`;
     case 'firstRevision':
     case 'recordBackup':
-      return '"op":"firstRevision"';
+      return `"op":"${operation.type}"`;
     case 'accessBegin':
     case 'accessSwitch':
     case 'tokenCreate':

@@ -17,6 +17,7 @@ import { setsExpiry } from '../../kv/access/access-operations.ts';
 import type { Operation } from '../../kv/operation.ts';
 import {
   ACCESS_CONTROL,
+  BACKUP_DESTINATIONS,
   BACKUP_RECORD,
   ETCD_OPERATIONS,
   LOCK_TICKETS,
@@ -30,6 +31,7 @@ import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { longestKeyOf } from '../../kv/long-keys.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { isQuotaOperation } from '../../kv/quotas/quota.ts';
+import { destinationRefusal } from '../backups/refusals.ts';
 import { noQuota, quotaExceeded, tooManyQuotas } from '../quotas/refusals.ts';
 
 /** Error code and message for each reason why a request was definitely not applied. */
@@ -162,7 +164,10 @@ function notApplied(reason: NotDoneReason, operation: Operation | undefined): Pr
   if (reason === 'levelTooLow' && operation?.type === 'lockAcquire')
     return new Problem('level_too_low', needsLevel(LOCK_TICKETS));
   if (reason === 'levelTooLow' && operation?.type === 'recordBackup')
-    return new Problem('level_too_low', needsLevel(BACKUP_RECORD));
+    return new Problem(
+      'level_too_low',
+      needsLevel(operation.destination ? BACKUP_DESTINATIONS : BACKUP_RECORD),
+    );
   if (reason === 'levelTooLow' && operation !== undefined && isQuotaOperation(operation))
     return new Problem('level_too_low', needsLevel(TEAMS));
   if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
@@ -244,6 +249,9 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
       return { type: 'refused', revision, problem: noQuota() };
     case 'tooManyQuotas':
       return { type: 'refused', revision, problem: tooManyQuotas() };
+    case 'destinationAbsent':
+    case 'tooManyDestinations':
+      return { type: 'refused', revision, problem: destinationRefusal(answer.type) };
     case 'usersRefused':
       throw new Error('only the etcd port changes users');
     case 'leaseGone':

@@ -272,10 +272,10 @@ function serveMetrics(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   if (exchange.request.method === 'OPTIONS') return respondToOptions(exchange);
-  const { callerMetrics, metrics, probePort, quotaMetrics, replica } = context;
-  // An open probe port shows no names of tokens or users, and no prefixes.
+  const { callerMetrics, metrics, probePort, pathMetrics, replica } = context;
+  // An open probe port shows no names of tokens or users, no prefixes, and no destinations.
   const named = exchange.caller.has(mayReadAccess) ? [callerMetrics] : [];
-  const shown = probePort?.isOpen === true ? [metrics] : [metrics, ...named, quotaMetrics];
+  const shown = probePort?.isOpen === true ? [metrics] : [metrics, ...named, pathMetrics];
   const respond = (texts: readonly string[]): void => {
     const headers = ['Content-Type', metrics.contentType];
     exchange.respond(200, replica.store.revision, headers, texts.join('\n'));

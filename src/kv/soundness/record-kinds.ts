@@ -3,7 +3,7 @@ import { accessIn, decodeToken } from '../access/access-records.ts';
 import { decodeRole, decodeUser, directoryIn } from '../access/user-records.ts';
 import type { Item } from '../item.ts';
 import type { Key } from '../key.ts';
-import { lastBackupIn } from '../last-backup.ts';
+import { destinationsIn, lastBackupIn } from '../last-backup.ts';
 import {
   decodeLease,
   decodeLeaseCounters,
@@ -44,6 +44,7 @@ export const RECORD_KINDS: Readonly<Record<string, RecordKind>> = {
   g: { feature: 'responses', decode: (item) => generationsOf({ item: () => item }) },
   p: { feature: 'responses', decode: ({ value }) => decodeResponse(responseIn(value)) },
   B: { feature: 'marks', decode: lastBackupIn },
+  D: { feature: 'marks', decode: destinationsIn },
   f: { feature: 'marks' },
   x: { feature: 'marks', decode: compactedRevisionIn },
 };

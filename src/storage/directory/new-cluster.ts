@@ -7,7 +7,7 @@
 import { existsSync, lchownSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readAccess } from '../../kv/access/access-records.ts';
-import { encodeLastBackup, LAST_BACKUP_KEY } from '../../kv/last-backup.ts';
+import { DESTINATIONS_KEY, encodeLastBackup, LAST_BACKUP_KEY } from '../../kv/last-backup.ts';
 import type { Flaw } from '../../kv/soundness/repair-draft.ts';
 import { assert } from '../../paxos/assert.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
@@ -24,7 +24,7 @@ import { type DataDirectory, openDataDirectory } from './data-directory.ts';
 import type { Database } from '../database/database.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { StateIdentity } from '../state/state-meta.ts';
-import { continueWith, flushState, replaceItem } from './new-state.ts';
+import { continueWith, flushState, replaceItem, replaceItems } from './new-state.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { markFinished, refuseUnfinished, UNFINISHED } from './directory-marks.ts';
 import { repairState } from './state-repair.ts';
@@ -171,6 +171,7 @@ export async function fillDirectory(
  * because a cluster's first backup does not contain its own record.
  */
 function forgetLastBackup(engine: Engine): void {
+  replaceItems(engine, engine.meta, [[DESTINATIONS_KEY, undefined]]);
   replaceItem(engine, engine.meta, LAST_BACKUP_KEY, () =>
     encodeLastBackup({ wallMs: 0, everyMs: 0 }),
   );

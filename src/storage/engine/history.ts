@@ -10,9 +10,10 @@ import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
 import { scanRange } from '../database/scans.ts';
 import { HistoryAges } from '../state/history-ages.ts';
+import type { HistoryCutCause } from '../state/space-reclaimer.ts';
 import { openRecord, sealRecord, type StateMeta } from '../state/state-meta.ts';
 import { COMPACTED_MS, type HistoryLimits, SMALL_HISTORY_BYTES } from '../state/state-options.ts';
-import type { ClockReading, DatedRevision, Timeline } from '../state/state.ts';
+import type { ClockReading, DatedRevision, EarlyCut, Timeline } from '../state/state.ts';
 import type { Segment, Segments } from './segments.ts';
 import type { StoredRecord } from './record.ts';
 import type { Task } from './task.ts';
@@ -70,6 +71,8 @@ export class History implements Timeline {
   oldestRevision: number;
   /** History up to this revision is to be discarded, regardless of the retention limits. */
   #discarded = 0;
+  #discardedFor: HistoryCutCause = 'defragment';
+  earlyCut: EarlyCut | undefined;
 
   constructor(limits: SpanLimits, spans: RevisionSpan[], oldestRevision: number) {
     this.#limits = limits;
@@ -99,9 +102,10 @@ export class History implements Timeline {
   }
 
   /** Schedules history up to `revision` to be discarded. Returns false if that changes nothing. */
-  discardUpTo(revision: number): boolean {
+  discardUpTo(revision: number, cause: HistoryCutCause = 'defragment'): boolean {
     if (revision <= Math.max(this.#discarded, this.oldestRevision)) return false;
     this.#discarded = revision;
+    this.#discardedFor = cause;
     return true;
   }
 
@@ -233,6 +237,7 @@ export class History implements Timeline {
   /** Discards history that exceeds the retention limits, and returns the database deletes. */
   age(now: Now): readonly DatabaseWrite[] {
     const due = Math.min(this.#dueUpTo(now), now.flushedRevision, this.pinnedRevision);
+    if (due > this.oldestRevision) this.#noteCut(due, now);
     this.oldestRevision = Math.max(this.oldestRevision, due);
     const young = this.#spans.findIndex(({ revision }) => revision > this.oldestRevision);
     const gone = this.#spans.splice(0, young < 0 ? this.#stored : Math.min(young, this.#stored));
@@ -241,6 +246,16 @@ export class History implements Timeline {
     this.#expired = gone.at(-1) ?? this.#expired;
     for (const { superseded } of gone) this.#bytes -= superseded;
     return gone.map(({ offset }) => ({ key: spanKey(offset) }));
+  }
+
+  #noteCut(revision: number, now: Now): void {
+    const { historyMs, historyRevisions } = this.#limits;
+    const span = this.spanAfter(revision - 1, 0);
+    if (span === undefined || now.timeMs - span.timeMs >= historyMs / 2) return;
+    const limit = revision <= now.revision - historyRevisions ? 'historyRevisions' : 'historyBytes';
+    const cause = revision <= this.#discarded ? this.#discardedFor : limit;
+    if (cause !== 'defragment' && revision > now.compactedRevision)
+      this.earlyCut = { cause, revision, untilWallMs: span.wallMs + historyMs / 2 };
   }
 
   #dueUpTo({ compactedRevision, revision, timeMs }: Now): number {

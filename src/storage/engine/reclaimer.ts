@@ -187,7 +187,7 @@ export class Reclaimer implements SpaceReclaimer {
   #cut(cause: HistoryCutCause, historyMs: number | undefined): HistoryCut | undefined {
     if (historyMs === undefined) return undefined;
     const oldestRevision = this.#revisionBefore(historyMs);
-    const isNew = this.#contents.history.discardUpTo(oldestRevision);
+    const isNew = this.#contents.history.discardUpTo(oldestRevision, cause);
     return isNew ? { cause, oldestRevision } : undefined;
   }
 

@@ -51,6 +51,8 @@ export interface ClockReading {
 
 /** Converts between revisions and wall-clock time. Returns `undefined` if no timestamp is kept. */
 export interface Timeline {
+  /** The latest one since the state was opened. */
+  readonly earlyCut?: EarlyCut | undefined;
   wallMsOf(revision: number): number | undefined;
   /**
    * The revisions that may have been current while a leader's clock showed `wallMs`, oldest first.
@@ -338,3 +340,11 @@ export interface KeyHistoryPage {
 }
 
 export type KeyHistoryDone = (error: Error | undefined, page: KeyHistoryPage) => void;
+
+/** A limit has discarded a change before it was half of `historyMs` old. */
+export interface EarlyCut {
+  readonly cause: 'historyBytes' | 'historyRevisions' | 'disk' | 'memory';
+  readonly revision: number;
+  /** When that change reaches this age. */
+  readonly untilWallMs: number;
+}

@@ -50,6 +50,8 @@ function answerJson(answer: CommandAnswer): object {
     case 'alreadyCompacted':
     case 'futureRevision':
     case 'hasRevision':
+    case 'destinationAbsent':
+    case 'tooManyDestinations':
     case 'onceMismatch':
     case 'onceFull':
     case 'quotaChanged':
@@ -134,6 +136,8 @@ function parseKept(value: unknown): KeptAnswer {
     case 'leaseExists':
     case 'futureRevision':
     case 'hasRevision':
+    case 'destinationAbsent':
+    case 'tooManyDestinations':
     case 'quotaChanged':
     case 'quotaAbsent':
     case 'tooManyQuotas':

@@ -65,6 +65,12 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
     '备份已中断。请确认“synod backup”仍在运行，并查看其日志。最近一次成功备份的时间为 {time}',
   backup_in_future:
     '最近一次备份的时间（{time}）晚于当前时间，无法判断其新旧。请检查各副本的时钟，并运行“synod backup”',
+  destination_overdue:
+    '发往 {destination} 的备份已中断，最近一次成功备份的时间为 {time}。请确认“synod backup”仍在运行，并查看其日志；若是有意停止，请运行“synod backup retire”',
+  destination_failing:
+    '自 {time} 首次尝试以来，发往 {destination} 的备份从未成功。请查看“synod backup”的日志；若目标有误，请运行“synod backup retire”',
+  destination_in_future:
+    '{destination} 最近一次备份的时间（{time}）晚于当前时间，在下次备份前无法判断其新旧。请检查各副本的时钟',
   backup_missing: '集群还原后尚未备份，请运行“synod backup”',
   replica_not_ready: '副本 {replica} 尚未就绪：{causes}',
 
@@ -85,6 +91,12 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   response_memory_full:
     '用于保存幂等响应的内存已用尽，带有新 Idempotency-Key 的写入都将被拒绝。请等待旧响应过期，或增加内存（limits.memoryBytes）后重启副本',
   limit_reached: '副本 {replica} 已达到 {limit} 上限（{ports} 端口），正在拒绝客户端：{detail}',
+  history_limited:
+    '历史记录已达到 {setting} 的上限，可撤销的时间范围不足 timing.historyMs 的一半。请用“synod load”找出写入方并限制其速率，或调高该上限',
+  history_lacks_disk:
+    '为释放磁盘空间，部分历史记录已被丢弃，可撤销的时间范围不足 timing.historyMs 的一半。请为该副本扩容磁盘',
+  history_lacks_memory:
+    '为释放内存，部分历史记录已被丢弃，可撤销的时间范围不足 timing.historyMs 的一半。请调高 limits.memoryBytes',
   quotas_nearly_full:
     '以下配额的用量已达到或超过 {percent}%：{prefixes}（总计 {count} 项）。请删除部分键，或调高上限',
 

@@ -107,6 +107,8 @@ export const IN_CHINESE: ReadonlyMap<string, string> = new Map([
   ['access_refused', '访问控制变更被拒绝。'],
   ['token_exists', '同名令牌已存在。'],
   ['too_many_tokens', '令牌数量已达上限。'],
+  ['destination_not_found', '该备份目标不存在。'],
+  ['too_many_destinations', '备份目标数量已达上限，请先停用不再需要的目标。'],
   ['quota_not_found', '该配额不存在。'],
   ['too_many_quotas', '配额数量已达上限，请先删除不再需要的配额。'],
   ['level_too_low', '集群尚未启用该功能，请先完成升级。'],

@@ -33,7 +33,10 @@ const TEXT = texts(
       ['quotaSet', 'Sets both limits of a quota. The empty prefix is the whole store.'],
       ['quotaDelete', 'Deletes a quota. Its keys stay.'],
       ['tokenRenew', 'Gives a token a new secret, and restarts its time to live, if it has one.'],
-      ['recordBackup', 'Records the time of the last good backup.'],
+      [
+        'recordBackup',
+        'Records the time of the last good backup, or a change of its destinations.',
+      ],
     ]),
   },
   {
@@ -53,7 +56,7 @@ const TEXT = texts(
       ['quotaSet', '设置配额的键数量和数据量上限。前缀为空表示整个存储。'],
       ['quotaDelete', '删除配额，已有的键不受影响。'],
       ['tokenRenew', '为令牌生成新密钥；如果设有有效期，则重新计时。'],
-      ['recordBackup', '记录最近一次成功备份的时间。'],
+      ['recordBackup', '记录最近一次成功备份的时间，或备份目标的变更。'],
     ]),
   },
 );

@@ -33,3 +33,61 @@ test('clocks may differ by a minute', () => {
   expect(reportOn(wallMs, HOUR_MS)).toEqual({ metric: 0, overdue: false, warnings: [] });
   expect(reportOn(wallMs, 0)).toEqual({ metric: undefined, overdue: false, warnings: [] });
 });
+
+function destinations(version?: string) {
+  const world = new CalmWorld(1, {}, 0, version).start();
+  const tell = (event: 'expected' | 'good' | 'retired', name: string, hours = 0, every = 1) => {
+    const times = { wallMs: Date.now() - hours * HOUR_MS, everyMs: every * HOUR_MS };
+    const sent = world.write(1, { type: 'recordBackup', ...times, destination: { name, event } });
+    world.answered(sent);
+    return sent.answer;
+  };
+  const alarms = () => {
+    const age = new BackupAge(world.host(1));
+    void age.status;
+    world.runMs(100);
+    const [[, metric = 0] = []] = age.metrics['synod_backup_overdue']?.read() ?? [];
+    expect(metric).toBe(Math.sign(age.warnings.length));
+    return age.warnings.map(({ code, values }) => [code, values['destination']]);
+  };
+  return { alarms, tell, world };
+}
+
+test('no other backup hides a dead destination, nor does a restart', () => {
+  const { alarms, tell, world } = destinations();
+  tell('good', 'far', 72);
+  tell('expected', 'far');
+  tell('good', 'near');
+  world.answered(world.write(1, { type: 'recordBackup', wallMs: Date.now(), everyMs: 30_000 }));
+  world.runMs(1_000);
+  world.replica(1).crash();
+  world.start().untilReady([1]);
+  expect(alarms()).toEqual([['destination_overdue', 'far']]);
+  tell('good', 'far');
+  expect(alarms()).toEqual([]);
+});
+
+test('a daily backup that never worked is overdue after an hour', () => {
+  const { alarms, tell } = destinations();
+  tell('expected', 'young', 1, 24);
+  tell('expected', 'wrong', 2, 24);
+  tell('expected', 'wrong', 0, 24);
+  expect(alarms()).toEqual([['destination_failing', 'wrong']]);
+});
+
+test('retiring the only destination clears every alarm', () => {
+  const { alarms, tell } = destinations();
+  tell('good', 'far', 72);
+  expect(alarms()).toEqual([['destination_overdue', 'far']]);
+  tell('retired', 'far');
+  expect(alarms()).toEqual([]);
+  expect(tell('retired', 'far')).toMatchObject({ answer: { type: 'destinationAbsent' } });
+});
+
+test('destinations are limited in number, and need level 7', () => {
+  const { tell } = destinations();
+  for (let count = 0; count < 64; count += 1) tell('expected', `${count}`.padEnd(256));
+  expect(tell('good', 'more')).toMatchObject({ answer: { type: 'tooManyDestinations' } });
+  expect(tell('good', '7'.padEnd(256))).toMatchObject({ answer: { type: 'hasRevision' } });
+  expect(destinations('0.6.0').tell('good', 'far')).toMatchObject({ reason: 'levelTooLow' });
+});

@@ -77,6 +77,12 @@ function granted(replica: MemoryReplica): void {
   replica.write({ type: 'leaseGrant', ttlMs: 10_000 }, { deadlineMs: 1000 }, () => {});
 }
 
+function withDestination(replica: MemoryReplica): void {
+  const destination = { name: 'tape', event: 'good' } as const;
+  const operation = { type: 'recordBackup', wallMs: 1, everyMs: 1, destination } as const;
+  replica.write(operation, { deadlineMs: 1000 }, () => {});
+}
+
 function withQuota(replica: MemoryReplica): void {
   replica.write({ type: 'quotaSet', prefix: 'shop/' }, { deadlineMs: 1000 }, () => {});
 }
@@ -340,6 +346,8 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     410: { prepare: compacted },
   },
   recordBackup: { 200: {}, 409: TOO_LOW },
+  expectBackups: { 200: {}, 409: TOO_LOW },
+  retireDestination: { 200: { prepare: withDestination }, 404: {}, 409: TOO_LOW },
   moment: {
     200: {},
     409: { prepare: (replica) => void (replica.level = 4), query: '?agoMs=1' },

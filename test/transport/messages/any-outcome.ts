@@ -83,6 +83,8 @@ const kept = variants<KeptAnswer>({
   forbidden: { revision },
   usersRefused: { revision, reason: fc.constantFrom(...USERS_REFUSALS) },
   quotaChanged: { revision },
+  destinationAbsent: { revision },
+  tooManyDestinations: { revision },
   quotaAbsent: { revision },
   tooManyQuotas: { revision },
   quotaExceeded: { ...exceeded, prefix: anyPrefix, unit: fc.constantFrom(...QUOTA_UNITS) },

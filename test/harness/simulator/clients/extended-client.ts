@@ -108,9 +108,7 @@ export class ExtendedClient {
         return { type: 'compact', revision: Math.max(0, upTo) };
       }
       case 'firstRevision':
-        return revision % 2 === 0
-          ? { type: kind }
-          : { type: 'recordBackup', wallMs: number, everyMs: 0 };
+        return revision % 2 === 0 ? { type: kind } : backupReport(number);
       default: {
         const seen = (): number => Math.max(0, revision - random.between(0, MAX_BEHIND));
         return drawExtendedTransaction(random, { number, keys, seen, revision, leases });
@@ -153,4 +151,10 @@ export class ExtendedClient {
       },
     );
   }
+}
+
+function backupReport(number: number): Operation {
+  const event = (['expected', 'good', 'retired', 'retired'] as const)[number % 5];
+  const named = event && { destination: { name: `place ${number % 2}`, event } };
+  return { type: 'recordBackup', wallMs: number, everyMs: 1, ...named };
 }

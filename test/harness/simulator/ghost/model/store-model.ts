@@ -53,6 +53,7 @@ export class StoreModel {
   #hash: ContentHash = EMPTY_HASH;
   #revision = 0;
   #compacted: number | undefined;
+  readonly #destinations = new Set<string>();
   readonly #quotas = new QuotaModel();
   #isDryRun = false;
   readonly leases: LeaseModel;
@@ -114,8 +115,17 @@ export class StoreModel {
       case 'firstRevision':
         if (this.#revision > 0) return this.#unchanged({ type: 'hasRevision', revision: 0 });
         return this.#changed({ type: 'hasRevision', revision: 1 }, []);
-      case 'recordBackup':
-        return this.#unchanged({ type: 'hasRevision', revision: 0 });
+      case 'recordBackup': {
+        const { event, name = '' } = operation.destination ?? {};
+        const isAbsent = event === 'retired' && !this.#destinations.delete(name);
+        if (event === 'good' || event === 'expected') this.#destinations.add(name);
+        if (this.#destinations.size > 64 && this.#destinations.delete(name))
+          return this.#unchanged({ type: 'tooManyDestinations', revision: 0 });
+        return this.#unchanged({
+          type: isAbsent ? 'destinationAbsent' : 'hasRevision',
+          revision: 0,
+        });
+      }
       case 'quotaSet':
       case 'quotaDelete':
         return this.#quotas.apply(operation)

@@ -1,0 +1,49 @@
+/** The destinations that the cluster watches: `--name` of a schedule, and `synod backup retire`. */
+import { destinationName } from '../../backup/destination-name.ts';
+import { whileWatched } from '../../backup/destination-watch.ts';
+import { THIS_MACHINE } from '../../backup/machine.ts';
+import { shellCommand } from '../../client/shell-words.ts';
+import { destinationProblem } from '../../kv/last-backup.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import type { Call } from '../command-tree.ts';
+import { reporterOf } from '../progress.ts';
+
+/** Runs a schedule or an archive's writer, which gets the name of its destination. */
+export function watched(
+  { args, options, session }: Call<{ readonly name?: string; readonly follow?: boolean }>,
+  everyMs: number,
+  work: (name: string) => Promise<void>,
+): Promise<void> {
+  const isArchive = options.follow === true;
+  const name = options.name ?? destinationName(args[0] ?? '', isArchive ? 'archive' : 'backups');
+  const problem = destinationProblem(name);
+  if (problem !== undefined) throw new UsageError(`--name ${problem}`);
+  const [client, reporter] = [session.client, reporterOf(session.out)];
+  const watch = { client, name, everyMs, isArchive, reporter, machine: THIS_MACHINE };
+  return whileWatched(watch, () => work(name));
+}
+
+export async function retire({ args: [given = ''], session }: Call<object>): Promise<void> {
+  const { backupDestinations = [] } = session.isCurl
+    ? { backupDestinations: [{ name: given }] }
+    : await session.read(({ cluster }, call) => cluster.status({ linearizable: true, ...call }));
+  const names = backupDestinations.map(({ name }) => name);
+  const meant = names.includes(given)
+    ? [given]
+    : [destinationName(given, 'archive'), destinationName(given, 'backups')];
+  const [name, other] = meant.filter((one) => names.includes(one));
+  if (name === undefined || other !== undefined) {
+    const count = name === undefined ? 'no destination' : 'two destinations at';
+    throw new CommandError(
+      EXIT.failed,
+      `not retired: the cluster watches ${count} ${given}`,
+      names.map((one) => `did you mean:  ${shellCommand(['synod', 'backup', 'retire', one])}`),
+    );
+  }
+  const result = await session.write(
+    { undone: 'not retired', check: ['health'] },
+    ({ maintenance }, { signal }) => maintenance.retireDestination(name, { signal }),
+  );
+  if (session.isJson) session.out.json({ name, ...result });
+  else session.out.line(`retired ${name}; its files stay`);
+}
