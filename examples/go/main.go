@@ -100,7 +100,8 @@ func put(key, value string, fields headers) (int, error) {
 // get returns the value and its ETag.
 func get(key string) (string, string, error) {
 	value, fields, err := request(http.MethodGet, pathOf(key), nil, nil)
-	return string(value), fields.Get("ETag"), err
+	// A proxy that compresses the response marks the tag as weak, and a weak tag never matches.
+	return string(value), strings.TrimPrefix(fields.Get("ETag"), "W/"), err
 }
 
 // update is compare and set: if somebody else was faster, it reads again and retries.

@@ -66,7 +66,8 @@ def get(key):
     """The value and its ETag, or None."""
     try:
         value, headers = request("GET", path_of(key))
-        return value.decode(), headers["ETag"]
+        # A proxy that compresses the response marks the tag as weak, and a weak tag never matches.
+        return value.decode(), headers["ETag"].replace("W/", "")
     except Refused as refusal:
         if refusal.code == "key_not_found":
             return None

@@ -8,6 +8,7 @@ import type { Requester } from '../api/request-queues.ts';
 import type { WriteTrace } from '../transport/write-trace.ts';
 import { isRefusedAccess, unauthorized } from './access/refusals.ts';
 import type { Caching, HttpContext } from './context.ts';
+import { withTagAdvice } from './mistakes/altered-tag.ts';
 import { withMeantCommand } from './mistakes/meant-command.ts';
 import type { Replay } from './response/outcome.ts';
 import { asProblem, type Json, type Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
@@ -280,7 +281,7 @@ export class HttpExchange implements Requester {
     if (problem.code === 'too_many_leases') context.onLimit('leases');
     if (problem.code === 'lock_queue_full') context.onLimit('lockWaiters');
     const at = this.#replay?.revision ?? revision;
-    const allowed = this.lostRight() ?? problem;
+    const allowed = this.lostRight() ?? withTagAdvice(problem, this.headers.ifMatch);
     const isPrivate = allowed.privateId !== undefined || isRefusedAccess(allowed);
     const told = isPrivate ? allowed.privately(requestId) : allowed;
     const trace = isPrivate ? undefined : this.#traceJson();

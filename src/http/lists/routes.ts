@@ -3,6 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import { Deadline } from '../../api/deadline.ts';
 import type { ListOptions } from '../../kv/list-selection.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
+import { readableHeader } from '../access/readable-part.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { futureRevision } from '../response/outcome.ts';
 import { expectNoBody } from '../request/body.ts';
@@ -79,7 +80,7 @@ const LIST = {
     200: {
       description: 'One page, the number of keys (with `count`), or everything, one item a line.',
       headers: ['Synod-Consistency'],
-      optionalHeaders: ['Synod-Staleness'],
+      optionalHeaders: ['Synod-Readable', 'Synod-Staleness'],
       content: {
         'application/json': { type: 'json', schema: listResponseSchema },
         [NDJSON]: { type: 'lines', schema: listLineSchema },
@@ -116,7 +117,7 @@ function readList(exchange: HttpExchange, list: ListRequest): void {
       );
       return;
     }
-    const headers = consistencyHeaders(grant);
+    const headers = [...consistencyHeaders(grant), ...readableHeader(exchange, list)];
     if (list.isStream) stream(exchange, list, revision, headers);
     else respondWithList({ exchange, list, revision, deadline }, headers);
   });

@@ -82,6 +82,10 @@ export const RESPONSE_HEADERS = {
     description: 'The revision of the store that the response reflects.',
     schema: WHOLE,
   },
+  'Synod-Readable': {
+    description: '`all` if the caller may read the whole range, or else a hash of the part it may.',
+    schema: TEXT,
+  },
   'Synod-Replica': { description: 'The id of the replica that responded.', schema: WHOLE },
   'Request-Id': { description: 'Identifies the request, for support and logs.', schema: TEXT },
   'Synod-Leader': {

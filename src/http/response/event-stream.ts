@@ -74,7 +74,7 @@ export class EventStream {
       return this.#leave();
     }
     among.add(this);
-    if (among === context.watches) response.once('close', this.#exchange.caller.countWatch());
+    if (among === context.watches) this.#countWatch();
     // The replica's own events are most useful during an outage, so only watches end then.
     if (among === context.watches && prefersLeader(this.#exchange)) context.needingLeader.add(this);
     response.once('close', () => this.#leave());
@@ -123,6 +123,23 @@ export class EventStream {
   cut(limit?: 'untakenEvents'): void {
     if (limit !== undefined) this.#exchange.context.onLimit(limit, 'client');
     this.#exchange.response.destroy();
+  }
+
+  /**
+   * A client that leaves looks like one that has half-closed until two heartbeats have failed. That
+   * would be long enough for a warning about a secret that it no longer uses.
+   */
+  #countWatch(): void {
+    const { caller, request, response } = this.#exchange;
+    const { socket } = request;
+    const release = caller.countWatch();
+    const end = (): void => {
+      socket.off('end', end);
+      response.off('close', end);
+      release();
+    };
+    socket.once('end', end);
+    response.once('close', end);
   }
 
   /** Returns whether more can be written immediately. */

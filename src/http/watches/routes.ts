@@ -9,6 +9,7 @@ import { isInRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
+import { needsSamePart, readableHeader } from '../access/readable-part.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted, futureRevision, notDone } from '../response/outcome.ts';
 import { Problem, tooLarge } from '../problem.ts';
@@ -21,7 +22,12 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
-import { prefersLeader, redirectsToLeader, refusesToWait } from '../request/prefer-header.ts';
+import {
+  prefersLeader,
+  prefersProgress,
+  redirectsToLeader,
+  refusesToWait,
+} from '../request/prefer-header.ts';
 import {
   invalid,
   MAX_WHOLE,
@@ -75,7 +81,7 @@ const WATCH = {
     200: {
       description: 'The stream of events.',
       headers: ['Synod-Consistency'],
-      optionalHeaders: ['Synod-Staleness'],
+      optionalHeaders: ['Synod-Readable', 'Synod-Staleness'],
       content: {
         'text/event-stream': { type: 'lines', schema: watchEventSchema },
         [NDJSON]: { type: 'lines', schema: watchEventSchema },
@@ -134,8 +140,15 @@ function beginWatch(exchange: HttpExchange, watch: WatchRequest, grant: Granted)
   if (since > grant.revision) return exchange.refuse(futureRevision(grant.revision));
   if (since < oldestRevision) return exchange.refuse(compacted(oldestRevision));
   if (refusesAnotherWatch(exchange)) return;
-  const headers = consistencyHeaders(grant);
+  const headers = [...consistencyHeaders(grant), ...announcePart(exchange, watched)];
   streamWatch(exchange, { watched, after: since, withBefore: prev }, { format, headers });
+}
+
+/** A client that asks for progress keeps a copy, which wider rights would leave incomplete. */
+function announcePart(exchange: HttpExchange, watched: Watched): readonly string[] {
+  const range = rangeOfWatched(watched);
+  if (prefersProgress(exchange)) needsSamePart(exchange, range);
+  return readableHeader(exchange, range);
 }
 
 /** The lowest valid `since` for a watch. Changes at the compaction revision are still available. */
@@ -146,7 +159,10 @@ function lowestSince({ compactedRevision, oldestRevision }: StoreReader): number
 function beginOnceReady(exchange: HttpExchange, watch: WatchRequest, after: number): void {
   if (refusesAnotherWatch(exchange)) return;
   const { format, options, prev, watched } = watch;
-  const headers = consistencyHeaders(unreadConsistency(options));
+  const headers = [
+    ...consistencyHeaders(unreadConsistency(options)),
+    ...announcePart(exchange, watched),
+  ];
   const linearizable = { consistency: 'linearizable', deadlineMs: options.deadlineMs } as const;
   // Fall back to a linearizable read: if the watch's start revision is from another cluster, a
   // local read would wait for it forever.
