@@ -6,7 +6,7 @@
 //
 // A worker takes a job by moving it to the time at which the attempt expires. If the worker dies,
 // the job becomes due again by itself, so nobody has to search for abandoned jobs.
-import { type Action, type Store, UnknownOutcome } from 'synod/client';
+import { type Action, type Client, UnknownOutcome } from 'synod/client';
 
 export interface Job {
   readonly id: string;
@@ -28,13 +28,15 @@ export type Outcome = 'idle' | 'done' | 'retry' | 'dead' | 'late';
 const DEFAULTS = { attempts: 5, attemptMs: 30_000, backoffMs: 1_000 };
 const DAY_MS = 86_400_000;
 const CLOCK_MS = 3_650 * DAY_MS;
+/** How far the queue's clock may fall behind. A replica tells its time in whole seconds. */
+const LAG_MS = 2_000;
 
 export class WorkQueue {
-  readonly #store: Store;
+  readonly #store: Client;
   readonly #name: string;
   readonly #options: typeof DEFAULTS;
 
-  constructor(store: Store, name: string, options: Partial<typeof DEFAULTS> = {}) {
+  constructor(store: Client, name: string, options: Partial<typeof DEFAULTS> = {}) {
     this.#store = store;
     this.#name = name;
     this.#options = { ...DEFAULTS, ...options };
@@ -116,14 +118,25 @@ export class WorkQueue {
     return `${this.#name}/due/${String(Math.ceil(ms)).padStart(15, '0')}`;
   }
 
-  /** Workers' clocks disagree, so time is read from a key whose TTL the cluster counts down. */
+  /**
+   * Workers' clocks disagree, so time is read from a key whose TTL the cluster counts down. That
+   * count stops during an outage, so it is set forward if both this worker and a replica are ahead.
+   */
   async #now(): Promise<number> {
     const key = `${this.#name}/clock`;
+    const mine = Date.now();
     const clock = await this.#store.get(key);
-    if (clock !== undefined) return Number(clock.text) - Number(clock.ttlMs);
-    const start: Action = { op: 'put', key, value: `${Date.now() + CLOCK_MS}`, ttlMs: CLOCK_MS };
-    await this.#store.transaction({ if: [{ key, exists: false }], then: [start], else: [] });
-    return this.#now();
+    const now = clock === undefined ? -Infinity : Number(clock.text) - Number(clock.ttlMs);
+    if (mine - now < LAG_MS) return now;
+    const theirs = Date.parse((await this.#store.request('GET', '/livez')).header('date') ?? '');
+    if (Number.isNaN(theirs))
+      throw new Error('the queue needs the header Date: let the proxy pass it');
+    const agreed = clock === undefined ? theirs : Math.min(mine, theirs);
+    if (agreed - now < LAG_MS / 2) return now;
+    const same = clock === undefined ? { key, exists: false } : { key, revision: clock.revision };
+    const set: Action = { op: 'put', key, value: `${agreed + CLOCK_MS}`, ttlMs: CLOCK_MS };
+    const { succeeded } = await this.#store.transaction({ if: [same], then: [set], else: [] });
+    return succeeded ? agreed : this.#now();
   }
 }
 

@@ -10,7 +10,7 @@ const fail: Handler = () => Promise.reject(new Error('poison'));
 
 async function start(attempts = 3) {
   const world = await startWorld();
-  return { ...world, queue: new WorkQueue(world.store, 'q', { attempts }) };
+  return { ...world, queue: new WorkQueue(world.worker(), 'q', { attempts }) };
 }
 
 /** Takes a job and never returns it, as a killed worker does. */
@@ -29,6 +29,27 @@ test('jobs are taken in the order in which they are due', async () => {
   pass(200);
   expect(await abandon(queue)).toMatchObject({ id: 'b/ü', payload: 'sooner', attempt: 1 });
   expect(await abandon(queue)).toMatchObject({ id: 'a' });
+});
+
+test('an outage counts towards a delay, and later delays are as long as ever', async () => {
+  const { pass, queue, skew } = await start();
+  await queue.add('before', '', 60_000);
+  // All wall clocks move on, while cluster time stands still.
+  Object.assign(skew, { workerMs: 50_000, replicaMs: 50_000 });
+  await queue.add('after', '', 20_000);
+  for (const id of ['before', 'after']) {
+    pass(9_999);
+    expect(await queue.runNext(succeed)).toBe('idle');
+    pass(1);
+    expect(await abandon(queue)).toMatchObject({ id });
+  }
+});
+
+test("a replica's clock alone makes no job due", async () => {
+  const { queue, skew } = await start();
+  await queue.add('a', '', 60_000);
+  Object.assign(skew, { workerMs: 5_000, replicaMs: DAY_MS });
+  expect(await queue.runNext(succeed)).toBe('idle');
 });
 
 test('an id is added once until a day after it is done, and then leaves nothing behind', async () => {
