@@ -111,7 +111,9 @@ export const SUITES = {
   compatibility: {
     proves: "etcd's clients and Kubernetes work, and data arrives from etcd and Consul",
     tools: [
+      'bun',
       'consul',
+      'deno',
       'etcd',
       'go',
       'haproxy',

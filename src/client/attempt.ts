@@ -46,7 +46,7 @@ export function failureOf(
   const common = { isSilent: true, retryAfterMs: 0, cause: error, retryable: true } as const;
   const isUnsent = unsent.has(cutoff.signal);
   if (cutoff.signal.aborted) {
-    const detail = `${endpoint} did not respond within ${Math.round(limitMs)} ms`;
+    const detail = `${endpoint} did not respond within ${Math.round(limitMs)} ms${browserAdvice()}`;
     return { ...common, code: 'no_answer', detail, outcome: isUnsent ? 'not_applied' : 'unknown' };
   }
   const reason = error instanceof Error && error.cause instanceof Error ? error.cause : error;
@@ -78,6 +78,16 @@ export function failureOf(
     return { ...common, code: 'no_connection', detail, outcome: 'not_applied' };
   }
   return lost;
+}
+
+/** A page can see neither that its request is queued, nor the connections of other tabs. */
+function browserAdvice(): string {
+  const agent: unknown = Reflect.get(globalThis, 'navigator')?.userAgent;
+  if (!String(agent).startsWith('Mozilla/')) return '';
+  return (
+    '. If it is up, the browser may be at its limit of six connections to a host over HTTP/1.1: ' +
+    'close watches, mirrors or tabs, or use an HTTP/2 proxy'
+  );
 }
 
 /**

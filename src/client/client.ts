@@ -187,6 +187,7 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
     timeoutMs,
     token,
     tokenGraceMs,
+    hasCertificate: Boolean(options.cert),
     close: node?.close,
   });
 }
@@ -279,7 +280,7 @@ export class Client extends Store implements AsyncDisposable {
 
   /**
    * Closes the client. Aborts the signals of all locks and leases, waits up to 5 s for `withLock`
-   * callbacks, then releases the locks and leases. Cancels watches and pending calls.
+   * callbacks, then up to 2.5 s for their release. Cancels watches and pending calls.
    *
    * @example
    * const lock = await store.lock('migration');

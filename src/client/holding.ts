@@ -17,6 +17,8 @@ export interface HoldingOptions {
 
 /** How long `close` waits for a `withLock` callback: half of Docker's SIGTERM grace period. */
 const CLOSE_GRACE_MS = 5_000;
+/** How long a shutdown waits for a release: enough to pass over one silent replica. */
+export const RELEASE_MS = 2_500;
 const DETAILS = { released: 'it was released', client_closed: 'the client was closed' };
 
 export class Holding implements Holder {
@@ -28,8 +30,9 @@ export class Holding implements Holder {
   readonly #sendRelease: () => Promise<unknown>;
   readonly #unregister: () => void;
   /** Aborts when the callback passed to `run` has finished. */
-  #workEnded: AbortSignal | undefined;
+  #working: AbortController | undefined;
   #released: Promise<void> | undefined;
+  #disposed: Promise<void> | undefined;
 
   constructor(requests: Requests, options: HoldingOptions) {
     const { keepAlive, lease, release } = options;
@@ -59,10 +62,14 @@ export class Holding implements Holder {
     return (this.#released ??= this.#release());
   }
 
+  /** Releases, but stops waiting after `RELEASE_MS`, since the lease expires by itself. */
+  dispose(): Promise<void> {
+    return (this.#disposed ??= briefly(this.release().catch(unlessUnreachable)));
+  }
+
   /** Runs `work`, then releases the lock. On success, the lock's abort signal does not fire. */
   async run<T>(work: () => T | Promise<T>): Promise<T> {
-    const working = new AbortController();
-    this.#workEnded = working.signal;
+    this.#working = new AbortController();
     try {
       this.signal.throwIfAborted();
       const result = await work();
@@ -72,20 +79,19 @@ export class Holding implements Holder {
     } catch (error) {
       await this.release().catch(() => undefined);
       throw error;
-    } finally {
-      working.abort();
     }
   }
 
   /** Releases on client shutdown. If a `withLock` callback hangs, its lock is left to expire. */
   async close(): Promise<void> {
-    if (this.#workEnded === undefined) return this.release();
-    await pause(CLOSE_GRACE_MS, this.#workEnded);
+    if (this.#working === undefined) return this.dispose();
+    await pause(CLOSE_GRACE_MS, this.#working.signal);
     this.#unregister();
-    await (this.#released ?? this.#renewal.stop());
+    await (this.#released === undefined ? this.#renewal.stop() : this.dispose());
   }
 
   async #release(): Promise<void> {
+    this.#working?.abort();
     try {
       await this.#renewal.stop();
       this.#renewal.signal.throwIfAborted();
@@ -97,7 +103,12 @@ export class Holding implements Holder {
   }
 }
 
+async function briefly(release: Promise<void>): Promise<void> {
+  const over = new AbortController();
+  await Promise.race([release, pause(RELEASE_MS, over.signal)]).finally(() => over.abort());
+}
+
 /** Ignores a failed release request, since the lease expires anyway. Rethrows `LeaseLost`. */
-export function unlessUnreachable(error: unknown): void {
+function unlessUnreachable(error: unknown): void {
   if (error instanceof LeaseLost || !(error instanceof SynodError)) throw error;
 }

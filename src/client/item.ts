@@ -77,21 +77,24 @@ export function historyEntryOf(json: unknown): HistoryEntry {
   return { revision: numberIn(entry, 'revision'), item };
 }
 
-/** Builds an item from the body and headers of a raw value read. */
-export function itemOf(key: Key, response: BufferedResponse): Item {
-  const { body, revision } = response;
+/**
+ * Builds an item from the body and headers of a raw value read. Returns `undefined` if a proxy has
+ * dropped or replaced the ETag. One that compresses may only have marked it as weak.
+ */
+export function itemOf(key: Key, response: BufferedResponse): Item | undefined {
   const header = (name: string): string | undefined => response.header(name) ?? undefined;
-  const changed = Number(/^"([0-9]+)"$/.exec(header('etag') ?? '')?.[1] ?? revision);
+  const [, changed] = /^(?:W\/)?"([0-9]+)"$/.exec(header('etag') ?? '') ?? [];
+  if (changed === undefined) return undefined;
   const json = {
     ...keyField(key),
     contentType: header('content-type'),
-    revision: changed,
+    revision: Number(changed),
     createRevision: Number(header('synod-create-revision')),
     version: Number(header('synod-version')),
     ttl: header('synod-ttl'),
     lease: header('synod-lease'),
   };
-  return new Item(json, body);
+  return new Item(json, response.body);
 }
 
 /** Parses an entry of a key listing: a string, or an object if the key is not UTF-8. */

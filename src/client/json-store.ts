@@ -4,6 +4,7 @@
  */
 // oxlint-disable no-thenable -- `then` is a field of the transaction API
 import { check, checkOptions, FUNCTION, isRecord, jsonOf, KEY, TEXT } from './arguments.ts';
+import { withExactNumbers } from './exact-numbers.ts';
 import { Item } from './item.ts';
 import type { KeySpace } from './key-space.ts';
 import { type LimitedSelection, Listing, type Range } from './listing.ts';
@@ -11,6 +12,7 @@ import { type JsonMirrorOptions, MIRROR, Mirror } from './mirror.ts';
 import { type Key, Keyed, keyField } from './names.ts';
 import {
   type DeleteOptions,
+  FLAG,
   type ListOptions,
   PUT,
   type PutOptions,
@@ -18,7 +20,7 @@ import {
   UPDATE,
   type UpdateOptions,
 } from './options.ts';
-import { REGISTER, type RegisterOptions, type Registration } from './registration.ts';
+import { REGISTER, type RegisterOptions, Registration } from './registration.ts';
 import type { Requests } from './requests.ts';
 import type { DeleteDone, PutDone } from './results.ts';
 import { decode, type InvalidValue, type StandardSchema } from './schema.ts';
@@ -82,7 +84,6 @@ interface Keys {
   delete(key: Key, options?: DeleteOptions): Promise<DeleteDone>;
   transaction(transaction: Transaction, options?: WriteOptions): Promise<TransactionDone>;
   watch(options: WatchOptions): Watch;
-  register(key: Key, value: string, options: RegisterOptions): Promise<Registration>;
 }
 
 interface Scope {
@@ -163,6 +164,7 @@ export class JsonStore<Input = unknown, Output = Input> {
   /**
    * Writes the result of `change`, and resolves to the new value. `null` deletes the key. `change`
    * gets the checked value as it is stored, so unknown fields survive and no transform runs twice.
+   * A number that JavaScript rounds, such as a 64-bit id, keeps its digits.
    *
    * @example
    * const carts = store.json(z.array(z.string()));
@@ -179,7 +181,9 @@ export class JsonStore<Input = unknown, Output = Input> {
       const { error } = item === undefined ? {} : await decode(this.#schema, item);
       if (error !== undefined) throw error;
       const value = await change(item?.json<Input>());
-      return value === null ? null : this.#encode('update', key, value);
+      if (value === null) return null;
+      const text = await this.#encode('update', key, value);
+      return item === undefined ? text : withExactNumbers(item.key, item.text, text);
     };
     const written = await this.#keys.update(key, changeItem, asJson(options));
     return (await this.#withValues(written))?.value;
@@ -253,9 +257,12 @@ export class JsonStore<Input = unknown, Output = Input> {
    */
   async mirror(prefix: string, options: JsonMirrorOptions<Output> = {}): Promise<Mirror<Output>> {
     check('mirror: the prefix', prefix, TEXT);
-    checkOptions('mirror', options, { onInvalid: FUNCTION, ...MIRROR });
+    checkOptions('mirror', options, { keepLastValid: FLAG, onInvalid: FUNCTION, ...MIRROR });
     const source = { prefix, decode: (item: Item) => decode(this.#schema, item), ...this.#scope };
-    return Mirror.open(source, { ...options, onInvalid: options.onInvalid ?? warn });
+    const keepLastValid = String(options.keepLastValid) === 'true';
+    const effect = keepLastValid ? 'stays at its last valid state' : 'leaves out a key';
+    const { onInvalid = (error) => warn(effect, error) } = options;
+    return Mirror.open(source, { ...options, keepLastValid, onInvalid });
   }
 
   /**
@@ -263,10 +270,16 @@ export class JsonStore<Input = unknown, Output = Input> {
    * const servers = store.json(z.object({ port: z.number() }));
    * await using me = await servers.register('api/7', { port: 8080 });
    */
-  async register(key: Key, value: Input, options: RegisterOptions = {}): Promise<Registration> {
+  async register(
+    key: Key,
+    value: Input,
+    options: RegisterOptions = {},
+  ): Promise<Registration<Input>> {
     check('register: the key', key, KEY);
     checkOptions('register', options, REGISTER);
-    return this.#keys.register(key, await this.#encode('register', key, value), asJson(options));
+    const { requests, space } = this.#scope;
+    const encode = (call: string, next: Input) => this.#encode(call, key, next);
+    return Registration.open(requests, { key: space.key(key), value, encode }, asJson(options));
   }
 
   /** Validates what a reader will parse, which may differ from `value`: a date becomes a string. */
@@ -317,7 +330,7 @@ function asJson<Options extends { readonly contentType?: unknown }>(options: Opt
   return { ...options, contentType: options.contentType ?? 'application/json' };
 }
 
-function warn({ message }: InvalidValue): void {
+function warn(effect: string, { message }: InvalidValue): void {
   // oxlint-disable-next-line no-console -- the only report, if the caller has no `onInvalid`
-  console.warn(`synod: a mirror leaves out a key, because ${message}`);
+  console.warn(`synod: a mirror ${effect}, because ${message}`);
 }

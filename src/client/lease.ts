@@ -3,7 +3,7 @@
 import { type Kinds, NUMBER } from './arguments.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld } from './errors.ts';
-import { Holding, type HoldingOptions, unlessUnreachable } from './holding.ts';
+import { Holding, type HoldingOptions } from './holding.ts';
 import { apiDuration } from './item.ts';
 import { CALL, LEASE, TIME, WRITE } from './options.ts';
 import type { CallOptions, Requests } from './requests.ts';
@@ -72,7 +72,7 @@ class Held implements AsyncDisposable {
 
   /** Releases for `await using`. If no replica responds, the lease expires after `ttlMs`. */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.release().catch(unlessUnreachable);
+    return this.#holding.dispose();
   }
 }
 

@@ -1,4 +1,5 @@
 /** Paginated listings. All pages show the same revision, whichever replicas serve them. */
+import { HistoryGone } from './errors.ts';
 
 /** A range of keys, in byte order. */
 export interface Range {
@@ -47,6 +48,22 @@ export async function* pagesOf<One extends { readonly next?: string | null }>(
     yield page;
     cursor = page.next ?? undefined;
   } while (cursor !== undefined);
+}
+
+const READS = 5;
+
+/** Starts a read of several requests again if a compaction takes its revision away meanwhile. */
+export async function despiteCompaction<T>(
+  read: () => Promise<T>,
+  isPinned: () => boolean,
+): Promise<T> {
+  for (let reads = 1; ; reads += 1) {
+    try {
+      return await read();
+    } catch (error) {
+      if (!(error instanceof HistoryGone) || isPinned() || reads === READS) throw error;
+    }
+  }
 }
 
 type ReadPage = (page: {
@@ -106,8 +123,13 @@ export class Listing<T> implements AsyncIterable<T> {
    * const firstTen = await store.list('users/', { limit: 10 }).toArray();
    */
   async toArray(): Promise<T[]> {
-    const all: T[] = [];
-    for await (const one of this) all.push(one);
-    return all;
+    let all: T[] = [];
+    const read = async (): Promise<T[]> => {
+      all = [];
+      for await (const one of this) all.push(one);
+      return all;
+    };
+    // If even the first page is gone, the caller has asked for that revision.
+    return despiteCompaction(read, () => all.length === 0);
   }
 }

@@ -7,16 +7,17 @@
  * do so only in the headers. Their streams are therefore reopened every two seconds, after a new
  * snapshot if the events did not reach that revision.
  */
-import { Cutoff } from './cutoff.ts';
-import { SynodError, Unavailable } from './errors.ts';
+import { Cutoff, pause } from './cutoff.ts';
+import { HistoryGone, SynodError, Unavailable } from './errors.ts';
 import { serverEventsIn } from './event-stream.ts';
 import { Item } from './item.ts';
 import { objectOf } from './json.ts';
 import type { KeySpace } from './key-space.ts';
 import { pagesOf, type Range } from './listing.ts';
+import { READABLE, ReadablePart } from './readable-part.ts';
 import type { CallOptions, Requests } from './requests.ts';
 import type { StreamedResponse } from './responses.ts';
-import { get, send } from './routes/call.ts';
+import { get } from './routes/call.ts';
 import { KV, rangeQuery } from './routes/kv.ts';
 import { type WatchEvent, watchEventOf } from './watch.ts';
 
@@ -37,6 +38,7 @@ export type Step =
   | { readonly type: 'current'; readonly atMs: number };
 
 const SILENCE_MS = 3_000;
+const AGAIN_MS = 50;
 const REOPEN_MS = 2_000;
 /** How much faster than the replica's this clock may run. */
 const CLOCK_RATE = 1.01;
@@ -48,6 +50,7 @@ export class MirrorFeed {
   readonly #requests: Requests;
   readonly #space: KeySpace;
   readonly #range: Range;
+  readonly #readable: ReadablePart;
   #revision = 0;
   #clusterId: unknown;
   /** The oldest sighting that the stream has not reached yet. */
@@ -60,21 +63,39 @@ export class MirrorFeed {
     this.#requests = requests;
     this.#space = space;
     this.#range = space.range({ prefix });
+    this.#readable = new ReadablePart(requests, space.prefix + prefix);
   }
 
   get needsSnapshot(): boolean {
     return this.#needsSnapshot;
   }
 
+  /** Starts over when a read is interrupted, for up to `timeoutMs` after the first time. */
   async snapshot(call: CallOptions): Promise<Snapshot> {
+    let untilMs: number | undefined;
+    for (;;) {
+      const snapshot = await this.#readAll(call).catch(unlessInterrupted);
+      if (snapshot !== undefined) return snapshot;
+      untilMs ??= performance.now() + (call.timeoutMs ?? this.#requests.timeoutMs);
+      if (performance.now() >= untilMs) throw neverWhole();
+      await pause(AGAIN_MS, call.signal);
+    }
+  }
+
+  /** Returns `undefined` if the pages may have been read with different rights. */
+  async #readAll(call: CallOptions): Promise<Snapshot | undefined> {
     const items: Item[] = [];
     let atMs: number | undefined;
     const read = (cursor: string | undefined) =>
-      this.#sized((limit) =>
-        send(this.#requests, KV.range(this.#range, { cursor, limit, ...LATEST, ...call })),
-      );
+      this.#sized(async (limit) => {
+        const list = KV.range(this.#range, { cursor, limit, ...LATEST, ...call });
+        const response = await this.#requests.ask(list);
+        return { readable: response.header(READABLE), ...list.parse(response) };
+      });
     for await (const page of pagesOf(read)) {
+      const definesPart = atMs === undefined && page.readable !== null;
       atMs ??= performance.now();
+      if ((await this.#readable.hasChanged(page.readable, call)) && !definesPart) return undefined;
       this.#revision = page.revision;
       for (const json of page.items) items.push(new Item(this.#space.relative(json)));
     }
@@ -106,6 +127,7 @@ export class MirrorFeed {
       const query = { since: this.#revision, ...LATEST, ...rangeQuery(this.#range) };
       response = await this.#requests.open({
         ...get('/v1/watch', { signal: reopening.signal }, query),
+        followsToken: true,
         headers: { accept: 'text/event-stream', prefer: 'progress' },
       });
       yield* this.#stepsIn(response, reopening);
@@ -129,6 +151,9 @@ export class MirrorFeed {
     const opened = Number(response.headers.get('synod-revision'));
     this.#goal = { revision: opened, atMs: performance.now() };
     const sentAtMs = senderClock();
+    const readable = response.headers.get(READABLE);
+    if (await this.#hasOtherRights(readable, reopening)) return;
+    let checkedUpTo = opened;
     let isFirst = true;
     let events: WatchEvent[] = [];
     for await (const sent of serverEventsIn(response, SILENCE_MS)) {
@@ -153,9 +178,19 @@ export class MirrorFeed {
         events = [];
       }
       if (this.#goal === undefined || this.#goal.revision > this.#revision) continue;
+      // A change of rights has a revision, so an idle store needs no check.
+      if (this.#goal.revision > checkedUpTo && this.#readable.mayGrowSilently(readable)) {
+        if (await this.#hasOtherRights(readable, reopening)) return;
+        checkedUpTo = this.#goal.revision;
+      }
       yield { type: 'current', atMs: this.#goal.atMs };
       this.#goal = undefined;
     }
+  }
+
+  async #hasOtherRights(readable: string | null, { signal }: Cutoff): Promise<boolean> {
+    this.#needsSnapshot = await this.#readable.hasChanged(readable, { signal });
+    return this.#needsSnapshot;
   }
 
   *#advance(upTo: number, events: readonly WatchEvent[]): Generator<Step, void> {
@@ -170,6 +205,25 @@ export class MirrorFeed {
     this.#needsSnapshot = this.#clusterId !== undefined && this.#clusterId !== clusterId;
     this.#clusterId = clusterId;
   }
+}
+
+/** A cursor does not survive a compaction, a restore or a change of the page size. */
+function unlessInterrupted(error: unknown): undefined {
+  if (error instanceof HistoryGone) return undefined;
+  if (error instanceof SynodError && error.code === 'invalid_cursor') return undefined;
+  throw error;
+}
+
+function neverWhole(): Unavailable {
+  const detail =
+    'each read of the prefix was interrupted by a compaction or a change of rights: keep more ' +
+    'history, or pass a longer `timeoutMs`';
+  return new Unavailable({
+    code: 'mirror_behind',
+    detail,
+    outcome: 'not_applied',
+    retryable: true,
+  });
 }
 
 /**

@@ -17,7 +17,7 @@ import type { CallOptions, Requests } from './requests.ts';
 import type { Decoded, InvalidValue } from './schema.ts';
 import { idOf } from './watch.ts';
 
-/** The changes of one revision. After lost history, the differences to the previous state. */
+/** The changes of one revision. After a gap, the differences to the previous state. */
 export interface MirrorEvent<Value = Item> {
   readonly revision: number;
   /** `value` and `prev` are what `get(key)` returns now, and what it returned before. */
@@ -37,7 +37,12 @@ export interface MirrorOptions<Value = Item> extends CallOptions {
 }
 
 export interface JsonMirrorOptions<Value> extends MirrorOptions<Value> {
-  /** Called for each invalid value, which the mirror leaves out. Defaults to `console.warn`. */
+  /**
+   * While any value is invalid, the whole mirror stays at the last revision at which all were valid,
+   * and is not current. The first read throws `InvalidValue`. By default, such a key is left out.
+   */
+  readonly keepLastValid?: boolean | undefined;
+  /** Called for each invalid value. Defaults to `console.warn`. */
   readonly onInvalid?: ((error: InvalidValue) => void) | undefined;
 }
 
@@ -67,9 +72,14 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
   readonly #feed: MirrorFeed;
   readonly #life: Cutoff;
   readonly #entries = new Map<string, Entry<Value>>();
+  /** The writes after `revision`. They wait here for as long as `#invalid` has entries. */
+  readonly #unshown = new Map<string, readonly [Keyed, Entry<Value> | undefined]>();
+  /** With `keepLastValid`: the keys whose newest value is invalid. */
+  readonly #invalid = new Map<string, InvalidValue>();
   /** The pending calls of `waitFor`, with their revisions. */
   readonly #waits = new Map<Cutoff, number>();
   #sorted: readonly (readonly [string, Value])[] | undefined;
+  #hasState = false;
   #size = 0;
   #revision = 0;
   #currentUntilMs = 0;
@@ -86,6 +96,11 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     const snapshot = await feed.snapshot({ signal, timeoutMs });
     const mirror = new Mirror(source, feed, options);
     await mirror.#load(snapshot, undefined);
+    const [invalid] = mirror.#invalid.values();
+    if (invalid !== undefined) {
+      mirror.close();
+      throw invalid;
+    }
     void mirror.#follow();
     return mirror;
   }
@@ -105,14 +120,18 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
 
   /** Whether the mirror has everything that a working replica had five seconds ago. */
   get isCurrent(): boolean {
-    return !this.#life.signal.aborted && performance.now() < this.#currentUntilMs;
+    if (this.#life.signal.aborted || this.#invalid.size > 0) return false;
+    return performance.now() < this.#currentUntilMs;
   }
 
   /** Why the mirror is not current; `undefined` while it is. */
   get error(): Error | undefined {
     if (this.isCurrent) return undefined;
     if (this.#life.signal.aborted) return aborted('the mirror was closed');
-    return this.#failure ?? behind('no replica has confirmed that the mirror is current');
+    const [invalid] = this.#invalid.values();
+    return (
+      invalid ?? this.#failure ?? behind('no replica has confirmed that the mirror is current')
+    );
   }
 
   get size(): number {
@@ -243,6 +262,10 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
 
   async #load(snapshot: Snapshot, onChange: MirrorOptions<Value>['onChange']): Promise<void> {
     const gone = new Map(this.#entries);
+    for (const [id, [, entry]] of this.#unshown) {
+      if (entry === undefined) gone.delete(id);
+      else gone.set(id, entry);
+    }
     const writes: Write[] = [];
     for (const item of snapshot.items) {
       const before = gone.get(idOf(item))?.item;
@@ -266,11 +289,30 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     for (const [, item] of writes)
       entries.push(item && { item, ...(await this.#source.decode(item)) });
     if (this.#life.signal.aborted) return;
-    const changes = writes.map(([keyed], at) => this.#set(keyed, entries[at]));
-    this.#revision = revision;
-    for (const [wait, wanted] of this.#waits) if (wanted <= revision) wait.end();
+    for (const [at, [keyed]] of writes.entries()) this.#stage(keyed, entries[at]);
+    const changes = this.#invalid.size === 0 ? this.#show(revision) : [];
+    if (!this.#hasState) return;
     for (const entry of entries) if (entry?.error) notify(this.#options.onInvalid, entry.error);
     if (changes.length > 0) notify(onChange, { revision, changes });
+    if (this.#staleTimer !== undefined && this.isCurrent !== this.#reportedCurrent)
+      this.#reportStatus();
+  }
+
+  #stage(keyed: Keyed, entry: Entry<Value> | undefined): void {
+    const id = idOf(keyed);
+    if (entry === undefined && !this.#entries.has(id)) this.#unshown.delete(id);
+    else this.#unshown.set(id, [keyed, entry]);
+    if (entry?.error && this.#options.keepLastValid === true) this.#invalid.set(id, entry.error);
+    else this.#invalid.delete(id);
+  }
+
+  #show(revision: number): MirrorEvent<Value>['changes'] {
+    const changes = Array.from(this.#unshown.values(), (write) => this.#set(...write));
+    this.#unshown.clear();
+    this.#revision = revision;
+    this.#hasState = true;
+    for (const [wait, wanted] of this.#waits) if (wanted <= revision) wait.end();
+    return changes;
   }
 
   #set(keyed: Keyed, entry: Entry<Value> | undefined): MirrorEvent<Value>['changes'][number] {

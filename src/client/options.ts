@@ -21,7 +21,7 @@ import type { TracedOptions, WriteOptions } from './write.ts';
 
 /** Options for `connect`. The TLS options `ca`, `cert` and `key` need Node, Bun or Deno. */
 export interface ConnectOptions extends TlsOptions {
-  /** An access token, or a function that is called for one before each request. */
+  /** An access token, or a function that is asked before each request, and every 2 s in a watch. */
   readonly token?: string | (() => string | Promise<string>) | undefined;
   /**
    * How long to keep retrying after a previously accepted token is rejected, so that the `token`

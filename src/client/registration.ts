@@ -1,23 +1,26 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * A key that exists while its process lives. One loop reads the key, writes it if it is free, and
- * otherwise waits for it to change. The key's lease tells whose it is, so the next read settles a
- * write with an unknown outcome. Every write is conditional on what was read.
+ * A key that exists while its process lives. One loop reads the key, writes it if it is free or
+ * has an outdated value, and otherwise waits for a change. The key's lease tells whose it is, so the
+ * next read settles a write with an unknown outcome. Only this loop writes: always with the lease,
+ * and conditional on what was read.
  */
-import { FUNCTION, type Kinds, NUMBER, TEXT } from './arguments.ts';
+import { checkOptions, FUNCTION, type Kinds, NUMBER, TEXT } from './arguments.ts';
 import { asError, notify } from './callbacks.ts';
 import { Cutoff, pause } from './cutoff.ts';
-import { ConditionFailed, HistoryGone, LeaseLost, SynodError } from './errors.ts';
+import { ConditionFailed, HistoryGone, LeaseLost, SynodError, Unavailable } from './errors.ts';
+import { RELEASE_MS } from './holding.ts';
 import { Item } from './item.ts';
 import { objectOf } from './json.ts';
 import { KeySpace } from './key-space.ts';
 import { grantLease, type Lease, type LeaseOptions } from './lease.ts';
-import type { Key } from './names.ts';
-import { CALL, TIME } from './options.ts';
-import type { CallOptions, Requests } from './requests.ts';
+import { type Key, Keyed, keyField } from './names.ts';
+import { CALL, type ConditionOptions, TIME } from './options.ts';
+import { type Content, hasBody, RegisteredValue } from './registered-value.ts';
+import { type CallOptions, type Requests, throwIfEnded } from './requests.ts';
 import { KV } from './routes/kv.ts';
 import { LEASES } from './routes/leases.ts';
-import { Watch } from './watch.ts';
+import { idOf, Watch } from './watch.ts';
 
 /** `signal`, `timeoutMs` and `waitMs` apply until the key is first registered. */
 export interface RegisterOptions extends LeaseOptions {
@@ -33,10 +36,18 @@ export interface RegisterOptions extends LeaseOptions {
   readonly onRestored?: (() => void) | undefined;
 }
 
-interface Entry {
+interface Entry<Value> {
   /** The whole key, including the namespace. */
   readonly key: Key;
-  readonly value: string | Uint8Array;
+  readonly value: Value;
+  /** Throws if the value is invalid. `call` starts the message. */
+  encode(call: string, value: Value): Content['body'] | Promise<Content['body']>;
+}
+
+/** A write whose result has not been read yet. */
+interface Sent {
+  readonly lease: string;
+  readonly content: Content;
 }
 
 interface Found {
@@ -53,44 +64,81 @@ export const REGISTER: Kinds<RegisterOptions> = {
   ...CALL,
 };
 
+const REFUSED = { outcome: 'not_applied', retryable: false } as const;
 const TTL_MS = 10_000;
 const AGAIN_MS = 100;
 const FAILED_MS = 1_000;
 /** The key is read at least this often, in case a watch misses that the cluster was replaced. */
 const REREAD_MS = 60_000;
+const REMEMBERED_WRITES = 16;
 
-export class Registration implements AsyncDisposable {
+/** Each client's registrations by key: the open ones, and failed ones that may have left the key. */
+const registrationsOf = new WeakMap<Requests, Map<string, Registration>>();
+
+export class Registration<Value = unknown> implements AsyncDisposable {
   readonly #requests: Requests;
-  readonly #entry: Entry;
+  readonly #entry: Omit<Entry<Value>, 'value'>;
+  readonly #value: RegisteredValue;
   readonly #options: RegisterOptions;
   readonly #life: Cutoff;
   #lease: Lease | undefined;
   /** The key as it was last seen under this registration's lease. */
   #own: Item | undefined;
+  #sent: readonly Sent[] = [];
+  /** Aborts when `set` has work for the loop. */
+  #idle = new AbortController();
+  /** Keeps the calls of `set` in order, however long a schema takes for each. */
+  #encoded: Promise<unknown> = Promise.resolve();
   #isRegistered = false;
   #error: Error | undefined;
   #kept: Promise<void> | undefined;
   #released: Promise<void> | undefined;
 
-  static async open(
+  static async open<Value>(
     requests: Requests,
-    entry: Entry,
+    entry: Entry<Value>,
     options: RegisterOptions,
-  ): Promise<Registration> {
-    const registration = new Registration(requests, entry, options);
+  ): Promise<Registration<Value>> {
+    const body = await entry.encode('register', entry.value);
+    const registration = new Registration(requests, entry, body, options);
+    const known = registrationsOf.get(requests) ?? new Map<string, Registration>();
+    registrationsOf.set(requests, known);
+    const id = keyId(entry.key);
+    const earlier = known.get(id);
+    if (earlier !== undefined && earlier.#kept === undefined) {
+      registration.#sent = earlier.#sent;
+      known.delete(id);
+    }
     try {
       registration.#kept = registration.#keep(await registration.#claim());
+      known.set(id, registration);
       return registration;
     } catch (error) {
-      // Not awaited: without a cluster, that would double the call's timeout.
+      // Not awaited: without a cluster, that would add to the call's timeout.
       void registration.release();
+      if (registration.#sent.length > 0 && !known.has(id)) known.set(id, registration);
       throw error;
     }
   }
 
-  private constructor(requests: Requests, entry: Entry, options: RegisterOptions) {
+  /** Throws if the client has registered this key, which without a lease would stay for ever. */
+  static refuseOrphan(requests: Requests, key: Key): void {
+    const registration = registrationsOf.get(requests)?.get(keyId(key));
+    if (registration === undefined || registration.#kept === undefined) return;
+    const detail =
+      'this registered key is lost, and `update` would write it without a lease: call `set` on the registration';
+    throw new LeaseLost({ code: 'key_deleted', detail, ...REFUSED });
+  }
+
+  private constructor(
+    requests: Requests,
+    entry: Entry<Value>,
+    body: Content['body'],
+    options: RegisterOptions,
+  ) {
     this.#requests = requests;
     this.#entry = entry;
+    this.#value = new RegisteredValue({ body, contentType: options.contentType, serial: 0 });
     this.#options = options;
     this.#life = new Cutoff(requests.closing);
   }
@@ -103,6 +151,35 @@ export class Registration implements AsyncDisposable {
   /** Why a lost key is not back yet. */
   get error(): Error | undefined {
     return this.#error;
+  }
+
+  /**
+   * Changes the value, and resolves once it or a later one is stored under the lease. If this throws
+   * because of an outage or another owner, the value is written as soon as that is possible.
+   *
+   * @example
+   * await using me = await store.register('api/7', 'up');
+   * await me.set('draining');
+   * console.log((await store.get('api/7'))?.text); // draining
+   */
+  async set(value: Value, options: CallOptions = {}): Promise<void> {
+    checkOptions('set', options, CALL);
+    const { signal, timeoutMs = this.#requests.timeoutMs } = options;
+    const encoded = Promise.all([this.#entry.encode('set', value), this.#encoded]);
+    this.#encoded = Promise.allSettled([encoded, this.#encoded]).then(() => undefined);
+    const [body] = await encoded;
+    if (this.#life.signal.aborted) {
+      const code = this.#requests.isClosed ? 'client_closed' : 'released';
+      throw new LeaseLost({
+        code,
+        detail: 'the registration has ended: register the key again',
+        ...REFUSED,
+      });
+    }
+    throwIfEnded([signal], 'not_applied');
+    this.#idle.abort();
+    const { contentType } = this.#options;
+    await this.#value.set({ body, contentType }, timeoutMs, signal, this.#life.signal);
   }
 
   /**
@@ -123,20 +200,33 @@ export class Registration implements AsyncDisposable {
 
   async #release(): Promise<void> {
     this.#life.end();
+    const [known, id] = [registrationsOf.get(this.#requests), keyId(this.#entry.key)];
+    if (known?.get(id) === this) known.delete(id);
     await this.#kept;
     const former = this.#own?.lease === this.#lease?.id ? undefined : this.#own?.lease;
     await Promise.allSettled([
-      this.#lease?.release(),
-      former === undefined ? undefined : this.#requests.ask(LEASES.revoke(former)),
+      this.#lease?.[Symbol.asyncDispose](),
+      former === undefined
+        ? undefined
+        : this.#requests.ask(LEASES.revoke(former, { timeoutMs: RELEASE_MS })),
     ]);
   }
 
   async #claim(): Promise<Found> {
     const { signal, timeoutMs, ttlMs = TTL_MS, waitMs = 2 * ttlMs } = this.#options;
     const untilMs = performance.now() + waitMs;
+    let lastTryMs: number | undefined;
     for (;;) {
       const found = await this.#reconcile({ signal, timeoutMs });
       if (this.#isRegistered) return found;
+      if (this.#needsWrite(found)) {
+        // Nobody else has the key, so `waitMs` does not apply: our lease was lost on the way.
+        lastTryMs ??= performance.now() + (timeoutMs ?? this.#requests.timeoutMs);
+        if (performance.now() >= lastTryMs) throw neverHeld(this.#error);
+        await pause(AGAIN_MS, signal);
+        continue;
+      }
+      lastTryMs = undefined;
       const leftMs = untilMs - performance.now();
       if (leftMs <= 0) throw notOurs(found.item);
       await this.#untilChange(found, leftMs, signal);
@@ -148,54 +238,80 @@ export class Registration implements AsyncDisposable {
     let found: Found | undefined = first;
     while (!signal.aborted) {
       try {
-        if (found !== undefined) await this.#untilChange(found, REREAD_MS);
+        if (found !== undefined) await this.#untilChange(found, REREAD_MS, this.#idle.signal);
+        this.#idle = new AbortController();
         found = await this.#reconcile({ signal });
-        await pause(AGAIN_MS, signal);
+        await pause(AGAIN_MS, signal, this.#idle.signal);
       } catch (error) {
         found = undefined;
         if (!this.#isRegistered && !signal.aborted) this.#error = asError(error);
-        await pause(FAILED_MS, signal);
+        await pause(FAILED_MS, signal, this.#idle.signal);
       }
     }
   }
 
-  /** Reads the key, after writing it if it is free. */
+  /** Reads the key, after writing it if that is needed. */
   async #reconcile(call: CallOptions): Promise<Found> {
-    const found = await this.#read(call);
-    if (!this.#isFree(found)) return found;
-    await this.#write(found.item?.revision, call);
-    return this.#read(call);
+    let content = this.#value.latest;
+    try {
+      let found = await this.#read(call);
+      if (this.#needsWrite(found)) {
+        const lease = this.#lease ?? (await this.#grant(call));
+        content = this.#value.latest;
+        await this.#write(content, lease, { ifRevision: found.item?.revision, ...call });
+        found = await this.#read(call);
+      }
+      if (found.item !== undefined && this.#own === undefined)
+        this.#value.refused(content, notOurs(found.item));
+      return found;
+    } catch (error) {
+      const isPassing =
+        error instanceof LeaseLost || (error instanceof SynodError && error.retryable);
+      if (!isPassing) this.#value.refused(content, asError(error));
+      throw error;
+    }
   }
 
   /** A lease that we have lost may outlive an outage. Its key is taken over without a gap. */
-  #isFree({ item }: Found): boolean {
-    return !this.#isRegistered && (item === undefined || this.#own !== undefined);
+  #needsWrite({ item }: Found): boolean {
+    if (item === undefined) return true;
+    return this.#own !== undefined && !(this.#isRegistered && this.#value.isIn(item));
   }
 
   async #read(call: CallOptions): Promise<Found> {
     const found = await read(this.#requests, this.#entry.key, call);
-    const { item } = found;
-    if (item?.lease !== undefined && item.lease === this.#lease?.id) {
-      this.#own = item;
-      this.#regain();
-    } else if (item === undefined || !isSameWrite(item, this.#own)) {
-      this.#own = undefined;
-      this.#lose(notOurs(item));
-    }
+    this.#see(found.item);
     return found;
   }
 
-  async #write(ifRevision: number | undefined, call: CallOptions): Promise<void> {
-    const { key, value } = this.#entry;
-    const { contentType } = this.#options;
-    const lease = this.#lease ?? (await this.#grant(call));
+  #see(item: Item | undefined): void {
+    const isHeld = item?.lease !== undefined && item.lease === this.#lease?.id;
+    this.#own = item !== undefined && (isHeld || this.#isLeftByUs(item)) ? item : undefined;
+    if (this.#own === undefined) return this.#lose(notOurs(item));
+    this.#value.adopt(this.#own);
+    if (!isHeld) return;
+    this.#sent = [];
+    this.#regain();
+  }
+
+  /** The lease alone does not tell: a new cluster at the same addresses issues the same ids again. */
+  #isLeftByUs(item: Item): boolean {
+    if (this.#sent.some(({ content, lease }) => lease === item.lease && hasBody(item, content)))
+      return true;
+    const own = this.#own;
+    if (item.createRevision !== own?.createRevision || item.lease !== own.lease) return false;
+    return item.version > own.version || (item.revision === own.revision && item.text === own.text);
+  }
+
+  async #write(content: Content, lease: Lease, call: ConditionOptions): Promise<void> {
+    const { body, contentType } = content;
+    this.#sent = [...this.#sent, { content, lease: lease.id }].slice(-REMEMBERED_WRITES);
     try {
-      await this.#requests.ask(
-        KV.put(key, value, { contentType, ifRevision, lease: lease.id, ...call }),
-      );
+      const put = KV.put(this.#entry.key, body, { contentType, lease: lease.id, ...call });
+      this.#value.written(content, (await this.#requests.ask(put)).revision);
     } catch (error) {
       if (error instanceof LeaseLost) this.#drop(lease, error);
-      if (!(error instanceof ConditionFailed)) throw error;
+      else if (!(error instanceof ConditionFailed)) throw error;
     }
   }
 
@@ -219,12 +335,17 @@ export class Registration implements AsyncDisposable {
 
   /** Waits until the key changes, the lease is lost, or the time is over. */
   async #untilChange(found: Found, limitMs: number, signal?: AbortSignal): Promise<void> {
-    if (this.#isFree(found)) return;
+    if (this.#needsWrite(found)) return;
     const wait = new Cutoff(this.#life.signal, this.#lease?.signal, signal);
     wait.limit(Math.min(limitMs, REREAD_MS));
     const options = { key: this.#entry.key, since: found.revision, signal: wait.signal };
     try {
-      for await (const _ of new Watch(this.#requests, options, new KeySpace())) return;
+      for await (const { item } of new Watch(this.#requests, options, new KeySpace())) {
+        if (item === undefined || !this.#isRegistered || item.lease !== this.#lease?.id) return;
+        // A read could come too late for a value that is set just before the key is lost.
+        this.#see(item);
+        if (!this.#value.isIn(item)) return;
+      }
     } catch (error) {
       if (!wait.signal.aborted && !(error instanceof HistoryGone)) throw error;
     } finally {
@@ -261,21 +382,30 @@ async function read(requests: Requests, key: Key, call: CallOptions): Promise<Fo
   }
 }
 
-/** The lease alone does not tell: a new cluster at the same addresses issues the same ids again. */
-function isSameWrite(item: Item, own: Item | undefined): boolean {
-  return item.revision === own?.revision && item.lease === own.lease && item.text === own.text;
+function keyId(key: Key): string {
+  return idOf(new Keyed(keyField(key)));
+}
+
+function neverHeld(cause: unknown): Unavailable {
+  const detail = 'each lease was lost before the key was registered: choose a longer `ttlMs`';
+  return new Unavailable({
+    code: 'not_renewed',
+    detail,
+    outcome: 'not_applied',
+    retryable: true,
+    cause,
+  });
 }
 
 function notOurs(item: Item | undefined): ConditionFailed {
-  const common = { outcome: 'not_applied', retryable: false } as const;
   if (item === undefined) {
     const detail = 'the registered key was deleted, or has expired';
-    return new ConditionFailed({ code: 'key_deleted', detail, ...common });
+    return new ConditionFailed({ code: 'key_deleted', detail, ...REFUSED });
   }
   const detail =
     item.lease === undefined
       ? `"${item.key}" exists and has no lease: delete it, or register another key`
       : `"${item.key}" has another live owner (lease ${item.lease}): give each process its own key`;
   const problem = { current: item.revision };
-  return new ConditionFailed({ code: 'key_taken', detail, problem, ...common });
+  return new ConditionFailed({ code: 'key_taken', detail, problem, ...REFUSED });
 }

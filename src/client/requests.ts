@@ -10,6 +10,7 @@ import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
 import { ReadinessProbes } from './readiness-probes.ts';
 import { BufferedResponse, StreamedResponse } from './responses.ts';
+import { TokenRotation } from './token-rotation.ts';
 import type { PlainRequest, PlainResponse, Transport } from './transport.ts';
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -41,6 +42,8 @@ export interface Request extends CallOptions {
   readonly waitMs?: number | undefined;
   /** Marks a stream that the caller resumes elsewhere, so it is cut if its replica is not ready. */
   readonly isResumable?: boolean | undefined;
+  /** Marks a stream that the caller reopens, so it is cut when there is a new token. */
+  readonly followsToken?: boolean | undefined;
   /** Lets an attempt use the call's whole remaining timeout once it has connected. */
   readonly isPatient?: boolean | undefined;
   /** An HTTP status of 300 or above to treat as a result rather than a failure. */
@@ -56,6 +59,7 @@ export interface RequestsOptions {
   readonly timeoutMs: number;
   readonly token: string | (() => string | Promise<string>) | undefined;
   readonly tokenGraceMs: number;
+  readonly hasCertificate: boolean;
 }
 
 const KEY_BYTES = 16;
@@ -65,6 +69,8 @@ const FIRST_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 500;
 /** The maximum time to retry: the server remembers an `Idempotency-Key` for ten minutes. */
 const RETRIED_MS = 480_000;
+/** How often one call is retried with a newer token. A function may return another every time. */
+const NEWER_TOKENS = 3;
 /** Error codes for which a retry would fail in the same way. */
 const HOPELESS: ReadonlySet<string> = new Set(['certificate', 'no_tls']);
 /** HTTP statuses of transient failures: a retry may succeed later, or at another replica. */
@@ -85,6 +91,7 @@ const DECIDED: ReadonlySet<number | undefined> = new Set([404, 409, 410, 412, 41
 
 interface Outgoing {
   readonly endpoint: string;
+  readonly authorization: string | undefined;
   readonly sentAtMs: number;
   readonly cutoff: Cutoff;
 }
@@ -116,6 +123,7 @@ export interface Holder {
 export class Requests {
   readonly #endpoints: Endpoints;
   readonly #probes: ReadinessProbes;
+  readonly #rotation: TokenRotation | undefined;
   readonly #options: RequestsOptions;
   readonly #closing = new AbortController();
   readonly #closed = new AbortController();
@@ -127,7 +135,13 @@ export class Requests {
   constructor(urls: readonly string[], options: RequestsOptions) {
     this.#endpoints = new Endpoints(urls);
     this.#probes = new ReadinessProbes(this.#endpoints, options.transport);
+    const { token, transport } = options;
+    this.#rotation = typeof token === 'function' ? new TokenRotation(token, transport) : undefined;
     this.#options = options;
+  }
+
+  get hasCredentials(): boolean {
+    return this.#options.token !== undefined || this.#options.hasCertificate;
   }
 
   get timeoutMs(): number {
@@ -185,7 +199,9 @@ export class Requests {
   open(request: Request): Promise<StreamedResponse> {
     return this.#untilResponse(
       { endsFirst: true, ...request },
-      (response, { cutoff, endpoint }) => {
+      (response, { authorization, cutoff, endpoint }) => {
+        if (request.followsToken === true)
+          this.#rotation?.guard(cutoff, { authorization, endpoint });
         cutoff.limit(undefined);
         return Promise.resolve(new StreamedResponse(endpoint, response, cutoff));
       },
@@ -202,9 +218,14 @@ export class Requests {
     const latestMs = untilMs + (request.waitMs ?? 0);
     let outcome: Outcome = request.isContinued === true ? 'unknown' : 'not_applied';
     const endings = [signal, this.#endOf(request)];
-    for (let tries = 1; ; tries += 1) {
+    const currentToken = (): unknown => {
       const asked = typeof token === 'function' ? token() : token;
-      const text = isPending(asked) ? await inTime(asked, { endings, outcome, untilMs }) : asked;
+      return isPending(asked) ? inTime(asked, { endings, outcome, untilMs }) : asked;
+    };
+    let refusals = 0;
+    for (let tries = 1; ; tries += 1) {
+      const asked = currentToken();
+      const text = isPending(asked) ? await asked : asked;
       // Send nothing after an abort, including one that cut the backoff short.
       throwIfEnded(endings, outcome);
       const endpoint = this.#endpoints.current;
@@ -218,10 +239,15 @@ export class Requests {
       const { failed } = tried;
       if (isWrite) outcome = outcomeOfAll(failed, outcome);
       throwIfEnded(endings, outcome);
-      const isTemporary = TEMPORARY.has(failed.status) || this.#awaitsToken(failed);
-      if (!isTemporary) throw errorOf({ ...failed, outcome });
       const hasArrived = !failed.isSilent || failed.outcome !== 'not_applied';
       if (hasArrived) untilMs = Math.min(latestMs, untilMs + performance.now() - beganMs);
+      // A secret may end while its request is under way, above all during a wait for a lock.
+      const mayBeOutdated = isRefusedToken(failed) && (refusals += 1) <= NEWER_TOKENS;
+      const isTemporary =
+        TEMPORARY.has(failed.status) ||
+        this.#awaitsToken(failed) ||
+        (mayBeOutdated && (await currentToken()) !== text);
+      if (!isTemporary) throw errorOf({ ...failed, outcome });
       this.#endpoints.leave(endpoint, failed.isSilent);
       const wasEverywhere = tries >= this.#endpoints.all.length;
       const waitMs = wasEverywhere || failed.status === 429 ? pauseAfter(failed, tries) : 0;
@@ -250,7 +276,8 @@ export class Requests {
     const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : extraMs);
     cutoff.limit(attempt.limitMs, longerMs);
     if (canMove(request)) this.#probes.guard(endpoint, cutoff);
-    const sent = { endpoint, sentAtMs: performance.now(), cutoff };
+    const { authorization } = headers;
+    const sent = { endpoint, authorization, sentAtMs: performance.now(), cutoff };
     try {
       const options = { method, headers, body: bodyOf(body), signal: cutoff.signal } as const;
       const fetched = this.#options.transport(url, options);
@@ -273,6 +300,11 @@ export class Requests {
       return { type: 'failed', failed: failureOf(error, { cutoff, endpoint, limitMs }) };
     }
   }
+}
+
+/** A write gets a 403 if its secret is revoked between its arrival and its slot. */
+function isRefusedToken({ status }: Failed): boolean {
+  return status === 401 || status === 403;
 }
 
 /** Whether a request may wait for long, and could do so at another replica. */
@@ -387,7 +419,7 @@ function outcomeOfAll({ outcome, problem, status }: Failed, before: Outcome): Ou
   return before === 'unknown' && isDecided ? outcome : before;
 }
 
-function throwIfEnded(signals: Endings, outcome: Outcome): void {
+export function throwIfEnded(signals: Endings, outcome: Outcome): void {
   const ended = signals.find((signal) => signal?.aborted);
   if (ended === undefined) return;
   const detail =

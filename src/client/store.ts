@@ -35,7 +35,7 @@ import {
   Lock,
   type LockOptions,
 } from './lease.ts';
-import { type LimitedSelection, Listing, type Range } from './listing.ts';
+import { despiteCompaction, type LimitedSelection, Listing, type Range } from './listing.ts';
 import { MIRROR, Mirror, type MirrorOptions } from './mirror.ts';
 import type { Key, Keyed } from './names.ts';
 import { observe } from './observer.ts';
@@ -117,7 +117,12 @@ export class Store {
     check('get: the key', key, KEY);
     checkOptions('get', options, READ_AT);
     const response = await this.#send(KV.value(this.#space.key(key), options)).catch(unlessAbsent);
-    return response === undefined ? undefined : itemOf(key, response);
+    return response && (itemOf(key, response) ?? this.#getAsJson(key, options));
+  }
+
+  async #getAsJson(key: Key, options: RevisionOptions): Promise<Item | undefined> {
+    const json = await this.#send(KV.get(this.#space.key(key), options)).catch(unlessAbsent);
+    return json && new Item(this.#space.relative(json));
   }
 
   /**
@@ -151,6 +156,13 @@ export class Store {
   ): Promise<(Item | undefined)[]> {
     check('getMany: the first argument', keys, KEYS);
     checkOptions('getMany', options, READ_AT);
+    return despiteCompaction(
+      () => this.#getMany(keys, options),
+      () => options.revision !== undefined,
+    );
+  }
+
+  async #getMany(keys: readonly Key[], options: RevisionOptions): Promise<(Item | undefined)[]> {
     const [first] = keys;
     if (first === undefined) return [];
     const request = { ...KV.value(this.#space.key(first), options), expectedStatus: 404 };
@@ -291,7 +303,14 @@ export class Store {
     check('update: the second argument', change, FUNCTION);
     checkOptions('update', options, UPDATE);
     const { timeoutMs = this.#requests.timeoutMs } = options;
-    return update(this, key, change, { ...options, timeoutMs });
+    const guarded: Change = async (item) => {
+      const value = await change(item);
+      const isCreated = item === undefined && value !== undefined && value !== null;
+      if (isCreated && (options.lease ?? options.ttlMs) === undefined)
+        Registration.refuseOrphan(this.#requests, this.#space.key(key));
+      return value;
+    };
+    return update(this, key, guarded, { ...options, timeoutMs });
   }
 
   /**
@@ -429,11 +448,11 @@ export class Store {
     key: Key,
     value: string | Uint8Array,
     options: RegisterOptions = {},
-  ): Promise<Registration> {
+  ): Promise<Registration<string | Uint8Array>> {
     check('register: the key', key, KEY);
-    check('register: the value', value, VALUE);
     checkOptions('register', options, REGISTER);
-    return Registration.open(this.#requests, { key: this.#space.key(key), value }, options);
+    const entry = { key: this.#space.key(key), value, encode: copyOf };
+    return Registration.open(this.#requests, entry, options);
   }
 
   /**
@@ -582,6 +601,12 @@ export class Store {
   async #write(request: Request): Promise<JsonObject> {
     return this.#space.relative(wholeJsonOf(await this.#requests.ask(request)));
   }
+}
+
+/** A registration writes its value again later, when the caller may have reused the buffer. */
+function copyOf(call: string, value: string | Uint8Array): string | Uint8Array {
+  check(`${call}: the value`, value, VALUE);
+  return typeof value === 'string' ? value : new Uint8Array(value).slice();
 }
 
 function unlessAbsent(error: unknown): undefined {

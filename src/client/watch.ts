@@ -18,9 +18,10 @@ import type { KeySpace } from './key-space.ts';
 import { type Page, pagesOf } from './listing.ts';
 import { type Key, Keyed, keyField } from './names.ts';
 import { CALL, FLAG, RANGE } from './options.ts';
+import { ALL, READABLE } from './readable-part.ts';
 import type { CallOptions, Request, Requests } from './requests.ts';
 import type { StreamedResponse } from './responses.ts';
-import { get, send } from './routes/call.ts';
+import { get } from './routes/call.ts';
 import { KV, rangeQuery } from './routes/kv.ts';
 
 export interface WatchOptions extends CallOptions {
@@ -36,7 +37,8 @@ export interface WatchOptions extends CallOptions {
   readonly since?: number | undefined;
   /**
    * First emits a `put` event for each existing key. If the watch later falls behind compaction, it
-   * rereads the keys and reports the differences, instead of throwing `HistoryGone`.
+   * rereads the keys and reports the differences, instead of throwing `HistoryGone`. It also does so
+   * when the token may read more or fewer of them.
    */
   readonly initial?: boolean | undefined;
   /** Adds the key's previous item to each event. */
@@ -88,6 +90,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** The keys already delivered for the latest revision, to skip duplicates after a reconnect. */
   readonly #given = new Set<string>();
   #givenRevision = 0;
+  /** With `initial`: the part of the range that the token could read when it was listed. */
+  #readable: string | null = null;
   /** The newest event, while it is unknown whether it is the last of its revision. */
   #held: WatchEvent | undefined;
   #revision: number | undefined;
@@ -232,7 +236,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const { end, key, prefix, signal, start, timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
     const call = { revision, signal, timeoutMs };
     if (key === undefined) {
-      return send(this.#requests, KV.range({ prefix, start, end }, { ...call, cursor }));
+      const list = KV.range({ prefix, start, end }, { ...call, cursor });
+      const response = await this.#requests.ask(list);
+      if (cursor === undefined) this.#readable = response.header(READABLE);
+      this.#expectSamePart(response.header(READABLE));
+      return list.parse(response);
     }
     try {
       const response = await this.#requests.ask(KV.get(key, call));
@@ -242,6 +250,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
       if (!isAbsent || error.revision === undefined) throw error;
       return { revision: error.revision, items: [], next: null };
     }
+  }
+
+  /** Changes under other rights do not continue the listed state, just as if history were lost. */
+  #expectSamePart(readable: string | null): void {
+    if (readable !== null && readable !== (this.#readable ?? readable)) throw historyGone({});
   }
 
   async *#changes(): AsyncGenerator<WatchEvent, void, undefined> {
@@ -281,7 +294,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
       const response = await this.#open();
       if (response === undefined) return;
       try {
-        yield* serverEventsIn(response);
+        const readable = response.headers.get(READABLE);
+        for await (const sent of serverEventsIn(response)) {
+          // Throwing from inside the loop closes the stream.
+          this.#expectSamePart(readable);
+          yield sent;
+        }
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
       }
@@ -295,11 +313,14 @@ export class Watch implements AsyncIterable<WatchEvent> {
   async #open(): Promise<StreamedResponse | undefined> {
     const { timeoutMs = Number.POSITIVE_INFINITY } = this.#options;
     const request = watchRequest({ ...this.#options, since: this.#revision, timeoutMs });
+    // With `progress`, a replica also ends the stream when the token may read more.
+    const prefer = (this.#readable ?? ALL) === ALL ? undefined : 'progress';
     try {
       const opened = await this.#requests.open({
         ...request,
         isResumable: true,
-        headers: { accept: 'text/event-stream' },
+        followsToken: true,
+        headers: { accept: 'text/event-stream', prefer },
       });
       this.#hasBegun = true;
       return opened;

@@ -21,6 +21,12 @@ async function bundle(): Promise<string> {
 }
 
 const WORK = `({ connect }) => (${String(tour)})(connect(location.origin))`;
+const SEVENTH = `async ({ connect }) => {
+  const store = connect(location.origin);
+  const streams = [];
+  while (streams.length < 6) streams.push(await store.open('/v1/watch', { query: { key: 'k' } }));
+  return store.get('k', { timeoutMs: 500 }).catch(String).finally(() => store.close());
+}`;
 
 it.skipIf(program === undefined)('writes, locks, mirrors and registers from a page', async () => {
   const [cluster, browser, code] = await Promise.all([
@@ -40,4 +46,5 @@ it.skipIf(program === undefined)('writes, locks, mirrors and registers from a pa
   // Any other complaint would be a request that the browser did not allow.
   const expected = /\(Precondition Failed\)|\(Not Found\).*\/v1\/(kv\/tour%2Fme|leases\/)|favicon/;
   expect(page.complaints.filter((text) => !expected.test(text))).toEqual([]);
+  expect(await page.evaluate(`${module}.then(${SEVENTH})`)).toContain('limit of six connections');
 });

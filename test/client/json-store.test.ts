@@ -1,7 +1,9 @@
 // oxlint-disable no-thenable -- `then` is a field of the transaction API
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { InvalidValue } from '../../src/client/client.ts';
+import { eventually } from '../support/until.ts';
 import { startStore } from './store.ts';
 
 /** Asynchronous, and with an output that is no valid input. */
@@ -102,4 +104,64 @@ test('`update` neither repeats a transform nor drops fields that the schema does
   expect(await store.getJson('k')).toEqual({ n: 1, time: 5, newer: true });
   await store.putJson('k', {});
   await expect(view.update('k', () => null)).rejects.toThrow(InvalidValue);
+});
+
+const [ID, NEXT_ID] = ['1234567890123456789', '1234567890123456790'];
+
+test.each<[string, (old: any) => unknown, string]>([
+  [`\uFEFF{"id": ${ID}, "n": 1}`, (old) => ({ ...old, n: 2 }), `{"id":${ID},"n":2}`],
+  [`{"b":${ID},"1":${NEXT_ID}}`, (old) => old, `{"1":${NEXT_ID},"b":${ID}}`],
+  [`{"a":[${ID},${NEXT_ID}]}`, (old) => ({ n: 1, ...old }), `{"n":1,"a":[${ID},${NEXT_ID}]}`],
+  [`[1,-${ID},"\\"7"]`, (old) => old.slice(1), `[-${ID},"\\"7"]`],
+  ['[1.0,-0,0.12345678901234567891]', (old) => [...old, 1], '[1.0,-0,0.12345678901234567891,1]'],
+  [`{"id":${ID}}`, () => ({ id: 5 }), '{"id":5}'],
+  [`[${ID},${NEXT_ID}]`, (old) => old.slice(1), 'InvalidValue'],
+  [`{"id":${ID}}`, ({ id }) => ({ id: id + 1_000 }), 'InvalidValue'],
+  ['[1,0.12345678901234567891]', (old) => old.slice(1), 'InvalidValue'],
+  ['[1e999]', (old) => old, 'TypeError'],
+])('`update` keeps the numbers of %s, or refuses', async (stored, change, expected) => {
+  const { store } = await start();
+  await store.put('k', stored);
+  const refusal = await store
+    .json()
+    .update('k', change)
+    .then(
+      () => undefined,
+      ({ name }) => name,
+    );
+  expect([refusal, (await store.get('k'))?.text]).toEqual(
+    /^[A-Z]/.test(expected) ? [expected, stored] : [undefined, expected],
+  );
+});
+
+test('with `keepLastValid`, a typo holds back its whole transaction, and says so', async () => {
+  const { ports, store } = await start();
+  await ports.put('a', { port: '1' });
+  const told: unknown[] = [];
+  const mirror = await ports.mirror('', {
+    keepLastValid: true,
+    onInvalid: ({ key }) => told.push(key),
+    onStatus: (isCurrent, error) => told.push(error?.name ?? isCurrent),
+    onChange: ({ changes }) => told.push(changes.length),
+  });
+  await store.transaction({
+    then: [
+      { op: 'put', key: 'p/a', value: '{"prot":"2"}' },
+      { op: 'put', key: 'p/b', value: '{"port":"2"}' },
+    ],
+  });
+  await eventually(() => !mirror.isCurrent);
+  expect([mirror.values(), mirror.revision]).toEqual([[{ port: 1 }], 1]);
+  await expect(ports.mirror('', { keepLastValid: true })).rejects.toThrow(InvalidValue);
+  await mirror.waitFor((await ports.put('a', { port: '2' })).revision);
+  expect([mirror.size, told]).toEqual([2, ['a', 'InvalidValue', 2, true]]);
+});
+
+test('`set` checks its value, and keeps its order however long the schema takes', async () => {
+  const { store } = await start();
+  const view = store.json(z.number().refine((ms) => sleep(ms, ms !== 1)));
+  const me = await view.register('k', 0, { ttlMs: 600_000 });
+  const results = await Promise.allSettled([me.set(30), me.set(1), me.set(2)]);
+  expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
+  expect(await store.get('k')).toMatchObject({ text: '2', contentType: 'application/json' });
 });

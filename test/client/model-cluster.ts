@@ -5,6 +5,8 @@ import type { Random } from '../harness/simulator/random.ts';
 export interface Stored {
   readonly value: string;
   readonly revision: number;
+  readonly createRevision: number;
+  readonly version: number;
   readonly lease: string | undefined;
 }
 
@@ -15,15 +17,30 @@ interface Version {
   readonly changed: readonly string[];
 }
 
+interface Stream {
+  readonly secret: string;
+  /** Cuts the stream off, if a replica would after the latest change of access. */
+  check(): void;
+  flush(): void;
+}
+
 const PAGE_ITEMS = 3;
 const ITEM = { contentType: 'text/plain', createRevision: 1, version: 1 };
 
 export class ModelCluster {
   readonly versions: Version[] = [];
   readonly leases = new Map<string, { readonly ttlMs: number; timer: NodeJS.Timeout }>();
-  /** Puts of clients that replaced a different value. */
+  /** Puts of clients that had no lease, or replaced a value with another first word. */
   readonly overwrites: string[] = [];
-  readonly streams = new Set<() => void>();
+  readonly streams = new Set<Stream>();
+  /** The valid secrets, oldest first. Without any, access control is off. */
+  secrets: readonly string[] = [];
+  /** The keys that the token may not read. */
+  hidden: readonly string[] = [];
+  /** Whether replicas send `Synod-Readable`, as those after 0.6.0 do. */
+  namesReadable = true;
+  /** Runs before each request is served. */
+  onRequest: ((url: URL, request: PlainRequest) => void) | undefined;
   /** The chance of each fault, for each message. */
   loss = 0;
   /** Until then, nothing arrives in either direction. */
@@ -47,10 +64,24 @@ export class ModelCluster {
   /** `undefined` deletes a key. */
   write(values: readonly (readonly [string, string | undefined])[], lease?: string): void {
     const [keys, revision] = [new Map(this.now.keys), this.now.revision + 1];
-    const changed = values.filter(([key, value]) =>
-      value === undefined ? keys.delete(key) : keys.set(key, { value, revision, lease }),
-    );
+    const changed = values.filter(([key, value]) => {
+      if (value === undefined) return keys.delete(key);
+      const { createRevision = revision, version = 0 } = keys.get(key) ?? {};
+      return keys.set(key, { value, revision, createRevision, version: version + 1, lease });
+    });
     this.#add({ revision, atMs: performance.now(), keys, changed: changed.map(([key]) => key) });
+  }
+
+  changeAccess(change: Partial<Pick<ModelCluster, 'hidden' | 'secrets'>>): void {
+    Object.assign(this, change);
+    for (const stream of this.streams) stream.check();
+    this.write([]);
+  }
+
+  /** Takes away every revision that a client has seen. */
+  compact(): void {
+    this.write([]);
+    this.oldest = this.now.revision;
   }
 
   /** Goes back to an earlier state, under a higher revision and without history. */
@@ -70,6 +101,7 @@ export class ModelCluster {
 
   readonly fetch = fetchOf(async (url, request) => {
     await this.#travel();
+    this.onRequest?.(new URL(url), request);
     const response = this.#serve(new URL(url), request);
     await this.#travel().catch(async (error: unknown) => {
       await response.body?.cancel();
@@ -80,7 +112,7 @@ export class ModelCluster {
 
   #add(version: Version): void {
     this.versions.push((this.now = version));
-    for (const flush of this.streams) flush();
+    for (const stream of this.streams) stream.flush();
   }
 
   async #travel(): Promise<void> {
@@ -96,6 +128,9 @@ export class ModelCluster {
 
   #serve({ pathname, searchParams: query }: URL, request: PlainRequest): PlainResponse {
     const [, , route, name] = pathname.split('/').map(decodeURIComponent);
+    if (route !== undefined && !this.#accepts(secretIn(request.headers)))
+      return this.#problem(401, 'unauthorized');
+    if (route === 'access') return this.#json({ rules: [{ keys: this.hidden.join() }] });
     if (route === 'watch') return this.#watch(query, request);
     if (route === 'leases') return this.#lease(name, request);
     if (route !== 'kv') return this.#json({});
@@ -108,22 +143,34 @@ export class ModelCluster {
     return this.#json({ key: name, ...ITEM, ...item });
   }
 
+  #accepts(secret: string): boolean {
+    return this.secrets.length === 0 || this.secrets.includes(secret);
+  }
+
+  #shows(query: URLSearchParams, key: string): boolean {
+    const prefix = query.get('prefix');
+    if (this.hidden.includes(key)) return false;
+    return prefix === null ? key === query.get('key') : key.startsWith(prefix);
+  }
+
   #list(query: URLSearchParams, first: Version): PlainResponse {
     const [revision = first.revision, from = 0] = query.get('cursor')?.split('.').map(Number) ?? [];
     if (revision < this.oldest) return this.#problem(410, 'compacted');
-    const all = [...this.at(revision).keys].filter(([key]) => isAsked(query, key));
+    const all = [...this.at(revision).keys].filter(([key]) => this.#shows(query, key));
     const to = from + PAGE_ITEMS;
     const items = all.slice(from, to).map(([key, item]) => ({ key, ...ITEM, ...item }));
     return this.#json({ revision, items, next: to < all.length ? `${revision}.${to}` : null });
   }
 
   #put(key: string, lease: string, { body, headers }: PlainRequest): PlainResponse {
-    const [before, value] = [this.now.keys.get(key), String(body)];
+    const [before, value] = [this.now.keys.get(key), Buffer.from(body ?? '').toString()];
     const { 'if-match': match = `"${before?.revision}"`, 'if-none-match': none } = headers;
     if (match !== `"${before?.revision}"` || (none && before))
       return this.#problem(412, 'condition_failed');
+    if (lease === '') this.overwrites.push(`${value} without a lease`);
     if (!this.leases.has(lease)) return this.#problem(404, 'lease_expired');
-    if (before && before.value !== value) this.overwrites.push(`${value} over ${before.value}`);
+    if (before && before.value.split(' ')[0] !== value.split(' ')[0])
+      this.overwrites.push(`${value} over ${before.value}`);
     this.write([[key, value]], lease);
     return this.#json({});
   }
@@ -156,7 +203,7 @@ export class ModelCluster {
     const end = (): void => {
       to = undefined;
       clearTimeout(heartbeat);
-      this.streams.delete(flush);
+      this.streams.delete(stream);
     };
     const send = (text: string): void => {
       if (performance.now() < this.silentUntilMs) return end();
@@ -180,9 +227,20 @@ export class ModelCluster {
       heartbeat = setTimeout(beat, hasProgress ? 1_000 : 15_000);
       send(bookmark(upTo));
     };
+    const [secret, hidden] = [secretIn(headers), this.hidden];
+    const check = (): void => {
+      const isCut =
+        hasProgress && this.namesReadable
+          ? this.hidden.join() !== hidden.join()
+          : this.hidden.some((key) => !hidden.includes(key));
+      if (!isCut && this.#accepts(secret)) return;
+      to?.close();
+      end();
+    };
+    const stream = { secret, check, flush };
     const body = new ReadableStream<Uint8Array>({ start: (one) => void (to = one), cancel: end });
     signal?.addEventListener('abort', end);
-    this.streams.add(flush);
+    this.streams.add(stream);
     beat();
     flush();
     return { ...this.#json({}), body };
@@ -190,7 +248,7 @@ export class ModelCluster {
 
   /** The order differs between replicas, and a large revision may end without an id. */
   #eventsOf({ changed, keys, revision }: Version, query: URLSearchParams): readonly string[] {
-    const asked = this.#random.shuffle(changed.filter((key) => isAsked(query, key)));
+    const asked = this.#random.shuffle(changed.filter((key) => this.#shows(query, key)));
     return asked.map((key, at) => {
       const json = JSON.stringify({ key, revision, ...ITEM, ...keys.get(key) });
       const id = at === asked.length - 1 && !this.#fails() ? `id: ${revision}\n` : '';
@@ -208,12 +266,12 @@ export class ModelCluster {
 
   #respond(status: number, text: string): PlainResponse {
     const headers = new Headers({ 'synod-revision': `${this.now.revision}` });
+    if (this.namesReadable) headers.set('synod-readable', this.hidden.join() || 'all');
     const arrayBuffer = async () => new TextEncoder().encode(text).buffer;
     return { status, headers, body: null, arrayBuffer };
   }
 }
 
-function isAsked(query: URLSearchParams, key: string): boolean {
-  const prefix = query.get('prefix');
-  return prefix === null ? key === query.get('key') : key.startsWith(prefix);
+function secretIn(headers: PlainRequest['headers']): string {
+  return headers['authorization']?.replace('Bearer ', '') ?? '';
 }

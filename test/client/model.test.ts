@@ -1,4 +1,4 @@
-/** Mirrors and registrations under seeded faults. `MODEL_SEEDS=3000` runs more seeds. */
+/** Mirrors and registrations under seeded faults and changes. `MODEL_SEEDS=3000` runs more seeds. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect, type Mirror, type Registration } from '../../src/client/client.ts';
 import { Random } from '../harness/simulator/random.ts';
@@ -18,8 +18,16 @@ function start(seed: number) {
   onTestFinished(() => jitter.mockRestore());
   const hasProgress = random.chance(0.7);
   const cluster = new ModelCluster(random, hasProgress);
-  const store = connect(random.chance(0.5) ? [A] : [A, B], { fetch: cluster.fetch });
+  cluster.namesReadable = hasProgress && random.chance(0.7);
+  cluster.secrets = ['0'];
+  const token = (): string => cluster.secrets.at(-1) ?? '';
+  const store = connect(random.chance(0.5) ? [A] : [A, B], { fetch: cluster.fetch, token });
+  const compacting = random.pick([0, 0, 0.2]);
+  cluster.onRequest = () => void (random.chance(compacting) && cluster.compact());
+  const rotate = (hasOverlap: boolean): void =>
+    cluster.changeAccess({ secrets: [...(hasOverlap ? [token()] : []), `${Number(token()) + 1}`] });
   const disturb = async (): Promise<void> => {
+    if (random.chance(0.1)) rotate(random.chance(0.5));
     cluster.loss = random.pick([0, 0.1, 0.3]);
     if (random.chance(0.04)) cluster.silentUntilMs = performance.now() + random.between(1, 15_000);
     if (random.chance(0.04)) cluster.oldest = cluster.now.revision;
@@ -28,8 +36,9 @@ function start(seed: number) {
     if (random.chance(0.03)) vi.advanceTimersByTime(3_500);
     await vi.advanceTimersByTimeAsync(random.pick([0, 30, 300, 2_000]));
   };
-  const heal = (): void => void Object.assign(cluster, { loss: 0, silentUntilMs: 0 });
-  return { cluster, disturb, hasProgress, heal, random, store };
+  const heal = (): void =>
+    void Object.assign(cluster, { loss: 0, silentUntilMs: 0, onRequest: undefined });
+  return { cluster, disturb, hasProgress, heal, random, rotate, store };
 }
 
 function stateOf(copy: { get(key: string): unknown }): string {
@@ -136,3 +145,98 @@ test.each(SEEDS)('seed %i: one of two rivals has the key, and neither overwrites
   await vi.advanceTimersByTimeAsync(10_000);
   expect([told, cluster.now.keys.size, vi.getTimerCount()]).toEqual([before, 0, 0]);
 });
+
+test.each(SEEDS)('seed %i: a current mirror shows what its token may read', async (seed) => {
+  const { cluster, disturb, heal, random, rotate, store } = start(seed);
+  const rights = [{ hidden: cluster.hidden, untilMs: Infinity }];
+  const changeRights = (): void => {
+    for (const one of rights) one.untilMs = Math.min(one.untilMs, performance.now());
+    cluster.changeAccess({ hidden: KEYS.slice(1, -1).filter(() => random.chance(0.3)) });
+    rights.push({ hidden: cluster.hidden, untilMs: Infinity });
+  };
+  const { onRequest } = cluster;
+  cluster.onRequest = (...request) => {
+    onRequest?.(...request);
+    // An older replica cannot tell of rights that change, and change back, between two requests.
+    if (cluster.namesReadable && random.chance(0.1)) changeRights();
+  };
+  cluster.write(KEYS.map((key) => [key, '0']));
+  const mirror = await settled(store.json().mirror('m/'));
+  const listedWith = ({ hidden }: { readonly hidden: readonly string[] }): string =>
+    stateOf({
+      get: (key) =>
+        hidden.includes(key) ? undefined : cluster.at(mirror.revision).keys.get(key)?.value,
+    });
+  for (let step = 1; step < 30; step += 1) {
+    if (cluster.namesReadable ? random.chance(0.2) : step % 14 === 0) changeRights();
+    cluster.write([[random.pick(KEYS), `${step}`]]);
+    await disturb();
+    const sinceMs = mirror.isCurrent ? performance.now() - CURRENT_MS : -1;
+    const allowed = rights.filter(({ untilMs }) => untilMs > sinceMs).map(listedWith);
+    expect(allowed.includes(stateOf(mirror)) || !cluster.namesReadable).toBe(true);
+  }
+  heal();
+  await vi.advanceTimersByTimeAsync(15_000);
+  expect([mirror.isCurrent, stateOf(mirror)]).toEqual([true, listedWith(cluster)]);
+  rotate(true);
+  await vi.advanceTimersByTimeAsync(3_000);
+  expect([...cluster.streams].filter(({ secret }) => secret === cluster.secrets[0])).toEqual([]);
+  await settled(store.close());
+});
+
+test.each(SEEDS)('seed %i: `keepLastValid` shows only whole, valid revisions', async (seed) => {
+  const { cluster, disturb, heal, random, store } = start(seed);
+  const replayed = new Map<string, unknown>();
+  const mirror = await settled(
+    store.json().mirror('m/', {
+      keepLastValid: true,
+      onInvalid: () => undefined,
+      onChange: ({ changes }) => changes.forEach(({ key, value }) => replayed.set(key, value)),
+    }),
+  );
+  const stored = () => stateOf({ get: (key) => cluster.at(mirror.revision).keys.get(key)?.value });
+  for (let step = 0; step < 30; step += 1) {
+    const keys = random.shuffle(KEYS).slice(0, random.between(1, 4));
+    const value = () => (random.chance(0.1) ? 'typo' : random.chance(0.3) ? undefined : `${step}`);
+    cluster.write(keys.map((key) => [key, value()]));
+    await disturb();
+    expect([stateOf(mirror), stateOf(replayed)]).toEqual([stored(), stored()]);
+  }
+  heal();
+  const typos = [...cluster.now.keys].filter(([, { value }]) => value === 'typo');
+  cluster.write(typos.map(([key]) => [key, undefined]));
+  await settled(mirror.waitFor(cluster.now.revision, { timeoutMs: 15_000 }));
+  expect([stateOf(mirror), stateOf(replayed)]).toEqual([stored(), stored()]);
+  await settled(store.close());
+});
+
+test.each(SEEDS)(
+  'seed %i: a registration ends up with the value that was set last',
+  async (seed) => {
+    const { cluster, disturb, heal, random, store } = start(seed);
+    const me = await settled(store.register('k', 'anna 0', { ttlMs: 3_000, waitMs: 0 }));
+    const numbers = () => cluster.versions.map(({ keys }) => Number(keys.get('k')?.value.slice(5)));
+    const unwritten: number[] = [];
+    let last = 0;
+    for (let step = 1; step < 25; step += 1) {
+      if (random.chance(0.1)) cluster.write([['k', undefined]]);
+      if (random.chance(0.1)) for (const id of cluster.leases.keys()) cluster.revoke(id);
+      if (random.chance(0.4)) {
+        last = step;
+        const confirm = () => numbers().some((one) => one >= step) || unwritten.push(step);
+        me.set(`anna ${step}`).then(confirm, () => undefined);
+      }
+      await disturb();
+    }
+    heal();
+    await vi.advanceTimersByTimeAsync(45_000);
+    expect([me.isRegistered, numbers().at(-1), unwritten, cluster.overwrites]).toEqual([
+      true,
+      last,
+      [],
+      [],
+    ]);
+    await settled(store.close());
+    expect(cluster.now.keys.size).toBe(0);
+  },
+);

@@ -82,3 +82,65 @@ test('a key whose lease outlives an outage moves to a new lease without a gap', 
   await vi.advanceTimersByTimeAsync(10_000);
   expect([me.isRegistered, values()]).toEqual([true, ['anna', 'anna']]);
 });
+
+test.each(['set', 'update'])('the value from `%s` comes back after a loss', async (call) => {
+  const { me, store, told } = await start();
+  for (const value of ['busy', 'draining'])
+    await (call === 'set' ? me.set(value) : store.update('api/1', () => value));
+  await store.leases.revoke((await store.get('api/1'))?.lease ?? '');
+  await eventually(() => told.includes('back'));
+  expect(await store.get('api/1')).toMatchObject({ text: 'draining', lease: expect.any(String) });
+});
+
+test("`set` leaves another owner's key alone, and writes nothing after `release`", async () => {
+  const { me, store } = await start();
+  await store.put('api/1', 'by hand');
+  await expect(me.set('draining')).rejects.toMatchObject({ code: 'key_taken' });
+  expect((await store.delete('api/1', { prev: true })).prev?.text).toBe('by hand');
+  await eventually(async () => (await store.get('api/1'))?.text === 'draining');
+  await me.release();
+  await expect(me.set('up')).rejects.toMatchObject({ name: 'LeaseLost', code: 'released' });
+  expect(await store.count()).toBe(0);
+});
+
+test('a value that is over a quota does not keep a lost key away', async () => {
+  const { me, store, told } = await start();
+  await store.quotas.set('api/', { maxKeys: null, maxBytes: 1_000 });
+  await expect(me.set('x'.repeat(2_000))).rejects.toMatchObject({ code: 'quota_exceeded' });
+  await store.delete('api/1');
+  await eventually(() => told.includes('back'));
+  expect((await store.get('api/1'))?.text).toBe('anna');
+});
+
+test('`update` does not bring a lost key back without its lease', async () => {
+  const { cluster, store } = startModel();
+  const updating = store.register('k', 'up').then(() => {
+    cluster.revoke('1');
+    return store.update('k', () => 'draining').catch(String);
+  });
+  await vi.advanceTimersByTimeAsync(500);
+  expect([await updating, cluster.overwrites]).toEqual([expect.stringContaining('call `set`'), []]);
+});
+
+test.each([
+  ['during the call', 30_000],
+  ['in a call that failed', 1_000],
+])('a lease that was lost %s is not taken for another owner', async (_, timeoutMs) => {
+  const { cluster, store, values } = startModel();
+  cluster.onRequest = (_url, { method }) => {
+    if (method !== 'PUT') return;
+    // The write is applied, and then an outage hides its response and stops the lease's time.
+    clearTimeout(cluster.leases.get('1')?.timer);
+    cluster.silentUntilMs = performance.now() + 1_500;
+    cluster.onRequest = () => clearTimeout(cluster.leases.get('1')?.timer);
+  };
+  const options = { ttlMs: 600, waitMs: 0 };
+  const registering = store
+    .register('k', 'anna', { timeoutMs, ...options })
+    .catch((error) =>
+      error.name === 'UnknownOutcome' ? store.register('k', 'anna', options) : error,
+    )
+    .catch(String);
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect([await registering, values()]).toMatchObject([{ isRegistered: true }, ['anna', 'anna']]);
+});

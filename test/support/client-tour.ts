@@ -43,7 +43,8 @@ export async function tour(store: Client): Promise<unknown> {
   let onRestored: (() => void) | undefined;
   const restored = new Promise<void>((resolve) => (onRestored = resolve));
   const onLost = (): number => registered.push('lost');
-  const me = await store.register('tour/me', 'here', { ttlMs: 60_000, onLost, onRestored });
+  const me = await store.register('tour/me', 'starting', { ttlMs: 60_000, onLost, onRestored });
+  await me.set('here');
   await store.leases.revoke((await store.get('tour/me'))?.lease ?? '');
   await restored;
   registered.push((await store.get('tour/me'))?.text);
