@@ -108,6 +108,7 @@ test('`update` neither repeats a transform nor drops fields that the schema does
 
 const [ID, NEXT_ID] = ['1234567890123456789', '1234567890123456790'];
 
+// oxlint-disable-next-line typescript/no-explicit-any -- each case has its own shape
 test.each<[string, (old: any) => unknown, string]>([
   [`\uFEFF{"id": ${ID}, "n": 1}`, (old) => ({ ...old, n: 2 }), `{"id":${ID},"n":2}`],
   [`{"b":${ID},"1":${NEXT_ID}}`, (old) => old, `{"1":${NEXT_ID},"b":${ID}}`],
