@@ -8,30 +8,37 @@
  */
 import { randomUUID } from 'node:crypto';
 import { certificateProblemOf, clientNameOf } from '../certificates/client-certificates.ts';
-import { mayDo } from '../kv/access/access-check.ts';
+import type { StoreReader } from '../host/api.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
+import { coversLease } from '../kv/access/foreign-leases.ts';
+import type { Rates } from '../kv/access/rates.ts';
 import { ADMIN_RULES, mayReadRange, readableParts, type Rules } from '../kv/access/rules.ts';
 import type { KeyRange } from '../kv/key-range.ts';
+import type { Lease } from '../kv/leases/lease-records.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { Notice } from '../notices/notice.ts';
 import type { AccessControl } from './access/access-control.ts';
 import { expiryNotice, type KnownToken } from './access/known-token.ts';
 import type { AuditedRequest } from './access/audit.ts';
 import { auditedName, namesIn, namesInRefused } from './access/audited-names.ts';
+import { missingRight, naming, type Right } from './access/rights.ts';
+import { writtenBytes } from './access/written-bytes.ts';
 import type { ApiContext } from './api-context.ts';
 import type { Tally } from './metrics/caller-load.ts';
 import type { RequestTrace } from './tracing/request-trace.ts';
 
-/** A permission check that a request must pass, such as `mayReadLeases`. */
-export type Right = (rules: Rules) => boolean;
-
 /** Why a request is denied. `tokensUnknown` means that the tokens are not loaded yet. */
 export type Denial =
-  | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'forbidden' }
+  | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' }
   /** The caller sent no token, and its certificate is invalid or names no user or token. */
   | { readonly type: 'badCertificate' | 'unknownName'; readonly why: string }
-  | { readonly type: 'expiredToken'; readonly why: Notice }
-  | { readonly type: 'overRate'; readonly ratePerSecond: number; readonly waitS: number };
+  | { readonly type: 'expiredToken' | 'forbidden'; readonly why: Notice }
+  | {
+      readonly type: 'overRate';
+      readonly limit: keyof Rates;
+      readonly max: number;
+      readonly waitS: number;
+    };
 
 export interface Origin {
   /** The token secret sent with the request. */
@@ -54,13 +61,6 @@ export const anyRules: Right = () => true;
 
 /** Whether the rules grant access to any key. Can be checked before the request is parsed. */
 export const hasKeys: Right = (rules) => rules.some((rule) => 'keys' in rule || 'range' in rule);
-
-/** The right to propose this command. It is checked again when the command is applied. */
-export function mayPropose(command: Parameters<typeof mayDo>[1]): Right {
-  // A command without keys, such as deleting an empty range, violates no access rule. Still deny it
-  // to a token without rules, which must not be able to consume log slots.
-  return (rules) => rules.length > 0 && mayDo(rules, command);
-}
 
 type Api = Pick<ApiContext, 'access' | 'audit' | 'callerLoads' | 'catchUp' | 'onLimit'>;
 
@@ -174,12 +174,19 @@ export class Caller {
 
   /** Why the caller is denied. If its token is missing or revoked, it should authenticate again. */
   get denial(): Denial {
+    return this.denialOf(this.#admittedFor);
+  }
+
+  /** Like `denial`, after a check that is not the one of `admit`. */
+  denialOf(right: Right): Denial {
     const { expiredToken } = this;
     if (expiredToken !== undefined)
       return { type: 'expiredToken', why: expiryNotice(expiredToken) };
     if (this.token === undefined && this.#origin.secret === undefined)
       return denialWithoutToken(this.#origin.socket);
-    return { type: this.currentToken === undefined ? 'invalidToken' : 'forbidden' };
+    const rules = this.currentToken?.rules;
+    if (rules === undefined) return { type: 'invalidToken' };
+    return { type: 'forbidden', why: missingRight(right, rules) };
   }
 
   /** Whether `admit` would refuse the caller because of its token or its rules. */
@@ -222,11 +229,18 @@ export class Caller {
     }
     if (token.expiry !== undefined && this.currentToken === undefined) return this.denial;
     const waitS = this.#access.countRequest(token);
-    if (waitS > 0) {
-      this.#api.onLimit('ratePerSecond');
-      return { type: 'overRate', ratePerSecond: token.ratePerSecond ?? 0, waitS };
-    }
-    return right(token.rules) ? undefined : { type: 'forbidden' };
+    if (waitS > 0) return this.#overRate(token, 'ratePerSecond', waitS);
+    return right(token.rules)
+      ? undefined
+      : { type: 'forbidden', why: missingRight(right, token.rules) };
+  }
+
+  /** Charges a write to the token's rate in bytes, or denies it. */
+  admitWrite(operation: Operation, store: StoreReader): Denial | undefined {
+    const token = this.currentToken;
+    if (token?.bytesPerSecond === undefined) return undefined;
+    const waitS = this.#access.countBytes(token, writtenBytes(operation, store));
+    return waitS > 0 ? this.#overRate(token, 'bytesPerSecond', waitS) : undefined;
   }
 
   /** Charges a stream message to the rate limit. Returns how many ms the next one must wait. */
@@ -255,6 +269,14 @@ export class Caller {
   has(right: Right): boolean {
     const { rules } = this;
     return rules === undefined || right(rules);
+  }
+
+  /** The check for one lease, which depends on who the caller is. */
+  rightToLease(allow: 'read' | 'write', lease: Lease): Right {
+    return naming(
+      (rules) => coversLease({ rules, createdRevision: this.token?.createdRevision }, allow, lease),
+      () => ({ allow, leases: true }),
+    );
   }
 
   /** Registers a permission that a stream or wait must keep. Returns an unregister function. */
@@ -297,6 +319,11 @@ export class Caller {
 
   get #access(): AccessControl {
     return this.#api.access;
+  }
+
+  #overRate(token: KnownToken, limit: keyof Rates, waitS: number): Denial {
+    this.#api.onLimit(limit);
+    return { type: 'overRate', limit, max: token[limit] ?? 0, waitS };
   }
 
   /** Resolves the caller's token. A token revoked mid-request is kept for auditing and errors. */

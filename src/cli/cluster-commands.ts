@@ -377,9 +377,9 @@ function addAccessCommands(program: StrictCommand): void {
       usage: 'add NAME --read|--write WHAT...',
       summary: 'make a token, and print it',
       description:
-        'WHAT is keys:PREFIX, locks:PREFIX, leases, cluster or access. Writing includes reading.',
+        'WHAT is keys:PREFIX, locks:PREFIX, leases:own, leases (of all tokens), cluster or access. Writing includes reading.',
       examples: [
-        ['access add web --write keys:app/ --output web.token', ''],
+        ['access add web --write keys:app/ leases:own --output web.token', ''],
         ['access add monitor --read cluster --ttl 90d', ''],
       ],
     },
@@ -390,8 +390,12 @@ function addAccessCommands(program: StrictCommand): void {
     access,
     {
       usage: 'change NAME --read|--write WHAT...',
-      summary: "replace a token's rules and rate limit",
-      examples: [['access change web --write keys:app/ --write locks:app/', '']],
+      summary: "replace a token's rules and rate limits",
+      description: 'With user:NAME, it replaces the rate limits of an etcd user.',
+      examples: [
+        ['access change web --write keys:app/ --write locks:app/', ''],
+        ['access change user:ann --rate 50 --byte-rate 100KiB', ''],
+      ],
     },
     '<name>',
   );
@@ -433,6 +437,12 @@ function addAccessCommands(program: StrictCommand): void {
     examples: [['access off', '']],
   }).option('-y, --yes', 'skip the confirmation prompt');
   runs(off, async () => (await import('./cluster/access.ts')).turnOff);
+  const users = declare(access, {
+    usage: 'users',
+    summary: "show etcd's users and their rate limits",
+    examples: [['access users', '']],
+  });
+  runs(users, async () => (await import('./cluster/access.ts')).listUsers);
   const self = declare(access, {
     usage: 'self',
     summary: 'show what your own token may do',
@@ -449,7 +459,8 @@ function withRules(command: StrictCommand): StrictCommand {
   return command
     .option('--read <what...>', 'what the token may read')
     .option('--write <what...>', 'what it may read and write')
-    .option('--rate <N>', 'rate limit, in requests per second');
+    .option('--rate <N>', 'rate limit, in requests per second')
+    .option('--byte-rate <size>', 'rate limit, in written bytes per second');
 }
 
 function withOutput(command: StrictCommand): StrictCommand {

@@ -392,6 +392,12 @@ export async function runReported(out: Output, run: () => Promise<number | void>
   }
 }
 
+/** Returns the code of a `SynodError`, even one wrapped in a `CommandError`. */
+export function codeOf(error: unknown): string | undefined {
+  const reason = error instanceof CommandError ? error.cause : error;
+  return reason instanceof SynodError ? reason.code : undefined;
+}
+
 function isRefused(error: unknown): boolean {
   const reason = error instanceof Error ? error.cause : undefined;
   return reason instanceof Error && 'code' in reason && REFUSALS.has(String(reason.code));
@@ -402,7 +408,7 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   const { code, outcome, retryable, status } = error;
   const reason = reasonIn(error);
   const detail = hasCode(reason, 'right_missing')
-    ? 'the rules of this token do not allow this request: "synod access self" lists them'
+    ? error.detail.replace('GET /v1/access/self', '"synod access self"')
     : error.detail;
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);

@@ -6,7 +6,8 @@
  * when the caller loses a required right, or when they require a leader and the replica has been
  * without one for too long.
  */
-import { type Caller, mayPropose, type Right, type Subject } from '../api/caller.ts';
+import { mayPropose, type Right } from '../api/access/rights.ts';
+import type { Caller, Denial, Subject } from '../api/caller.ts';
 import type { Share } from '../api/memory-budget.ts';
 import type { Requester } from '../api/request-queues.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
@@ -224,7 +225,9 @@ export class Call<Response = never> implements Requester {
 
   /** Returns and audits the refusal if the caller lacks this right; otherwise `undefined`. */
   refusalOf(right: Right, subject = this.#subject): Failure | undefined {
-    return this.caller.has(right) ? undefined : this.#deny(subject?.() ?? []);
+    return this.caller.has(right)
+      ? undefined
+      : this.#deny(subject?.() ?? [], this.caller.denialOf(right));
   }
 
   /** Fails the call if the caller lacks this right. Use `withRight` for a call's first check. */
@@ -300,9 +303,11 @@ export class Call<Response = never> implements Requester {
     const recheckRights = (): void =>
       caller.recheckRights(right, token, (isAllowed) => {
         if (isAllowed) this.tryWrite(operation, done, Math.max(1, untilMs - port.clock.nowMs()));
-        else done(this.#deny(operation));
+        else done(this.#deny(operation, caller.denialOf(right)));
       });
     if (!caller.has(right)) return recheckRights();
+    const denial = caller.admitWrite(operation, this.replica.store);
+    if (denial !== undefined) return done(this.#deny(operation, denial));
     const options = { deadlineMs, by: caller.sender, requiresLeader: this.needsLeader };
     const onOutcome = (outcome: WriteOutcome): void => {
       if (outcome.type === 'applied' && outcome.answer.type === 'tooManyLeases')
@@ -348,8 +353,8 @@ export class Call<Response = never> implements Requester {
     return this.method === 'HealthWatch';
   }
 
-  #deny(subject: Subject): Failure {
-    const failure = denied(this.caller.denial);
+  #deny(subject: Subject, denial: Denial): Failure {
+    const failure = denied(denial);
     this.caller.recordRefusal(subject, failure.httpStatus);
     return failure;
   }

@@ -51,10 +51,13 @@ const HTTP_STATUSES: Readonly<Partial<Record<Code, number>>> = {
 export class Failure {
   readonly code: Code;
   readonly text: string;
+  /** Trailers of gRPC or headers of HTTP, for what the text must not say. */
+  readonly metadata: Readonly<Record<string, string>>;
 
-  constructor(code: Code, text: string) {
+  constructor(code: Code, text: string, metadata: Failure['metadata'] = {}) {
     this.code = code;
     this.text = text;
+    this.metadata = metadata;
   }
 
   get httpStatus(): number {
@@ -158,7 +161,7 @@ export function notDone(reason: NotDoneReason): Failure {
 }
 
 const DENIALS: Readonly<
-  Record<Exclude<Denial['type'], 'badCertificate' | 'expiredToken'>, Failure>
+  Record<Exclude<Denial['type'], 'badCertificate' | 'expiredToken' | 'forbidden'>, Failure>
 > = {
   // `etcdctl endpoint health` treats exactly this message as healthy.
   unknownName: FAILURES.permissionDenied,
@@ -166,10 +169,17 @@ const DENIALS: Readonly<
   invalidToken: FAILURES.invalidToken,
   tokensUnknown: FAILURES.starting,
   overRate: FAILURES.tooManyRequests,
-  forbidden: FAILURES.permissionDenied,
 };
 
+/** Clients and proxies limit the size of metadata, and a right can name two long keys. */
+const RIGHT_BYTES = 256;
+
 export function denied(denial: Denial): Failure {
+  if (denial.type === 'forbidden') {
+    const { code, text } = FAILURES.permissionDenied;
+    const right = Buffer.from(String(denial.why.values['right'])).toString('utf8', 0, RIGHT_BYTES);
+    return new Failure(code, text, { 'synod-missing-right': headerText(right) });
+  }
   if (denial.type === 'expiredToken')
     return new Failure(
       CODE.unauthenticated,
@@ -177,6 +187,13 @@ export function denied(denial: Denial): Failure {
     );
   if (denial.type !== 'badCertificate') return DENIALS[denial.type];
   return new Failure(FAILURES.noToken.code, `${FAILURES.noToken.text}, because ${denial.why}`);
+}
+
+/** Percent-encodes a text as gRPC does its messages. A header cannot end with a space. */
+export function headerText(text: string): string {
+  return Buffer.from(text.trim())
+    .toString('latin1')
+    .replaceAll(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
 const REFUSALS: Readonly<Partial<Record<CommandAnswer['type'], Failure>>> = {

@@ -7,13 +7,14 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { anyRules, Caller, type Right } from '../api/caller.ts';
+import { naming, type Right } from '../api/access/rights.ts';
+import { anyRules, Caller } from '../api/caller.ts';
 import { type RequestTrace, traceOf, traceParentIn } from '../api/tracing/request-trace.ts';
 import { hostsOfBrowser } from '../transport/browser-requests.ts';
 import { bearerOf, type RequestHeaders, scanHeaders } from './request/headers.ts';
 import { GuardedExchange, isAudited } from './access/guarded-exchange.ts';
 import { denied } from './access/refusals.ts';
-import { isAllowed, isPublic, namesInTarget } from './access/route-rule.ts';
+import { isAllowed, isPublic, namesInTarget, ruleForTarget } from './access/route-rule.ts';
 import type { HttpContext } from './context.ts';
 import { type Admitted, HttpExchange, refuseRequest } from './exchange.ts';
 import { asProblem, Problem } from './problem.ts';
@@ -78,7 +79,11 @@ function isInDoubt({ context, routing }: Arrived, caller: Caller): boolean {
 
 function rightFor(routing: Routing): Right {
   if (routing.route === undefined) return anyRules;
-  return (rules) => isAllowed(routing.route.spec.access, rules, routing.target);
+  const { access } = routing.route.spec;
+  return naming(
+    (rules) => isAllowed(access, rules, routing.target),
+    () => ruleForTarget(access, routing.target),
+  );
 }
 
 /** Runs the admission checks. Returns the request's `HttpExchange`, or `undefined` if refused. */

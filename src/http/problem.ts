@@ -31,6 +31,7 @@ const KINDS = {
   lock_free: [404, 'No client holds the lock'],
   key_not_found: [404, 'The key does not exist'],
   token_not_found: [404, 'The token does not exist'],
+  user_not_found: [404, 'The user does not exist'],
   quota_not_found: [404, 'The quota does not exist'],
   slot_not_found: [404, 'The log has nothing in this slot'],
   route_not_found: [404, 'There is no such path'],

@@ -1,4 +1,5 @@
 /** The inputs, results and limits of applying an operation. */
+import type { Secrets } from './access/token-secrets.ts';
 import type { KeptAnswer } from './answer.ts';
 import type { CommandId } from './command-id.ts';
 import type { Item } from './item.ts';
@@ -34,6 +35,10 @@ export interface ApplyContext extends Moment {
   readonly hasGenerations?: boolean;
   /** May be absent if the store has no quotas. */
   readonly quotas?: QuotaLookup;
+  /** The owner of the leases that the command creates (`Lease.createdBy`). */
+  readonly createdBy?: number | undefined;
+  /** All tokens, of which an expired one can make room for a new one. Absent below cluster level 7. */
+  readonly tokens?: ReadonlyMap<string, Secrets> | undefined;
 }
 
 /** A read-only view of the store, including the effects of all earlier operations. */

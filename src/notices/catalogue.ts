@@ -229,8 +229,7 @@ export const CATALOGUE = {
   transfer_timed_out: 'replica {replica} did not take over in time',
 
   // Refusals of access.
-  right_missing:
-    'the rules of this token do not allow this request: GET /v1/access/self lists them',
+  right_missing: 'this token lacks the right "{right}": GET /v1/access/self lists its rules',
   admin_token_missing:
     'this replica has no admin token: set `adminTokenFile` or SYNOD_ADMIN_TOKEN and restart it first',
 

@@ -32,6 +32,7 @@
  *      - replicas pass on each other's etcd URLs, and snapshot chunks have XXH64 digests
  *   7  - recorded requests between replicas cannot be replayed (transport/replay-guard.ts)
  *      - warnings, reasons and refusals keep their codes between replicas (notices)
+ *      - leases have owners, tokens a rate in bytes, and users both rates (kv/team-operations.ts)
  *      - the membership remembers the operator's quorum sizes while a voter rejoins
  *
  * To add a level, add it here and name its version in replica/membership/level-versions.ts.
@@ -124,6 +125,11 @@ export const PRIORITIES: Level = 6;
 export const XXH64_CHUNKS: Level = 6;
 /** From this cluster level on, there can be quotas, and tokens can expire. */
 export const TEAMS: Level = 6;
+/**
+ * From this cluster level on, leases have owners, expired tokens make room for new ones, and the
+ * log may hold the operations of kv/team-operations.ts.
+ */
+export const TEAM_ISOLATION: Level = 7;
 /** From this cluster level on, messages and `suspect.json` have codes beside their texts. */
 export const NOTICE_CODES: Level = 7;
 /** From this cluster level on, a membership can have `intendedQuorums`. */

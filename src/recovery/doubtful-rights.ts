@@ -6,6 +6,7 @@
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import { ACCESS_KEY, accessIn, decodeToken, tokenKey } from '../kv/access/access-records.ts';
 import { accessSteps } from '../kv/access/apply-access.ts';
+import { ratesOf } from '../kv/access/rates.ts';
 import { decodeRole, decodeUser, roleKey, userKey } from '../kv/access/user-records.ts';
 import { ROOT } from '../kv/access/users.ts';
 import { decodeBatch } from '../kv/batch-codec.ts';
@@ -125,13 +126,13 @@ function reachesDamage(directory: SurvivingDirectory, { loss, meta }: SalvagedSt
 }
 
 function grantsOfToken(record: Uint8Array): readonly unknown[] {
-  const { hash, ratePerSecond, rules } = decodeToken(record);
-  return [hash, ratePerSecond, ...rules];
+  const token = decodeToken(record);
+  return [token.hash, ratesOf(token), ...token.rules];
 }
 
 function grantsOfUser(record: Uint8Array): readonly unknown[] {
-  const { password, roles } = decodeUser(record);
-  return [password, ...roles];
+  const user = decodeUser(record);
+  return [user.password, ratesOf(user), ...user.roles];
 }
 
 function isSubset(some: readonly unknown[], all: readonly unknown[]): boolean {

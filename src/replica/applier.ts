@@ -9,11 +9,10 @@
  */
 import type { StoredLineage } from '../storage/state/lineage.ts';
 import type { KeysQuery, RevisionWrites } from '../storage/state/state.ts';
-import { isForbidden, rulesForLeases } from '../kv/access/access-check.ts';
+import { isForbidden, limitedLeaseUser } from '../kv/access/access-check.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import { accessAfter, type AccessState } from '../kv/access/access-records.ts';
-import { usesForeignLease } from '../kv/access/foreign-leases.ts';
-import type { Rules } from '../kv/access/rules.ts';
+import { type LeaseUser, usesForeignLease } from '../kv/access/foreign-leases.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-command.ts';
 import { applyToKey } from '../kv/apply.ts';
@@ -45,6 +44,7 @@ import {
   type Level,
   levelOf,
   RESPONSE_GENERATIONS,
+  TEAM_ISOLATION,
   WAITING_ANSWERS,
 } from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
@@ -290,10 +290,10 @@ export class Applier {
       const decoded = decodeCommand(bytes);
       const isLong = decoded.operation.type === 'transaction' && bytes.length > LONG_BYTES;
       if (isLong) yield Infinity;
-      const rules = rulesForLeases(work.access, decoded);
+      const sender = limitedLeaseUser(work.access, decoded);
       if (
         isForbidden(work.access, decoded, work.timeMs) ||
-        (rules && (yield* this.#usesForeignLease(work, rules, decoded)))
+        (sender && (yield* this.#usesForeignLease(work, sender, decoded)))
       ) {
         const answer = { type: 'forbidden', revision: work.revision } as const;
         work.answers.push({ id: decoded.id, answer });
@@ -341,13 +341,13 @@ export class Applier {
 
   #usesForeignLease(
     work: SlotWork,
-    rules: Rules,
+    sender: LeaseUser,
     { operation }: ClientCommand,
   ): Generator<Pause, boolean, void> {
     return withScans(
       work,
       (bytes) => this.#goesOn(bytes),
-      (view) => usesForeignLease(view, rules, operation),
+      (view) => usesForeignLease(view, sender, operation),
     );
   }
 
@@ -358,7 +358,19 @@ export class Applier {
     const waits = this.#level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
     const hasGenerations = this.#level >= RESPONSE_GENERATIONS;
     const { ballot } = store;
-    const moment = { id: command.id, revision, timeMs, ballot, hasGenerations, quotas, ...waits };
+    const tokens = this.#level >= TEAM_ISOLATION ? work.access.tokens : undefined;
+    const createdBy = command.by && tokens?.get(command.by.name)?.createdRevision;
+    const moment = {
+      id: command.id,
+      revision,
+      timeMs,
+      ballot,
+      hasGenerations,
+      quotas,
+      tokens,
+      createdBy,
+      ...waits,
+    };
     const goesOn = (bytes: number): boolean => this.#goesOn(bytes);
     const { answer, deferred, writes } = yield* withScans(work, goesOn, (view) => {
       return commandSteps(view, command, moment, limits);

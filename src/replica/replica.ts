@@ -9,6 +9,7 @@ import { isEtcdOperation } from '../kv/etcd-operations.ts';
 import { withoutLongKeys } from '../kv/long-keys.ts';
 import { grows, type Operation } from '../kv/operation.ts';
 import { isQuotaOperation, type Quotas } from '../kv/quotas/quota.ts';
+import { isTeamOperation } from '../kv/team-operations.ts';
 import type { Notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
@@ -23,6 +24,7 @@ import {
   LOCK_TICKETS,
   LONG_KEYS,
   NEWEST_LEVEL,
+  TEAM_ISOLATION,
   TEAMS,
   USERS_AND_ROLES,
 } from '../paxos/cluster-level.ts';
@@ -596,6 +598,7 @@ export class Replica {
     if (level < USERS_AND_ROLES && operation.type === 'usersChange') return 'levelTooLow';
     if (level < BACKUP_RECORD && operation.type === 'recordBackup') return 'levelTooLow';
     if (level < TEAMS && isQuotaOperation(operation)) return 'levelTooLow';
+    if (level < TEAM_ISOLATION && isTeamOperation(operation)) return 'levelTooLow';
     if (level < LOCK_TICKETS && operation.type === 'lockAcquire' && operation.ticket)
       return 'levelTooLow';
     return level < ETCD_OPERATIONS && isEtcdOperation(operation) ? 'levelTooLow' : undefined;

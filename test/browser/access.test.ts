@@ -24,7 +24,7 @@ let cluster: ReplicaCluster;
 const page = () => new UiPage(browser(), cluster);
 
 beforeAll(async () => {
-  cluster = await ReplicaCluster.create({ ...GUARDED, directory: folder });
+  cluster = await ReplicaCluster.create({ ...GUARDED, etcd: true, directory: folder });
   await start(cluster);
 });
 afterAll(async () => {
@@ -153,9 +153,10 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.sees('More than this is in use.');
     view.expectFailures(401);
     expect(await view.faults()).toEqual([]);
+    await admin.quotas.set('mall/', { maxBytes: 4096 });
     await view.press('Save the limits');
     await view.sees('over the limit');
-    expect((await admin.quotas.list()).quotas).toMatchObject([{ maxKeys: 3, maxBytes: 2048 }]);
+    expect((await admin.quotas.list()).quotas).toMatchObject([{ maxKeys: 3, maxBytes: 4096 }]);
 
     const team = await openWith(token, 'keys?prefix=mall/');
     await team.press('中文');
@@ -215,6 +216,38 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await enter(guest, old);
     await guest.sees('This token has expired.');
     await storeOf(page(), ADMIN).auth.tokenDelete('guest');
+  });
+
+  test('gives a token its own leases, and a user its rates', async () => {
+    const admin = storeOf(page(), ADMIN);
+    await fetch(`${cluster.replica(1).etcdUrl}/v3/auth/user/add`, {
+      method: 'POST',
+      headers: { authorization: ADMIN },
+      body: '{"name":"annika","options":{"no_password":true}}',
+    });
+    const view = await openWith(ADMIN, 'tokens');
+    const row = view.tab.getByRole('row', { name: 'annika' });
+    await row.getByRole('button', { name: 'Edit' }).click();
+    await view.fill('Written bytes a second', '2048');
+    await view.press('Save the rates');
+    await row.getByText('2 KiB').waitFor();
+    await view.press('New token');
+    await view.fill('Name', 'mail');
+    await view.tab.getByLabel('Access', { exact: true }).selectOption('write');
+    await view.tab.getByLabel('To', { exact: true }).selectOption('its own leases');
+    await view.shoot('token-own-leases');
+    await view.press('Create the token');
+    const secret = await view.tab.locator('.notice:focus code').innerText();
+    await view.shoot('token-users');
+    view.expectFailures(401);
+    expect(await view.faults()).toEqual([]);
+
+    const own = await storeOf(page(), secret).leases.grant('10m');
+    const foreign = await admin.leases.grant('10m');
+    const mail = await openWith(secret, 'locks');
+    await mail.sees(`Lease ${own.id}`);
+    expect(await mail.tab.locator('tbody tr').count()).toBe(1);
+    for (const { id } of [own, foreign]) await admin.leases.revoke(id);
   });
 
   test('says what is wrong with a new token', async () => {

@@ -1,10 +1,17 @@
-/** What `synod access add` and `renew` check first, and what they say of expiry. */
+/** What the commands of `synod access` check first, and what they say of rules, rates and expiry. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { addToken, renewToken, self } from '../../src/cli/cluster/access.ts';
+import {
+  access,
+  addToken,
+  changeToken,
+  listUsers,
+  renewToken,
+  self,
+} from '../../src/cli/cluster/access.ts';
 import { startStore } from '../client/store.ts';
-import { turnOn } from '../http/access/tokens.ts';
+import { order, turnOn } from '../http/access/tokens.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { run } from './undo-commands.ts';
 
@@ -45,4 +52,20 @@ test('an expired token gets no hint to name its file, and no overlap', async () 
   replica.ageTokens(1000);
   expect(await run(web, self, '', {})).toMatch(/^7: .*has expired.*\n$/);
   expect(await run(admin, renewToken, 'web', { overlap: '1h' })).toContain('there is no overlap');
+});
+
+test('own leases and rates are set and shown, for tokens and users', async () => {
+  const { admin, replica, web } = await setUp('1d');
+  await run(admin, changeToken, 'web', { write: ['leases:own'], byteRate: '1KiB' });
+  expect(await run(admin, access, '', {})).toMatch(/web\twrite leases:own\tany number\t.*\t1024\n/);
+  expect(await run(web, access, '', {})).toMatch(/^7: .*"read access": "synod access self"/);
+  const [name, rates] = ['user:a/b %', { rate: '5', byteRate: '2kB' }];
+  expect(await run(admin, changeToken, name, rates)).toMatch(/^1: .*no user with this name/);
+  await order(replica, { type: 'usersChange', change: { type: 'userAdd', user: 'a/b %' } });
+  await run(admin, changeToken, name, rates);
+  expect(await run(admin, listUsers, '', {})).toContain(`${name}\t5\t2000`);
+  expect(await run(admin, changeToken, name, { read })).toMatch(/^2: .*only --rate/);
+  expect(await run(admin, changeToken, name, { byteRate: '0' })).toMatch(/^2: .*at least 1/);
+  await run(admin, changeToken, name, {});
+  expect(await run(admin, listUsers, '', {})).toContain(`${name}\tany number\tany number`);
 });

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { deleteQuota, listQuotas, setQuota } from '../../src/cli/cluster/quota.ts';
 import { parseSize, sizeText } from '../../src/cli/sizes.ts';
 import { startStore } from '../client/store.ts';
+import { eventually } from '../support/until.ts';
 import { run } from './undo-commands.ts';
 
 test.each([
@@ -34,6 +35,27 @@ test.each([
   expect(await run(user, listQuotas, '', {})).toContain(`${shown}\t0\tnone\t0\t1024\t0%`);
   expect(await run(user, deleteQuota, prefix, flags)).toMatch(/^0: /);
   expect(await run(user, deleteQuota, prefix, flags)).toMatch(/^1: .*no quota has/);
+});
+
+test('two admins who each set one limit at the same moment both succeed', async () => {
+  const { replica, store, url } = await startStore();
+  replica.isHeld = true;
+  const both = [{ keys: '5' }, { bytes: '9' }].map((one) =>
+    run({ endpoints: url }, setQuota, 'a', one),
+  );
+  await eventually(() => replica.writes === 2);
+  replica.release();
+  await Promise.all(both);
+  expect((await store.quotas.list()).quotas).toMatchObject([{ maxKeys: 5, maxBytes: 9 }]);
+});
+
+test('below level 7, one limit is set with a warning', async () => {
+  const { replica, store, url } = await startStore();
+  replica.level = 6;
+  await store.quotas.set('a', { maxKeys: 5, maxBytes: 1 });
+  expect(await run({ endpoints: url }, setQuota, 'a', { bytes: '9' })).toMatch(
+    /^0: Warning: below cluster level 7.*a\t0\t5\t0\t9/s,
+  );
 });
 
 test('set needs a prefix and a limit, and warns of a limit below the usage', async () => {

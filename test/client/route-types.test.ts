@@ -77,6 +77,10 @@ test('quotas', () => {
 });
 
 test('auth', () => {
+  expectTypeOf<Result<Auth['userList']>>().toEqualTypeOf<Sends<typeof access.usersSchema>>();
+  expectTypeOf<Result<Auth['userSetRates']>>().toEqualTypeOf<
+    Sends<typeof access.changedUserSchema>
+  >();
   expectTypeOf<Result<Auth['status']>>().toEqualTypeOf<Sends<typeof access.accessSchema>>();
   expectTypeOf<Result<Auth['self']>>().toEqualTypeOf<Sends<typeof access.selfSchema>>();
   expectTypeOf<Result<Auth['enable' | 'disable']>>().toEqualTypeOf<

@@ -108,13 +108,16 @@ async function useQuotas({ store: { quotas } }: StoreFixture): Promise<void> {
   expect(await quotas.delete('shop/')).toMatchObject({ prefix: 'shop/' });
 }
 
-async function useAuth({ store: { auth } }: StoreFixture): Promise<void> {
+async function useAuth({ replica, store: { auth } }: StoreFixture): Promise<void> {
   expect(await auth.self()).toMatchObject({ enabled: false, name: null });
   const { token } = await auth.tokenAdd({ name: 'web', rules: [] });
   await auth.tokenUpdate('web', { rules: RULES, ratePerSecond: 5 });
   expect((await auth.tokenRenew('web')).token).not.toBe(token);
   expect((await auth.status()).tokens).toMatchObject([{ rules: RULES, ratePerSecond: 5 }]);
   expect(await auth.tokenDelete('web')).toMatchObject({ name: 'web' });
+  replica.unapplied.push({ type: 'usersChange', change: { type: 'userAdd', user: 'ann' } });
+  await auth.userSetRates('ann', { bytesPerSecond: 9 });
+  expect(await auth.userList()).toEqual({ users: [{ name: 'ann', bytesPerSecond: 9 }] });
   expect(await auth.enable()).toMatchObject({ enabled: true });
   expect(await auth.disable()).toMatchObject({ enabled: false });
 }

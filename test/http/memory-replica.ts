@@ -29,12 +29,13 @@ import type {
 } from '../../src/replica/outcomes.ts';
 import { ADMIN } from '../../src/kv/access/rules.ts';
 import type { Quotas } from '../../src/kv/quotas/quota.ts';
+import { isTeamOperation } from '../../src/kv/team-operations.ts';
 import type { CommandId } from '../../src/kv/command-id.ts';
 import { isEtcdOperation } from '../../src/kv/etcd-operations.ts';
 import type { Key } from '../../src/kv/key.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import type { Command, Slot } from '../../src/paxos/command.ts';
-import { ETCD_OPERATIONS, NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
+import { ETCD_OPERATIONS, NEWEST_LEVEL, TEAM_ISOLATION } from '../../src/paxos/cluster-level.ts';
 import type {
   RequestedChange,
   MembershipOutcome,
@@ -195,7 +196,9 @@ export class MemoryReplica implements ReplicaApi {
   }
 
   #levelRefusal(operation: Operation): WriteOutcome | undefined {
-    const isRefused = this.level < ETCD_OPERATIONS && isEtcdOperation(operation);
+    const isRefused =
+      (this.level < ETCD_OPERATIONS && isEtcdOperation(operation)) ||
+      (this.level < TEAM_ISOLATION && isTeamOperation(operation));
     return isRefused ? { type: 'notApplied', reason: 'levelTooLow' } : undefined;
   }
 

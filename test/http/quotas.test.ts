@@ -59,6 +59,16 @@ test.each<[string, (store: Client) => Promise<unknown>]>([
   expect([attempts, (await store.kv.count({})).count]).toEqual([1, 0]);
 });
 
+test('a limit that is left out stays, is in the response, and is not in the log', async () => {
+  const { store } = await startStore();
+  expect(await store.quotas.set('a/', { maxKeys: 5 })).toMatchObject({
+    maxKeys: 5,
+    maxBytes: null,
+  });
+  expect(await store.quotas.set('a/', { maxBytes: 9 })).toMatchObject({ maxKeys: 5, maxBytes: 9 });
+  expect((await store.request('GET', '/v1/log')).text).toContain('"prefix":"a/","maxBytes":9}');
+});
+
 test('the outcome stays unknown if an earlier attempt may still find room', async () => {
   const { store, url } = await startStore();
   await store.quotas.set('a/', NO_KEYS);
@@ -110,7 +120,7 @@ test('the audit and the log show changes of quotas, which a team cannot make', a
 test.each([
   [undefined, NO_KEYS, /`prefix` is required/],
   ['x'.repeat(257), NO_KEYS, /at most 256 bytes/],
-  ['a/', { maxKeys: 1 }, /`maxBytes` is missing.*null for no limit/],
+  ['a/', {}, /`maxKeys` or `maxBytes` is required/],
   ['a/', { maxKeys: 1, maxBytes: '1MiB' }, /maxBytes.*whole number/],
   ['a/', { maxKeys: -1, maxBytes: null }, /maxKeys/],
   ['a/', { maxKeys: 2 ** 53, maxBytes: null }, /too large/],

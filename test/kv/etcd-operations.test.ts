@@ -7,6 +7,7 @@ import { apply } from '../../src/kv/apply.ts';
 import { isEtcdOperation } from '../../src/kv/etcd-operations.ts';
 import { MAX_LEASE_TTL_MS, MAX_TTL_MS } from '../../src/kv/lifetime.ts';
 import type { Operation } from '../../src/kv/operation.ts';
+import { isTeamOperation } from '../../src/kv/team-operations.ts';
 import { END_OF_KEYS } from '../../src/kv/system-records.ts';
 import type { Action, Guard } from '../../src/kv/transactions/transaction.ts';
 import { unknownIn } from '../harness/simulator/replica/released-shapes.ts';
@@ -33,6 +34,18 @@ const beyond = (more: number): readonly Operation[] => [
   { ...doing(ranges(8)), otherwise: ranges(8 + more) },
 ];
 
+it('an operation on tokens, users or quotas needs level 7 exactly if 0.6.0 does not know it', () => {
+  fc.assert(
+    fc.property(anyCommand, ({ operation }) => {
+      if (!/^(token|users|quota)/.test(operation.type)) return;
+      expect(isTeamOperation(operation)).toBe(
+        unknownIn('operation', operation, '0.6.0') !== undefined,
+      );
+    }),
+    { numRuns: 3000 },
+  );
+});
+
 describe('an operation is extended', () => {
   it('exactly if version 0.2.0 does not know it', () => {
     const seen = new Set<boolean>();
@@ -43,6 +56,7 @@ describe('an operation is extended', () => {
         const isLater =
           ['usersChange', 'recordBackup', 'quotaSet', 'quotaDelete'].includes(operation.type) ||
           'ticket' in operation ||
+          isTeamOperation(operation) ||
           (operation.type.startsWith('token') &&
             ('ttlMs' in operation || 'overlapMs' in operation));
         expect(isEtcdOperation(operation) || isLater).toBe(isUnknown);

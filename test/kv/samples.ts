@@ -2,10 +2,8 @@
 import * as fc from 'fast-check';
 import { messageOf } from '../../src/runtime/errors.ts';
 import { ACCESS_ANSWERS } from '../../src/kv/access/access-codec.ts';
-import {
-  type AccessOperation,
-  MAX_RATE_PER_SECOND,
-} from '../../src/kv/access/access-operations.ts';
+import { type AccessOperation } from '../../src/kv/access/access-operations.ts';
+import { MAX_RATE_PER_SECOND } from '../../src/kv/access/rates.ts';
 import { isTokenName, type Rule } from '../../src/kv/access/rules.ts';
 import { PERMISSION_TYPES } from '../../src/kv/access/users-codec.ts';
 import { MAX_USER_NAME_BYTES, type UsersChange } from '../../src/kv/access/users.ts';
@@ -218,12 +216,16 @@ export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
   fc.record({ type: fc.constant('compact' as const), revision: anyRevision }),
   fc.record({ type: fc.constant('firstRevision' as const) }),
   fc.record({ type: fc.constant('quotaDelete' as const), prefix: fc.string() }),
-  fc.record({
-    type: fc.constant('quotaSet' as const),
-    prefix: fc.string(),
-    maxKeys: fc.option(fc.maxSafeNat(), { nil: undefined }),
-    maxBytes: fc.option(fc.maxSafeNat(), { nil: undefined }),
-  }),
+  fc.record(
+    {
+      type: fc.constant('quotaSet' as const),
+      prefix: fc.string(),
+      maxKeys: fc.option(fc.maxSafeNat(), { nil: undefined }),
+      maxBytes: fc.option(fc.maxSafeNat(), { nil: undefined }),
+      keeps: fc.constantFrom('keys' as const, 'bytes' as const),
+    },
+    { requiredKeys: ['type', 'prefix', 'maxKeys', 'maxBytes'] },
+  ),
   fc.record({
     type: fc.constant('recordBackup' as const),
     wallMs: fc.maxSafeNat(),
@@ -281,14 +283,15 @@ const anyRule: fc.Arbitrary<Rule> = fc.oneof(
   fc.record({ allow, keys: anyPrefix }),
   fc.record({ allow, locks: anyPrefix }),
   fc.record({ allow, leases: fc.constant(true as const) }),
+  fc.record({ allow, ownLeases: fc.constant(true as const) }),
   fc.record({ allow, cluster: fc.constant(true as const) }),
   fc.record({ allow, access: fc.constant(true as const) }),
 );
-const grant = {
-  name: anyTokenName,
-  rules: fc.array(anyRule, { maxLength: 4 }),
+const rates = {
   ratePerSecond: fc.integer({ min: 1, max: MAX_RATE_PER_SECOND }),
+  bytesPerSecond: fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 };
+const grant = { name: anyTokenName, rules: fc.array(anyRule, { maxLength: 4 }), ...rates };
 
 const anyName = anyKey.map((key) => key.slice(0, MAX_USER_NAME_BYTES));
 const anyUsersChange: fc.Arbitrary<UsersChange> = fc.oneof(
@@ -298,6 +301,10 @@ const anyUsersChange: fc.Arbitrary<UsersChange> = fc.oneof(
       user: anyName,
       password: fc.record({ recipe: fc.string(), hash: anyTokenHash }),
     },
+    { requiredKeys: ['type', 'user'] },
+  ),
+  fc.record(
+    { type: fc.constant('userRates' as const), user: anyName, ...rates },
     { requiredKeys: ['type', 'user'] },
   ),
   fc.record({ type: fc.constant('userDelete' as const), user: anyName }),

@@ -218,18 +218,20 @@ describe.each(['key', ...Object.keys(RECORD_KINDS)])(
 );
 
 test.each([
-  [leaseKey(1), 'content', 'the key "a/1" has lost its lease 1: dropped the key', 3],
-  [systemKey('Qa/'), 'content', 'the quota on "a/" is lost: dropped it', 3],
-  [systemKey('P'), 'content', 'the list of quotas is wrong: rebuilt it', 3],
-  [systemKey('njob'), 'content', 'the lock "job" has a queue but no holder', 3],
-  [systemKey('rwriter'), 'content', 'the user "ann" has roles that are gone ("writer")', 3],
-  [systemKey('a'), 'content', 'access control is on is lost: turned it on', 3],
-  [systemKey('a'), 'header', 'access control is on is lost: turned it on', 3],
-  [systemKey('tnarrowed'), 'header', 'revoked or narrowed the token "narrowed": dropped it', 2],
-  [systemKey('trenewed'), 'header', 'revoked or narrowed the token "renewed": dropped it', 2],
-  [systemKey('rreader'), 'header', 'revoked or narrowed the role "reader": dropped it', 3],
-  [systemKey('ubob'), 'header', 'revoked or narrowed the user "bob": dropped it', 3],
-  [systemKey('tkept'), 'content', "refused 1 of the log's writes", 2],
+  [leaseKey(1), 'content', 'the key "a/1" has lost its lease 1: dropped the key', 4],
+  [systemKey('Qa/'), 'content', 'the quota on "a/" is lost: dropped it', 4],
+  [systemKey('P'), 'content', 'the list of quotas is wrong: rebuilt it', 4],
+  [systemKey('njob'), 'content', 'the lock "job" has a queue but no holder', 4],
+  [systemKey('rwriter'), 'content', 'the user "ann" has roles that are gone ("writer")', 4],
+  [systemKey('a'), 'content', 'access control is on is lost: turned it on', 4],
+  [systemKey('a'), 'header', 'access control is on is lost: turned it on', 4],
+  [systemKey('tnarrowed'), 'header', 'revoked or narrowed the token "narrowed": dropped it', 3],
+  [systemKey('trenewed'), 'header', 'revoked or narrowed the token "renewed": dropped it', 3],
+  [systemKey('rreader'), 'header', 'revoked or narrowed the role "reader": dropped it', 4],
+  [systemKey('ubob'), 'header', 'revoked or narrowed the user "bob": dropped it', 4],
+  [systemKey('tslowed'), 'header', 'revoked or narrowed the token "slowed": dropped it', 3],
+  [systemKey('usam'), 'header', 'revoked or narrowed the user "sam": dropped it', 4],
+  [systemKey('tkept'), 'content', "refused 1 of the log's writes", 3],
 ] as const)(
   'damage to %j in its %s is reported, and costs no other token',
   async (key, damage, text, tokens) => {

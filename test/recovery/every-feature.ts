@@ -9,8 +9,8 @@ import type { State } from '../../src/storage/state/state.ts';
 export const KEYS = ['a/1', 'a/2', 'a/b/1', 'a/b/2', 'c/1', 'c/2', 'd'];
 const LEASES = [1, 2, 3, 4, 5, 6];
 const LOCKS = ['job', 'other'];
-const TOKENS = ['kept', 'narrowed', 'renewed', 'revoked'];
-const USERS = ['ann', 'bob', 'eve'];
+const TOKENS = ['kept', 'narrowed', 'renewed', 'revoked', 'slowed'];
+const USERS = ['ann', 'bob', 'eve', 'sam'];
 const ROLES = ['reader', 'writer', 'gone'];
 const QUOTAS = ['', 'a/', 'a/b/', 'c/'];
 const ALL_KEYS = [{ allow: 'write', keys: '' }] as const;
@@ -55,11 +55,13 @@ export function history(random: () => number): readonly Operation[] {
     { type: 'tokenChange', name: 'narrowed', rules: [{ allow: 'read', keys: 'a/' }] },
     { type: 'tokenRenew', name: 'renewed', hash: hashOf(9) },
     { type: 'tokenDelete', name: 'revoked' },
+    { type: 'tokenChange', name: 'slowed', rules: ALL_KEYS, bytesPerSecond: 9 },
     permit('reader', 'read'),
     users({ type: 'roleDelete', role: 'gone' }),
     users({ type: 'userRevoke', user: 'bob', role: 'writer' }),
     users({ type: 'userPassword', user: 'ann', password: { recipe: 'r', hash: hashOf(8) } }),
     users({ type: 'userDelete', user: 'eve' }),
+    users({ type: 'userRates', user: 'sam', ratePerSecond: 9 }),
     { type: 'accessSwitch', isOn: true },
     { type: 'compact', revision: 1 },
     { type: 'recordBackup', wallMs: 1, everyMs: 0 },

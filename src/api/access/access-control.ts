@@ -3,6 +3,7 @@
  * share one instance. While access control is off, no request needs a token.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
+import { ratesOf } from '../../kv/access/rates.ts';
 import { ADMIN, ADMIN_RULES, isTokenName } from '../../kv/access/rules.ts';
 import { hasExpired } from '../../kv/access/token-secrets.ts';
 import { keyFromText } from '../../kv/key.ts';
@@ -44,13 +45,15 @@ export class AccessControl {
   readonly #known: Access;
   readonly #admin: KnownToken | undefined;
   readonly #rates: RateLimits;
+  readonly #byteRates: RateLimits;
   #index: Index | undefined;
 
   constructor({ adminToken, clock, hostNames, replica }: AccessOptions) {
     this.expiring = new ExpiringTokens(this, replica);
     this.#names = new OwnNames(replica, hostNames);
     this.#known = replica.access();
-    this.#rates = new RateLimits(clock);
+    this.#rates = new RateLimits(clock, 'ratePerSecond');
+    this.#byteRates = new RateLimits(clock, 'bytesPerSecond');
     if (adminToken !== undefined) {
       this.#admin = { name: ADMIN, hash: hashOfToken(adminToken), rules: ADMIN_RULES };
     }
@@ -77,7 +80,7 @@ export class AccessControl {
   /** Calls `changed` whenever this replica applies an access change, or a secret expires. */
   onChange(changed: () => void): void {
     this.#known.onChange(() => {
-      this.#rates.keep(new Set([...this.#known.tokens.values()].map(({ name }) => name)));
+      for (const rates of [this.#rates, this.#byteRates]) rates.keep((name) => this.#exists(name));
       changed();
     });
   }
@@ -112,6 +115,11 @@ export class AccessControl {
   countRequest(token: KnownToken): number {
     this.expiring.noteUse(token);
     return this.#rates.take(token);
+  }
+
+  /** Like `countRequest`, for the rate in written bytes. */
+  countBytes(token: KnownToken, bytes: number): number {
+    return this.#byteRates.take(token, bytes);
   }
 
   /** Charges a stream message to the rate limit. Returns how many ms the next one must wait. */
@@ -172,6 +180,11 @@ export class AccessControl {
     return this.#index;
   }
 
+  #exists(name: string): boolean {
+    if (name.startsWith(USER_MARK)) return this.#known.users.has(name.slice(USER_MARK.length));
+    return this.#indexed.byName.has(name);
+  }
+
   #named(name: string): KnownToken | undefined {
     const { byName } = this.#indexed;
     const known = byName.get(name);
@@ -184,6 +197,7 @@ export class AccessControl {
       hash: password?.hash ?? '',
       issuedRevision,
       rules: rulesOfUser(user, this.#known.roles),
+      ...ratesOf(user),
     };
     byName.set(name, token);
     return token;

@@ -7,7 +7,8 @@ import { type Notice, notice } from '../../notices/notice.ts';
  * An access token, or a user treated as one. Only stored tokens have an `issuedRevision`; the admin
  * token comes from the configuration.
  */
-export interface KnownToken extends Token, Pick<Partial<IssuedToken>, 'expiry' | 'issuedRevision'> {
+export interface KnownToken
+  extends Token, Pick<Partial<IssuedToken>, 'createdRevision' | 'expiry' | 'issuedRevision'> {
   /** Set if the hash, revision and expiry are those of a secret that a renewal has replaced. */
   readonly isReplaced?: true;
 }

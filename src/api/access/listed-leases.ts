@@ -6,11 +6,12 @@ import { mayReadKey, type Rules } from '../../kv/access/rules.ts';
 import { heldRange, keyOfHeld } from '../../kv/leases/lease-records.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
 import type { Walk } from '../range-scan.ts';
+import { naming, type Right } from './rights.ts';
 
 interface HiddenKeySearch {
   readonly walk: Pick<Walk, 'end' | 'start' | 'take'>;
-  /** Whether the scan found a leased key that the user may not read. */
-  readonly hasFound: () => boolean;
+  /** Fails once the scan has found a leased key that the user may not read. */
+  readonly right: Right;
 }
 
 /** A scan of the sorted `leases` for keys the caller may not read; `undefined` if unneeded. */
@@ -27,5 +28,11 @@ export function hiddenKeySearch(
     return hasFound ? undefined : next;
   };
   const walk = { start: heldRange(first).start, end: heldRange(last).end, take };
-  return { walk, hasFound: () => hasFound };
+  return {
+    walk,
+    right: naming(
+      () => !hasFound,
+      () => ({ allow: 'read', leases: true }),
+    ),
+  };
 }

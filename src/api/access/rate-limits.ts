@@ -1,33 +1,40 @@
 /**
- * A token bucket rate limit for each access token, shared by both ports. Every replica counts
- * separately. The burst size is one second's worth of requests.
+ * A token bucket for each access token or user, shared by both ports. Every replica counts
+ * separately. The burst size is one second's worth.
  */
+import type { Rates } from '../../kv/access/rates.ts';
 import type { Token } from '../../kv/access/rules.ts';
 import type { Clock } from '../deadline.ts';
 
 const MS_PER_S = 1000;
 
 interface Allowance {
-  /** Token bucket balance. Negative when streams have borrowed ahead. */
-  readonly requests: number;
+  /** Token bucket balance. Negative after a large write, or when streams have borrowed ahead. */
+  readonly balance: number;
   readonly atMs: number;
 }
 
 export class RateLimits {
   readonly #clock: Clock;
+  readonly #limit: keyof Rates;
   /** The rate limit buckets, by access token name. */
   readonly #allowances = new Map<string, Allowance>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, limit: keyof Rates) {
     this.#clock = clock;
+    this.#limit = limit;
   }
 
-  /** Returns 0 if the token may send a request now, else how many seconds it has to wait. */
-  take({ name, ratePerSecond }: Token): number {
-    if (ratePerSecond === undefined) return 0;
-    const { atMs, requests } = this.#allowanceOf(name, ratePerSecond);
-    if (requests < 1) return Math.max(1, Math.ceil((1 - requests) / ratePerSecond));
-    this.#allowances.set(name, { requests: requests - 1, atMs });
+  /**
+   * Returns 0 if the token may spend `cost` now, else how many seconds it has to wait. The cost may
+   * exceed the balance, or a value that is larger than the rate could never be written.
+   */
+  take(token: Token, cost = 1): number {
+    const rate = token[this.#limit];
+    if (rate === undefined || cost === 0) return 0;
+    const { atMs, balance } = this.#allowanceOf(token.name, rate);
+    if (balance < 1) return Math.max(1, Math.ceil((1 - balance) / rate));
+    this.#allowances.set(token.name, { balance: balance - cost, atMs });
     return 0;
   }
 
@@ -35,23 +42,23 @@ export class RateLimits {
    * Charges a request even if the bucket is empty, and returns the ms until that debt is repaid.
    * This way the streams of one token are served in order.
    */
-  borrow({ name, ratePerSecond }: Token): number {
-    if (ratePerSecond === undefined) return 0;
-    const { atMs, requests } = this.#allowanceOf(name, ratePerSecond);
-    this.#allowances.set(name, { requests: requests - 1, atMs });
-    return Math.max(0, ((1 - requests) * MS_PER_S) / ratePerSecond);
+  borrow(token: Token): number {
+    const rate = token[this.#limit];
+    if (rate === undefined) return 0;
+    const { atMs, balance } = this.#allowanceOf(token.name, rate);
+    this.#allowances.set(token.name, { balance: balance - 1, atMs });
+    return Math.max(0, ((1 - balance) * MS_PER_S) / rate);
   }
 
-  /** Forgets the tokens that no longer exist. */
-  keep(names: ReadonlySet<string>): void {
-    for (const name of this.#allowances.keys()) if (!names.has(name)) this.#allowances.delete(name);
+  /** Forgets the tokens and users that no longer exist. */
+  keep(exists: (name: string) => boolean): void {
+    for (const name of this.#allowances.keys()) if (!exists(name)) this.#allowances.delete(name);
   }
 
-  #allowanceOf(name: string, ratePerSecond: number): Allowance {
+  #allowanceOf(name: string, rate: number): Allowance {
     const atMs = this.#clock.nowMs();
-    const most = Math.max(1, ratePerSecond);
-    const before = this.#allowances.get(name) ?? { requests: most, atMs };
-    const earned = ((atMs - before.atMs) * ratePerSecond) / MS_PER_S;
-    return { requests: Math.min(most, before.requests + earned), atMs };
+    const before = this.#allowances.get(name) ?? { balance: rate, atMs };
+    const earned = ((atMs - before.atMs) * rate) / MS_PER_S;
+    return { balance: Math.min(rate, before.balance + earned), atMs };
   }
 }

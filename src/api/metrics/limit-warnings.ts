@@ -41,6 +41,8 @@ const ADVICE = {
     'one address has too many logins waiting. Look for a client with a wrong password',
   ratePerSecond:
     'a token exceeds its rate. The audit log names it: slow its client down, or raise the rate',
+  bytesPerSecond:
+    'a token or user exceeds its rate in written bytes. The audit log names it: slow its client down, or raise the rate',
   pendingRequests: `too many writes are waiting. ${SLOW}`,
   pendingBytes: `waiting writes fill the memory for them. ${SLOW}, or raise limits.pendingBytes`,
   pendingReads: `too many reads are waiting. ${SLOW}`,

@@ -2,18 +2,22 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { msIn } from '../../client/environment.ts';
 import type {
+  EtcdUser,
   IssuedToken,
   ListedToken,
   OwnRule,
   Permissions,
+  Rates,
   Rule,
 } from '../../client/routes/auth.ts';
+import { USER_MARK } from '../../kv/access/users.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration, parseWhole, roundedDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
+import { parseSize, sizeText } from '../sizes.ts';
 
 export interface TokenFileOptions {
   /** The file to write the token to. Only its owner can read it. */
@@ -23,6 +27,7 @@ export interface RuleOptions {
   readonly read?: readonly string[];
   readonly write?: readonly string[];
   readonly rate?: string;
+  readonly byteRate?: string;
 }
 export interface ExpiryOptions {
   readonly ttl?: string;
@@ -32,7 +37,9 @@ export interface RemoveOptions {
   readonly yes?: boolean;
 }
 
-const HEAD = ['TOKEN', 'MAY', 'REQUESTS/S', 'EXPIRES'];
+const HEAD = ['TOKEN', 'MAY', 'REQUESTS/S', 'EXPIRES', 'BYTES/S'];
+const USERS_HEAD = ['USER', 'REQUESTS/S', 'BYTES/S'];
+const UNLIMITED = 'any number';
 const WITH_PREFIX = /^(keys|locks)(?::(.*))?$/s;
 const WHOLE = /^(leases|cluster|access)$/;
 const CHECK = ['access'];
@@ -50,7 +57,19 @@ export async function access({ session }: Call<object>): Promise<void> {
     session.out.note('Access control is off: everybody who reaches a replica may do everything.');
     session.out.note('An admin token turns it on: adminTokenFile or SYNOD_ADMIN_TOKEN.');
   }
-  if (tokens.length > 0) session.out.table(HEAD, tokens.map(rowOf));
+  if (tokens.length > 0)
+    session.out.table(
+      HEAD,
+      tokens.map((token) => rowOf(session, token)),
+    );
+}
+
+export async function listUsers({ session }: Call<object>): Promise<void> {
+  const listed = await session.read(({ auth }, call) => auth.userList(call));
+  if (session.isJson) return session.out.json(listed);
+  if (listed.users.length === 0)
+    return session.out.note('There are no users: "etcdctl user add" makes one.');
+  showUsers(session, listed.users);
 }
 
 export async function self({ session }: Call<object>): Promise<void> {
@@ -94,12 +113,27 @@ export async function addToken(
 }
 
 export async function changeToken({ args, options, session }: Call<RuleOptions>): Promise<void> {
-  const [name, permissions] = [tokenName(args), rulesAndRate(options)];
+  const name = tokenName(args);
+  if (name.startsWith(USER_MARK)) return changeUser(session, name.slice(USER_MARK.length), options);
+  const permissions = rulesAndRate(options);
   const token = await session.write({ undone: 'not changed', check: CHECK }, ({ auth }, call) =>
     auth.tokenUpdate(name, permissions, call),
   );
   if (session.isJson) return session.out.json(token);
   session.out.fields(name, rulesIn(token));
+}
+
+async function changeUser(session: Session, name: string, options: RuleOptions): Promise<void> {
+  if (name === '') throw new UsageError('the name of the user is missing');
+  if ((options.read ?? options.write) !== undefined)
+    throw new UsageError(
+      'a user takes only --rate and --byte-rate: "etcdctl role" changes its rights',
+    );
+  const rates = ratesIn(options);
+  const write = { undone: 'not changed', check: ['access', 'users'] };
+  const user = await session.write(write, ({ auth }, call) => auth.userSetRates(name, rates, call));
+  if (session.isJson) return session.out.json(user);
+  showUsers(session, [user]);
 }
 
 export async function renewToken(call: Call<ExpiryOptions & TokenFileOptions>): Promise<void> {
@@ -200,7 +234,7 @@ function durationOf(option: string, text: string | undefined): string | undefine
   return ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
 }
 
-function rulesAndRate({ rate, read = [], write = [] }: RuleOptions): Permissions {
+function rulesAndRate({ read = [], write = [], ...rates }: RuleOptions): Permissions {
   const rules = [
     ...read.map((what) => ruleOf('read', what)),
     ...write.map((what) => ruleOf('write', what)),
@@ -208,24 +242,42 @@ function rulesAndRate({ rate, read = [], write = [] }: RuleOptions): Permissions
   if (rules.length === 0) {
     throw new UsageError('a token needs a rule: --read or --write, such as --write keys:app/');
   }
+  return { rules, ...ratesIn(rates) };
+}
+
+function ratesIn({ byteRate, rate }: RuleOptions): Rates {
+  const bytesPerSecond = byteRate === undefined ? undefined : parseSize('--byte-rate', byteRate);
+  if (bytesPerSecond === 0)
+    throw new UsageError('--byte-rate must be at least 1; leave it out for no limit');
   return {
-    rules,
-    ...(rate !== undefined && { ratePerSecond: parseWhole('--rate', rate, 1) }),
+    ratePerSecond: rate === undefined ? undefined : parseWhole('--rate', rate, 1),
+    bytesPerSecond,
   };
 }
 
 function ruleOf(allow: 'read' | 'write', what: string): Rule {
   const [, kind, prefix = ''] = WITH_PREFIX.exec(what) ?? [];
   if (kind !== undefined) return { allow, [kind]: prefix };
+  if (what === 'leases:own') return { allow, ownLeases: true };
   if (WHOLE.test(what)) return { allow, [what]: true };
   throw new UsageError(
-    `--${allow}: "${what}" must be keys:PREFIX, locks:PREFIX, leases, cluster or access`,
+    `--${allow}: "${what}" must be keys:PREFIX, locks:PREFIX, leases:own, leases, cluster or access`,
   );
 }
 
-function rowOf(token: ListedToken): readonly string[] {
-  const { name, ratePerSecond = 'any number' } = token;
-  return [name, rulesIn(token), String(ratePerSecond), expiryOf(token)];
+function rowOf(session: Session, token: ListedToken): readonly string[] {
+  const [requests, bytes] = rateTexts(session, token);
+  return [token.name, rulesIn(token), requests, expiryOf(token), bytes];
+}
+
+function showUsers(session: Session, users: readonly EtcdUser[]): void {
+  const rows = users.map((user) => [USER_MARK + user.name, ...rateTexts(session, user)]);
+  session.out.table(USERS_HEAD, rows);
+}
+
+function rateTexts({ out }: Session, { bytesPerSecond, ratePerSecond }: Rates): [string, string] {
+  const bytes = out.isTerminal && bytesPerSecond ? sizeText(bytesPerSecond) : bytesPerSecond;
+  return [String(ratePerSecond ?? UNLIMITED), String(bytes ?? UNLIMITED)];
 }
 
 function expiryOf({ expired, overlapRemaining, remaining }: ListedToken): string {
@@ -244,6 +296,7 @@ function tellRule({ allow, range, withoutRead, ...what }: OwnRule): string {
     const bounds = [range.start ?? range.start64, range.end ?? range.end64].join('..');
     return `${allow}${withoutRead ? ' only' : ''} keys ${bounds.replaceAll('\0', '\\0')}`;
   }
+  if (what.ownLeases) return `${allow} leases:own`;
   const [[kind, prefix] = ['', '']] = Object.entries(what);
   const which = typeof prefix === 'string' && prefix !== '' ? `${kind}:${prefix}` : kind;
   return `${allow} ${which}`;

@@ -16,15 +16,28 @@ export interface Rule {
   readonly keys64?: string;
   readonly locks?: string;
   readonly locks64?: string;
+  /** All leases, also those of other tokens. */
   readonly leases?: true;
+  /** The leases that this token has created. */
+  readonly ownLeases?: true;
   readonly cluster?: true;
   readonly access?: true;
 }
 
-export interface Permissions {
-  readonly rules: readonly Rule[];
+export interface Rates {
   /** The rate limit, in requests per second to each replica. Unlimited by default. */
   readonly ratePerSecond?: number | undefined;
+  /** The limit on written bytes per second at each replica. Unlimited by default. */
+  readonly bytesPerSecond?: number | undefined;
+}
+
+export interface Permissions extends Rates {
+  readonly rules: readonly Rule[];
+}
+
+/** A user of the etcd-compatible API. */
+export interface EtcdUser extends Rates {
+  readonly name: string;
 }
 
 export interface Token extends Permissions {
@@ -136,7 +149,7 @@ export type AuthMethods = {
    */
   readonly tokenAdd: Method<typeof AUTH.tokenAdd>;
   /**
-   * Replaces all of a token's rules, and its rate limit.
+   * Replaces all of a token's rules, and its rate limits.
    *
    * @example
    * await store.auth.tokenUpdate('web', { rules: [{ allow: 'read', keys: 'config/' }] });
@@ -154,12 +167,28 @@ export type AuthMethods = {
    * await store.auth.tokenDelete('web');
    */
   readonly tokenDelete: Method<typeof AUTH.tokenDelete>;
+  /**
+   * The users of the etcd-compatible API, with their rate limits.
+   *
+   * @example
+   * const { users } = await store.auth.userList();
+   */
+  readonly userList: Method<typeof AUTH.userList>;
+  /**
+   * Replaces both rate limits of a user.
+   *
+   * @example
+   * const { users } = await store.auth.userList();
+   * for (const { name } of users) await store.auth.userSetRates(name, { ratePerSecond: 50 });
+   */
+  readonly userSetRates: Method<typeof AUTH.userSetRates>;
 };
 
 const TOKENS = '/v1/access/tokens';
+const USERS = '/v1/access/users';
 const NAME = argument('the name', TEXT);
 const RULES = { rules: kind('an array', Array.isArray) };
-const RATE = { ratePerSecond: WHOLE };
+const RATE = { ratePerSecond: WHOLE, bytesPerSecond: WHOLE };
 const CHANGE = options({ trace: FLAG, ...CALL });
 
 export const AUTH = {
@@ -196,6 +225,17 @@ export const AUTH = {
   ),
   tokenDelete: route([NAME, CHANGE], (name: string, options?: AuthOptions) =>
     returning<Omit<IssuedToken, 'token'>>('name', traced('DELETE', tokenPath(name), options)),
+  ),
+  userList: route([options(READ)], (options?: ReadOptions) =>
+    returning<{ readonly users: readonly EtcdUser[] }>('users', read(USERS, options)),
+  ),
+  userSetRates: route(
+    [NAME, fields({}, RATE), CHANGE],
+    (name: string, rates: Rates, options?: AuthOptions) =>
+      returning<EtcdUser & AuthChanged>('name', {
+        ...traced('PUT', `${USERS}/${nameSegment('a user', name)}/rates`, options),
+        ...jsonBody(rates),
+      }),
   ),
 };
 

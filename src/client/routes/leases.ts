@@ -31,6 +31,8 @@ export interface LeaseJson extends LeaseRenewed {
   readonly keys: readonly KeyJson[];
   /** Set if the lease has more keys than are listed. */
   readonly more?: true;
+  /** Set if the token may write only its own leases, and not this one. */
+  readonly foreign?: true;
   /** The name of the lock that the lease holds. */
   readonly lock?: string;
 }

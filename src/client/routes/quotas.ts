@@ -6,7 +6,7 @@ import { CALL, FLAG, READ, type ReadOptions } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
 import { change, jsonBody, type Method, read, returning, route, type Traced } from './call.ts';
 
-/** `null` means no limit. Both are required, so that neither is dropped by mistake. */
+/** `null` means no limit. */
 export interface QuotaLimits {
   readonly maxKeys: number | null;
   /** The limit on the sum of the lengths of keys and values. */
@@ -42,7 +42,7 @@ export type QuotasMethods = {
    */
   readonly list: Method<typeof QUOTAS.list>;
   /**
-   * Creates a quota, or replaces both of its limits.
+   * Creates a quota, or changes its limits. One that is left out stays as it is.
    *
    * @example
    * await store.quotas.set('shop/', { maxKeys: 10_000, maxBytes: null });
@@ -70,8 +70,8 @@ export const QUOTAS = {
     returning<{ readonly quotas: readonly Quota[] }>('quotas', read(PATH, options)),
   ),
   set: route(
-    [PREFIX, fields({ maxKeys: LIMIT, maxBytes: LIMIT }), CHANGE],
-    (prefix: Key, limits: QuotaLimits, options?: ChangeOptions) =>
+    [PREFIX, fields({}, { maxKeys: LIMIT, maxBytes: LIMIT }), CHANGE],
+    (prefix: Key, limits: Partial<QuotaLimits>, options?: ChangeOptions) =>
       returning<QuotaChanged & QuotaLimits>('revision', {
         ...changeOf('PUT', prefix, options),
         ...jsonBody(limits),

@@ -1,5 +1,5 @@
 /** The part of etcd's Auth service that manages users and roles (kv/access/users.ts). */
-import type { Right } from '../../api/caller.ts';
+import type { Right } from '../../api/access/rights.ts';
 import type { AccessOperation } from '../../kv/access/access-operations.ts';
 import { mayReadAccess, mayWriteAccess } from '../../kv/access/rules.ts';
 import { MAX_BOUND_BYTES, PERMISSION_TYPES } from '../../kv/access/users-codec.ts';

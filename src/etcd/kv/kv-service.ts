@@ -2,8 +2,7 @@
 import { auditedRange } from '../../api/access/audited-names.ts';
 import { RESULT_BYTES, returnsValues } from '../../api/memory-estimates.ts';
 import type { Steps } from '../../api/turns.ts';
-import { mayDo } from '../../kv/access/access-check.ts';
-import { mayReadRange, type Rules } from '../../kv/access/rules.ts';
+import { mayPropose, mayReadAll } from '../../api/access/rights.ts';
 import {
   countParts,
   countRanges,
@@ -69,7 +68,7 @@ function range(request: RequestOf<'Range'>, call: CallOf<'Range'>): void {
   respondByReading(call, {
     consistency: request.serializable ? 'local' : latest,
     keys: query.key === undefined || query.revision > 0 ? undefined : [query.key],
-    right: (rules) => mayReadRange(rules, query.range) === 'all',
+    right: mayReadAll(query.range),
     work: (reading) => readRange(query, { reading, header: call.header(reading.revision) }),
   });
 }
@@ -125,7 +124,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
     call.asksFor(() => operation);
     return respondByReading(call, {
       consistency: isLocal ? 'local' : call.port.api.defaultConsistency,
-      right: (rules: Rules) => mayDo(rules, { operation }),
+      right: mayPropose({ operation }),
       work(reading) {
         const header = call.header(reading.revision);
         return readTxn(plan, header, { reading, header: { revision: header.revision } });

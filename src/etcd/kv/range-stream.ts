@@ -7,7 +7,7 @@
  */
 import { auditedRange } from '../../api/access/audited-names.ts';
 import { RangeScan, type ScanStop } from '../../api/range-scan.ts';
-import { mayReadRange } from '../../kv/access/rules.ts';
+import { mayReadAll } from '../../api/access/rights.ts';
 import { withoutValue } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
@@ -31,7 +31,7 @@ export function rangeStream(request: RequestOf<'RangeStream'>, call: CallOf<'Ran
   call.asksFor(() => [auditedRange(query.range)]);
   call.read(
     { consistency: request.serializable ? 'local' : call.port.api.defaultConsistency },
-    (rules) => mayReadRange(rules, query.range) === 'all',
+    mayReadAll(query.range),
     (latest) => {
       if (query.revision > latest) call.fail(FAILURES.futureRevision);
       else sendPages(call, query, latest);

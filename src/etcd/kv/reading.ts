@@ -3,7 +3,7 @@
  * wait for the disk, so point reads complete at once and long reads let other calls run.
  */
 
-import type { Right } from '../../api/caller.ts';
+import type { Right } from '../../api/access/rights.ts';
 import { Deadline } from '../../api/deadline.ts';
 import { ENTRY_BYTES, SMALL_BYTES } from '../../api/memory-budget.ts';
 import { memoryOf } from '../../api/memory-estimates.ts';

@@ -2,7 +2,7 @@
  * Looks up the leases visible to etcd clients. Leases behind Synod's native locks are hidden: by
  * renewing or revoking one, a client could extend or release a lock that it does not hold.
  */
-import type { Right } from '../../api/caller.ts';
+import type { Right } from '../../api/access/rights.ts';
 import type { StoreReader } from '../../host/api.ts';
 import { livingLease } from '../../kv/leases/lease-draft.ts';
 import { type Lease, leaseKey } from '../../kv/leases/lease-records.ts';

@@ -73,6 +73,7 @@ function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTi
     const header = call.header(reading.revision);
     const lease = shownLease(replica.store, id);
     if (lease === undefined) return { header, ID, TTL: GONE };
+    if (!call.allows(call.caller.rightToLease('read', lease))) return {};
     const leftMs = Math.min(lease.ttlMs, Math.max(0, lease.untilMs - replica.clusterTimeMs()));
     const times = { TTL: Math.floor(leftMs / SECOND_MS), grantedTTL: ttlSecondsOf(lease.ttlMs) };
     if (!wantsKeys || lease.keys === 0) return { header, ID: id, ...times };
@@ -105,17 +106,21 @@ function* keysOfLease(
 
 function list(call: CallOf<'LeaseLeases'>): void {
   function* work(reading: Reading): Work<Outgoing<'LeaseLeasesResponse'>> {
+    const { caller } = call;
     const ids: number[] = [];
     const take: Walk['take'] = ({ entries, next }) => {
-      for (const { item, key } of entries)
-        if (isShown(decodeLease(item.value))) ids.push(leaseOfKey(key));
+      for (const { item, key } of entries) {
+        const lease = decodeLease(item.value);
+        if (isShown(lease) && caller.has(caller.rightToLease('read', lease)))
+          ids.push(leaseOfKey(key));
+      }
       return next;
     };
     yield* reading.walk({ ...leasesRange(1), revision: reading.revision, keeps: 'keys', take });
-    const search = hiddenKeySearch(call.caller.rules, ids);
+    const search = hiddenKeySearch(caller.rules, ids);
     if (search !== undefined) {
       yield* reading.walk({ revision: reading.revision, keeps: 'keys', ...search.walk });
-      if (!call.allows(() => !search.hasFound())) return {};
+      if (!call.allows(search.right)) return {};
     }
     const leases = yield* reading.inTurns(mapInSteps(ids, (ID) => ({ ID })));
     return { header: call.header(reading.revision), leases };

@@ -1,6 +1,7 @@
 /** The checks that a call must pass before its request is read, and before its handler sees it. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { anyRules, Caller, hasKeys, type Origin, type Right } from '../../api/caller.ts';
+import { naming, type Right, WRITE_KEYS } from '../../api/access/rights.ts';
+import { anyRules, Caller, hasKeys, type Origin } from '../../api/caller.ts';
 import { traceOf, traceParentIn } from '../../api/tracing/request-trace.ts';
 import {
   mayReadAccess,
@@ -27,6 +28,12 @@ const PUBLIC: ReadonlySet<MethodName> = new Set([
   'MemberList',
 ]);
 
+/** Passes a token that may only read, so that the handler's refusal can name the key. */
+const hasKeysToWrite = naming(
+  (rules) => hasKeys(rules),
+  () => WRITE_KEYS,
+);
+
 /**
  * The minimum right that each method requires. The handler checks the rest. `Watch` is absent
  * because clients expect individual watches to be refused, not the stream.
@@ -34,8 +41,8 @@ const PUBLIC: ReadonlySet<MethodName> = new Set([
 const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   Range: hasKeys,
   RangeStream: hasKeys,
-  Put: hasKeys,
-  DeleteRange: hasKeys,
+  Put: hasKeysToWrite,
+  DeleteRange: hasKeysToWrite,
   Txn: hasKeys,
   Compact: mayWriteCluster,
   LeaseGrant: mayUseLeases,
@@ -60,13 +67,13 @@ const NEEDS: Readonly<Partial<Record<MethodName, Right>>> = {
   RoleRevokePermission: mayWriteAccess,
   UserList: mayReadAccess,
   RoleList: mayReadAccess,
-  Lock: hasKeys,
-  Unlock: hasKeys,
-  Campaign: hasKeys,
-  Proclaim: hasKeys,
+  Lock: hasKeysToWrite,
+  Unlock: hasKeysToWrite,
+  Campaign: hasKeysToWrite,
+  Proclaim: hasKeysToWrite,
   Leader: hasKeys,
   Observe: hasKeys,
-  Resign: hasKeys,
+  Resign: hasKeysToWrite,
 };
 
 /** Methods whose response header must carry a valid store revision, because clients use it. */

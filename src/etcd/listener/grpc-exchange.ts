@@ -1,7 +1,7 @@
 /** A gRPC call: an HTTP/2 stream of length-prefixed messages, with the status in its trailers. */
 import { gunzipSync } from 'node:zlib';
 import type { Steps } from '../../api/turns.ts';
-import { CODE, Failure, FAILURES, ofServer } from '../failures.ts';
+import { CODE, Failure, FAILURES, ofServer, headerText } from '../failures.ts';
 import type { Headers } from '../http2/fields.ts';
 import { encodeHeaders } from '../http2/hpack.ts';
 import type { Stream } from '../http2/stream.ts';
@@ -148,11 +148,9 @@ export class GrpcExchange extends Exchange {
   }
 }
 
-/** Builds the gRPC status trailers. The message is trimmed: a header cannot end with a space. */
+/** Builds the gRPC status trailers. */
 export function statusOf(failure: Failure | undefined): Readonly<Record<string, string>> {
   if (failure === undefined) return { 'grpc-status': '0' };
-  const encoded = Buffer.from(failure.text.slice(0, MESSAGE_CHARS).trim())
-    .toString('latin1')
-    .replaceAll(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
-  return { 'grpc-status': `${failure.code}`, 'grpc-message': encoded };
+  const encoded = headerText(failure.text.slice(0, MESSAGE_CHARS));
+  return { 'grpc-status': `${failure.code}`, 'grpc-message': encoded, ...failure.metadata };
 }

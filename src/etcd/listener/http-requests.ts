@@ -111,7 +111,7 @@ export function foreignHostOf(
 }
 
 function errorResponse(failure: Failure): WholeResponse {
-  return { status: failure.httpStatus, body: errorJson(failure) };
+  return { status: failure.httpStatus, body: errorJson(failure), headers: failure.metadata };
 }
 
 function wrongMethod(allow: string): WholeResponse {

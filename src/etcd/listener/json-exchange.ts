@@ -81,10 +81,10 @@ export class JsonExchange extends Exchange {
 
   protected override writeEnd(failure: Failure | undefined): void {
     if (failure !== undefined && this.route.method.streams === undefined) {
-      return this.#writeWhole(failure.httpStatus, errorJson(failure));
+      return this.#writeWhole(failure.httpStatus, errorJson(failure), failure.metadata);
     }
     const line = failure === undefined ? '' : `${streamErrorJson(failure)}\n`;
-    this.#beginStream(failure?.httpStatus ?? 200);
+    this.#beginStream(failure?.httpStatus ?? 200, failure?.metadata);
     this.callerLoad.sentBytes += line.length;
     this.#response.end(line, this.sending(line.length));
   }
@@ -129,13 +129,13 @@ export class JsonExchange extends Exchange {
     return this.consistency && { 'synod-consistency': this.consistency };
   }
 
-  #beginStream(status: number): void {
+  #beginStream(status: number, metadata?: Failure['metadata']): void {
     if (!this.#response.headersSent)
-      this.#response.writeHead(status, { 'content-type': JSON_TYPE, ...this.#headers });
+      this.#response.writeHead(status, { 'content-type': JSON_TYPE, ...this.#headers, ...metadata });
   }
 
-  #writeWhole(status: number, body: string): void {
-    writeHead(this.#response, status, body, this.#headers);
+  #writeWhole(status: number, body: string, metadata?: Failure['metadata']): void {
+    writeHead(this.#response, status, body, metadata ? { ...this.#headers, ...metadata } : this.#headers);
     this.callerLoad.sentBytes += body.length;
     this.#response.end(body, this.sending(body.length));
   }

@@ -8,7 +8,8 @@
  * rewrites the key, and deletes it only if it has not been written since.
  */
 import { auditedName } from '../../api/access/audited-names.ts';
-import { mayUseLeases, mayWriteKey, type Rules } from '../../kv/access/rules.ts';
+import { naming } from '../../api/access/rights.ts';
+import { mayUseLeases, mayWriteKey } from '../../kv/access/rules.ts';
 import type { CommandAnswer } from '../../kv/answer.ts';
 import { prefixEnd } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
@@ -61,10 +62,19 @@ export function contend(
   if (prefix instanceof Failure) return call.fail(prefix);
   if ((request.value?.length ?? 0) > call.port.limits.valueBytes)
     return call.fail(FAILURES.tooLarge);
-  const right = (rules: Rules): boolean =>
-    mayUseLeases(rules) &&
-    mayReadQueue(prefix)(rules) &&
-    mayWriteKey(rules, contenderKey(prefix, request.lease));
+  const right = naming(
+    (rules) =>
+      mayUseLeases(rules) &&
+      mayReadQueue(prefix)(rules) &&
+      mayWriteKey(rules, contenderKey(prefix, request.lease)),
+    (rules) => {
+      if (!mayWriteKey(rules, contenderKey(prefix, request.lease)))
+        return { allow: 'write', keys: prefix };
+      return mayUseLeases(rules)
+        ? { allow: 'read', keys: prefix }
+        : { allow: 'write', ownLeases: true };
+    },
+  );
   call.asksFor(() => [`${auditedName(prefix)}*`]);
   call.withRight(right, () => {
     call.caller.needs(right);

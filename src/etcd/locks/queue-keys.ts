@@ -3,8 +3,7 @@
  * `NAME/LEASE` with its lease, and the key with the lowest create revision holds the lock. Clients
  * that lock with their own transactions use the same keys, so both kinds exclude each other.
  */
-import type { Right } from '../../api/caller.ts';
-import { mayReadRange } from '../../kv/access/rules.ts';
+import { mayReadAll, type Right } from '../../api/access/rights.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
@@ -26,7 +25,7 @@ export function contenderKey(prefix: Key, lease: LeaseId): Key {
 }
 
 export function mayReadQueue(prefix: Key): Right {
-  return (rules) => mayReadRange(rules, rangeOfPrefix(prefix)) === 'all';
+  return mayReadAll(rangeOfPrefix(prefix));
 }
 
 /** A guard that passes if the key has not been deleted since its creation at this revision. */

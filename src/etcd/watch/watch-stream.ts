@@ -6,10 +6,9 @@
  * uses the local state, as etcd does. Clients can opt out of that by sending `hasleader`.
  */
 import { auditedRange } from '../../api/access/audited-names.ts';
-import type { Right } from '../../api/caller.ts';
+import { mayReadAll, type Right } from '../../api/access/rights.ts';
 import { mapInSteps } from '../../api/turns.ts';
 import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts';
-import { mayReadRange } from '../../kv/access/rules.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { CODE, Failure, FAILURES, notDone } from '../failures.ts';
 import type { CallOf, Handlers, StreamListener } from '../handlers.ts';
@@ -205,7 +204,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
 }
 
 function mayWatch(watched: Watched): Right {
-  return (rules) => mayReadRange(rules, rangeOfWatched(watched)) === 'all';
+  return mayReadAll(rangeOfWatched(watched));
 }
 
 /** Parses a watch request. Returns `undefined` for an unknown kind, which etcd ignores too. */

@@ -1,5 +1,5 @@
 /** Permission checks that a route can make only after it has parsed the request. */
-import type { Right } from '../../api/caller.ts';
+import { naming, type Right } from '../../api/access/rights.ts';
 import { mayReadRange, mayWriteCluster } from '../../kv/access/rules.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { HttpExchange } from '../exchange.ts';
@@ -12,13 +12,16 @@ export function withRight(exchange: HttpExchange, right: Right, serve: () => voi
   if (caller.has(right)) return serve();
   caller.catchUp(() => {
     if (caller.has(right)) exchange.attempt(serve);
-    else exchange.refuse(lacksRight(caller));
+    else exchange.refuse(lacksRight(caller, right));
   });
 }
 
 /** Requires read access to at least part of a range. The response omits unreadable keys. */
 export function mayReadSome(range: KeyRange): Right {
-  return (rules) => mayReadRange(rules, range) !== 'none';
+  return naming(
+    (rules) => mayReadRange(rules, range) !== 'none',
+    () => ({ allow: 'read', range }),
+  );
 }
 
 /**
@@ -34,7 +37,7 @@ export function whileAllowed(exchange: HttpExchange, change: () => void): void {
     (grant) => {
       if (grant.type === 'refused') exchange.refuse(notDone(grant.reason));
       else if (caller.has(mayWriteCluster)) change();
-      else exchange.refuse(lacksRight(caller));
+      else exchange.refuse(lacksRight(caller, mayWriteCluster));
     },
   );
 }

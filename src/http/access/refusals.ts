@@ -1,7 +1,7 @@
 /** Error responses for requests that access control denies. They reveal no stored data. */
+import { missingRight, type Right } from '../../api/access/rights.ts';
 import type { Caller, Denial } from '../../api/caller.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { notice } from '../../notices/notice.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { notDone } from '../response/outcome.ts';
 
@@ -18,18 +18,18 @@ export function denied(denial: Denial): Problem {
     case 'tokensUnknown':
       return notDone('notReady');
     case 'overRate':
-      return tooManyRequests(denial.ratePerSecond, denial.waitS);
+      return tooManyRequests(denial);
     case 'forbidden':
-      return forbidden();
+      return problemOf('forbidden', denial.why);
     default:
       return unreachable(denial);
   }
 }
 
 /** The error for a failed permission check in a handler: 403 with a token, 401 without. */
-export function lacksRight({ denial, token }: Caller): Problem {
+export function lacksRight({ denial, rules = [], token }: Caller, right: Right): Problem {
   if (denial.type === 'expiredToken') return denied(denial);
-  return token === undefined ? unauthorized() : forbidden();
+  return token === undefined ? unauthorized() : problemOf('forbidden', missingRight(right, rules));
 }
 
 export function unauthorized(why = 'a valid token is required'): Problem {
@@ -37,13 +37,10 @@ export function unauthorized(why = 'a valid token is required'): Problem {
   return new Problem('unauthorized', detail, { headers: ['WWW-Authenticate', 'Bearer'] });
 }
 
-function forbidden(): Problem {
-  return problemOf('forbidden', notice('right_missing'));
-}
-
-function tooManyRequests(ratePerSecond: number, retryAfterS: number): Problem {
-  const detail = `this token may send ${ratePerSecond} requests a second: try again later`;
-  return new Problem('too_many_requests', detail, { headers: ['Retry-After', `${retryAfterS}`] });
+function tooManyRequests({ limit, max, waitS }: Extract<Denial, { type: 'overRate' }>): Problem {
+  const allowed = limit === 'ratePerSecond' ? `send ${max} requests` : `write ${max} bytes`;
+  const detail = `this token may ${allowed} a second: try again in ${waitS} s`;
+  return new Problem('too_many_requests', detail, { headers: ['Retry-After', `${waitS}`] });
 }
 
 /** Whether the request was refused because of its token. */

@@ -16,6 +16,7 @@ import {
   mayWriteAccess,
   mayWriteCluster,
   mayWriteKey,
+  type Rule,
   type Rules,
 } from '../../kv/access/rules.ts';
 import { isKey } from '../../kv/key.ts';
@@ -66,6 +67,15 @@ export function isAllowed(rule: RouteRule, rules: Rules, target: Target): boolea
     default:
       return unreachable(rule);
   }
+}
+
+/** The rule for the key or lock in the path, if the route has one. */
+export function ruleForTarget(rule: RouteRule, target: Target): Rule | undefined {
+  const bytes = bytesIn(target) ?? '';
+  const name = isKey(bytes) ? bytes : '';
+  const allow = rule === 'readKey' || rule === 'readLock' ? 'read' : 'write';
+  if (rule === 'readKey' || rule === 'writeKey') return { allow, keys: name };
+  return rule === 'readLock' || rule === 'useLock' ? { allow, locks: name } : undefined;
 }
 
 /** Extracts the resource names (key, lock, lease, etc.) of a denied request for the audit log. */

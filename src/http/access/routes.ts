@@ -1,6 +1,6 @@
 /**
- * `/v1/access`: turns access control on or off, and manages tokens and their rules. A token's
- * secret is generated here and shown once; the cluster stores only its hash.
+ * `/v1/access`: turns access control on or off, and manages tokens and the rates of users. A
+ * token's secret is generated here and shown once; the cluster stores only its hash.
  *
  * Repeating a change does no harm, so none of these requests takes an `Idempotency-Key`. If the
  * response to creating a token is lost, the name stays taken: renew the token to get a new secret.
@@ -8,8 +8,10 @@
 import { randomBytes } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import { hashOfToken } from '../../api/access/access-control.ts';
+import { anyRules } from '../../api/caller.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
+import type { Rates } from '../../kv/access/rates.ts';
 import {
   ADMIN_RULES,
   isTokenName,
@@ -18,7 +20,8 @@ import {
   type Rules,
   type Token,
 } from '../../kv/access/rules.ts';
-import { isPrefix, type Key, keyFromText } from '../../kv/key.ts';
+import { MAX_USER_NAME_BYTES } from '../../kv/access/users.ts';
+import { compareKeys, isPrefix, type Key, keyFromText } from '../../kv/key.ts';
 import { notice } from '../../notices/notice.ts';
 import { jsonExpiry, jsonRemaining, parseRenewal, RENEWAL_PARAMETERS } from './expiry-fields.ts';
 import { lacksRight } from './refusals.ts';
@@ -38,20 +41,25 @@ import {
   WRITE_PARAMETERS,
 } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
+import { bytesIn } from '../request/target.ts';
 import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
 import {
   accessSchema,
   accessSwitchedSchema,
   changedTokenSchema,
+  changedUserSchema,
   changeTokenSchema,
   createTokenSchema,
   deletedTokenSchema,
   issuedTokenSchema,
   type RuleJson,
   selfSchema,
+  setUserRatesSchema,
   switchAccessSchema,
+  usersSchema,
 } from './schemas.ts';
 import { respondInPieces, whenRoom } from '../response/backpressure.ts';
+import { withCommas } from '../response/json-pieces.ts';
 import {
   CONSISTENCY_HEADERS,
   JSON_TYPE,
@@ -77,6 +85,8 @@ export async function accessRoutes(app: FastifyInstance): Promise<void> {
   app.post('/v1/access/tokens/:name(.+)/renew', route(RENEW_TOKEN, serveRenewToken));
   app.put('/v1/access/tokens/:name(.+)', route(CHANGE_TOKEN, serveChangeToken));
   app.delete('/v1/access/tokens/:name(.+)', route(DELETE_TOKEN, serveDeleteToken));
+  app.get('/v1/access/users', route(USERS, serveUsers));
+  app.put('/v1/access/users/:name(.+)/rates', route(USER_RATES, serveUserRates));
 }
 
 const TOKEN_IN_PATH: PathParameter = {
@@ -167,7 +177,9 @@ const CREATE_TOKEN = {
   ...change,
   id: 'createToken',
   summary: 'Create a token',
-  description: "The token's secret is returned only in this response.",
+  description:
+    "The token's secret is returned only in this response. If there is no room, the token that " +
+    'expired first is removed.',
   body: { type: 'json', schema: createTokenSchema, limit: 'jsonBytes' },
   responses: {
     201: {
@@ -184,7 +196,7 @@ const CHANGE_TOKEN = {
   id: 'changeToken',
   summary: 'Change what a token may do',
   description:
-    'Replaces all rules and the rate. Applies immediately, even to open watches and to writes that ' +
+    'Replaces all rules and rates. Applies immediately, even to open watches and to writes that ' +
     'are under way.',
   pathParameter: TOKEN_IN_PATH,
   body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
@@ -232,6 +244,42 @@ const DELETE_TOKEN = {
   },
   problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci' },
+} as const satisfies RouteSpec;
+
+const USERS = {
+  id: 'listUsers',
+  tag: 'Access',
+  summary: "List etcd's users and their rates",
+  description: 'Users and their roles are managed on the etcd port.',
+  access: 'readAccess',
+  query: READ_PARAMETERS,
+  headers: READ_HEADERS,
+  responses: {
+    200: {
+      ...ACCESS.responses[200],
+      description: 'All users.',
+      content: { 'application/json': { type: 'json', schema: usersSchema } },
+    },
+  },
+  problems: READ_PROBLEMS,
+  example: {},
+} as const satisfies RouteSpec;
+
+const USER_RATES = {
+  ...change,
+  id: 'setUserRates',
+  summary: 'Replace the rates of an etcd user',
+  description: 'They apply on both ports, like those of a token. Needs cluster level 7.',
+  pathParameter: { name: 'name', description: 'The name of a user.', schema: { type: 'string' } },
+  body: { type: 'json', schema: setUserRatesSchema, limit: 'jsonBytes' },
+  responses: {
+    200: {
+      description: 'The rates apply.',
+      content: { 'application/json': { type: 'json', schema: changedUserSchema } },
+    },
+  },
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'user_not_found'],
+  example: { rest: 'ann', headers: JSON_TYPE, body: '{"ratePerSecond":50,"bytesPerSecond":65536}' },
 } as const satisfies RouteSpec;
 
 function serveAccess(exchange: HttpExchange): void {
@@ -285,7 +333,7 @@ function serveSelf(exchange: HttpExchange): void {
   const { caller, context } = exchange;
   expectNoInput(exchange);
   caller.catchUp(() => {
-    if (caller.isStranger) return exchange.refuse(lacksRight(caller));
+    if (caller.isStranger) return exchange.refuse(lacksRight(caller, anyRules));
     const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
     const remaining = jsonRemaining(context.replica, caller.currentToken?.expiry);
     const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${jsonGrant(grant)}${remaining}}`;
@@ -306,14 +354,14 @@ function serveSwitch(exchange: HttpExchange): void {
 function serveCreateToken(exchange: HttpExchange): void {
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
-  readJson(exchange, CREATE_TOKEN.body.schema, ({ name, ratePerSecond, rules: given, ttl }) => {
+  readJson(exchange, CREATE_TOKEN.body.schema, ({ name, rules: given, ttl, ...rates }) => {
     const rules = rulesOf(given);
     const { hash, text } = drawToken(name);
     const operation = {
       type: 'tokenCreate',
       name,
       rules,
-      ratePerSecond,
+      ...rates,
       hash,
       ttlMs: ttl,
     } as const;
@@ -327,9 +375,8 @@ function serveChangeToken(exchange: HttpExchange): void {
   const name = parseTokenName(exchange);
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
-  readJson(exchange, CHANGE_TOKEN.body.schema, ({ ratePerSecond, rules: given }) => {
-    const rules = rulesOf(given);
-    const grant = { rules, ...(ratePerSecond === undefined ? {} : { ratePerSecond }) };
+  readJson(exchange, CHANGE_TOKEN.body.schema, ({ rules, ...rates }) => {
+    const grant = { rules: rulesOf(rules), ...rates };
     write(exchange, { type: 'tokenChange', name, ...grant }, options, ({ revision }) => {
       const json = `{"name":"${name}",${jsonGrant(grant)},"revision":${revision}}`;
       exchange.respondJson(200, revision, json);
@@ -360,6 +407,48 @@ function serveDeleteToken(exchange: HttpExchange): void {
   });
 }
 
+function serveUsers(exchange: HttpExchange): void {
+  const { limits, replica } = exchange.context;
+  const query = parseQuery(exchange, USERS.query);
+  const options = parseReadOptions(exchange, query, undefined, 'linearizable');
+  expectNoBody(exchange);
+  if (redirectsToLeader(exchange)) return;
+  whenRoom(exchange, { bytes: limits.listBytes, deadlineMs: options.deadlineMs }, () =>
+    readWith(exchange, options, (grant) => {
+      const users = withCommas(
+        [...replica.access().users].toSorted(([a], [b]) => compareKeys(a, b)),
+        ([name, user]) => `{"name":${jsonOfUtf8(name)}${jsonRates(user)}}`,
+      );
+      respondInPieces(
+        exchange,
+        grant.revision,
+        ['{"users":[', users, ']}'],
+        consistencyHeaders(grant),
+      );
+    }),
+  );
+}
+
+function serveUserRates(exchange: HttpExchange): void {
+  const user = bytesIn(exchange.target) ?? '';
+  if (user === '' || user.length > MAX_USER_NAME_BYTES) {
+    const detail = `the name of a user has 1 to ${MAX_USER_NAME_BYTES} bytes, and is percent-encoded`;
+    throw new Problem('invalid_parameter', detail, { extra: { parameter: 'name' } });
+  }
+  const options = parseChange(exchange);
+  if (redirectsToLeader(exchange)) return;
+  readJson(exchange, USER_RATES.body.schema, (rates) => {
+    const operation = {
+      type: 'usersChange',
+      change: { type: 'userRates', user, ...rates },
+    } as const;
+    write(exchange, operation, options, ({ revision }) => {
+      const json = `{"name":${jsonOfUtf8(user)}${jsonRates(rates)},"revision":${revision}}`;
+      exchange.respondJson(200, revision, json);
+    });
+  });
+}
+
 /**
  * Parses the options of an access change. These requests need a token even while access control is
  * off, because their effects still apply once it is turned on.
@@ -374,7 +463,7 @@ function parseChange(
   if (access.isOn) return options;
   const token = caller.sentToken;
   if (token !== undefined && mayWriteAccess(token.rules)) return options;
-  if (access.hasAdmin) throw lacksRight(caller);
+  if (access.hasAdmin) throw lacksRight(caller, mayWriteAccess);
   throw problemOf('access_refused', notice('admin_token_missing'));
 }
 
@@ -403,6 +492,7 @@ function rulesOf(given: readonly RuleJson[]): Rules {
 function ruleOf(json: RuleJson): Rule | undefined {
   const { allow } = json;
   if (json.leases === true) return { allow, leases: true };
+  if (json.ownLeases === true) return { allow, ownLeases: true };
   if (json.cluster === true) return { allow, cluster: true };
   if (json.access === true) return { allow, access: true };
   const keys = prefixOf(json.keys, json.keys64);
@@ -424,9 +514,13 @@ function jsonIssued(name: string, text: string, revision: number): string {
   return `{"name":"${name}","token":"${text}","revision":${revision}}`;
 }
 
-function jsonGrant({ ratePerSecond, rules }: Pick<Token, 'rules' | 'ratePerSecond'>): string {
+function jsonGrant(grant: Omit<Token, 'hash' | 'name'>): string {
+  return `"rules":[${grant.rules.map(jsonRule).join(',')}]${jsonRates(grant)}`;
+}
+
+function jsonRates({ bytesPerSecond, ratePerSecond }: Rates): string {
   const rate = ratePerSecond === undefined ? '' : `,"ratePerSecond":${ratePerSecond}`;
-  return `"rules":[${rules.map(jsonRule).join(',')}]${rate}`;
+  return bytesPerSecond === undefined ? rate : `${rate},"bytesPerSecond":${bytesPerSecond}`;
 }
 
 function jsonRule(rule: Rule): string {
@@ -439,7 +533,5 @@ function jsonRule(rule: Rule): string {
       jsonBytesField('start', start) + (end === undefined ? '' : `,${jsonBytesField('end', end)}`);
     return `{${allow},"range":{${bounds}}${rule.withoutRead ? ',"withoutRead":true' : ''}}`;
   }
-  if ('ownKeysOnly' in rule) return `{${allow},"leases":true,"ownKeysOnly":true}`;
-  const what = 'leases' in rule ? 'leases' : 'cluster' in rule ? 'cluster' : 'access';
-  return `{${allow},"${what}":true}`;
+  return JSON.stringify(rule);
 }

@@ -1,6 +1,7 @@
 /** Request and response schemas for access control: tokens and their rules. */
 import { z } from 'zod';
-import { MAX_RATE_PER_SECOND, MAX_RULES } from '../../kv/access/access-operations.ts';
+import { MAX_RULES } from '../../kv/access/access-operations.ts';
+import { MAX_RATE_PER_SECOND } from '../../kv/access/rates.ts';
 import { isTokenName } from '../../kv/access/rules.ts';
 import { parseKey64 } from '../request/key-encoding.ts';
 import {
@@ -42,12 +43,22 @@ const ruleShape = {
   locks: z.string().optional().describe('locks whose name has this prefix'),
   locks64: prefix64,
   leases: all.describe('all leases; ending one deletes its keys'),
+  ownLeases: all.describe('the leases that this token has created; needs cluster level 7'),
   cluster: all.describe(
     '`read`: status, metrics, log and events; `write`: members, leader, level and backups',
   ),
   access: all.describe('the tokens themselves; `write` is enough to get every other right'),
 };
-const THINGS = ['keys', 'keys64', 'locks', 'locks64', 'leases', 'cluster', 'access'] as const;
+const THINGS = [
+  'keys',
+  'keys64',
+  'locks',
+  'locks64',
+  'leases',
+  'ownLeases',
+  'cluster',
+  'access',
+] as const;
 const oneThing = exactlyOne(...THINGS);
 
 export const ruleSchema = withRules(closedObject(ruleShape), [oneThing])
@@ -80,18 +91,24 @@ const ratePerSecond = z
   .max(MAX_RATE_PER_SECOND)
   .optional()
   .describe('the rate limit, in requests per second to each replica; unlimited if absent');
+const bytesPerSecond = z
+  .int()
+  .min(1)
+  .optional()
+  .describe('the limit on written bytes per second at each replica; unlimited if absent');
+const RATES = { ratePerSecond, bytesPerSecond };
 
 export const createTokenSchema = closedObject({
   name,
   rules,
-  ratePerSecond,
+  ...RATES,
   ttl: ttlMs.optional().describe('the token expires after this time; never if absent'),
 })
   .describe('The token to create.')
   .register(COMPONENTS, { id: 'CreateToken' });
 
-export const changeTokenSchema = closedObject({ rules, ratePerSecond })
-  .describe('All rules that the token has from now on, and its rate.')
+export const changeTokenSchema = closedObject({ rules, ...RATES })
+  .describe('All rules that the token has from now on, and its rates.')
   .register(COMPONENTS, { id: 'ChangeToken' });
 
 export const switchAccessSchema = closedObject({
@@ -104,7 +121,7 @@ const remaining = durationText
   .optional()
   .describe('the time until the secret expires; absent if it never does');
 
-const tokenShape = { name, rules: toldRules, ratePerSecond };
+const tokenShape = { name, rules: toldRules, ...RATES };
 
 export const accessSchema = z
   .object({
@@ -158,8 +175,24 @@ export const selfSchema = z
       .union([z.string(), z.null()])
       .describe('the token name, or `user:NAME` for a user; null if access control is off'),
     rules: ownRules,
-    ratePerSecond,
+    ...RATES,
     remaining,
   })
   .describe('What the caller may do.')
   .register(COMPONENTS, { id: 'OwnAccess' });
+
+const userShape = { name: z.string().describe('the name of the user'), ...RATES };
+
+export const usersSchema = z
+  .object({ users: z.array(z.object(userShape)) })
+  .describe("etcd's users with their rates, sorted by name.")
+  .register(COMPONENTS, { id: 'Users' });
+
+export const setUserRatesSchema = closedObject(RATES)
+  .describe('Both rates that the user has from now on.')
+  .register(COMPONENTS, { id: 'SetUserRates' });
+
+export const changedUserSchema = z
+  .object({ ...userShape, revision, ...TRACE_FIELD })
+  .describe('The user as it is now.')
+  .register(COMPONENTS, { id: 'UserChanged' });

@@ -1,9 +1,10 @@
 /** The `/v1/leases` routes. A key put with `?lease=ID` is deleted with that lease. */
 import type { FastifyInstance } from 'fastify';
 import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
+import { withRight } from '../access/further-rights.ts';
 import { lacksRight } from '../access/refusals.ts';
 import { Deadline } from '../../api/deadline.ts';
-import { mayReadKey, mayReadLock } from '../../kv/access/rules.ts';
+import { mayReadKey, mayReadLock, mayUseLeases } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
 import {
   decodeLease,
@@ -74,6 +75,9 @@ const LEASE_IN_PATH: PathParameter = {
   schema: { type: 'string', pattern: LEASE_ID },
 };
 
+/** How many leases of other tokens one page skips at most, so that it ends before its deadline. */
+const SKIPPED_LEASES = 50_000;
+
 const LIMIT = {
   type: 'whole',
   min: 1,
@@ -114,7 +118,7 @@ const LEASES = {
   tag: 'Leases',
   summary: 'List leases',
   description:
-    'Leases with their keys. A page ends early at `listBytes`. All pages show the same revision of the store.',
+    'Leases with their keys. A page ends early at `listBytes`, or after many leases that the token may not read. All pages show the same revision of the store.',
   access: 'readLeases',
   query: { limit: LIMIT, cursor: CURSOR, ...READ_PARAMETERS },
   headers: READ_HEADERS,
@@ -245,8 +249,10 @@ function serveLease(exchange: HttpExchange): void {
       return exchange.refuse(leaseGone(undefined, headers), grant.revision);
     }
     const deadline = new Deadline(context.clock, options.deadlineMs);
-    jsonLease(exchange, lease, found, { deadline, grant, keptBytes: 0 }, (json) =>
-      exchange.respondJson(200, grant.revision, json, headers),
+    withRight(exchange, exchange.caller.rightToLease('read', found), () =>
+      jsonLease(exchange, lease, found, { deadline, grant, keptBytes: 0 }, (json) =>
+        exchange.respondJson(200, grant.revision, json, headers),
+      ),
     );
   });
 }
@@ -296,6 +302,8 @@ class LeasePage {
   readonly #texts: string[] = [];
   readonly #deadline: Deadline;
   #bytes = 0;
+  /** The first lease that the scan has not looked at, if it ended early. */
+  #unscanned: LeaseId | undefined;
 
   constructor(exchange: HttpExchange, list: LeaseList, grant: Granted) {
     this.#exchange = exchange;
@@ -306,14 +314,26 @@ class LeasePage {
 
   collect(): void {
     const { from, limit } = this.#list;
+    const { caller } = this.#exchange;
+    let skipped = 0;
     readRange(this.#exchange, {
       ...leasesRange(from),
       revision: this.#grant.revision,
       deadline: this.#deadline,
-      pageLimit: () => limit + 1 - this.#found.length,
+      pageLimit: () =>
+        limit +
+        1 -
+        this.#found.length +
+        Math.min(skipped, this.#exchange.context.limits.leaseItems),
       take: ({ entries, next }) => {
         for (const { item, key } of entries) {
-          this.#found.push({ id: leaseOfKey(key), lease: decodeLease(item.value) });
+          const [id, lease] = [leaseOfKey(key), decodeLease(item.value)];
+          if (skipped === SKIPPED_LEASES) {
+            this.#unscanned = id;
+            return undefined;
+          }
+          if (caller.has(caller.rightToLease('read', lease))) this.#found.push({ id, lease });
+          else skipped += 1;
         }
         return this.#found.length > limit ? undefined : next;
       },
@@ -333,7 +353,9 @@ class LeasePage {
       revision: this.#grant.revision,
       deadline: this.#deadline,
       done: () =>
-        search.hasFound() ? exchange.refuse(lacksRight(exchange.caller)) : this.#tellOne(),
+        exchange.caller.has(search.right)
+          ? this.#tellOne()
+          : exchange.refuse(lacksRight(exchange.caller, search.right)),
     });
   }
 
@@ -353,9 +375,9 @@ class LeasePage {
   #respond(): void {
     const { digest } = this.#list;
     const { revision } = this.#grant;
-    const next = this.#found[this.#texts.length];
+    const next = this.#found[this.#texts.length]?.id ?? this.#unscanned;
     const cursor =
-      next === undefined ? 'null' : `"${formatCursor({ revision, next: `${next.id}` }, digest)}"`;
+      next === undefined ? 'null' : `"${formatCursor({ revision, next: `${next}` }, digest)}"`;
     const json = [
       `{"revision":${revision},"items":[`,
       withCommas(this.#texts, String),
@@ -381,7 +403,9 @@ function jsonLease(
   done: (json: string) => void,
 ): void {
   const { limits, replica } = exchange.context;
-  const { rules } = exchange.caller;
+  const { caller } = exchange;
+  const { rules } = caller;
+  const isForeign = caller.has(mayUseLeases) && !caller.has(caller.rightToLease('write', lease));
   const remaining = formatDuration(remainingMs(replica, lease.untilMs));
   const keys: string[] = [];
   let seen = 0;
@@ -392,7 +416,7 @@ function jsonLease(
     const more = seen < lease.keys ? ',"more":true' : '';
     done(
       `{"id":"${id}","ttl":"${formatDuration(lease.ttlMs)}","remaining":"${remaining}",` +
-        `"keys":[${keys.join(',')}]${more}${lock}}`,
+        `"keys":[${keys.join(',')}]${more}${lock}${isForeign ? ',"foreign":true' : ''}}`,
     );
   };
   if (lease.keys === 0) return tell();

@@ -30,6 +30,10 @@ const leaseShape = {
     .array(keyNameSchema)
     .describe('the keys that are deleted with it; at most `listItemsByDefault`'),
   more: z.literal(true).optional().describe('the lease has more keys than are listed'),
+  foreign: z
+    .literal(true)
+    .optional()
+    .describe('the token may write only its own leases, and not this one'),
   lock: name.optional().describe('the lock that it holds'),
 };
 

@@ -4,9 +4,9 @@ import { ballotOfBatch, decodeBatch } from '../../kv/batch-codec.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import {
   ADMIN,
+  hasLeaseRule,
   mayReadAccess,
   mayReadKey,
-  mayReadLeases,
   type Rules,
 } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
@@ -270,9 +270,10 @@ function jsonCondition(condition: Condition | undefined): string {
 /** Whether the rules allow reading everything that the operation contains. */
 function maySee(rules: Rules, operation: Operation): boolean {
   if (operation.type === 'accessBegin') return mayReadAccess(rules);
-  if (operation.type === 'expire') {
-    return mayReadLeases(rules) && operation.keys.every(({ key }) => mayReadKey(rules, key));
-  }
+  // The log does not say whose a lease is, so `ownLeases` shows none.
+  const isOnLease = isLeaseOperation(operation) && !('name' in operation);
+  if (isOnLease && !hasLeaseRule(rules, 'read', 'leases')) return false;
+  if (operation.type === 'expire') return operation.keys.every(({ key }) => mayReadKey(rules, key));
   if (operation.type === 'transaction' && !maySeeEmptyRanges(rules, operation)) return false;
   return mayDo(asWrites(rules), { operation });
 }

@@ -128,8 +128,10 @@ const RIGHTS: Readonly<Record<RouteRule, string>> = {
   readLock: 'Needs the right to read the lock.',
   useLock: 'Needs the right to write the lock.',
   readLocks: 'Needs the right to read a lock, and shows only those that the token may read.',
-  readLeases: 'Needs the right to read leases, and shows only keys that the token may read.',
-  useLeases: 'Needs the right to write leases.',
+  readLeases:
+    'Needs the right to read leases, and shows only the leases and keys that the token may read.',
+  useLeases:
+    'Needs the right to write all leases, or `ownLeases` for those that the token creates.',
   readCluster: 'Needs the right to read the cluster.',
   writeCluster: 'Needs the right to write the cluster.',
   readAccess: 'Needs the right to read the tokens.',

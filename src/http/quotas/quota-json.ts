@@ -2,7 +2,14 @@
 import type { QuotaSet } from '../../kv/quotas/quota.ts';
 import { jsonBytesField } from '../request/key-encoding.ts';
 
-export function jsonQuotaFields({ maxBytes, maxKeys, prefix }: Omit<QuotaSet, 'type'>): string {
-  const limits = `"maxKeys":${maxKeys ?? null},"maxBytes":${maxBytes ?? null}`;
-  return `${jsonBytesField('prefix', prefix)},${limits}`;
+/** Leaves out a limit that the operation keeps. */
+export function jsonQuotaFields({
+  keeps,
+  maxBytes,
+  maxKeys,
+  prefix,
+}: Omit<QuotaSet, 'type'>): string {
+  const keys = keeps === 'keys' ? '' : `,"maxKeys":${maxKeys ?? null}`;
+  const bytes = keeps === 'bytes' ? '' : `,"maxBytes":${maxBytes ?? null}`;
+  return jsonBytesField('prefix', prefix) + keys + bytes;
 }

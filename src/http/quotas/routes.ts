@@ -11,9 +11,11 @@ import { jsonBytesField } from '../request/key-encoding.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { invalid, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseBound, RANGE_PARAMETERS } from '../request/range.ts';
+import { invalidJson } from '../request/strict-json.ts';
 import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
 import { respondInPieces, whenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
+import { unknownOutcome } from '../response/outcome.ts';
 import {
   COMMON_PROBLEMS,
   JSON_PROBLEMS,
@@ -80,7 +82,7 @@ const LIST = {
 const SET = {
   ...change,
   id: 'setQuota',
-  summary: 'Create a quota, or replace its limits',
+  summary: 'Create a quota, or change its limits',
   description:
     'A new quota first counts the keys that exist, while later writes wait. A limit may be ' +
     'below the usage: no key is deleted.',
@@ -141,14 +143,27 @@ function serveSet(exchange: HttpExchange): void {
   const { options, prefix } = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, SET.body.schema, ({ maxBytes, maxKeys }) => {
-    const quota = {
-      prefix,
-      ...(maxKeys !== null && { maxKeys }),
-      ...(maxBytes !== null && { maxBytes }),
-    };
-    write(exchange, { type: 'quotaSet', ...quota }, options, ({ revision }) => {
-      exchange.respondJson(200, revision, `{${jsonQuotaFields(quota)},"revision":${revision}}`);
-    });
+    if (maxKeys === undefined && maxBytes === undefined)
+      throw invalidJson('`maxKeys` or `maxBytes` is required; null means no limit');
+    const given = { prefix, maxKeys: maxKeys ?? undefined, maxBytes: maxBytes ?? undefined };
+    const keeps = maxKeys === undefined ? 'keys' : maxBytes === undefined ? 'bytes' : undefined;
+    write(
+      exchange,
+      { type: 'quotaSet', ...given, ...(keeps && { keeps }) },
+      options,
+      ({ revision }) => {
+        const respond = (fields: string): void =>
+          exchange.respondJson(200, revision, `{${fields},"revision":${revision}}`);
+        if (keeps === undefined) return respond(jsonQuotaFields(given));
+        // The response has the kept limit too, which a follower knows once it has applied the write.
+        const { replica } = exchange.context;
+        const { deadlineMs } = options;
+        replica.read({ consistency: 'local', minRevision: revision, deadlineMs }, ({ type }) => {
+          if (type === 'refused') exchange.refuse(unknownOutcome('deadline'));
+          else respond(jsonQuotaFields(replica.quotas().get(prefix) ?? given));
+        });
+      },
+    );
   });
 }
 

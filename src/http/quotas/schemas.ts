@@ -16,8 +16,11 @@ export const QUOTA_PREFIX = {
   prefix64: z.string().optional().describe('in place of `prefix`, if it is not UTF-8: base64url'),
 };
 
-export const setQuotaSchema = closedObject(LIMITS)
-  .describe('Both limits are required, so that neither is dropped by mistake.')
+export const setQuotaSchema = closedObject({
+  maxKeys: LIMITS.maxKeys.optional(),
+  maxBytes: LIMITS.maxBytes.optional(),
+})
+  .describe('One limit or both. One that is left out stays as it is, which needs cluster level 7.')
   .register(COMPONENTS, { id: 'SetQuota' });
 
 export const quotasSchema = z

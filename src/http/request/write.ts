@@ -6,7 +6,7 @@
  * the same if they differ only in `timeout` and `trace`.
  */
 import { createHash } from 'node:crypto';
-import { mayPropose } from '../../api/caller.ts';
+import { mayPropose } from '../../api/access/rights.ts';
 import { ADMIN } from '../../kv/access/rules.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
 import { MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from '../../kv/idempotency.ts';
@@ -14,7 +14,7 @@ import type { Operation } from '../../kv/operation.ts';
 import { BARE_REQUESTS } from '../../paxos/cluster-level.ts';
 import type { WriteDone } from '../../replica/outcomes.ts';
 import { percentDecode } from './key-encoding.ts';
-import { lacksRight } from '../access/refusals.ts';
+import { denied, lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, replyOf } from '../response/outcome.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
@@ -53,10 +53,12 @@ export function write(
   const recheckRights = (): void =>
     caller.recheckRights(right, token, (isAllowed) => {
       if (isAllowed) write(exchange, operation, { ...wanted, deadlineMs: leftMs() }, done);
-      else exchange.refuse(lacksRight(caller));
+      else exchange.refuse(lacksRight(caller, right));
     });
   exchange.willChange(operation);
   if (!caller.has(right)) return recheckRights();
+  const denial = caller.admitWrite(operation, context.replica.store);
+  if (denial !== undefined) return exchange.refuse(denied(denial));
   const respondFor =
     (idempotency: IdempotencyKey | undefined): WriteDone =>
     (outcome, steps) => {

@@ -22,6 +22,7 @@ import {
   LOCK_TICKETS,
   LONG_KEYS,
   type Level,
+  TEAM_ISOLATION,
   TEAMS,
 } from '../../paxos/cluster-level.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/memory-pressure.ts';
@@ -30,6 +31,7 @@ import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { longestKeyOf } from '../../kv/long-keys.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { isQuotaOperation } from '../../kv/quotas/quota.ts';
+import { isTeamOperation } from '../../kv/team-operations.ts';
 import { noQuota, quotaExceeded, tooManyQuotas } from '../quotas/refusals.ts';
 
 /** Error code and message for each reason why a request was definitely not applied. */
@@ -164,9 +166,16 @@ function notApplied(reason: NotDoneReason, operation: Operation | undefined): Pr
   if (reason === 'levelTooLow' && operation?.type === 'recordBackup')
     return new Problem('level_too_low', needsLevel(BACKUP_RECORD));
   if (reason === 'levelTooLow' && operation !== undefined && isQuotaOperation(operation))
-    return new Problem('level_too_low', needsLevel(TEAMS));
+    return new Problem(
+      'level_too_low',
+      needsLevel(isTeamOperation(operation) ? TEAM_ISOLATION : TEAMS),
+    );
   if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
-  const level = setsExpiry(operation) ? TEAMS : ACCESS_CONTROL;
+  const level = isTeamOperation(operation)
+    ? TEAM_ISOLATION
+    : setsExpiry(operation)
+      ? TEAMS
+      : ACCESS_CONTROL;
   return problemOf('access_refused', notice('upgrade_needed', { level }, needsLevel(level)));
 }
 
@@ -244,8 +253,11 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
       return { type: 'refused', revision, problem: noQuota() };
     case 'tooManyQuotas':
       return { type: 'refused', revision, problem: tooManyQuotas() };
-    case 'usersRefused':
-      throw new Error('only the etcd port changes users');
+    case 'usersRefused': {
+      // This port only sets the rates of a user, which can fail for no other reason.
+      const detail = 'there is no user with this name: "etcdctl user add" makes one';
+      return { type: 'refused', revision, problem: new Problem('user_not_found', detail) };
+    }
     case 'leaseGone':
       return { type: 'refused', revision, problem: leaseGone(answer.action) };
     case 'lockBusy':

@@ -2,18 +2,21 @@
  * `GET /v1/undo`: streams the writes that would undo a range of revisions. It is not paginated: one
  * revision can have a million changes, and a cursor within it is valid on only one replica.
  */
+import { ruleText } from '../../api/access/rights.ts';
 import { loadLeases } from '../../api/item-leases.ts';
 import type { StoreReader } from '../../host/api.ts';
 import { deniedRanges, mayReadKey, mayUseLeases, type Rules } from '../../kv/access/rules.ts';
 import { type Item, valueLength } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
+import { livingLease } from '../../kv/leases/lease-draft.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
+import { notice } from '../../notices/notice.ts';
 import { STATE_ENGINE } from '../../paxos/cluster-level.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { jsonItem } from '../keys/item-json.ts';
-import { Problem } from '../problem.ts';
+import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
 import { readLatest } from '../request/consistency.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
@@ -197,11 +200,11 @@ async function expectWithinRights(
     const window = { range, after: undo.from - 1, upTo: undo.to };
     for await (const { changes } of changePages(exchange, store, window)) {
       if (!changes.some((change) => isToUndo(change, undo))) continue;
-      throw new Problem(
-        'forbidden',
-        'these revisions changed keys outside the rights of this token: use a token with more ' +
-          'rights or, to set back only your part, name a prefix that this token may write',
-      );
+      const right = ruleText({ allow: 'write', range: undo.range });
+      const text =
+        `these revisions changed keys outside the rights of this token: use one with "${right}" ` +
+        'or, to set back only your part, name a prefix that this token may write';
+      throw problemOf('forbidden', notice('right_missing', { right }, text));
     }
   }
 }
@@ -253,8 +256,11 @@ function eventOf({ caller, context }: HttpExchange, change: ChangedItem, undo: U
   // These are sent as conflicts, so that clients of version 0.5.0 skip them too.
   if (now?.lifetime?.type === 'lease' && !undo.overwritesLeased)
     return text('conflict', ',"reason":"leased"');
-  if (before?.lifetime?.type === 'lease' && !caller.has(mayUseLeases))
-    return text('conflict', ',"reason":"forbidden"');
+  if (before?.lifetime?.type === 'lease') {
+    const lease = livingLease(store, before.lifetime.lease);
+    if (!caller.has(lease === undefined ? mayUseLeases : caller.rightToLease('write', lease)))
+      return text('conflict', ',"reason":"forbidden"');
+  }
   // This is not a `reason`, because the CLI of version 0.6.0 fails on one that it does not know.
   if (now === undefined && isQueueKey(change)) return text('conflict', ',"released":true');
   return text('revert', before && `,"before":${jsonItem(key, before, context.ttlOf)}`);

@@ -4,12 +4,16 @@
  * Checking again in log order guarantees that a write ordered after its token's revocation or
  * expiry has no effect.
  */
+import type { KeyRange } from '../key-range.ts';
+import type { Key } from '../key.ts';
 import type { ClientCommand, Delete, Increment, Operation, Put } from '../operation.ts';
 import type { Action, Guard, Transaction } from '../transactions/transaction.ts';
 import { unreachable } from '../unreachable.ts';
 import type { AccessState, IssuedToken } from './access-records.ts';
+import { leasesIn, type LeaseUser } from './foreign-leases.ts';
 import {
   ADMIN,
+  hasLeaseRule,
   mayReadKey,
   mayReadLock,
   mayReadRange,
@@ -20,6 +24,7 @@ import {
   mayWriteKey,
   mayWritePrefix,
   mayWriteRange,
+  type Rule,
   type Rules,
 } from './rules.ts';
 import { hasExpired } from './token-secrets.ts';
@@ -41,20 +46,21 @@ export function isForbidden(access: AccessState, command: Command, timeMs: numbe
   return secret === undefined || hasExpired(secret, timeMs) || !mayDo(token.rules, command);
 }
 
-/**
- * The sender's access rules, if it may only use leases whose keys it can write (foreign-leases.ts).
- * Otherwise `undefined`.
- */
-export function rulesForLeases(access: AccessState, { by }: Command): Rules | undefined {
-  if (by?.name.startsWith(USER_MARK) !== true) return undefined;
-  const rules = holderOf(access, by.name)?.rules;
-  return rules?.some((rule) => 'ownKeysOnly' in rule) === true ? rules : undefined;
+/** The sender, if the command names a lease that may be foreign to it (foreign-leases.ts). */
+export function limitedLeaseUser(
+  access: AccessState,
+  { by, operation }: Command,
+): LeaseUser | undefined {
+  const holder = by && holderOf(access, by.name);
+  if (holder === undefined || leasesIn(operation).length === 0) return undefined;
+  const isUser = holder.rules.some((rule) => 'ownKeysOnly' in rule);
+  return isUser || !hasLeaseRule(holder.rules, 'write', 'leases') ? holder : undefined;
 }
 
 function holderOf(
   { roles, tokens, users }: AccessState,
   name: string,
-): Pick<IssuedToken, 'expiry' | 'issuedRevision' | 'replaced' | 'rules'> | undefined {
+): (LeaseUser & Pick<IssuedToken, 'expiry' | 'issuedRevision' | 'replaced'>) | undefined {
   if (!name.startsWith(USER_MARK)) return tokens.get(name);
   const user = users.get(name.slice(USER_MARK.length));
   return user && { issuedRevision: user.issuedRevision, rules: rulesOfUser(user, roles) };
@@ -66,37 +72,45 @@ function isOfReplica({ type }: Operation): boolean {
 }
 
 /** Whether the rules cover everything that the command reads and writes. */
-export function mayDo(
+export function mayDo(rules: Rules, command: Omit<Command, 'by'>): boolean {
+  const { type } = command.operation;
+  return type !== 'expire' && type !== 'accessBegin' && missingRule(rules, command) === undefined;
+}
+
+/** The first rule that a client's command needs beyond `rules`, if any. */
+export function missingRule(
   rules: Rules,
-  { fence, operation }: Pick<Command, 'operation' | 'fence'>,
-): boolean {
-  if (fence !== undefined && !mayReadLock(rules, fence.name)) return false;
+  { fence, operation }: Omit<Command, 'by'>,
+): Rule | undefined {
+  if (fence !== undefined && !mayReadLock(rules, fence.name))
+    return { allow: 'read', locks: fence.name };
   switch (operation.type) {
     case 'put':
     case 'delete':
     case 'increment':
-      return mayChangeKey(rules, operation);
+      return missingForChange(rules, operation);
     case 'deleteRange':
-      return mayWritePrefix(rules, operation.prefix);
+      return missingForPrefix(rules, operation.prefix);
     case 'transaction':
-      return mayTransact(rules, operation);
+      return missingForTransaction(rules, operation);
     case 'compact':
     case 'recordBackup':
-      return mayWriteCluster(rules);
+      return mayWriteCluster(rules) ? undefined : { allow: 'write', cluster: true };
     case 'firstRevision':
-      return true;
+    case 'expire':
+    case 'accessBegin':
+      return undefined;
     case 'leaseGrant':
     case 'leaseRenew':
     case 'leaseRevoke':
-      return mayUseLeases(rules);
+      return missingForLeases(rules);
     case 'lockAcquire':
     case 'lockLeave':
     case 'lockRenew':
     case 'lockRelease':
-      return mayUseLock(rules, operation.name);
-    case 'expire':
-    case 'accessBegin':
-      return false;
+      return mayUseLock(rules, operation.name)
+        ? undefined
+        : { allow: 'write', locks: operation.name };
     case 'accessSwitch':
     case 'tokenCreate':
     case 'tokenChange':
@@ -105,60 +119,74 @@ export function mayDo(
     case 'usersChange':
     case 'quotaSet':
     case 'quotaDelete':
-      return mayWriteAccess(rules);
+      return mayWriteAccess(rules) ? undefined : { allow: 'write', access: true };
     default:
       return unreachable(operation);
   }
 }
 
-function mayChangeKey(
+function missingForChange(
   rules: Rules,
   change: Put | Delete | Increment | Extract<Action, { type: 'put' | 'delete' | 'increment' }>,
-): boolean {
+): Rule | undefined {
   const reads =
     change.type === 'increment' ||
     change.prev === true ||
     ('condition' in change && change.condition !== undefined);
-  if (!mayWriteKey(rules, change.key) || (reads && !mayReadKey(rules, change.key))) return false;
-  // Attaching a key to a lease also requires the right to use leases.
-  return change.type !== 'put' || change.lifetime?.type !== 'lease' || mayUseLeases(rules);
+  if (!mayWriteKey(rules, change.key)) return { allow: 'write', keys: change.key };
+  if (reads && !mayReadKey(rules, change.key)) return { allow: 'read', keys: change.key };
+  const attaches = change.type === 'put' && change.lifetime?.type === 'lease';
+  return attaches ? missingForLeases(rules) : undefined;
 }
 
-function mayTransact(rules: Rules, { guards, otherwise = [], whenMet }: Transaction): boolean {
-  return (
-    guards.every((guard) => mayGuard(rules, guard)) &&
-    whenMet.every((action) => mayAct(rules, action)) &&
-    otherwise.every((action) => mayAct(rules, action))
-  );
+function missingForTransaction(
+  rules: Rules,
+  { guards, otherwise = [], whenMet }: Transaction,
+): Rule | undefined {
+  let missing: Rule | undefined;
+  for (const guard of guards) missing ??= missingForRead(rules, guard);
+  for (const action of whenMet) missing ??= missingForAction(rules, action);
+  for (const action of otherwise) missing ??= missingForAction(rules, action);
+  return missing;
 }
 
-function mayGuard(rules: Rules, { end, key }: Guard): boolean {
-  if (end === undefined) return mayReadKey(rules, key);
-  return mayReadRange(rules, { start: key, end }) === 'all';
-}
-
-function mayAct(rules: Rules, action: Action): boolean {
+function missingForAction(rules: Rules, action: Action): Rule | undefined {
   switch (action.type) {
     case 'put':
     case 'delete':
     case 'increment':
-      return mayChangeKey(rules, action);
+      return missingForChange(rules, action);
     case 'deletePrefix':
-      return mayWritePrefix(rules, action.prefix);
+      return missingForPrefix(rules, action.prefix);
     case 'deleteKeys': {
       const range = { start: action.start, end: action.end };
-      return (
-        mayWriteRange(rules, range) &&
-        (action.prev !== true || mayReadRange(rules, range) === 'all')
-      );
+      if (!mayWriteRange(rules, range)) return { allow: 'write', range };
+      return action.prev === true ? missingForList(rules, range) : undefined;
     }
     case 'transaction':
-      return mayTransact(rules, action);
+      return missingForTransaction(rules, action);
     case 'get':
-      return mayReadKey(rules, action.key);
+      return missingForRead(rules, action);
     case 'list':
-      return mayReadRange(rules, { start: action.start, end: action.end }) === 'all';
+      return missingForList(rules, { start: action.start, end: action.end });
     default:
       return unreachable(action);
   }
+}
+
+function missingForRead(rules: Rules, { end, key }: Pick<Guard, 'end' | 'key'>): Rule | undefined {
+  if (end !== undefined) return missingForList(rules, { start: key, end });
+  return mayReadKey(rules, key) ? undefined : { allow: 'read', keys: key };
+}
+
+function missingForList(rules: Rules, range: KeyRange): Rule | undefined {
+  return mayReadRange(rules, range) === 'all' ? undefined : { allow: 'read', range };
+}
+
+function missingForPrefix(rules: Rules, prefix: Key): Rule | undefined {
+  return mayWritePrefix(rules, prefix) ? undefined : { allow: 'write', keys: prefix };
+}
+
+function missingForLeases(rules: Rules): Rule | undefined {
+  return mayUseLeases(rules) ? undefined : { allow: 'write', ownLeases: true };
 }

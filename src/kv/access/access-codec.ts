@@ -14,14 +14,10 @@ import type { ByteReader, ByteSink } from '../bytes.ts';
 import { MAX_KEY_BYTES } from '../key.ts';
 import { MAX_TTL_MS } from '../lifetime.ts';
 import { unreachable } from '../unreachable.ts';
-import {
-  type AccessOperation,
-  MAX_RATE_PER_SECOND,
-  MAX_RULES,
-  type Sender,
-  setsExpiry,
-} from './access-operations.ts';
+import { type AccessOperation, MAX_RULES, type Sender, setsExpiry } from './access-operations.ts';
+import { readRate, writeRate } from './rates.ts';
 import { ADMIN, isTokenName, type Rule, type Rules } from './rules.ts';
+import { hasExtras, readExtras, writeExtras } from './token-extras.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import { readUsersChange, writeUsersChange } from './users-codec.ts';
 import { MAX_USER_NAME_BYTES, USER_MARK } from './users.ts';
@@ -39,6 +35,8 @@ const TYPES = [
 
 /** Flag added to an operation's type code when a TTL and an overlap follow its other fields. */
 const WITH_EXPIRY = 128;
+/** Flag added to the type code when the operation ends with the fields of token-extras.ts. */
+const WITH_EXTRAS = 64;
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
@@ -53,9 +51,21 @@ export const ACCESS_ANSWERS = [
 
 const ANSWER_TYPES: ReadonlySet<string> = new Set(ACCESS_ANSWERS);
 
-/** The kinds of rule. The index is the kind's code in the log and on disk. */
-const KINDS = ['keys', 'locks', 'leases', 'cluster', 'access'] as const;
-const WRITE_UNIT = KINDS.length;
+/** The kinds of rule. Append only: the index is the code in the log and on disk. */
+const KINDS = [
+  ['read', 'keys'],
+  ['read', 'locks'],
+  ['read', 'leases'],
+  ['read', 'cluster'],
+  ['read', 'access'],
+  ['write', 'keys'],
+  ['write', 'locks'],
+  ['write', 'leases'],
+  ['write', 'cluster'],
+  ['write', 'access'],
+  ['read', 'ownLeases'],
+  ['write', 'ownLeases'],
+] as const;
 
 const MAX_NAME_BYTES = 64;
 const MAX_SENDER_BYTES = USER_MARK.length + MAX_USER_NAME_BYTES;
@@ -73,11 +83,15 @@ export function isAccessAnswer(answer: KeptAnswer): answer is AccessAnswer {
 /** Throws if `readAccessOperation` would reject the operation. */
 export function writeAccessOperation(sink: ByteSink, operation: AccessOperation): void {
   const hasExpiry = setsExpiry(operation);
-  sink.writeByte(TYPES.indexOf(operation.type) + (hasExpiry ? WITH_EXPIRY : 0));
+  const isExtended = 'rules' in operation && hasExtras(operation);
+  const flags = (hasExpiry ? WITH_EXPIRY : 0) + (isExtended ? WITH_EXTRAS : 0);
+  sink.writeByte(TYPES.indexOf(operation.type) + flags);
   writeFields(sink, operation);
-  if (!hasExpiry) return;
-  writeDuration(sink, 'ttlMs' in operation ? operation.ttlMs : undefined);
-  if (operation.type === 'tokenRenew') writeDuration(sink, operation.overlapMs);
+  if (hasExpiry) {
+    writeDuration(sink, 'ttlMs' in operation ? operation.ttlMs : undefined);
+    if (operation.type === 'tokenRenew') writeDuration(sink, operation.overlapMs);
+  }
+  if (isExtended) writeExtras(sink, operation);
 }
 
 function writeFields(sink: ByteSink, operation: AccessOperation): void {
@@ -109,8 +123,14 @@ function writeFields(sink: ByteSink, operation: AccessOperation): void {
 
 export function readAccessOperation(reader: ByteReader): AccessOperation {
   const code = reader.readByte();
-  const fields = readFields(reader, TYPES[code % WITH_EXPIRY]);
-  if (code < WITH_EXPIRY) return fields;
+  const fields = readFields(reader, TYPES[code % WITH_EXTRAS]);
+  const operation = code < WITH_EXPIRY ? fields : withExpiry(reader, fields);
+  if (code % WITH_EXPIRY < WITH_EXTRAS) return operation;
+  if (!('rules' in operation)) return reader.refuse('the operation has no token fields');
+  return { ...operation, ...readExtras(reader) };
+}
+
+function withExpiry(reader: ByteReader, fields: AccessOperation): AccessOperation {
   const ttlMs = readDuration(reader);
   const overlapMs = fields.type === 'tokenRenew' ? readDuration(reader) : 0;
   const operation = { ...fields, ...(ttlMs > 0 && { ttlMs }), ...(overlapMs > 0 && { overlapMs }) };
@@ -166,8 +186,7 @@ export function writeRules(sink: ByteSink, rules: Rules): void {
   sink.writeCount(rules.length);
   for (const rule of rules) {
     if ('range' in rule || 'ownKeysOnly' in rule) throw new Error('rule is only valid for users');
-    const kind = KINDS.findIndex((name) => name in rule);
-    sink.writeByte(kind + (rule.allow === 'write' ? WRITE_UNIT : 0));
+    sink.writeByte(KINDS.findIndex(([allow, kind]) => allow === rule.allow && kind in rule));
     if ('keys' in rule) writePrefix(sink, rule.keys);
     else if ('locks' in rule) writePrefix(sink, rule.locks);
   }
@@ -180,9 +199,7 @@ export function readRules(reader: ByteReader): Rules {
 }
 
 function readRule(reader: ByteReader): Rule {
-  const byte = reader.readByte();
-  const kind = byte < 2 * WRITE_UNIT ? KINDS[byte % WRITE_UNIT] : undefined;
-  const allow = byte >= WRITE_UNIT ? 'write' : 'read';
+  const [allow, kind] = KINDS[reader.readByte()] ?? reader.refuse('unknown rule type');
   switch (kind) {
     case 'keys':
       return { allow, keys: reader.readString(MAX_KEY_BYTES) };
@@ -194,8 +211,8 @@ function readRule(reader: ByteReader): Rule {
       return { allow, cluster: true };
     case 'access':
       return { allow, access: true };
-    case undefined:
-      return reader.refuse('unknown rule type');
+    case 'ownLeases':
+      return { allow, ownLeases: true };
     default:
       return unreachable(kind);
   }
@@ -204,19 +221,6 @@ function readRule(reader: ByteReader): Rule {
 function writePrefix(sink: ByteSink, prefix: string): void {
   if (prefix.length > MAX_KEY_BYTES) throw new Error(`prefix too long: ${prefix.length} bytes`);
   sink.writeString(prefix);
-}
-
-export function writeRate(sink: ByteSink, ratePerSecond: number | undefined): void {
-  const isRight =
-    ratePerSecond === undefined || (ratePerSecond >= 1 && ratePerSecond <= MAX_RATE_PER_SECOND);
-  if (!isRight) throw new Error(`rate must be 1 to ${MAX_RATE_PER_SECOND}, got ${ratePerSecond}`);
-  sink.writeCount(ratePerSecond ?? 0);
-}
-
-export function readRate(reader: ByteReader): { readonly ratePerSecond?: number } {
-  const ratePerSecond = reader.readCount();
-  if (ratePerSecond > MAX_RATE_PER_SECOND) return reader.refuse('ratePerSecond is too high');
-  return ratePerSecond === 0 ? {} : { ratePerSecond };
 }
 
 function writeDuration(sink: ByteSink, ms: number | undefined): void {

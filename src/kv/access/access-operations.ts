@@ -11,6 +11,7 @@
  *
  * Tokens are retained while access control is off.
  */
+import type { Rates } from './rates.ts';
 import type { Rules } from './rules.ts';
 import type { UsersChange } from './users.ts';
 
@@ -34,11 +35,10 @@ interface AccessSwitch {
   readonly isOn: boolean;
 }
 
-/** A named token's rules and rate limit, which can change without a new secret. */
-interface Grant {
+/** A named token's rules and rate limits, which can change without a new secret. */
+interface Grant extends Rates {
   readonly name: string;
   readonly rules: Rules;
-  readonly ratePerSecond?: number | undefined;
 }
 
 export interface TokenCreate extends Grant {
@@ -92,4 +92,3 @@ export function setsExpiry(operation: AccessOperation): boolean {
 /** Token limits are not configurable: replicas with different limits would diverge. */
 export const MAX_TOKENS = 4_096;
 export const MAX_RULES = 100;
-export const MAX_RATE_PER_SECOND = 1_000_000;

@@ -2,7 +2,7 @@
  * The records that the store keeps about access control, under system keys (system-records.ts):
  *
  *   'a'        whether access control is on, and the names of all tokens
- *   't' name   a token. Its expiry and replaced secrets come last, and only if it has any
+ *   't' name   a token. Its expiry, replaced secrets and extras come last, and only if it has any
  *
  * Every replica also keeps all of it in memory, because it is needed for each request and for each
  * command.
@@ -12,8 +12,10 @@ import { ByteReader, type ByteSink, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
 import type { Pausable } from '../pausable.ts';
 import { systemKey } from '../system-records.ts';
-import { readRate, readRules, writeRate, writeRules } from './access-codec.ts';
+import { readRules, writeRules } from './access-codec.ts';
+import { readRate, writeRate } from './rates.ts';
 import type { Token } from './rules.ts';
+import { hasExtras, readExtras, writeExtras } from './token-extras.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import type { Expiry, Secret, Secrets } from './token-secrets.ts';
 import { readUsers, usersAfter } from './user-records.ts';
@@ -21,6 +23,7 @@ import type { Users } from './users.ts';
 
 /** A token in the replicated state. */
 export interface IssuedToken extends Token, Secrets {
+  /** Identifies the token: a renewal keeps it, and a later token of the same name has another. */
   readonly createdRevision: number;
 }
 
@@ -110,20 +113,14 @@ function decodeAccess(bytes: Uint8Array): AccessRecord {
   return { isOn, names };
 }
 
-export function encodeToken({
-  expiry,
-  hash,
-  issuedRevision,
-  ratePerSecond,
-  replaced = [],
-  rules,
-}: StoredToken): Uint8Array {
+export function encodeToken(token: StoredToken): Uint8Array {
+  const { expiry, hash, issuedRevision, ratePerSecond, replaced = [], rules } = token;
   return written((sink) => {
     writeTokenHash(sink, hash);
     sink.writeCount(issuedRevision);
     writeRate(sink, ratePerSecond);
     writeRules(sink, rules);
-    if (expiry === undefined && replaced.length === 0) return;
+    if (expiry === undefined && replaced.length === 0 && !hasExtras(token)) return;
     writeExpiry(sink, expiry);
     sink.writeCount(replaced.length);
     for (const old of replaced) {
@@ -131,6 +128,7 @@ export function encodeToken({
       sink.writeCount(old.issuedRevision);
       writeExpiry(sink, old.expiry);
     }
+    if (hasExtras(token)) writeExtras(sink, token);
   });
 }
 
@@ -150,8 +148,9 @@ export function decodeToken(bytes: Uint8Array): StoredToken {
       expiry: readExpiry(reader),
     });
   }
+  const extras = reader.remaining === 0 ? {} : readExtras(reader);
   reader.finish();
-  return { hash, issuedRevision, ...rate, rules, expiry, replaced };
+  return { hash, issuedRevision, ...rate, rules, expiry, replaced, ...extras };
 }
 
 function writeExpiry(sink: ByteSink, expiry: Expiry | undefined): void {

@@ -1,6 +1,6 @@
 /** Applies operations on access control to a view of the store. */
 import type { AccessAnswer } from '../answer.ts';
-import type { Applied, Applying, Moment, View, Write } from '../apply-context.ts';
+import type { Applied, ApplyContext, Applying, View, Write } from '../apply-context.ts';
 import type { Pausable } from '../pausable.ts';
 import { systemItem } from '../system-records.ts';
 import { unreachable } from '../unreachable.ts';
@@ -16,17 +16,20 @@ import {
   type Values,
 } from './access-records.ts';
 import { changeUsers } from './apply-users.ts';
-import { expiryAfter, renewedSecrets } from './token-secrets.ts';
+import { ratesOf } from './rates.ts';
+import { expiryAfter, longestExpired, renewedSecrets } from './token-secrets.ts';
 
 type Items = Pick<View, 'item'>;
+type Context = Pick<ApplyContext, 'revision' | 'timeMs' | 'tokens'>;
 
 const NOTHING: Values = [];
 
 export function* accessSteps(
   view: View,
   operation: AccessOperation,
-  { revision, timeMs }: Moment,
+  context: Context,
 ): Applying<Applied> {
+  const { revision } = context;
   const next = revision + 1;
   if (operation.type === 'usersChange') {
     const outcome = yield* changeUsers(view, operation.change, next);
@@ -34,7 +37,7 @@ export function* accessSteps(
     return { writes: [], answer: { type: 'usersRefused', reason: outcome, revision } };
   }
   yield* loaded(view, 'name' in operation ? [ACCESS_KEY, tokenKey(operation.name)] : [ACCESS_KEY]);
-  const values = change(view, operation, next, timeMs);
+  const values = change(view, operation, next, context);
   if (typeof values === 'string') return { writes: [], answer: { type: values, revision } };
   return yield* done(view, values, revision);
 }
@@ -57,7 +60,7 @@ function change(
   view: Items,
   operation: Exclude<AccessOperation, { readonly type: 'usersChange' }>,
   next: number,
-  timeMs: number,
+  { timeMs, tokens }: Context,
 ): Values | AccessAnswer['type'] {
   const { isOn, names } = accessIn(view);
   if (operation.type === 'accessBegin') {
@@ -73,21 +76,21 @@ function change(
   const item = view.item(key);
   if (operation.type === 'tokenCreate') {
     if (item !== undefined) return 'tokenExists';
-    if (names.length >= MAX_TOKENS) return 'tooManyTokens';
-    const all = encodeAccess({ isOn, names: [...names, operation.name] });
+    const isFull = names.length >= MAX_TOKENS;
+    const evicted = isFull && tokens !== undefined ? longestExpired(tokens, timeMs) : undefined;
+    if (isFull && evicted === undefined) return 'tooManyTokens';
+    const kept = names.filter((name) => name !== evicted);
     return [
-      [ACCESS_KEY, all],
+      [ACCESS_KEY, encodeAccess({ isOn, names: [...kept, operation.name] })],
+      ...(evicted === undefined ? NOTHING : [[tokenKey(evicted), undefined] as const]),
       [key, encodeToken(issued(operation, next, timeMs))],
     ];
   }
   if (item === undefined) return 'tokenAbsent';
   const token = decodeToken(item.value);
   switch (operation.type) {
-    case 'tokenChange': {
-      const { ratePerSecond, rules } = operation;
-      const { ratePerSecond: _, ...kept } = token;
-      return [[key, encodeToken({ ...kept, rules, ...rateOf(ratePerSecond) })]];
-    }
+    case 'tokenChange':
+      return [[key, encodeToken({ ...token, rules: operation.rules, ...ratesOf(operation) })]];
     case 'tokenRenew': {
       const secrets = renewedSecrets(token, operation, { issuedRevision: next, timeMs });
       return [[key, encodeToken({ ...token, ...secrets })]];
@@ -104,15 +107,6 @@ function change(
   }
 }
 
-function issued(
-  { hash, ratePerSecond, rules, ttlMs }: TokenCreate,
-  issuedRevision: number,
-  timeMs: number,
-) {
-  const expiry = expiryAfter(ttlMs, timeMs);
-  return { hash, issuedRevision, expiry, rules, ...rateOf(ratePerSecond) };
-}
-
-function rateOf(ratePerSecond: number | undefined): { readonly ratePerSecond?: number } {
-  return ratePerSecond === undefined ? {} : { ratePerSecond };
+function issued(operation: TokenCreate, issuedRevision: number, timeMs: number) {
+  return { issuedRevision, expiry: expiryAfter(operation.ttlMs, timeMs), ...operation };
 }

@@ -4,6 +4,7 @@ import { KEY_BYTES } from '../pausable.ts';
 import { unreachable } from '../unreachable.ts';
 import { loaded } from '../used-values.ts';
 import { ACCESS_KEY, accessIn, encodeAccess, type Values } from './access-records.ts';
+import { ratesOf } from './rates.ts';
 import {
   changeRole,
   decodeName,
@@ -90,6 +91,8 @@ function changeUser(view: View, change: OfUser, next: number): Outcome {
   switch (change.type) {
     case 'userPassword':
       return put({ ...user, password: change.password, issuedRevision: next });
+    case 'userRates':
+      return put({ ...user, ...ratesOf(change) });
     case 'userDelete': {
       const { roles, users } = directoryIn(view);
       return [

@@ -8,6 +8,7 @@
 import { hasPrefix, type KeyRange, rangeOfPrefix } from '../key-range.ts';
 import { compareKeys, type Key } from '../key.ts';
 import { END_OF_KEYS } from '../system-records.ts';
+import type { Rates } from './rates.ts';
 
 export type Right = 'read' | 'write';
 
@@ -23,6 +24,8 @@ export type Rule =
    * users, `ownKeysOnly` limits the rule to leases whose keys they may write (foreign-leases.ts).
    */
   | { readonly allow: Right; readonly leases: true; readonly ownKeysOnly?: true }
+  /** A rule for the leases that the token has created (foreign-leases.ts). Needs cluster level 7. */
+  | { readonly allow: Right; readonly ownLeases: true }
   /**
    * A rule for cluster administration. `read` covers status, metrics, log, events and limits.
    * `write` covers membership, leadership, the cluster level, backups and compaction.
@@ -33,13 +36,11 @@ export type Rule =
 
 export type Rules = readonly Rule[];
 
-export interface Token {
+export interface Token extends Rates {
   readonly name: string;
   /** The SHA-256 of the token's secret, in lower-case hex. The secret itself is not stored. */
   readonly hash: string;
   readonly rules: Rules;
-  /** The token's rate limit, in requests per second. Absent if unlimited. */
-  readonly ratePerSecond?: number;
 }
 
 /** The name under which the configured admin token is reported. No other token can have it. */
@@ -162,13 +163,18 @@ export function mayUseLock(rules: Rules, name: Key): boolean {
   return rules.some((rule) => 'locks' in rule && isWrite(rule) && hasPrefix(name, rule.locks));
 }
 
+/** Whether the token may read leases, if only its own. */
 export function mayReadLeases(rules: Rules): boolean {
-  return rules.some((rule) => 'leases' in rule);
+  return hasLeaseRule(rules, 'read', 'leases') || hasLeaseRule(rules, 'read', 'ownLeases');
 }
 
-/** Whether the token may create, renew and end leases, and attach keys to them. */
+/** Whether the token may create, renew and end leases, and attach keys to them, if only its own. */
 export function mayUseLeases(rules: Rules): boolean {
-  return rules.some((rule) => 'leases' in rule && isWrite(rule));
+  return hasLeaseRule(rules, 'write', 'leases') || hasLeaseRule(rules, 'write', 'ownLeases');
+}
+
+export function hasLeaseRule(rules: Rules, right: Right, kind: 'leases' | 'ownLeases'): boolean {
+  return rules.some((rule) => kind in rule && (right === 'read' || isWrite(rule)));
 }
 
 export function mayReadCluster(rules: Rules): boolean {

@@ -1,7 +1,8 @@
 /**
  * The secrets of a token, and when they expire. A secret has expired once the cluster time of an
  * applied slot reaches its end, so all replicas agree on the slot. An expired token stays in the
- * state: its refusals can say why, and it can be renewed. Needs cluster level 6.
+ * state until a new one needs its place: its refusals can say why, and it can be renewed. Needs
+ * cluster level 6.
  */
 import type { TokenRenew } from './access-operations.ts';
 
@@ -64,6 +65,21 @@ export function nextExpiryMs(tokens: Iterable<Secrets>, timeMs: number): number 
     }
   }
   return nextMs;
+}
+
+/** The token whose last secret expired first, if any has. Ties go by name, alike on all replicas. */
+export function longestExpired(
+  tokens: ReadonlyMap<string, Secrets>,
+  timeMs: number,
+): string | undefined {
+  let found: string | undefined;
+  let foundMs = Infinity;
+  for (const [name, token] of tokens) {
+    const endMs = Math.max(...secretsOf(token).map(({ expiry }) => expiry?.untilMs ?? Infinity));
+    if (endMs < foundMs || (endMs === foundMs && name < (found ?? '')))
+      [found, foundMs] = [name, endMs];
+  }
+  return foundMs <= timeMs ? found : undefined;
 }
 
 function secretsOf(token: Secrets): readonly Secret[] {

@@ -2,7 +2,7 @@
  * The records that the store keeps about users and roles, under system keys (system-records.ts):
  *
  *   'U'        the names of all users, and those of all roles
- *   'u' name   a user: the revision of its password, the password, the names of its roles
+ *   'u' name   a user: the revision of its password, the password, the names of its roles, [its rates]
  *   'r' name   a role: its permissions
  *
  * A list is preceded by its length. Passwords and permissions are encoded as in users-codec.ts.
@@ -12,6 +12,7 @@ import { ByteReader, type ByteSink, compareBytes, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
 import type { Pausable } from '../pausable.ts';
 import { systemKey } from '../system-records.ts';
+import { readRates, writeRates } from './rates.ts';
 import {
   readBounds,
   readName,
@@ -184,11 +185,12 @@ export function encodeDirectory({ roles, users }: Directory): Uint8Array {
   });
 }
 
-export function encodeUser({ issuedRevision, password, roles }: User): Uint8Array {
+export function encodeUser({ issuedRevision, password, roles, ...rates }: User): Uint8Array {
   return written((sink) => {
     sink.writeCount(issuedRevision);
     writePassword(sink, password);
     writeList(sink, roles, writeName);
+    if ((rates.ratePerSecond ?? rates.bytesPerSecond) !== undefined) writeRates(sink, rates);
   });
 }
 
@@ -205,6 +207,7 @@ export function decodeUser(bytes: Uint8Array): User {
     issuedRevision: reader.readCount(),
     ...readPassword(reader),
     roles: readList(reader, readName),
+    ...(reader.remaining > 0 && readRates(reader)),
   }));
 }
 

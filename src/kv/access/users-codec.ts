@@ -9,6 +9,7 @@
 import type { ByteReader, ByteSink } from '../bytes.ts';
 import { MAX_KEY_BYTES } from '../key.ts';
 import { unreachable } from '../unreachable.ts';
+import { readRates, writeRates } from './rates.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import { MAX_USER_NAME_BYTES, type Password, type Permission, type UsersChange } from './users.ts';
 
@@ -24,6 +25,7 @@ const TYPES = [
   'roleGrant',
   'roleRevoke',
   'enable',
+  'userRates',
 ] as const satisfies readonly UsersChange['type'][];
 
 /** Permission types. The array index is the code in the log, on disk and in etcd's messages. */
@@ -39,6 +41,7 @@ export function writeUsersChange(sink: ByteSink, change: UsersChange): void {
   if ('user' in change) writeName(sink, change.user);
   if ('role' in change) writeName(sink, change.role);
   if ('permission' in change) writePermission(sink, change.permission);
+  if (change.type === 'userRates') writeRates(sink, change);
   if (change.type === 'userAdd' || change.type === 'userPassword')
     writePassword(sink, change.password);
 }
@@ -49,6 +52,8 @@ export function readUsersChange(reader: ByteReader): UsersChange {
     case 'userAdd':
     case 'userPassword':
       return { type, user: readName(reader), ...readPassword(reader) };
+    case 'userRates':
+      return { type, user: readName(reader), ...readRates(reader) };
     case 'userDelete':
       return { type, user: readName(reader) };
     case 'userGrant':

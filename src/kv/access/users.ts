@@ -5,6 +5,7 @@
  */
 import { keyAfter, type KeyRange, prefixEnd } from '../key-range.ts';
 import type { Key } from '../key.ts';
+import type { Rates } from './rates.ts';
 import { ADMIN_RULES, type Rule, type Rules } from './rules.ts';
 
 /** An etcd permission, kept as the client sent it, since it is listed and revoked in that form. */
@@ -23,7 +24,7 @@ export interface Password {
   readonly hash: string;
 }
 
-export interface User {
+export interface User extends Rates {
   /** The user's password. Absent if the user can authenticate only with a client certificate. */
   readonly password?: Password | undefined;
   /** The revision in which the user was added or got this password. */
@@ -48,6 +49,8 @@ export type UsersChange =
       readonly user: string;
       readonly password?: Password | undefined;
     }
+  /** Replaces both of the user's rate limits. Needs cluster level 7. */
+  | ({ readonly type: 'userRates'; readonly user: string } & Rates)
   | { readonly type: 'userDelete'; readonly user: string }
   | { readonly type: 'userGrant' | 'userRevoke'; readonly user: string; readonly role: string }
   | { readonly type: 'roleAdd' | 'roleDelete'; readonly role: string }

@@ -114,14 +114,17 @@ export class LeaseDraft {
    * Grants a new lease with no keys attached. `requestedId`, if given, must be unused. Otherwise
    * the lease gets the next free id in sequence.
    */
-  *grant(ttlMs: number, lock: Key | undefined, requestedId?: LeaseId): Pausable<LeaseId> {
+  *grant(
+    { createdBy, lock, ttlMs }: Pick<Lease, 'createdBy' | 'lock' | 'ttlMs'>,
+    requestedId?: LeaseId,
+  ): Pausable<LeaseId> {
     const { last, leases } = this.counters;
     let id = requestedId ?? last + 1;
     for (; this.#has(leaseKey(id)); id += 1) yield 0;
     const untilMs = this.after(ttlMs);
     const counters = { leases: leases + 1, last: requestedId === undefined ? id : last };
     this.set(LEASE_COUNTERS, encodeLeaseCounters(counters));
-    this.setLease(id, { ttlMs, untilMs, renewals: 0, keys: 0, lock, ending: undefined });
+    this.setLease(id, { ttlMs, untilMs, renewals: 0, keys: 0, lock, ending: undefined, createdBy });
     this.set(leaseDueKey(untilMs, id), NOTHING);
     return id;
   }

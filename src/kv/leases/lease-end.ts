@@ -136,9 +136,9 @@ function* passLock(draft: LeaseDraft, name: Key, { leases }: EndLimits): Applyin
 export function* takeLock(
   draft: LeaseDraft,
   name: Key,
-  { owner, ttlMs }: Pick<Waiter, 'owner' | 'ttlMs'>,
+  { createdBy, owner, ttlMs }: Omit<Waiter, 'untilMs'>,
 ): Pausable<void> {
-  const lease = yield* draft.grant(ttlMs, name);
+  const lease = yield* draft.grant({ ttlMs, lock: name, createdBy });
   draft.setLock(name, { fence: draft.next, lease, owner });
 }
 

@@ -31,6 +31,11 @@ export interface Lease {
   /** The name of the lock that this lease backs, if any. */
   readonly lock: Key | undefined;
   readonly ending: Ending | undefined;
+  /**
+   * The `createdRevision` of the token that owns the lease. A lease belongs to nobody if it was
+   * created without a stored token, or below cluster level 7.
+   */
+  readonly createdBy?: number | undefined;
 }
 
 export interface Lock {
@@ -40,7 +45,7 @@ export interface Lock {
   readonly owner: CommandId;
 }
 
-export interface Waiter {
+export interface Waiter extends Pick<Lease, 'createdBy'> {
   readonly owner: CommandId;
   readonly ttlMs: number;
   /** The cluster time at which the client's wait times out. */
@@ -158,6 +163,7 @@ export function encodeLease(lease: Lease): Uint8Array {
     sink.writeCount(lease.keys);
     sink.writeByte(ENDINGS.indexOf(lease.ending));
     sink.writeString(lease.lock ?? '');
+    if (lease.createdBy !== undefined) sink.writeCount(lease.createdBy);
   });
 }
 
@@ -169,8 +175,17 @@ export function decodeLease(bytes: Uint8Array): Lease {
   const keys = reader.readCount();
   const ending = ENDINGS[reader.readByte()];
   const lock = reader.readString(MAX_KEY_BYTES);
+  const createdBy = readCreator(reader);
   reader.finish();
-  return { ttlMs, untilMs, renewals, keys, ending, lock: lock === '' ? undefined : lock };
+  return {
+    ttlMs,
+    untilMs,
+    renewals,
+    keys,
+    ending,
+    createdBy,
+    lock: lock === '' ? undefined : lock,
+  };
 }
 
 export function encodeLock({ fence, lease, owner }: Lock): Uint8Array {
@@ -187,17 +202,27 @@ export function decodeLock(bytes: Uint8Array): Lock {
   return { fence, lease: reader.readCount(), owner: readCommandId(reader) };
 }
 
-export function encodeWaiter({ owner, ttlMs, untilMs }: Waiter): Uint8Array {
+export function encodeWaiter({ createdBy, owner, ttlMs, untilMs }: Waiter): Uint8Array {
   return written((sink) => {
     writeCommandId(sink, owner);
     sink.writeCount(ttlMs);
     sink.writeCount(untilMs);
+    if (createdBy !== undefined) sink.writeCount(createdBy);
   });
 }
 
 export function decodeWaiter(bytes: Uint8Array): Waiter {
   const reader = new ByteReader(bytes, 'waiter');
-  return { owner: readCommandId(reader), ttlMs: reader.readCount(), untilMs: reader.readCount() };
+  return {
+    owner: readCommandId(reader),
+    ttlMs: reader.readCount(),
+    untilMs: reader.readCount(),
+    createdBy: readCreator(reader),
+  };
+}
+
+function readCreator(reader: ByteReader): number | undefined {
+  return reader.remaining === 0 ? undefined : reader.readCount();
 }
 
 export function encodeLeaseCounters({ last, leases }: LeaseCounters): Uint8Array {

@@ -110,7 +110,8 @@ function* grant(
   if (requestedId !== undefined && draft.lease(requestedId) !== undefined)
     return { type: 'leaseExists' };
   if (draft.counters.leases >= leases.leases) return { type: 'tooManyLeases' };
-  return { type: 'leaseGranted', lease: yield* draft.grant(ttlMs, undefined, requestedId), ttlMs };
+  const terms = { ttlMs, lock: undefined, createdBy: draft.context.createdBy };
+  return { type: 'leaseGranted', lease: yield* draft.grant(terms, requestedId), ttlMs };
 }
 
 function renew(draft: LeaseDraft, id: LeaseId | undefined): Unrevised {
@@ -139,11 +140,13 @@ function* acquire(
   limits: EndLimits,
 ): Applying<Unrevised> {
   const { name, ticket, ttlMs } = operation;
-  const { id: owner } = draft.context;
+  const { createdBy, id: owner } = draft.context;
   const lock = draft.lock(name);
   if (lock !== undefined && lock.owner === ticket?.waiter) {
     // Renew the lease, because the client counts the TTL from this request.
     renew(draft, lock.lease);
+    const lease = draft.lease(lock.lease);
+    if (lease !== undefined) draft.setLease(lock.lease, { ...lease, createdBy });
     draft.setLock(name, { ...lock, owner });
     return heldBy(draft, lock);
   }
@@ -151,7 +154,7 @@ function* acquire(
   if (ticket !== undefined) yield* dequeue(draft, name, ticket.waiter, limits);
   if (lock !== undefined) return { type: 'lockBusy', freeInMs: freeInMs(draft, lock) };
   if (draft.counters.leases >= limits.leases.leases) return { type: 'tooManyLeases' };
-  yield* takeLock(draft, name, { owner, ttlMs });
+  yield* takeLock(draft, name, { owner, ttlMs, createdBy });
   return heldBy(draft, draft.lock(name));
 }
 
@@ -167,13 +170,13 @@ function* queue(
   { leases }: EndLimits,
 ): Applying<Unrevised> {
   const { name, ttlMs, waitMs } = operation;
-  const { id: owner, timeMs } = draft.context;
+  const { createdBy, id: owner, timeMs } = draft.context;
   const own = waiterKey(name, positionOf(operation, draft.next));
   const tickets = (yield* ticketsOf(draft.view, name, leases)).filter((key) => key !== own);
   const isPast = tickets.filter((ticket) => (waiterOf(draft.view, ticket)?.untilMs ?? 0) <= timeMs);
   if (tickets.length - isPast.length >= leases.waiters) return { type: 'tooManyWaiters' };
   for (const ticket of isPast) draft.delete(ticket);
-  const waiter = encodeWaiter({ owner, ttlMs, untilMs: draft.after(waitMs) });
+  const waiter = encodeWaiter({ owner, ttlMs, untilMs: draft.after(waitMs), createdBy });
   draft.set(own, waiter);
   return { type: 'lockQueued', waiter: owner };
 }

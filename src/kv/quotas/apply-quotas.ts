@@ -48,9 +48,12 @@ export function* quotaSteps(
     yield Infinity;
     return { writes: [removal, prefixesWrite(view, others, next)], answer };
   }
-  if (before !== undefined) return { writes: [quotaWrite(view, operation, before, next)], answer };
+  const { maxKeys } = operation.keeps === 'keys' ? (before ?? {}) : operation;
+  const { maxBytes } = operation.keeps === 'bytes' ? (before ?? {}) : operation;
+  const limits = { prefix, maxKeys, maxBytes };
+  if (before !== undefined) return { writes: [quotaWrite(view, limits, before, next)], answer };
   if (all.size >= MAX_QUOTAS) return { writes: [], answer: { type: 'tooManyQuotas', revision } };
-  const created = quotaWrite(view, operation, yield* countUsage(view, prefix), next);
+  const created = quotaWrite(view, limits, yield* countUsage(view, prefix), next);
   return { writes: [created, prefixesWrite(view, [...all.keys(), prefix], next)], answer };
 }
 

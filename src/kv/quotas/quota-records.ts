@@ -26,6 +26,8 @@ type Items = Pick<View, 'item'>;
 
 export const PREFIXES_KEY = systemKey('P');
 const QUOTAS = systemKey('Q');
+/** What an operation does; a unit is the limit that it keeps. The index is the code in the log. */
+const VARIANTS = ['quotaDelete', 'quotaSet', 'keys', 'bytes'] as const;
 
 export function quotaKey(prefix: Key): Key {
   return QUOTAS + prefix;
@@ -98,22 +100,28 @@ export function decodeQuota(prefix: Key, { value }: Item): Quota {
   return quota;
 }
 
-/** An operation in the log: 1 to set or 0 to delete, the prefix, and the limits to set. */
+/** An operation in the log: its variant, the prefix, and the limits to set. */
 export function writeQuotaOperation(sink: ByteSink, operation: QuotaOperation): void {
   const { prefix, type } = operation;
   if (prefix.length > MAX_QUOTA_PREFIX_BYTES) {
     throw new Error(`quota prefix too long: ${prefix.length} bytes`);
   }
-  sink.writeByte(type === 'quotaSet' ? 1 : 0);
+  sink.writeByte(VARIANTS.indexOf(type === 'quotaSet' ? (operation.keeps ?? type) : type));
   sink.writeString(prefix);
   if (type === 'quotaSet') writeLimits(sink, operation);
 }
 
 export function readQuotaOperation(reader: ByteReader): QuotaOperation {
-  const isSet = reader.readFlag();
+  const variant = VARIANTS[reader.readByte()] ?? reader.refuse('unknown quota operation');
   const prefix = reader.readString(MAX_QUOTA_PREFIX_BYTES);
-  if (!isSet) return { type: 'quotaDelete', prefix };
-  return { type: 'quotaSet', prefix, maxKeys: readLimit(reader), maxBytes: readLimit(reader) };
+  if (variant === 'quotaDelete') return { type: 'quotaDelete', prefix };
+  return {
+    type: 'quotaSet',
+    prefix,
+    maxKeys: readLimit(reader),
+    maxBytes: readLimit(reader),
+    ...(variant !== 'quotaSet' && { keeps: variant }),
+  };
 }
 
 function writeLimits(sink: ByteSink, { maxBytes, maxKeys }: QuotaLimits): void {

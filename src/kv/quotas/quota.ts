@@ -40,10 +40,12 @@ export interface QuotaLookup {
   covering(key: Key): readonly Quota[];
 }
 
-/** Creates a quota, or replaces both of its limits. They may be below the current usage. */
+/** Creates a quota, or replaces its limits. They may be below the current usage. */
 export interface QuotaSet extends QuotaLimits {
   readonly type: 'quotaSet';
   readonly prefix: Key;
+  /** The limit that stays as it is, whatever this operation has for it. Needs cluster level 7. */
+  readonly keeps?: QuotaUnit;
 }
 
 interface QuotaDelete {

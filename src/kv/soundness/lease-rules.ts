@@ -36,6 +36,7 @@ export function checkLeases(draft: RepairDraft): void {
   for (const [key, item] of draft.under(LEASES)) {
     const id = leaseOfKey(key);
     checkLease(draft, id, decodeLease(item.value), keyCounts.get(id) ?? 0);
+    checkOwner(draft, id);
     leases += 1;
   }
   for (const index of [HELD, DUES]) {
@@ -92,6 +93,19 @@ function checkLease(draft: RepairDraft, id: LeaseId, lease: Lease, keys: number)
     const plain = encodeLease({ ...lease, keys, lock: undefined });
     draft.set(leaseKey(id), plain, problem, 'dropped its claim to the lock');
   }
+}
+
+/** A token that is created later must not find that it owns a lease. */
+function checkOwner(draft: RepairDraft, id: LeaseId): void {
+  const lease = leaseIn(draft, id);
+  if (lease?.createdBy === undefined || lease.createdBy <= draft.stored.revision) return;
+  const problem = `lease ${id} belongs to a token that is newer than the state`;
+  draft.set(
+    leaseKey(id),
+    encodeLease({ ...lease, createdBy: undefined }),
+    problem,
+    'dropped its owner',
+  );
 }
 
 function expectEntry(draft: RepairDraft, entry: Key): void {

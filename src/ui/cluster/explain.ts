@@ -31,8 +31,11 @@ export function explain(error: unknown): Explanation {
     return { what: refusalText(error), advice, detail: undefined };
   const translated = isChinese ? IN_CHINESE.get(error.code) : undefined;
   if (translated === undefined) return { what: sentence(error.detail), advice, detail: undefined };
-  // The texts for 401 and 403 already say why.
-  const why = error.status === 409 && error.reasonCode ? noticeSentence(error.reasonCode) : '';
+  // The text for 401 already says why.
+  const why =
+    (error.status === 409 || error.status === 403) && error.reasonCode
+      ? noticeSentence(error.reasonCode)
+      : '';
   return { what: translated + why, advice, detail: error.detail };
 }
 

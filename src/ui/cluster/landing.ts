@@ -7,7 +7,7 @@ import { may, rights, tokenChanges } from './access.ts';
 const SCREENS = [
   ['keys', 'keys'],
   ['locks', 'locks'],
-  ['leases', 'locks'],
+  ['ownLeases', 'locks'],
   ['access', 'tokens'],
 ] as const;
 

@@ -204,7 +204,7 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   transfer_timed_out: '副本 {replica} 未能及时接任',
 
   // Refusals of access.
-  right_missing: '当前令牌没有执行此操作的权限',
+  right_missing: '缺少的权限是“{right}”',
   admin_token_missing: '该副本没有管理员令牌。请先设置 adminTokenFile 或 SYNOD_ADMIN_TOKEN 并重启',
 
   // Events, causes and notes.

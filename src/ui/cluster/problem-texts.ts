@@ -99,6 +99,7 @@ export const IN_CHINESE: ReadonlyMap<string, string> = new Map([
   ['lease_expired', '租约不存在或已过期。'],
   ['lock_free', '该锁未被持有。'],
   ['key_not_found', '该键不存在。'],
+  ['user_not_found', '该用户不存在。'],
   ['token_not_found', '该令牌不存在。'],
   ['slot_not_found', '日志中没有该槽位。'],
   ['route_not_found', '该地址不是 Synod 副本。'],

@@ -12,6 +12,7 @@ const TEXT = texts(
     all: {
       keys: 'all keys',
       locks: 'all locks',
+      ownLeases: 'its own leases',
       leases: 'all leases',
       cluster: 'the cluster',
       access: 'tokens and quotas',
@@ -28,6 +29,7 @@ const TEXT = texts(
     all: {
       keys: '所有键',
       locks: '所有锁',
+      ownLeases: '自己创建的租约',
       leases: '所有租约',
       cluster: '集群',
       access: '令牌和配额',

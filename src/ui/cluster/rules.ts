@@ -3,7 +3,7 @@ import { bytesOf, fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
 import type { OwnRule as RuleJson } from '../../client/routes/auth.ts';
 
-export type Part = 'keys' | 'locks' | 'leases' | 'cluster' | 'access';
+export type Part = 'keys' | 'locks' | 'ownLeases' | 'leases' | 'cluster' | 'access';
 
 export interface Rule {
   readonly allow: 'read' | 'write';
@@ -22,7 +22,7 @@ export interface Right {
   readonly name?: Key;
 }
 
-export const PARTS: readonly Part[] = ['keys', 'locks', 'leases', 'cluster', 'access'];
+export const PARTS: readonly Part[] = ['keys', 'locks', 'ownLeases', 'leases', 'cluster', 'access'];
 
 export function ruleOf(json: RuleJson): Rule {
   const part = PARTS.find((one) => one in json || `${one}64` in json) ?? 'keys';
@@ -43,10 +43,11 @@ export function jsonOfRule({ allow, isBinary, part, prefix }: Rule): RuleJson {
   return { allow, [isBinary ? `${part}64` : part]: prefix };
 }
 
-/** Write permission implies read permission. */
+/** Write permission implies read permission, and all leases include the token's own. */
 export function isAllowed(rules: readonly Rule[], { allow, name, part }: Right): boolean {
   return rules.some((rule) => {
-    if (rule.part !== part || (allow === 'write' && rule.allow === 'read')) return false;
+    const isCovered = rule.part === part || (rule.part === 'leases' && part === 'ownLeases');
+    if (!isCovered || (allow === 'write' && rule.allow === 'read')) return false;
     if (name === undefined) return true;
     const bytes = bytesOf(name);
     const prefix = rule.isBinary ? fromBase64(rule.prefix) : bytesOf(rule.prefix);

@@ -57,7 +57,7 @@ const TEXT = texts(
   },
 );
 
-const WRITE_LEASES: Right = { allow: 'write', part: 'leases' };
+const WRITE_LEASES: Right = { allow: 'write', part: 'ownLeases' };
 const COLUMNS = ['lease', 'remaining', 'ttl', 'lock', 'keys'] as const;
 const ACTIONS = ['renew', 'end'] as const;
 const PAGE_LEASES = 20;
@@ -181,17 +181,18 @@ function Row({ isWhole, lease, onChange }: RowProps): JSX.Element {
       {may(WRITE_LEASES) && (
         <td>
           <div class="row row-actions">
-            {ACTIONS.map((type) => (
-              <button
-                key={type}
-                type="button"
-                class="small"
-                aria-describedby={`lease-${id}`}
-                onClick={() => onChange({ type, lease })}
-              >
-                {text[type]}
-              </button>
-            ))}
+            {lease.foreign !== true &&
+              ACTIONS.map((type) => (
+                <button
+                  key={type}
+                  type="button"
+                  class="small"
+                  aria-describedby={`lease-${id}`}
+                  onClick={() => onChange({ type, lease })}
+                >
+                  {text[type]}
+                </button>
+              ))}
           </div>
         </td>
       )}

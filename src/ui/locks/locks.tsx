@@ -23,7 +23,7 @@ import { LockSearch } from './lock-search.tsx';
 const TEXT = texts({ title: 'Locks and leases' }, { title: '锁与租约' });
 
 const READ_LOCKS: Right = { allow: 'read', part: 'locks' };
-const READ_LEASES: Right = { allow: 'read', part: 'leases' };
+const READ_LEASES: Right = { allow: 'read', part: 'ownLeases' };
 
 interface Done {
   readonly change: LeaseChange;

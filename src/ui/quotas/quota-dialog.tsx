@@ -1,6 +1,7 @@
 /** A dialog that explains and confirms setting, changing or deleting a quota. */
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { type Quota, type QuotaChanged, QUOTAS } from '../../client/routes/quotas.ts';
@@ -102,7 +103,21 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
   function callOf(): Call<QuotaChanged> | undefined {
     if (type === 'delete') return QUOTAS.delete(prefix);
     if (!isNamed || isTaken || maxKeys === undefined || maxBytes === undefined) return undefined;
-    return QUOTAS.set(prefix, { maxKeys, maxBytes });
+    // An untouched limit is left out, because somebody else may have changed it meanwhile.
+    const keepsKeys = maxKeys === (quota?.maxKeys ?? null);
+    const keepsBytes = maxBytes === (quota?.maxBytes ?? null);
+    if (keepsKeys === keepsBytes) return QUOTAS.set(prefix, { maxKeys, maxBytes });
+    return QUOTAS.set(prefix, keepsKeys ? { maxBytes } : { maxKeys });
+  }
+
+  async function submit(call: Call<QuotaChanged>): Promise<void> {
+    const changed = await send(call).catch((error: unknown) => {
+      // Below cluster level 7, both limits are required.
+      const needsBoth = error instanceof SynodError && error.code === 'level_too_low';
+      if (!needsBoth || type === 'delete') throw error;
+      return send(QUOTAS.set(prefix, { maxKeys: maxKeys ?? null, maxBytes: maxBytes ?? null }));
+    });
+    onDone(prefixOf(changed));
   }
 
   return (
@@ -116,7 +131,7 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
         action={action}
         button={text.button[type]}
         isDangerous={type === 'delete' || isBelow}
-        onSubmit={async (call) => onDone(prefixOf(await send(call)))}
+        onSubmit={submit}
         onCancel={onClose}
       >
         {type === 'create' && <PrefixFields typed={typed} isAll={isAll} />}

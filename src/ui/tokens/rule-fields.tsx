@@ -16,7 +16,8 @@ const TEXT = texts(
     parts: {
       keys: 'keys',
       locks: 'locks',
-      leases: 'leases',
+      ownLeases: 'its own leases',
+      leases: 'all leases',
       cluster: 'the cluster',
       access: 'tokens and quotas',
     } satisfies Record<Part, string>,
@@ -27,6 +28,7 @@ const TEXT = texts(
     remove: 'Remove',
     none: 'Without a right, the token can do nothing.',
     reaches: {
+      ownLeases: 'It can create leases, and use only those. This is enough to register a service.',
       leases: 'It can end any lease, which deletes its keys and releases its lock.',
       cluster: 'It can change the members, and take a backup, which contains every key.',
       access: 'It can make a token with every other right.',
@@ -39,7 +41,14 @@ const TEXT = texts(
     read: '只读',
     write: '读写',
     part: '对象',
-    parts: { keys: '键', locks: '锁', leases: '租约', cluster: '集群', access: '令牌和配额' },
+    parts: {
+      keys: '键',
+      locks: '锁',
+      ownLeases: '自己创建的租约',
+      leases: '所有租约',
+      cluster: '集群',
+      access: '令牌和配额',
+    },
     prefix: '前缀',
     prefix64: '前缀（base64url）',
     all: '前缀，留空表示全部',
@@ -47,6 +56,7 @@ const TEXT = texts(
     remove: '删除',
     none: '未授予任何权限，该令牌将无法执行任何操作。',
     reaches: {
+      ownLeases: '该权限可创建租约，且只能使用这些租约，足以完成服务注册。',
       leases: '该权限可终止任意租约，从而删除关联的键并释放锁。',
       cluster: '该权限可变更成员，也可下载包含所有键的备份。',
       access: '该权限可创建拥有任意权限的令牌。',

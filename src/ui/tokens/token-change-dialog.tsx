@@ -16,6 +16,7 @@ import { durationText } from '../cluster/clock.ts';
 import { send } from '../cluster/connection.ts';
 import { jsonOfRule, ruleOf } from '../cluster/rules.ts';
 import { TtlField } from '../cluster/ttl-field.tsx';
+import { parseRates, RateFields, typedRates } from './rates.tsx';
 import { NEW_RULE, RuleFields } from './rule-fields.tsx';
 
 const TEXT = texts(
@@ -52,9 +53,6 @@ const TEXT = texts(
     nameHint: 'Lower-case letters, digits and hyphens, such as web-shop.',
     badName: 'Use at most 64 lower-case letters, digits and hyphens.',
     admin: 'The name “admin” is reserved. Choose another one.',
-    rate: 'Requests a second',
-    rateHint: 'To each replica. Leave it empty for no limit.',
-    badRate: 'Enter a whole number from 1 to 1000000, or nothing.',
   },
   {
     title: {
@@ -81,14 +79,10 @@ const TEXT = texts(
     nameHint: '可使用小写字母、数字和连字符，例如 web-shop。',
     badName: '只能包含小写字母、数字和连字符，最长 64 个字符。',
     admin: '“admin”是保留名称，请换一个。',
-    rate: '每秒请求上限',
-    rateHint: '按副本分别计算，留空表示不限。',
-    badRate: '请输入 1 到 1000000 之间的整数，或留空。',
   },
 );
 
 const NAME = /^[a-z0-9-]{0,64}$/;
-const RATE = /^([1-9]\d{0,5}|1000000)?$/;
 
 export type TokenChange =
   | { readonly type: 'create'; readonly token?: undefined }
@@ -115,7 +109,7 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   const action = useAction();
   const name = useSignal(token?.name ?? '');
   const rules = useSignal(token?.rules.map(ruleOf) ?? [NEW_RULE]);
-  const rate = useSignal(`${token?.ratePerSecond ?? ''}`);
+  const typed = useSignal(typedRates(token));
   const ttl = useSignal('');
   const overlap = useSignal('');
   const times = { ttl: ttl.value || undefined, overlap: overlap.value || undefined };
@@ -127,12 +121,9 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   const isOwn = token !== undefined && token.name === rights.value?.name;
   const badName =
     name.value === 'admin' ? text.admin : NAME.test(name.value) ? undefined : text.badName;
-  const badRate = RATE.test(rate.value) ? undefined : text.badRate;
-  const isComplete = name.value !== '' && badName === undefined && badRate === undefined;
-  const permissions = {
-    rules: rules.value.map(jsonOfRule),
-    ratePerSecond: rate.value === '' ? undefined : Number(rate.value),
-  };
+  const rates = parseRates(typed.value);
+  const isComplete = name.value !== '' && badName === undefined && rates !== undefined;
+  const permissions = { rules: rules.value.map(jsonOfRule), ...rates };
 
   async function submit(call: TokenCall): Promise<void> {
     const { name: changed, token: secret } = await send(call);
@@ -166,13 +157,7 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
               />
             )}
             {type === 'create' && <TtlField ttl={ttl} label={text.ttl} hint={ttlHint} />}
-            <Field
-              label={text.rate}
-              hint={text.rateHint}
-              problem={badRate}
-              value={rate.value}
-              onInput={(value) => (rate.value = value.trim())}
-            />
+            <RateFields typed={typed} />
           </div>
         )}
         {hasFields && <RuleFields rules={rules} />}

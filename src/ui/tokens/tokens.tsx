@@ -10,14 +10,15 @@ import { may } from '../cluster/access.ts';
 import { Command } from '../cluster/command.tsx';
 import { client } from '../cluster/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../cluster/cursor-pages.tsx';
-import { countText } from '../cluster/figures.tsx';
 import { useReading } from '../cluster/reading.ts';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import { RuleList } from '../cluster/rule-list.tsx';
 import { ruleOf } from '../cluster/rules.ts';
 import { READ_ACCESS, Screen, WRITE_ACCESS } from '../cluster/screen.tsx';
+import { RateCells, RateHeads } from './rates.tsx';
 import { isCountingDown, TimeLeft } from './time-left.tsx';
 import { type Done, type TokenChange, TokenChangeDialog } from './token-change-dialog.tsx';
+import { Users } from './users.tsx';
 
 const TEXT = texts(
   {
@@ -33,8 +34,6 @@ const TEXT = texts(
     none: 'There are no tokens yet.',
     name: 'Name',
     rights: 'May',
-    rate: 'Requests a second',
-    unlimited: 'no limit',
     remaining: 'Time left',
     actions: 'Actions',
     create: 'New token',
@@ -61,8 +60,6 @@ const TEXT = texts(
     none: '暂无令牌。',
     name: '名称',
     rights: '权限',
-    rate: '每秒请求上限',
-    unlimited: '不限',
     remaining: '剩余有效期',
     actions: '操作',
     create: '新建令牌',
@@ -81,7 +78,6 @@ const TEXT = texts(
 );
 
 const EVERY_MS = 1_000;
-const COLUMNS = ['name', 'rights', 'rate', 'remaining'] as const;
 const ACTIONS = ['edit', 'renew', 'revoke'] as const;
 
 export function Tokens(): JSX.Element {
@@ -151,6 +147,7 @@ function TokenList(): JSX.Element {
       {enabled === true && tokens.length === 0 && <p class="empty">{text.none}</p>}
       {tokens.length > 0 && <TokenTable tokens={tokens} onChange={mayChange ? ask : undefined} />}
       <CursorPages cursors={cursors} next={next} />
+      {enabled !== undefined && <Users mayChange={mayChange} />}
       {open.value !== undefined && (
         <TokenChangeDialog change={open.value} onDone={finish} onClose={() => ask()} />
       )}
@@ -193,11 +190,10 @@ function TokenTable({ onChange, tokens }: TokenTableProps): JSX.Element {
     <table class="stacks tokens-list">
       <thead>
         <tr>
-          {COLUMNS.map((name) => (
-            <th key={name} scope="col">
-              {text[name]}
-            </th>
-          ))}
+          <th scope="col">{text.name}</th>
+          <th scope="col">{text.rights}</th>
+          <RateHeads />
+          <th scope="col">{text.remaining}</th>
           {onChange !== undefined && (
             <th scope="col" class="number">
               {text.actions}
@@ -214,9 +210,7 @@ function TokenTable({ onChange, tokens }: TokenTableProps): JSX.Element {
             <td data-label={text.rights} class="long">
               <RuleList rules={token.rules.map(ruleOf)} />
             </td>
-            <td data-label={text.rate}>
-              {token.ratePerSecond === undefined ? text.unlimited : countText(token.ratePerSecond)}
-            </td>
+            <RateCells rates={token} />
             <td data-label={text.remaining}>
               <TimeLeft token={token} />
             </td>

@@ -8,6 +8,7 @@ import {
   withLeases,
   withMisplaced,
   withQuotas,
+  withTeams,
   withTokens,
   withTurnover,
   withVersions,
@@ -26,7 +27,8 @@ export function planOf(
   options: { readonly seed: number; readonly replicas?: number; readonly plan?: Partial<Plan> },
 ): Plan {
   const { plan, replicas, seed } = options;
-  if (plan?.features !== undefined) return { ...swarmPlan(streams, plan, replicas), ...plan };
+  if (plan?.features !== undefined)
+    return { ...withTeams(streams.of('teams'), swarmPlan(streams, plan, replicas)), ...plan };
   const usual = drawPlan(streams.of('plan'), { replicas, isLarge: seed % LARGE_EVERY === 0 });
   const isPlain = plan === undefined && replicas === undefined;
   const asked: Partial<Plan> | undefined =
@@ -42,6 +44,6 @@ export function planOf(
   const guarded = withTokens(streams.of('tokens'), upgrading);
   const extended = withExtended(streams.of('extended'), guarded);
   const drawn = withState(streams.of('state'), extended, plan?.keepsOldState);
-  if (isPlain) return withQuotas(streams.of('quotas'), drawn);
+  if (isPlain) return withTeams(streams.of('teams'), withQuotas(streams.of('quotas'), drawn));
   return { ...drawn, hasExpiringTokens: false, ...asked };
 }

@@ -295,6 +295,15 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'POST /v1/access/tokens/{name}/renew': [
     { target: '/v1/access/tokens/new/renew', allows: ['writeAccess'] },
   ],
+  'GET /v1/access/users': [{ target: '/v1/access/users', allows: ['readAccess', 'writeAccess'] }],
+  'PUT /v1/access/users/{name}/rates': [
+    {
+      target: '/v1/access/users/ann/rates',
+      headers: JSON_BODY,
+      body: '{}',
+      allows: ['writeAccess'],
+    },
+  ],
   'GET /v1/quotas': [{ target: '/v1/quotas', allows: 'everyToken' }],
   'PUT /v1/quotas': [
     {

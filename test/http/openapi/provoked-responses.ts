@@ -77,6 +77,10 @@ function granted(replica: MemoryReplica): void {
   replica.write({ type: 'leaseGrant', ttlMs: 10_000 }, { deadlineMs: 1000 }, () => {});
 }
 
+function withUser(replica: MemoryReplica): void {
+  replica.unapplied.push({ type: 'usersChange', change: { type: 'userAdd', user: 'ann' } });
+}
+
 function withQuota(replica: MemoryReplica): void {
   replica.write({ type: 'quotaSet', prefix: 'shop/' }, { deadlineMs: 1000 }, () => {});
 }
@@ -323,6 +327,8 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   changeToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
   renewToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
   deleteToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
+  listUsers: { 200: { prepare: withUser } },
+  setUserRates: { 200: { prepare: withUser }, 404: {}, 409: TOO_LOW },
   listQuotas: { 200: {} },
   setQuota: { 200: {}, 409: TOO_LOW },
   deleteQuota: { 200: { prepare: withQuota }, 404: {}, 409: TOO_LOW },

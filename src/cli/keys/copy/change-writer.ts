@@ -1,7 +1,6 @@
 /** Writes imported changes in transactions that fail if a key changed since the import read it. */
 import type { JsonObject } from '../../../client/json.ts';
-import type { Send, Session } from '../../session.ts';
-import { codeOf } from './copied-leases.ts';
+import { codeOf, type Send, type Session } from '../../session.ts';
 import type { Change } from './differences.ts';
 import { Outdated } from './source.ts';
 import { key64Of } from './target-keys.ts';

@@ -4,11 +4,10 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { SynodError } from '../../../client/client.ts';
 import { durationMs } from '../../../client/item.ts';
 import { MAX_TTL_MS } from '../../../kv/lifetime.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
-import type { Session } from '../../session.ts';
+import { codeOf, type Session } from '../../session.ts';
 import { Outdated, type Source } from './source.ts';
 
 interface CopiedLease {
@@ -109,7 +108,8 @@ export class CopiedLeases {
       ),
     );
     const isLock = there !== undefined && ('lock' in there || 'lock64' in there);
-    const isOther = there !== undefined && (isLock || durationMs(there.ttl) !== ttlMs);
+    const isOther =
+      there !== undefined && (isLock || there.foreign === true || durationMs(there.ttl) !== ttlMs);
     if (isOther || this.#living.has(id)) {
       const message = `lease ${original} of the source needs the id ${id}, which another lease has`;
       const hint = `see it with "synod lease show ${id}"; end one of the two, or wait until it ends`;
@@ -154,12 +154,6 @@ export class CopiedLeases {
     }
     lease.renewedAtMs = sentAtMs;
   }
-}
-
-/** Returns the code of a `SynodError`, even one wrapped in a `CommandError`. */
-export function codeOf(error: unknown): string | undefined {
-  const reason = error instanceof CommandError ? error.cause : error;
-  return reason instanceof SynodError ? reason.code : undefined;
 }
 
 function unlessGone<T>(request: Promise<T>): Promise<T | undefined> {

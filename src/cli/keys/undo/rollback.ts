@@ -11,7 +11,7 @@ import type { Call } from '../../command-tree.ts';
 import { parseMoment } from '../../moment-argument.ts';
 import type { Session } from '../../session.ts';
 import { keyArgument, type KeyOptions } from '../key-argument.ts';
-import { rightsOn } from './prefix-rights.ts';
+import { type PrefixRights, rightsOn } from './prefix-rights.ts';
 import { momentText, readerOf, type UndoRunOptions, runUndo } from './undo-run.ts';
 
 export interface RollbackOptions extends UndoRunOptions, SourceFlags, KeyOptions {
@@ -21,9 +21,8 @@ export interface RollbackOptions extends UndoRunOptions, SourceFlags, KeyOptions
 type Items = AsyncGenerator<ItemJson, undefined, undefined>;
 
 /** What a rollback may do with keys that have a lease, or had one. */
-interface LeasePolicy {
+interface LeasePolicy extends Pick<PrefixRights, 'mayAttach'> {
   readonly overwriteLeased: boolean;
-  readonly usesLeases: boolean;
 }
 
 export async function rollback({
@@ -43,13 +42,13 @@ export async function rollback({
     KV.moment(from === undefined && to !== undefined ? parseMoment(to) : {}),
   );
   const askedMs = Date.now();
-  const { readsAll, usesLeases, writesAll } = await rightsOn(read, prefix);
+  const { mayAttach, readsAll, writesAll } = await rightsOn(read, prefix);
   const isAllowed = readsAll && (writesAll || dryRun);
   const run = (when: string, earlier: Items, revision?: number): Promise<number> => {
     const title = `Setting ${text === '' ? 'ALL keys' : `"${text}"`} back to ${when}`;
     const steps = differences(earlier, itemsAt(session, prefix, revision), {
       overwriteLeased,
-      usesLeases,
+      mayAttach,
     });
     return runUndo(session, options, title, steps);
   };
@@ -59,7 +58,7 @@ export async function rollback({
       : await expectOwnChanges(session, prefix, moment.revision);
     return run(momentText(moment), itemsAt(session, prefix, moment.revision), checked);
   }
-  if (!isAllowed) throw beyondRights();
+  if (!isAllowed) throw beyondRights(prefix);
   const { withSavedKeys } = await import('../../backup/saved-keys.ts');
   return withSavedKeys(session, from, options, (saved) =>
     run(`${saved.moment} of ${from}`, savedItems(session, saved, prefix, { ...moment, askedMs })),
@@ -77,14 +76,16 @@ async function expectOwnChanges(session: Session, prefix: Key, since: number): P
   for await (const event of await read(KV.undoPlan(since + 1, { to, prefix }))) {
     if (event.event === 'bookmark' && event.checked) return to;
   }
-  throw beyondRights();
+  throw beyondRights(prefix);
 }
 
-function beyondRights(): CommandError {
+function beyondRights(prefix: Key): CommandError {
   return new CommandError(
     EXIT.notAllowed,
     'not allowed: keys of this prefix are outside the rights of this token',
-    ['use a token with more rights, or name a prefix that this one may write:  synod access self'],
+    [
+      `use a token with "write keys:${Buffer.from(prefix).toString()}", or name a prefix that this one may write:  synod access self`,
+    ],
   );
 }
 
@@ -142,23 +143,23 @@ async function* differences(
   let { value: now } = await present.next();
   while (before !== undefined || now !== undefined) {
     const order = before && now ? Buffer.compare(keyOf(before), keyOf(now)) : before ? -1 : 1;
-    yield stepOf(order <= 0 ? before : undefined, order >= 0 ? now : undefined, policy);
+    yield await stepOf(order <= 0 ? before : undefined, order >= 0 ? now : undefined, policy);
     if (order <= 0) ({ value: before } = await earlier.next());
     if (order >= 0) ({ value: now } = await present.next());
   }
 }
 
-function stepOf(
+async function stepOf(
   before: ItemJson | undefined,
   now: ItemJson | undefined,
   policy: LeasePolicy,
-): Step {
+): Promise<Step> {
   const { key, key64 = '' } = before ?? now ?? {};
   const fields = ['value', 'encoding', 'contentType', 'lease'] as const;
   const isSame =
     fields.every((field) => before?.[field] === now?.[field]) &&
     (before?.ttl === undefined) === (now?.ttl === undefined);
-  const reason = isSame ? undefined : obstacleOf(before, now, policy);
+  const reason = isSame ? undefined : await obstacleOf(before, now, policy);
   return {
     event: isSame ? 'same' : reason === undefined ? 'revert' : 'conflict',
     reason,
@@ -171,13 +172,13 @@ function stepOf(
 }
 
 /** A lease that is attached after this check changes the key's revision, which the write guards. */
-function obstacleOf(
+async function obstacleOf(
   before: ItemJson | undefined,
   now: ItemJson | undefined,
-  { overwriteLeased, usesLeases }: LeasePolicy,
-): Step['reason'] {
+  { mayAttach, overwriteLeased }: LeasePolicy,
+): Promise<Step['reason']> {
   if (now?.lease !== undefined && !overwriteLeased) return 'leased';
-  return before?.lease !== undefined && !usesLeases ? 'forbidden' : undefined;
+  return before?.lease !== undefined && !(await mayAttach(before.lease)) ? 'forbidden' : undefined;
 }
 
 function valueBytes(item: ItemJson | undefined): number {

@@ -2,6 +2,16 @@
 import type { Mutant } from '../mutant.ts';
 import { CHANGING_RIGHTS } from '../plans.ts';
 
+const TEAMS = {
+  ...CHANGING_RIGHTS,
+  hasTeams: true,
+  hasUsers: false,
+  tokensEveryMs: 100,
+  leaseClients: 4,
+  thinkMs: 10,
+  ttlsMs: [300, 2_000],
+};
+
 export const ACCESS: readonly Mutant[] = [
   {
     id: 'M76',
@@ -97,5 +107,80 @@ export const ACCESS: readonly Mutant[] = [
     ],
     plan: { ...CHANGING_RIGHTS, hasExpiringTokens: true },
     hints: [2],
+  },
+  {
+    id: 'O950',
+    priority: 'P1',
+    title: 'a token may end the leases of other tokens',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/access/foreign-leases.ts',
+        find: 'createdBy === undefined || createdBy !== createdRevision',
+        replace: 'createdBy === undefined || createdRevision === undefined',
+      },
+    ],
+    plan: TEAMS,
+    hints: [1],
+  },
+  {
+    id: 'O951',
+    priority: 'P1',
+    title: 'a lease belongs to the secret that created it, not to its token',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'replica/applier.ts',
+        find: 'tokens?.get(command.by.name)?.createdRevision',
+        replace: 'tokens?.get(command.by.name)?.issuedRevision',
+      },
+    ],
+    plan: TEAMS,
+    hints: [1],
+  },
+  {
+    id: 'O952',
+    priority: 'P1',
+    title: 'the lease of a lock that is passed on belongs to the token that released it',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/leases/lease-end.ts',
+        find: 'takeLock(draft, name, waiter)',
+        replace: 'takeLock(draft, name, { ...waiter, createdBy: draft.context.createdBy })',
+      },
+    ],
+    plan: TEAMS,
+    hints: [1],
+  },
+  {
+    id: 'O953',
+    priority: 'P1',
+    title: 'a transaction may attach a key to a foreign lease in its second branch',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/access/foreign-leases.ts',
+        find: '[...part.whenMet, ...(part.otherwise ?? [])]',
+        replace: 'part.whenMet',
+      },
+    ],
+    plan: TEAMS,
+    hints: [1],
+  },
+  {
+    id: 'O954',
+    priority: 'P1',
+    title: 'setting a quota on bytes drops its limit on keys',
+    expected: ['I12', 'I14', 'I32'],
+    mutations: [
+      {
+        file: 'kv/quotas/apply-quotas.ts',
+        find: "operation.keeps === 'keys' ? (before ?? {}) : operation",
+        replace: 'operation',
+      },
+    ],
+    plan: { ...TEAMS, quotasEveryMs: 30 },
+    hints: [1],
   },
 ];

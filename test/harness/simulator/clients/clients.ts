@@ -69,13 +69,15 @@ export class Clients {
       const leases = new ReadConsistencies(streams.of(`lease reads ${number}`), leaseReads);
       return new Client({ ...shared, number, random: own, thinkMs, deadlineMs, leases });
     });
+    const ofTeams = (name: string) => (plan.hasTeams === true ? streams.of(name) : undefined);
     const holders = new Map<string, string>();
     this.#leaseClients = Array.from({ length: plan.leaseClients }, (_, index) => {
       const own = streams.of(`lease client ${index + 1}`);
       const { deadlineMs, thinkMs, ttlsMs } = plan;
       const times = { thinkMs, deadlineMs, ttlsMs };
       const number = plan.clients + index + 1;
-      return new LeaseClient({ ...shared, ...times, number, random: own, probes, holders });
+      const strays = ofTeams(`stray leases ${number}`);
+      return new LeaseClient({ ...shared, ...times, number, random: own, probes, holders, strays });
     });
     this.#extendedClients = Array.from({ length: plan.extendedClients }, (_, index) => {
       const own = streams.of(`extended client ${index + 1}`);
@@ -90,8 +92,9 @@ export class Clients {
     if (plan.quotasEveryMs !== undefined) {
       const times = { thinkMs: plan.quotasEveryMs, deadlineMs: plan.deadlineMs };
       const own = streams.of('quota admin');
+      const keeps = ofTeams('kept limits');
       this.#others.push(
-        new QuotaAdmin({ ...shared, ...times, random: own, probes, log: ghost.log }),
+        new QuotaAdmin({ ...shared, ...times, random: own, probes, log: ghost.log, keeps }),
       );
     }
     const isExtended = plan.extendedClients > 0;
@@ -105,6 +108,7 @@ export class Clients {
         deadlineMs: plan.deadlineMs,
         random: streams.of('admin'),
         expiries: plan.hasExpiringTokens ? streams.of('token expiries') : undefined,
+        teams: ofTeams('team rules'),
         wallets,
         ghost,
       });

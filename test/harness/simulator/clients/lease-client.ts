@@ -28,6 +28,8 @@ export interface LeaseClientOptions {
   /** The times to live to choose from. */
   readonly ttlsMs: readonly number[];
   readonly random: Random;
+  /** Decides when it names a lease of another client. Absent if it never does. */
+  readonly strays?: Random | undefined;
   readonly time: VirtualTime;
   readonly choices: Choices;
   readonly calls: Calls;
@@ -68,6 +70,8 @@ interface LeaseRequest {
   readonly waitMs: number;
   /** From 0 to 1: which of the things that it holds. Recent ones are more likely. */
   readonly which: number;
+  /** Added to the id of the lease. Ids count up, so the next ones are often of other clients. */
+  readonly stray: number;
   readonly bytes: number;
   readonly deadline: number;
   readonly think: number;
@@ -104,7 +108,7 @@ export class LeaseClient {
 
   /** Always draws the same number of times, whatever the result is. */
   #draw(): LeaseRequest {
-    const { keys, random, ttlsMs } = this.#options;
+    const { keys, random, strays, ttlsMs } = this.#options;
     return {
       kind: random.pick(KINDS),
       at: random.next(),
@@ -113,6 +117,7 @@ export class LeaseClient {
       ttlMs: random.pick(ttlsMs),
       waitMs: random.pick(ttlsMs),
       which: random.next() ** 0.5,
+      stray: strays?.pick([0, 0, 0, 1, 2]) ?? 0,
       bytes: random.between(0, MAX_BYTES),
       deadline: random.next(),
       think: random.next(),
@@ -150,8 +155,9 @@ export class LeaseClient {
     request: LeaseRequest,
     fence: Fence | undefined,
   ): ((number: number) => Operation) | undefined {
-    const { kind, name, ttlMs, waitMs, which } = request;
-    const lease = this.#leases[Math.floor(which * this.#leases.length)];
+    const { kind, name, stray, ttlMs, waitMs, which } = request;
+    const known = this.#leases[Math.floor(which * this.#leases.length)];
+    const lease = known && known + stray;
     switch (kind) {
       case 'grant':
         return () => ({ type: 'leaseGrant', ttlMs });

@@ -16,6 +16,8 @@ import { identifyingGuard } from './writes.ts';
 
 interface QuotaAdminOptions extends Omit<LeaseClientOptions, 'holders' | 'number' | 'ttlsMs'> {
   readonly log: ChosenLog;
+  /** Decides which limit a change keeps. Absent if each one sets both. */
+  readonly keeps: Random | undefined;
 }
 
 const MAX_UNDONE_REVISIONS = 10;
@@ -77,7 +79,8 @@ export class QuotaAdmin {
     const maxKeys = random.chance(0.5) ? random.between(0, keys.length) : undefined;
     const nearBytes = random.pick([random.between(0, 2 * usedBytes + 100), usedBytes]);
     const maxBytes = random.chance(0.7) ? nearBytes : undefined;
-    return { type: 'quotaSet', prefix, maxKeys, maxBytes };
+    const keeps = this.#options.keeps?.pick([undefined, 'keys', 'bytes'] as const);
+    return { type: 'quotaSet', prefix, maxKeys, maxBytes, ...(keeps && { keeps }) };
   }
 
   #undo(random: Random, number: number): Operation {

@@ -29,6 +29,8 @@ export interface AdminOptions {
   readonly random: Random;
   /** Draws TTLs and overlaps. Absent if tokens never expire. */
   readonly expiries: Random | undefined;
+  /** Draws `ownLeases` and rates, which need level 7. Absent if nobody gets them. */
+  readonly teams: Random | undefined;
   readonly time: VirtualTime;
   readonly choices: Choices;
   readonly calls: Calls;
@@ -62,6 +64,9 @@ const RULES: readonly Rules[] = [
   ],
   [],
 ];
+
+/** Only the ports enforce rates. Here they change the records, and the level that is needed. */
+const RATES = { ratePerSecond: 5, bytesPerSecond: 500 };
 
 const KINDS = [
   'create',
@@ -137,7 +142,9 @@ export class Admin {
     const hash = this.#options.wallets.issue(client);
     const changes: Record<typeof kind, readonly UsersChange[]> = {
       create: userCreation(user, hash),
-      change: drawn.changes,
+      change: this.#options.teams?.chance(0.3)
+        ? [{ type: 'userRates', user, ...RATES }]
+        : drawn.changes,
       renew: [{ type: 'userPassword', user, password: { recipe: '', hash } }, ...drawn.changes],
       delete: drawn.rules === EVERYTHING ? [{ type: 'userDelete', user }] : drawn.changes,
     };
@@ -146,19 +153,19 @@ export class Admin {
 
   #operation(kind: (typeof KINDS)[number], client: number, drawn: Rules): AccessOperation {
     const { allowsCompaction, wallets } = this.#options;
-    const rules = allowsCompaction && drawn === EVERYTHING ? WITH_COMPACTION : drawn;
+    const grant = this.#grant(allowsCompaction && drawn === EVERYTHING ? WITH_COMPACTION : drawn);
     const name = `c${client}`;
     switch (kind) {
       case 'create':
         return {
           type: 'tokenCreate',
           name,
-          rules,
+          ...grant,
           hash: wallets.issue(client),
           ...this.#maybe('ttlMs'),
         };
       case 'change':
-        return { type: 'tokenChange', name, rules };
+        return { type: 'tokenChange', name, ...grant };
       case 'renew':
         return {
           type: 'tokenRenew',
@@ -173,6 +180,15 @@ export class Admin {
         this.#isOff = !this.#isOff;
         return { type: 'accessSwitch', isOn: !this.#isOff };
     }
+  }
+
+  #grant(rules: Rules): { readonly rules: Rules } {
+    const { teams } = this.#options;
+    if (teams === undefined || teams.chance(0.3)) return { rules };
+    const own: Rules = rules.map((rule) =>
+      'leases' in rule ? { allow: 'write', ownLeases: true } : rule,
+    );
+    return { rules: own, ...(teams.chance(0.3) && RATES) };
   }
 
   /** Half of the time, a duration that may or may not end before the token's next change. */

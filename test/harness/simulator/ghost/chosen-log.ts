@@ -246,6 +246,8 @@ export class ChosenLog {
     const { revision } = this.model;
     if (this.model.forbids(command, timeMs)) {
       this.#probes.reached('forbidden');
+      const isForLease = !this.model.access.forbids(command, timeMs, () => undefined);
+      if (isForLease && this.#tokenOf(command.by)) this.#probes.reached('foreignLease');
       return { writes: [], answer: { type: 'forbidden', revision } };
     }
     if (idempotency === undefined) return this.#applyFenced(command, timeMs);
@@ -290,7 +292,7 @@ export class ChosenLog {
   }
 
   /** Does nothing unless the command's fence is the current one of its lock. */
-  #applyFenced({ fence, id, operation }: ClientCommand, timeMs: number): CommandResult {
+  #applyFenced({ by, fence, id, operation }: ClientCommand, timeMs: number): CommandResult {
     const { leases, quotas: before, revision } = this.model;
     const current = fence === undefined ? undefined : leases.fenceOf(fence.name);
     if (fence !== undefined && current !== fence.fence) {
@@ -301,12 +303,26 @@ export class ChosenLog {
     if (operation.type === 'expire' && operation.responses) this.model.touch();
     const { passedIds } = leases;
     this.model.hasBulkDeletes = (this.#level ?? this.#firstLevel()) >= 5;
-    const result = this.model.apply(operation, { id, timeMs, ballot: this.#ballot });
+    const token = this.#tokenOf(by);
+    const at = { id, timeMs, ballot: this.#ballot, token: token?.identity };
+    const result = this.model.apply(operation, at);
+    if (
+      result.answer.type === 'leaseRenewed' &&
+      operation.type === 'leaseRenew' &&
+      token?.rules.some((rule) => 'ownLeases' in rule)
+    )
+      this.#probes.reached('ownLeaseRenewed');
     leaseAnswered(this.#probes, operation, result.answer);
     extendedAnswered(this.#probes, operation, result.answer, revision);
     quotaAnswered(this.#probes, operation, result.answer, { before, after: this.model.quotas });
     if (leases.passedIds > passedIds) this.#probes.reached('leaseIdSkipped');
     return result;
+  }
+
+  /** The sender's token, if leases have owners at this level. */
+  #tokenOf(by: ClientCommand['by']) {
+    const hasOwners = (this.#level ?? this.#firstLevel()) >= 7;
+    return hasOwners && by ? this.model.access.state.tokens.get(by.name) : undefined;
   }
 
   /** I27: a member may run the version that brought the level. At level 1, 0.2.0 is checked. */

@@ -231,6 +231,11 @@ export interface TokenPlan {
   readonly hasUsers: boolean;
   /** Some tokens get a TTL, and some renewals an overlap. */
   readonly hasExpiringTokens: boolean;
+  /**
+   * Most tokens may use only their own leases, but clients also try those of others. Some tokens and
+   * users get rates, and some changes of a quota keep one limit.
+   */
+  readonly hasTeams?: boolean;
 }
 
 /** Some clients use the operations of level 3 (`clients/extended-client.ts`). */

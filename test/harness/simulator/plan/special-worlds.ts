@@ -252,3 +252,10 @@ export function withQuotas(random: Random, plan: Plan): Plan {
   if (!random.chance(WITH_QUOTAS)) return plan;
   return { ...plan, quotasEveryMs: plan.thinkMs * random.pick([1, 4, 10]) };
 }
+
+/** The share of the worlds with tokens that have teams. */
+const WITH_TEAMS = 0.5;
+
+export function withTeams(random: Random, plan: Plan): Plan {
+  return plan.tokensEveryMs > 0 && random.chance(WITH_TEAMS) ? { ...plan, hasTeams: true } : plan;
+}

@@ -184,6 +184,8 @@ export const PROBES = {
   refusedLevel: 'a request was refused because the level of the cluster is too low for it',
   unauthorized: 'a request was refused because its replica does not know the token',
   forbidden: 'a write was refused when it was applied because its token lacks the right',
+  foreignLease: 'a write was refused because its lease is not of its token',
+  ownLeaseRenewed: 'a token that may use only its own leases renewed one',
   refusedClosing: 'a request was refused because its replica is shutting down',
   refusedDiskFull: 'a put was refused because a quorum needs a disk that is nearly full',
   readDeadline: 'the deadline of a read passed',

@@ -135,7 +135,7 @@ export function operationText(operation: Operation): string {
     case 'compact':
       return `compact to ${operation.revision}`;
     case 'quotaSet':
-      return `quota ${operation.prefix}*: ${operation.maxKeys ?? '-'} keys, ${operation.maxBytes ?? '-'} bytes`;
+      return `quota ${operation.prefix}*: ${operation.maxKeys ?? '-'} keys, ${operation.maxBytes ?? '-'} bytes${operation.keeps ? `, but keep ${operation.keeps}` : ''}`;
     case 'quotaDelete':
       return `delete quota ${operation.prefix}*`;
     case 'firstRevision':
@@ -171,6 +171,7 @@ function accessText(operation: AccessOperation): string {
 function ruleText(rule: Rule): string {
   if ('keys' in rule) return `${rule.allow} ${rule.keys}*`;
   if ('locks' in rule) return `${rule.allow} locks ${rule.locks}*`;
+  if ('ownLeases' in rule) return `${rule.allow} own leases`;
   return `${rule.allow} ${'leases' in rule ? 'leases' : 'the cluster'}`;
 }
 

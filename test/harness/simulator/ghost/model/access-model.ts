@@ -13,6 +13,8 @@ import type { UsersChange, UsersRefusal } from '../../../../../src/kv/access/use
 import { type ModelUsers, usersAfter } from './users-model.ts';
 
 interface ModelToken {
+  /** Stands for this token from its creation to its removal. */
+  readonly identity: symbol;
   readonly hash: string;
   /** `Infinity` if the token never expires. */
   readonly ttlMs: number;
@@ -75,7 +77,13 @@ export class AccessModel {
     if (operation.type === 'tokenCreate') {
       if (token !== undefined) return 'tokenExists';
       const { hash, rules, ttlMs = Infinity } = operation;
-      this.#put(name, { hash, rules, ttlMs, ends: new Map([[next, timeMs + ttlMs]]) });
+      this.#put(name, {
+        identity: Symbol(name),
+        hash,
+        rules,
+        ttlMs,
+        ends: new Map([[next, timeMs + ttlMs]]),
+      });
       return 'accessChanged';
     }
     if (token === undefined) return 'tokenAbsent';
@@ -122,12 +130,36 @@ export class AccessModel {
     }
     const token = this.state.tokens.get(by.name);
     if (token === undefined || timeMs >= (token.ends.get(by.issuedRevision) ?? 0)) return true;
-    return !needs.every((need) => token.rules.some((rule) => gives(rule, need)));
+    return !needs.every((need) => has(token, need) || isOwnLease(token, need, holdingOf));
   }
 }
 
-/** What a living lease holds. */
-export type Holding = 'lock' | readonly string[];
+/** What a living lease holds, and the token that it belongs to. `undefined` for any other lease. */
+export type Holding =
+  | {
+      readonly lock: string | undefined;
+      readonly keys: readonly string[];
+      readonly token: symbol | undefined;
+    }
+  | undefined;
+
+function has({ rules }: ModelToken, need: Need): boolean {
+  return rules.some((rule) => gives(rule, need));
+}
+
+function isOwnLease(
+  token: ModelToken,
+  { name, what }: Need,
+  holdingOf: (lease: number) => Holding,
+): boolean {
+  if (what !== 'leases' || !has(token, writes('ownLeases'))) return false;
+  const held = holdingOf(Number(name));
+  if (held === undefined) return true;
+  return (
+    held.token === token.identity &&
+    (held.lock === undefined || has(token, writes('locks', held.lock)))
+  );
+}
 
 function permits(
   permissions: readonly (readonly [string, string])[],
@@ -138,16 +170,16 @@ function permits(
     return permissions.some(([prefix, given]) => name.startsWith(prefix) && given.includes(allow));
   }
   if (what !== 'leases' || permissions.length === 0) return false;
-  const held = name === '' ? [] : holdingOf(Number(name));
+  const { keys = [], lock } = holdingOf(Number(name)) ?? {};
   return (
-    held !== 'lock' && held.every((key) => permits(permissions, writes('keys', key), holdingOf))
+    lock === undefined && keys.every((key) => permits(permissions, writes('keys', key), holdingOf))
   );
 }
 
 /** A right that a command needs. For a range of keys, `name` is a prefix that all of them have; for a lease, its id. */
 interface Need {
   readonly allow: 'read' | 'write';
-  readonly what: 'keys' | 'locks' | 'leases' | 'cluster' | 'access' | 'nobody';
+  readonly what: 'keys' | 'locks' | 'leases' | 'ownLeases' | 'cluster' | 'access' | 'nobody';
   readonly name: string;
 }
 

@@ -18,11 +18,13 @@ interface ModelLease {
   untilMs: number;
   renewals: number;
   lock: string | undefined;
+  token: symbol | undefined;
   why: 'expired' | 'revoked' | undefined;
 }
 
 interface ModelWaiter {
   readonly position: number;
+  readonly token?: symbol | undefined;
   readonly owner: string;
   readonly ttlMs: number;
   readonly untilMs: number;
@@ -36,6 +38,8 @@ interface ModelLock {
 /** The state of the log when a command runs. */
 export interface ModelMoment {
   readonly id: string;
+  /** The token that gets the command's leases, from level 7 on. */
+  readonly token?: symbol | undefined;
   readonly timeMs: number;
   readonly ballot: { readonly round: number; readonly leader: number };
 }
@@ -93,12 +97,7 @@ export class LeaseModel {
 
   holdingOf(id: number, items: Items): Holding {
     const lease = this.#living(id);
-    if (lease === undefined) return [];
-    if (lease.lock !== undefined) return 'lock';
-    const held = [...items].filter(
-      ([, { lifetime }]) => lifetime?.type === 'lease' && lifetime.lease === id,
-    );
-    return held.map(([key]) => key);
+    return lease && { lock: lease.lock, token: lease.token, keys: keysOf(id, items) };
   }
 
   overdue(timeMs: number): string | undefined {
@@ -171,9 +170,14 @@ export class LeaseModel {
     return this.#last;
   }
 
-  #grant(id: number, ttlMs: number, { timeMs }: ModelMoment, lock: string | undefined): number {
+  #grant(
+    id: number,
+    ttlMs: number,
+    { timeMs, token }: ModelMoment,
+    lock: string | undefined,
+  ): number {
     const untilMs = Math.ceil(timeMs + ttlMs);
-    this.#leases.set(id, { ttlMs, untilMs, renewals: 0, lock, why: undefined });
+    this.#leases.set(id, { ttlMs, untilMs, renewals: 0, lock, token, why: undefined });
     return id;
   }
 
@@ -219,8 +223,12 @@ export class LeaseModel {
     }
   }
 
-  #take(name: string, { owner, ttlMs }: Pick<ModelWaiter, 'owner' | 'ttlMs'>, at: ModelMoment) {
-    const lease = this.#grant(this.#nextId(), ttlMs, at, name);
+  #take(
+    name: string,
+    { owner, token, ttlMs }: Pick<ModelWaiter, 'owner' | 'token' | 'ttlMs'>,
+    at: ModelMoment,
+  ) {
+    const lease = this.#grant(this.#nextId(), ttlMs, { ...at, token }, name);
     this.#lock(name).holder = { owner, fence: this.#next, lease };
   }
 
@@ -238,12 +246,14 @@ export class LeaseModel {
     const lock = this.#lock(name);
     if (lock.holder === undefined) {
       if (this.#leases.size >= this.#limits.leases) return [{ type: 'tooManyLeases' }, false];
-      this.#take(name, { owner: at.id, ttlMs }, at);
+      this.#take(name, { owner: at.id, token: at.token, ttlMs }, at);
       return [this.#held(name), true];
     }
     if (lock.holder.owner === ticket?.waiter) {
       lock.holder = { ...lock.holder, owner: at.id };
       this.#renew(lock.holder.lease, at);
+      const lease = this.#living(lock.holder.lease);
+      if (lease !== undefined) lease.token = at.token;
       return [this.#held(name), true];
     }
     if (waitMs === 0) {
@@ -257,7 +267,13 @@ export class LeaseModel {
       (one) => one.untilMs > at.timeMs && one.position !== position,
     );
     if (patient.length >= this.#limits.waiters) return [{ type: 'tooManyWaiters' }, false];
-    const waiter = { position, owner: at.id, ttlMs, untilMs: Math.ceil(at.timeMs + waitMs) };
+    const waiter = {
+      position,
+      owner: at.id,
+      token: at.token,
+      ttlMs,
+      untilMs: Math.ceil(at.timeMs + waitMs),
+    };
     lock.queue = [...patient, waiter].toSorted((a, b) => a.position - b.position);
     return [{ type: 'lockQueued', waiter: at.id }, true];
   }

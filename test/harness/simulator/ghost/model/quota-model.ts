@@ -23,7 +23,12 @@ export class QuotaModel {
   /** Returns false if there is no such quota to delete. */
   apply(operation: QuotaOperation): boolean {
     if (operation.type === 'quotaDelete') return this.#limits.delete(operation.prefix);
-    this.#limits.set(operation.prefix, operation);
+    const { keeps, maxBytes, maxKeys, prefix } = operation;
+    this.#limits.set(prefix, {
+      ...this.#limits.get(prefix),
+      ...(keeps !== 'keys' && { maxKeys }),
+      ...(keeps !== 'bytes' && { maxBytes }),
+    });
     return true;
   }
 

@@ -53,6 +53,7 @@ function changeUser(
   const user = users.get(change.user);
   if (change.type === 'userAdd' && user !== undefined) return 'userExists';
   if (change.type !== 'userAdd' && user === undefined) return 'userAbsent';
+  if (change.type === 'userRates') return undefined;
   const own = new Set(user?.roles);
   if (change.type === 'userDelete') return void users.delete(change.user);
   if (!('role' in change)) {
