@@ -191,9 +191,9 @@ export function denied(denial: Denial): Failure {
 
 /** Percent-encodes a text as gRPC does its messages. A header cannot end with a space. */
 export function headerText(text: string): string {
-  return Buffer.from(text.trim())
+  return Buffer.from(text)
     .toString('latin1')
-    .replaceAll(/[^ -$&-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
+    .replaceAll(/[^ -$&-~]| $/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
 const REFUSALS: Readonly<Partial<Record<CommandAnswer['type'], Failure>>> = {

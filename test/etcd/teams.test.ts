@@ -41,7 +41,7 @@ test('a refusal names the missing right in its metadata', async () => {
   await write({ type: 'leaseGrant', ttlMs: 100_000_000 });
   const name = Buffer.from('é\n').toString('base64');
   for (const [path, body, right] of [
-    ['kv/put', { key: name }, 'write keys:%c3%a9'],
+    ['kv/put', { key: name }, 'write keys:%c3%a9%0a'],
     ['kv/range', { key: btoa('b') }, 'read keys:b'],
     ['lock/lock', { name }, 'write keys:%c3%a9%0a/'],
     ['lease/revoke', { ID: 1 }, 'write leases'],

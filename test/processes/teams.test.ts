@@ -102,6 +102,50 @@ test('quotas and their usage are restored from a backup and from an archive', as
   }
 });
 
+test('the owner of a lease is restored from a backup and from an archive', async () => {
+  const tokenFile = path.join(temporaryFolder(), 'admin.token');
+  writeFileSync(tokenFile, ADMIN, { mode: 0o600 });
+  const start = async (source?: string): Promise<string> => {
+    const cluster = await layOutCluster({ replicas: 1, settings: { adminTokenFile: tokenFile } });
+    const replica = cluster.replica(1);
+    if (source !== undefined)
+      await new SynodCommand([replica.clientUrl]).output(
+        'restore',
+        source,
+        '--config',
+        replica.plan.configFile,
+      );
+    replica.start();
+    return replica.clientUrl;
+  };
+  const url = await start();
+  const [admin, synod] = [connect(url, { token: ADMIN, ...PATIENT }), new SynodCommand([url])];
+  const team = async (name: string) => {
+    const { token } = await admin.auth.tokenAdd({
+      name,
+      rules: [{ allow: 'write', ownLeases: true }],
+    });
+    return { token, id: (await connect(url, { token, ...PATIENT }).leases.grant('1h')).id };
+  };
+  const [archive, backup] = [temporaryFolder(), path.join(temporaryFolder(), 'one.backup')];
+  const inBase = await team('mail');
+  const follower = synod.start(['backup', '--follow', archive, '--token-file', tokenFile]);
+  await follower.printed('new base');
+  const inLog = await team('shop');
+  follower.signal('SIGTERM');
+  await follower.ended;
+  await synod.output('backup', backup, '--token-file', tokenFile);
+
+  for (const source of [backup, archive]) {
+    const restored = await start(source);
+    for (const { id, token } of [inBase, inLog]) {
+      const { leases } = connect(restored, { token, ...PATIENT });
+      await leases.keepAlive(id);
+      expect((await leases.list()).items).toMatchObject([{ id }]);
+    }
+  }
+});
+
 test('the commands of docs/guide/teams.md do what the page says', async () => {
   const { clientUrl } = (await startCluster({ replicas: 1 })).replica(1);
   const output = await runPage('teams', { SYNOD_ENDPOINTS: clientUrl }, 'docs/guide/teams.md');

@@ -151,6 +151,6 @@ export class GrpcExchange extends Exchange {
 /** Builds the gRPC status trailers. */
 export function statusOf(failure: Failure | undefined): Readonly<Record<string, string>> {
   if (failure === undefined) return { 'grpc-status': '0' };
-  const encoded = headerText(failure.text.slice(0, MESSAGE_CHARS));
+  const encoded = headerText(failure.text.slice(0, MESSAGE_CHARS).trim());
   return { 'grpc-status': `${failure.code}`, 'grpc-message': encoded, ...failure.metadata };
 }

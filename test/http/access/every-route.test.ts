@@ -123,9 +123,10 @@ describe('a refused request learns nothing', () => {
         whatIsTold(empty, bytes, method === 'HEAD'),
       ]);
       expect(responses[0]).toBe(responses[1]);
-      told.add(responses[0].replace(/\ncontent-length: \d+/, ''));
+      const [, right = '\0'] = /"right":"(.+?)"/.exec(responses[0]) ?? [];
+      told.add(responses[0].replace(/\ncontent-length: \d+/, '').replaceAll(right, 'RIGHT'));
     }
-    // One response for each status, with and without a body.
+    // Apart from the right that each 403 names, one response for each status, with and without a body.
     expect([...told].toSorted()).toHaveLength(4);
     expect([...told].join()).not.toMatch(/synod-revision|synod-leader|"leader":"|a\/|b\//i);
   });

@@ -1,15 +1,14 @@
 /** Access control: tokens, and what they allow. */
 import type { Mutant } from '../mutant.ts';
-import { CHANGING_RIGHTS } from '../plans.ts';
+import { CHANGING_RIGHTS, CONTENDED_LOCKS } from '../plans.ts';
 
 const TEAMS = {
-  ...CHANGING_RIGHTS,
+  ...CONTENDED_LOCKS,
   hasTeams: true,
   hasUsers: false,
   tokensEveryMs: 100,
-  leaseClients: 4,
-  thinkMs: 10,
-  ttlsMs: [300, 2_000],
+  extendedClients: 2,
+  events: 8_000,
 };
 
 export const ACCESS: readonly Mutant[] = [
@@ -166,7 +165,7 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     plan: TEAMS,
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O954',

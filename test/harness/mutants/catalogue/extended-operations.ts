@@ -189,8 +189,8 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     mutations: [
       {
         file: 'kv/access/access-check.ts',
-        find: 'return mayTransact(rules, action);',
-        replace: 'return true;',
+        find: 'return missingForTransaction(rules, action);',
+        replace: 'return undefined;',
       },
     ],
     plan: CHANGING_RIGHTS,

@@ -84,7 +84,8 @@ export class Clients {
       const { deadlineMs, thinkMs, ttlsMs } = plan;
       const times = { thinkMs, deadlineMs, ttlsMs };
       const number = plan.clients + plan.leaseClients + index + 1;
-      return new ExtendedClient({ ...shared, ...times, number, random: own, probes });
+      const strays = ofTeams(`stray leases ${number}`);
+      return new ExtendedClient({ ...shared, ...times, number, random: own, probes, strays });
     });
     const asking = { ...shared, everyMs: plan.queryEveryMs, log: ghost.log };
     const queries = new StateQueries({ ...asking, random: streams.of('state queries') });

@@ -92,7 +92,8 @@ export class ExtendedClient {
 
   #operation(random: Random, kind: Exclude<Kind, 'page'>, number: number): Operation {
     const { keys, ttlsMs } = this.#options;
-    const [revision, leases] = [this.#revision, this.#leases];
+    const stray = this.#options.strays?.chance(0.3) ? [Math.max(1, this.#counted - 1)] : [];
+    const [revision, leases] = [this.#revision, [...this.#leases, ...stray]];
     const ttlMs = random.chance(0.1) ? MAX_LEASE_TTL_MS : random.pick(ttlsMs);
     switch (kind) {
       case 'grant':

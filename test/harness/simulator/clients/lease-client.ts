@@ -70,7 +70,7 @@ interface LeaseRequest {
   readonly waitMs: number;
   /** From 0 to 1: which of the things that it holds. Recent ones are more likely. */
   readonly which: number;
-  /** Added to the id of the lease. Ids count up, so the next ones are often of other clients. */
+  /** Added to the id of the lease. Ids count up, so its neighbours are often of other clients. */
   readonly stray: number;
   readonly bytes: number;
   readonly deadline: number;
@@ -117,7 +117,7 @@ export class LeaseClient {
       ttlMs: random.pick(ttlsMs),
       waitMs: random.pick(ttlsMs),
       which: random.next() ** 0.5,
-      stray: strays?.pick([0, 0, 0, 1, 2]) ?? 0,
+      stray: strays?.pick([0, 0, 0, -1, 1]) ?? 0,
       bytes: random.between(0, MAX_BYTES),
       deadline: random.next(),
       think: random.next(),
@@ -157,7 +157,7 @@ export class LeaseClient {
   ): ((number: number) => Operation) | undefined {
     const { kind, name, stray, ttlMs, waitMs, which } = request;
     const known = this.#leases[Math.floor(which * this.#leases.length)];
-    const lease = known && known + stray;
+    const lease = known && Math.max(1, known + stray);
     switch (kind) {
       case 'grant':
         return () => ({ type: 'leaseGrant', ttlMs });

@@ -79,7 +79,7 @@ export class QuotaAdmin {
     const maxKeys = random.chance(0.5) ? random.between(0, keys.length) : undefined;
     const nearBytes = random.pick([random.between(0, 2 * usedBytes + 100), usedBytes]);
     const maxBytes = random.chance(0.7) ? nearBytes : undefined;
-    const keeps = this.#options.keeps?.pick([undefined, 'keys', 'bytes'] as const);
+    const keeps = this.#options.keeps?.pick([false, 'keys', 'bytes'] as const);
     return { type: 'quotaSet', prefix, maxKeys, maxBytes, ...(keeps && { keeps }) };
   }
 
