@@ -36,5 +36,5 @@ export function writeRates(sink: ByteSink, { bytesPerSecond = 0, ratePerSecond }
 export function readRates(reader: ByteReader): Rates {
   const rate = readRate(reader);
   const bytesPerSecond = reader.readCount();
-  return bytesPerSecond === 0 ? rate : { bytesPerSecond, ...rate };
+  return bytesPerSecond === 0 ? rate : { ...rate, bytesPerSecond };
 }

@@ -143,6 +143,7 @@ const backedUp = (replica: MemoryReplica): void => {
 
 /** Lets all requests about the cluster and about tokens succeed. */
 export function arrangeAll(replica: MemoryReplica): void {
+  withUser(replica);
   withToken(replica);
   planned(replica);
   backedUp(replica);

@@ -112,6 +112,7 @@ export class Admin {
     time.after(random.next() * 2 * everyMs, () => {
       if (this.#isStopped) return;
       this.checkReplicas();
+      this.#createMissing();
       if (choices.makes('operation'))
         this.#send(at, this.#operations(kind, client, { rules, changes }));
       this.#think();
@@ -125,6 +126,15 @@ export class Admin {
       if (!this.#isStopped)
         this.#send(at, this.#operations('create', client, { rules: EVERYTHING, changes: [] }));
     });
+  }
+
+  /** The first tokens often meet no leader, or too low a level. Teams meet only if most have one. */
+  #createMissing(): void {
+    const { clients, ghost, teams } = this.#options;
+    const { tokens } = ghost.log.model.access.state;
+    if (teams === undefined || tokens.size >= clients / 3) return;
+    for (let client = 1; client <= clients; client += 1)
+      if (!this.#isUser(client) && !tokens.has(`c${client}`)) this.#create(client);
   }
 
   #isUser(client: number): boolean {

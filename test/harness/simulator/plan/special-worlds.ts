@@ -257,5 +257,14 @@ export function withQuotas(random: Random, plan: Plan): Plan {
 const WITH_TEAMS = 0.5;
 
 export function withTeams(random: Random, plan: Plan): Plan {
-  return plan.tokensEveryMs > 0 && random.chance(WITH_TEAMS) ? { ...plan, hasTeams: true } : plan;
+  if (plan.tokensEveryMs === 0 || !random.chance(WITH_TEAMS)) return plan;
+  // Access control must begin early, and leases must last until another client names them.
+  const ttlsMs = [...plan.ttlsMs, 50 * plan.thinkMs, 100 * plan.thinkMs];
+  return {
+    ...plan,
+    hasTeams: true,
+    withoutAdminToken: 0,
+    leaseClients: 3 * plan.leaseClients,
+    ttlsMs,
+  };
 }
