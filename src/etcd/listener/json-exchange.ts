@@ -131,11 +131,20 @@ export class JsonExchange extends Exchange {
 
   #beginStream(status: number, metadata?: Failure['metadata']): void {
     if (!this.#response.headersSent)
-      this.#response.writeHead(status, { 'content-type': JSON_TYPE, ...this.#headers, ...metadata });
+      this.#response.writeHead(status, {
+        'content-type': JSON_TYPE,
+        ...this.#headers,
+        ...metadata,
+      });
   }
 
   #writeWhole(status: number, body: string, metadata?: Failure['metadata']): void {
-    writeHead(this.#response, status, body, metadata ? { ...this.#headers, ...metadata } : this.#headers);
+    writeHead(
+      this.#response,
+      status,
+      body,
+      metadata ? { ...this.#headers, ...metadata } : this.#headers,
+    );
     this.callerLoad.sentBytes += body.length;
     this.#response.end(body, this.sending(body.length));
   }
