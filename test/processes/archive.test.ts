@@ -141,6 +141,7 @@ test('destinations are watched from their first attempt, until they are retired 
   for (const place of ['dead', 's3://no/keys']) await synod.output('backup', 'retire', place);
   expect(await watched()).toMatchObject([{ name: '每小时' }]);
   await synod.output('health');
+  expect(await synod.output('log')).toContain('recordBackup');
 
   const restored = (await layOutCluster({ replicas: 1 })).replica(1);
   await synod.output('restore', folder, '--config', restored.plan.configFile);

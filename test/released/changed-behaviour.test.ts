@@ -69,6 +69,17 @@
  *   priorities, and `--json` printed no refusal (test/commands/declared-members.test.ts).
  * - A recorded request between replicas was carried out again (test/transport/replay-guard.test.ts).
  *
+ * Results of 0.6.0 for teams and clients:
+ * - A quota with one limit was refused, a 403 named no right, and expired tokens blocked new ones
+ *   (test/http/access/teams.test.ts).
+ * - Any backup cleared the alarm of a dead schedule (test/processes/archive.test.ts).
+ * - A watch with `Prefer: progress` went on after its rights had widened, and one with `initial` kept
+ *   keys that it could no longer read (test/client/changing-access.test.ts).
+ * - `update` wrote a lost registered key without a lease (test/client/registration.test.ts), and a
+ *   typed one rounded large numbers (test/client/json-store.test.ts).
+ * - Replicas of different clusters had the same instance id (test/processes/tracing.test.ts).
+ * - `/v1/log` showed a backup's report as `firstRevision` (test/processes/archive.test.ts).
+ *
  * Results of 0.6.0 in repairs:
  * - `recover` and restores kept records that contradicted each other, and revoked rights
  *   (test/recovery/damaged-records.test.ts). `verify --replay` passed such a state

@@ -30,7 +30,7 @@ const TEXT = texts(
       ['txn', 'All guards are judged first. Then one branch runs, in one revision.'],
       ['compact', 'Discards the history before this revision. It changes no key.'],
       ['firstRevision', 'Takes an empty store to revision 1, as clients of etcd expect.'],
-      ['quotaSet', 'Sets both limits of a quota. The empty prefix is the whole store.'],
+      ['quotaSet', 'Sets one or both limits of a quota. The empty prefix is the whole store.'],
       ['quotaDelete', 'Deletes a quota. Its keys stay.'],
       ['tokenRenew', 'Gives a token a new secret, and restarts its time to live, if it has one.'],
       [
@@ -53,7 +53,7 @@ const TEXT = texts(
       ['txn', '先判断所有条件，再执行其中一个分支，所有修改共用一个修订号。'],
       ['compact', '清理该修订号之前的历史版本，不影响键的当前值。'],
       ['firstRevision', '将空存储的修订号设为 1，以兼容 etcd 客户端。'],
-      ['quotaSet', '设置配额的键数量和数据量上限。前缀为空表示整个存储。'],
+      ['quotaSet', '设置配额的一项或两项上限。前缀为空表示整个存储。'],
       ['quotaDelete', '删除配额，已有的键不受影响。'],
       ['tokenRenew', '为令牌生成新密钥；如果设有有效期，则重新计时。'],
       ['recordBackup', '记录最近一次成功备份的时间，或备份目标的变更。'],

@@ -83,6 +83,10 @@ function withDestination(replica: MemoryReplica): void {
   replica.write(operation, { deadlineMs: 1000 }, () => {});
 }
 
+function withUser(replica: MemoryReplica): void {
+  replica.unapplied.push({ type: 'usersChange', change: { type: 'userAdd', user: 'ann' } });
+}
+
 function withQuota(replica: MemoryReplica): void {
   replica.write({ type: 'quotaSet', prefix: 'shop/' }, { deadlineMs: 1000 }, () => {});
 }
@@ -145,6 +149,7 @@ const backedUp = (replica: MemoryReplica): void => {
 
 /** Lets all requests about the cluster and about tokens succeed. */
 export function arrangeAll(replica: MemoryReplica): void {
+  withUser(replica);
   withToken(replica);
   planned(replica);
   backedUp(replica);
@@ -329,6 +334,8 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   changeToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
   renewToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
   deleteToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
+  listUsers: { 200: { prepare: withUser } },
+  setUserRates: { 200: { prepare: withUser }, 404: {}, 409: TOO_LOW },
   listQuotas: { 200: {} },
   setQuota: { 200: {}, 409: TOO_LOW },
   deleteQuota: { 200: { prepare: withQuota }, 404: {}, 409: TOO_LOW },

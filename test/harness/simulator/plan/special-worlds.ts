@@ -252,3 +252,19 @@ export function withQuotas(random: Random, plan: Plan): Plan {
   if (!random.chance(WITH_QUOTAS)) return plan;
   return { ...plan, quotasEveryMs: plan.thinkMs * random.pick([1, 4, 10]) };
 }
+
+/** The share of the worlds with tokens that have teams. */
+const WITH_TEAMS = 0.5;
+
+export function withTeams(random: Random, plan: Plan): Plan {
+  if (plan.tokensEveryMs === 0 || !random.chance(WITH_TEAMS)) return plan;
+  // Access control must begin early, and leases must last until another client names them.
+  const ttlsMs = [...plan.ttlsMs, 50 * plan.thinkMs, 100 * plan.thinkMs];
+  return {
+    ...plan,
+    hasTeams: true,
+    withoutAdminToken: 0,
+    leaseClients: 3 * plan.leaseClients,
+    ttlsMs,
+  };
+}
