@@ -55,7 +55,9 @@ test.each([
   expect(noticeOfText(told.text)).toEqual(told);
 });
 
-test('a missing right is recognized by its text, as older CLIs do', () => {
+test('a missing right is recognized by its old text, and older CLIs recognize the new one', () => {
+  const old = 'the rules of this token do not allow this request: GET /v1/access/self lists them';
+  expect(noticeOfText(old).code).toBe('right_missing');
   const { text } = notice('right_missing', { right: 'write keys:a' });
   expect(noticeOfText(text).code).toBe('right_missing');
 });
