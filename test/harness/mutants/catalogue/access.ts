@@ -90,7 +90,7 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     plan: { ...CHANGING_RIGHTS, hasExpiringTokens: true },
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'O891',

@@ -72,7 +72,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: '(isComplete(base) || base.bytes > 0) && ageOf',
       },
     ],
-    hints: [284],
+    hints: [256],
   },
   {
     ...COMMON,

@@ -144,7 +144,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'return ballot.round < 0 && context.ballot.round < 0;',
       },
     ],
-    hints: [60],
+    hints: [30],
   },
   {
     id: 'O111',
@@ -188,7 +188,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [9],
+    hints: [228],
   },
   {
     id: 'O114',

@@ -186,7 +186,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: 'inherited.get(role.nextSlot - 1)?.command ?? noop(context, ballot)',
       },
     ],
-    hints: [7],
+    hints: [21],
   },
   {
     id: 'O129',

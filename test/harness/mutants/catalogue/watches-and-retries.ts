@@ -177,7 +177,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'return !isOfView || recordKey.length > 0;',
       },
     ],
-    hints: [7],
+    hints: [20],
   },
   {
     id: 'O103',
@@ -220,7 +220,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: ' || next > keepAbove + 2 ** 50)) break;',
       },
     ],
-    hints: [52],
+    hints: [100],
   },
   {
     id: 'O106',
