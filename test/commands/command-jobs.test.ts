@@ -90,8 +90,13 @@ test('commands continue with a token that is renewed first, and then written to 
   writeFileSync(file, '');
   await watch.printed('is empty; still using the previous credentials');
   writeFileSync(file, renewed);
-  const { revision } = JSON.parse(await admin.output('put', 'a', 'after', '--json'));
-  await Promise.all([watch.printed('after'), backup.printed(`revision ${revision}`)]);
+  await admin.output('put', 'a', 'after');
+  await watch.printed('after');
+  // The election's renewals add revisions, so a backup need not have exactly that of the put.
+  const isSaved = async () =>
+    (await admin.output('get', 'a', '--from', path.join(folder, 'backups'))) === 'after' ||
+    undefined;
+  await waitFor(isSaved, { what: 'backup with the new value', limitMs: 30_000 });
   for (const command of [elect, events]) command.signal('SIGTERM');
   expect(await elect.ended).toMatchObject({
     status: 0,
