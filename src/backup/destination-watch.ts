@@ -3,6 +3,8 @@
  * the alarm for one that never works. A restore or an upgrade can come at any time, so it asks again.
  */
 import type { Client } from '../client/client.ts';
+import type { CallOptions } from '../client/requests.ts';
+import type { ClusterStatus } from '../client/routes/cluster.ts';
 import { BACKUP_DESTINATIONS } from '../paxos/cluster-level.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { isLasting } from './archive-loop.ts';
@@ -10,9 +12,13 @@ import { BackupError } from './backup-error.ts';
 import type { Machine } from './machine.ts';
 import type { Reporter } from './reporter.ts';
 
+interface Watched extends Pick<ClusterStatus, 'clusterId' | 'level'> {
+  readonly backupDestinations?: readonly { readonly name: string }[];
+}
+
 export interface WatchOptions {
   readonly client: {
-    readonly cluster: Pick<Client['cluster'], 'status'>;
+    readonly cluster: { status(call: CallOptions): Promise<Watched> };
     readonly maintenance: Pick<Client['maintenance'], 'expectBackups'>;
   };
   readonly name: string;
@@ -35,12 +41,9 @@ export async function whileWatched(
 ): Promise<void> {
   const watch = new DestinationWatch(options);
   const ended = new AbortController();
-  const announcing = watch.keepAnnouncing(ended.signal);
+  void watch.keepAnnouncing(ended.signal);
   try {
-    await work().finally(() => {
-      ended.abort();
-      return announcing;
-    });
+    await work().finally(() => ended.abort());
   } catch (error) {
     const isForeign = error instanceof BackupError && error.problem === 'other-cluster';
     if (!isForeign && (await watch.announce())) {
@@ -76,9 +79,10 @@ class DestinationWatch {
     const { client, everyMs, isArchive, name, reporter } = this.#options;
     const call = { timeoutMs: CALL_MS, signal };
     try {
-      const { backupDestinations = [], clusterId, level = 1 } = await client.cluster.status(call);
+      const { backupDestinations = [], clusterId, level } = await client.cluster.status(call);
       this.#clusterId ??= clusterId;
-      if (level < BACKUP_DESTINATIONS || (isArchive && clusterId !== this.#clusterId)) return false;
+      const canWatch = level >= BACKUP_DESTINATIONS;
+      if (!canWatch || (isArchive && clusterId !== this.#clusterId)) return false;
       if (!this.#hasAnnounced || !backupDestinations.some((one) => one.name === name))
         await client.maintenance.expectBackups(name, { everyMs, ...call });
       this.#hasAnnounced = true;

@@ -2,7 +2,6 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { BackupError } from '../../src/backup/backup-error.ts';
 import { destinationName } from '../../src/backup/destination-name.ts';
 import { whileWatched } from '../../src/backup/destination-watch.ts';
-import type { ClusterStatus } from '../../src/client/routes/cluster.ts';
 import { destinationProblem } from '../../src/kv/last-backup.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -18,7 +17,7 @@ const sleep = (ms: number, signal?: AbortSignal) =>
 function start(isArchive: boolean, work: () => Promise<void>, level = 7) {
   const cluster = { clusterId: 'first', level, backupDestinations: [] as { name: string }[] };
   const client = {
-    cluster: { status: async () => cluster as unknown as ClusterStatus },
+    cluster: { status: async () => cluster },
     maintenance: {
       expectBackups: async (name: string) => ({
         revision: cluster.backupDestinations.push({ name }),

@@ -46,6 +46,12 @@ function directory(more: Partial<Written> = {}): Promise<string> {
   return writeDirectory(join(folder(), 'data'), { ...FOUR, ...more });
 }
 
+/** Replica 2, with another command in slot 3, from a higher ballot. */
+function forked(more: Partial<Written>): Promise<string> {
+  const batches = FOUR.batches.with(2, [accepted(3, put('k', 'B'), 2)]);
+  return directory({ id: 2, batches, ...more });
+}
+
 async function verdictsOf(...roots: readonly string[]): Promise<readonly string[]> {
   const { verdicts } = planRecovery(await readAll(roots), { pastLost: false });
   return verdicts.map(({ from, upTo, verdict, reason }) => [from, upTo, verdict, reason].join(' '));
@@ -99,19 +105,12 @@ describe('directories that do not belong together', () => {
     await expect(readAll([await directory(), copy])).rejects.toThrow('Name only one');
   });
 
-  const forked = (round: number, more: Partial<Written>) =>
-    directory({
-      id: 2,
-      batches: FOUR.batches.with(2, [accepted(3, put('k', 'B'), round)]),
-      ...more,
-    });
-
   test.each([
     ['both have applied the slot', { appliedUpTo: 3 }],
     ['one has no state', { appliedUpTo: 0 }],
     ['one has only voted, in a higher ballot', { chosenUpTo: 2 }],
   ])('are refused if their histories differ, and %s', async (_, more) => {
-    const roots = [await directory({ appliedUpTo: 3 }), await forked(2, more)];
+    const roots = [await directory({ appliedUpTo: 3 }), await forked(more)];
     await expect(verdictsOf(...roots)).rejects.toThrow(`${roots.join(' and ')} differ at slot 3`);
   });
 
@@ -119,13 +118,13 @@ describe('directories that do not belong together', () => {
     const genesis = { ...genesisOf(IDS), level: 6 };
     const snapshot = await directory({ genesis, appliedUpTo: 3 });
     rmSync(join(snapshot, 'log'), { recursive: true });
-    const other = await forked(2, { genesis, appliedUpTo: slot });
+    const other = await forked({ genesis, appliedUpTo: slot });
     await expect(verdictsOf(snapshot, other)).rejects.toThrow('different histories');
   });
 
   test('are not those that differ in a vote which a higher ballot has overruled', async () => {
     const overruled = await directory({ chosenUpTo: 2 });
-    expect(await verdictsOf(overruled, await forked(2, {}))).toContain('3 3 certain known');
+    expect(await verdictsOf(overruled, await forked({}))).toContain('3 3 certain known');
   });
 
   test('are refused if one is missing, cannot be identified, or has a newer format', async () => {

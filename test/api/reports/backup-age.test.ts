@@ -46,7 +46,7 @@ function destinations(version?: string) {
     const age = new BackupAge(world.host(1));
     void age.status;
     world.runMs(100);
-    const [[, metric = 0] = []] = age.metrics['synod_backup_overdue']?.read() ?? [];
+    const metric = age.metrics['synod_backup_overdue']?.read()[0]?.[1] ?? 0;
     expect(metric).toBe(Math.sign(age.warnings.length));
     return age.warnings.map(({ code, values }) => [code, values['destination']]);
   };
