@@ -318,6 +318,10 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'GET /v1/snapshot': [{ target: '/v1/snapshot', allows: ['writeCluster'] }],
   'GET /v1/backup/log': [{ target: '/v1/backup/log', allows: ['writeCluster'] }],
   'POST /v1/backup/done': change('/v1/backup/done', '{}'),
+  'PUT /v1/backup/destinations': change('/v1/backup/destinations?name=tape', '{"everyMs":1000}'),
+  'DELETE /v1/backup/destinations': [
+    { target: '/v1/backup/destinations?name=tape', allows: ['writeCluster'] },
+  ],
   'GET /v1/log': [{ target: '/v1/log', allows: CLUSTER }],
   'GET /v1/log/{slot}': [{ target: '/v1/log/1', allows: CLUSTER }],
   'GET /v1/cluster/reports': [{ target: '/v1/cluster/reports', allows: CLUSTER }],
