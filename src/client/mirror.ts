@@ -215,7 +215,8 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     if (signal?.aborted === true) throw aborted('the call was aborted', signal.reason);
     if (this.#life.signal.aborted) throw aborted('the mirror was closed');
     const detail = `the mirror did not reach revision ${revision} in time: it is at ${this.#revision}`;
-    throw behind(detail, this.error);
+    const [invalid] = this.#invalid.values();
+    throw behind(invalid ? `${detail}, because ${invalid.message}` : detail, this.error);
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The value that a registration keeps under its key, and the calls of `set` that wait for it. */
 import { bytesOf, toBase64 } from './bytes.ts';
 import { pause } from './cutoff.ts';
-import { Aborted, SynodError, UnknownOutcome } from './errors.ts';
+import { Aborted, NotAllowed, SynodError, UnknownOutcome } from './errors.ts';
 import type { Item } from './item.ts';
 
 export interface Content {
@@ -14,6 +14,8 @@ export interface Content {
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export class RegisteredValue {
+  /** Why the last attempt to write it failed, if that may pass. */
+  obstacle: Error | undefined;
   #latest: Content;
   /** What the store last accepted, and at which revision. */
   #stored: Content;
@@ -61,9 +63,16 @@ export class RegisteredValue {
         cause: ended.reason,
       });
     }
-    const detail =
-      'no replica confirmed the value in time; the registration keeps trying to write it';
-    throw new UnknownOutcome({ code: 'no_answer', detail, outcome: 'unknown', retryable: true });
+    const cause = this.obstacle;
+    const why = cause === undefined ? '' : ` (${cause.message})`;
+    const detail = `the value was not confirmed in time${why}; the registration keeps trying to write it`;
+    throw new UnknownOutcome({
+      code: 'no_answer',
+      detail,
+      outcome: 'unknown',
+      retryable: true,
+      cause,
+    });
   }
 
   /**
@@ -78,6 +87,7 @@ export class RegisteredValue {
   }
 
   written(content: Content, revision: number): void {
+    this.obstacle = undefined;
     this.#stored = content;
     this.#revision = revision;
     this.#settle(content, true);
@@ -87,7 +97,10 @@ export class RegisteredValue {
   refused(content: Content, error: Error): void {
     const isTooLarge =
       error instanceof SynodError && (error.status === 413 || error.code === 'quota_exceeded');
-    if (isTooLarge && content === this.#latest) this.#latest = this.#stored;
+    // A caller that has timed out was promised further attempts. One that still waits hears a refusal.
+    const isDenied =
+      error instanceof NotAllowed && [...this.#waiters.values()].includes(content.serial);
+    if ((isTooLarge || isDenied) && content === this.#latest) this.#latest = this.#stored;
     this.#settle(content, error);
   }
 

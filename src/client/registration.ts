@@ -267,7 +267,8 @@ export class Registration<Value = unknown> implements AsyncDisposable {
     } catch (error) {
       const isPassing =
         error instanceof LeaseLost || (error instanceof SynodError && error.retryable);
-      if (!isPassing) this.#value.refused(content, asError(error));
+      if (isPassing) this.#value.obstacle = asError(error);
+      else this.#value.refused(content, asError(error));
       throw error;
     }
   }

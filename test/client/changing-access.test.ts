@@ -89,3 +89,29 @@ test('a wait for a lock outlasts the overlap of its secret', async () => {
   expect(await waiting).toMatchObject({ fence: { name: 'a' } });
   expect(sent.at(-1)).toBe(`/v1/locks/a ${file.token}`);
 });
+
+const MAY_REGISTER = [
+  { allow: 'write', keys: '' },
+  { allow: 'write', ownLeases: true },
+] as const;
+
+test('a `set` that was refused for its rights is not written later', async () => {
+  const { admin, store } = await start('');
+  await admin.auth.tokenUpdate('app', { rules: MAY_REGISTER });
+  const me = await store.register('me', 'first', { ttlMs: 600_000 });
+  await admin.auth.tokenUpdate('app', { rules: rulesFor('') });
+  await expect(me.set('refused')).rejects.toMatchObject({ status: 403, outcome: 'not_applied' });
+  await admin.auth.tokenUpdate('app', { rules: MAY_REGISTER });
+  await admin.delete('me');
+  await eventually(async () => (await admin.get('me')) !== undefined);
+  expect((await admin.get('me'))?.text).toBe('first');
+});
+
+test('a `set` that runs out of time says what holds it up', async () => {
+  const { admin, store } = await start('');
+  await admin.auth.tokenUpdate('app', { rules: MAY_REGISTER, bytesPerSecond: 1 });
+  const me = await store.register('me', 'x'.repeat(1000), { ttlMs: 600_000 });
+  const failure = () => me.set('slow', { timeoutMs: 100 }).catch(String);
+  await eventually(async () => String(await failure()).includes('may write 1 bytes a second'));
+  expect((await admin.get('me'))?.text).toHaveLength(1000);
+});

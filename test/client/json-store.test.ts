@@ -153,6 +153,7 @@ test('with `keepLastValid`, a typo holds back its whole transaction, and says so
   });
   await eventually(() => !mirror.isCurrent);
   expect([mirror.values(), mirror.revision]).toEqual([[{ port: 1 }], 1]);
+  await expect(mirror.waitFor(2, { timeoutMs: 1 })).rejects.toThrow(mirror.error?.message);
   await expect(ports.mirror('', { keepLastValid: true })).rejects.toThrow(InvalidValue);
   await mirror.waitFor((await ports.put('a', { port: '2' })).revision);
   expect([mirror.size, told]).toEqual([2, ['a', 'InvalidValue', 2, true]]);

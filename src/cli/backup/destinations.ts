@@ -45,5 +45,8 @@ export async function retire({ args: [given = ''], session }: Call<object>): Pro
     ({ maintenance }, { signal }) => maintenance.retireDestination(name, { signal }),
   );
   if (session.isJson) session.out.json({ name, ...result });
-  else session.out.line(`retired ${name}; its files stay`);
+  else
+    session.out.line(
+      `retired ${name}. Its files stay, and a schedule that still runs adds it again`,
+    );
 }
