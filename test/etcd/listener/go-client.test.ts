@@ -179,7 +179,8 @@ describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again
     const last = open(port, name, AS_APP);
     await port.untilMetric('streams', 1);
     await port.write({ type: 'tokenDelete', name: 'app' });
-    expect(await last.ended()).toEqual(FAILURES.invalidToken);
+    const { code, text } = FAILURES.invalidToken;
+    expect(await last.ended()).toEqual({ code, text });
     expect(port.reached).toContain('ratePerSecond');
   });
 
