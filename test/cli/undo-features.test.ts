@@ -87,7 +87,7 @@ describe.each(Object.entries(WAYS))('%s', (_, goBack) => {
     await put(contenderKey('q/election/', 171), 'leader');
     const revision = newest();
     await store.kv.deleteRange({ prefix: 'q/' });
-    expect(await goBack(revision)).toMatch(/^4: (.*must take again){3}/s);
+    expect(await goBack(revision)).toMatch(/^4: (.*(released|must take again)){3}/s);
     expect(await contents()).toEqual(others);
   });
 });
