@@ -223,6 +223,7 @@ export class Requests {
       return isPending(asked) ? inTime(asked, { endings, outcome, untilMs }) : asked;
     };
     let refusals = 0;
+    let earlier: Failed | undefined;
     for (let tries = 1; ; tries += 1) {
       const asked = currentToken();
       const text = isPending(asked) ? await asked : asked;
@@ -254,8 +255,12 @@ export class Requests {
       const mayRetry = isRetryable || failed.outcome === 'not_applied';
       const isHopeless = wasEverywhere && HOPELESS.has(failed.code);
       if (!mayRetry || isHopeless || performance.now() + waitMs >= untilMs) {
-        throw errorOf({ ...failed, outcome });
+        // An attempt that had only a moment left says nothing about the cause.
+        const wasCutShort = failed.code === 'no_answer' && limitMs < FIRST_PAUSE_MS;
+        const cause = wasCutShort && earlier?.outcome === outcome ? earlier : failed;
+        throw errorOf({ ...cause, outcome });
       }
+      earlier = failed;
       if (waitMs > 0) await pause(waitMs, ...endings);
     }
   }
