@@ -138,6 +138,7 @@ test('destinations are watched from their first attempt, until they are retired 
     status: 1,
     stderr: expect.stringContaining('synod backup retire dead'),
   });
+  expect(await synod.run(['backup', 'retire', ''])).toMatchObject({ status: 2 });
   for (const place of ['dead', 's3://no/keys']) await synod.output('backup', 'retire', place);
   expect(await watched()).toMatchObject([{ name: '每小时' }]);
   await synod.output('health');

@@ -24,6 +24,8 @@ export function watched(
 }
 
 export async function retire({ args: [given = ''], session }: Call<object>): Promise<void> {
+  // An unset shell variable must not come to mean the current folder.
+  if (given === '') throw new UsageError('name the destination: synod backup retire DEST');
   const { backupDestinations = [] } = session.isCurl
     ? { backupDestinations: [{ name: given }] }
     : await session.read(({ cluster }, call) => cluster.status({ linearizable: true, ...call }));
