@@ -124,6 +124,12 @@ describe('a refused request learns nothing', () => {
       ]);
       expect(responses[0]).toBe(responses[1]);
       const [, right = '\0'] = /"right":"(.+?)"/.exec(responses[0]) ?? [];
+      // The right may repeat a key or a lock of the request, but name no other.
+      const named = /^\w+ (?:keys|locks)[: ](.*)/.exec(right)?.[1] ?? '';
+      const isAsked = (name: string): boolean =>
+        decodeURIComponent(bytes).includes(name) ||
+        bytes.includes(Buffer.from(name).toString('base64url'));
+      expect(named.split('..').filter((name) => !isAsked(name))).toEqual([]);
       told.add(responses[0].replace(/\ncontent-length: \d+/, '').replaceAll(right, 'RIGHT'));
     }
     // Apart from the right that each 403 names, one response for each status, with and without a body.
