@@ -337,7 +337,13 @@ const anyAccessOperation: fc.Arbitrary<AccessOperation> = fc.oneof(
   fc.record({ type: fc.constant('accessBegin' as const) }),
   fc.record({ type: fc.constant('accessSwitch' as const), isOn: fc.boolean() }),
   fc.record(
-    { type: fc.constant('tokenCreate' as const), ...grant, hash: anyTokenHash, ttlMs: anyTokenMs },
+    {
+      type: fc.constant('tokenCreate' as const),
+      ...grant,
+      hash: anyTokenHash,
+      ttlMs: anyTokenMs,
+      isDeclared: fc.constant(true as const),
+    },
     { requiredKeys: ['type', 'name', 'rules', 'hash'] },
   ),
   fc.record(

@@ -47,10 +47,14 @@ export interface Token extends Permissions {
 export interface NewToken extends Token {
   /** The token expires after this time, such as `720h`. By default, it never does. */
   readonly ttl?: string | undefined;
+  /** Declares the token with this secret: `synod_NAME_`, and 32 random bytes in base64url. */
+  readonly declaredSecret?: string | undefined;
 }
 
 export interface ListedToken extends Token {
   readonly createdRevision: number;
+  /** The token was created with `declaredSecret`, as by the Helm chart. */
+  readonly declared?: true;
   /** How long the token lasts after each renewal. Absent if it never expires. */
   readonly ttl?: string;
   readonly remaining?: string;
@@ -203,7 +207,7 @@ export const AUTH = {
   enable: route([CHANGE], (options?: AuthOptions) => turn(true, options)),
   disable: route([CHANGE], (options?: AuthOptions) => turn(false, options)),
   tokenAdd: route(
-    [fields({ name: TEXT, ...RULES }, { ...RATE, ttl: DURATION }), CHANGE],
+    [fields({ name: TEXT, ...RULES }, { ...RATE, ttl: DURATION, declaredSecret: TEXT }), CHANGE],
     (token: NewToken, options?: AuthOptions) =>
       returning<IssuedToken>('token', { ...traced('POST', TOKENS, options), ...jsonBody(token) }),
   ),

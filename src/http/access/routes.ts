@@ -1,13 +1,13 @@
 /**
  * `/v1/access`: turns access control on or off, and manages tokens and the rates of users. A
- * token's secret is generated here and shown once; the cluster stores only its hash.
+ * token's secret is generated here, unless it is declared. The cluster stores only its hash.
  *
  * Repeating a change does no harm, so none of these requests takes an `Idempotency-Key`. If the
  * response to creating a token is lost, the name stays taken: renew the token to get a new secret.
  */
-import { randomBytes } from 'node:crypto';
 import type { FastifyInstance } from 'fastify';
 import { hashOfToken } from '../../api/access/access-control.ts';
+import { drawTokenText, isTokenText } from '../../api/access/token-text.ts';
 import { anyRules } from '../../api/caller.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
@@ -95,7 +95,6 @@ const TOKEN_IN_PATH: PathParameter = {
   schema: { type: 'string', pattern: '^[a-z0-9-]{1,64}$' },
 };
 
-const SECRET_BYTES = 32;
 const RULES = '"rules":[{"allow":"write","keys":"web/"},{"allow":"read","cluster":true}]';
 
 /** Spec fields shared by all routes that change access control. */
@@ -179,7 +178,8 @@ const CREATE_TOKEN = {
   summary: 'Create a token',
   description:
     "The token's secret is returned only in this response. If there is no room, the token that " +
-    'expired first is removed.',
+    'expired first is removed. A declared token can be declared again, with the same or other fields; ' +
+    'the name of any other token is refused.',
   body: { type: 'json', schema: createTokenSchema, limit: 'jsonBytes' },
   responses: {
     201: {
@@ -321,7 +321,8 @@ function* jsonTokens(
   yield '"tokens":[';
   for (const token of tokens.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     if (bytes >= maxBytes) return yield `],"next":"${cursorAt(token.name)}"`;
-    const json = `{"name":"${token.name}",${jsonGrant(token)},"createdRevision":${token.createdRevision}${jsonExpiry(replica, token)}}`;
+    const declared = token.isDeclared ? ',"declared":true' : '';
+    const json = `{"name":"${token.name}",${jsonGrant(token)}${declared},"createdRevision":${token.createdRevision}${jsonExpiry(replica, token)}}`;
     yield bytes === 0 ? json : `,${json}`;
     bytes += json.length;
   }
@@ -354,16 +355,22 @@ function serveSwitch(exchange: HttpExchange): void {
 function serveCreateToken(exchange: HttpExchange): void {
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
-  readJson(exchange, CREATE_TOKEN.body.schema, ({ name, rules: given, ttl, ...rates }) => {
+  readJson(exchange, CREATE_TOKEN.body.schema, (body) => {
+    const { declaredSecret, name, rules: given, ttl, ...rates } = body;
     const rules = rulesOf(given);
-    const { hash, text } = drawToken(name);
+    const text = declaredSecret ?? drawTokenText(name);
+    if (!isTokenText(name, text))
+      throw invalidJson(
+        `\`declaredSecret\` must be synod_${name}_ and 32 random bytes in base64url, without padding`,
+      );
     const operation = {
       type: 'tokenCreate',
       name,
       rules,
       ...rates,
-      hash,
+      hash: hashOfToken(text),
       ttlMs: ttl,
+      ...(declaredSecret !== undefined && { isDeclared: true as const }),
     } as const;
     write(exchange, operation, options, ({ revision }) => {
       exchange.respondJson(201, revision, jsonIssued(name, text, revision));
@@ -391,7 +398,8 @@ function serveRenewToken(exchange: HttpExchange): void {
   const times = parseRenewal(query);
   if (redirectsToLeader(exchange)) return;
   expectNoBody(exchange);
-  const { hash, text } = drawToken(name);
+  const text = drawTokenText(name);
+  const hash = hashOfToken(text);
   write(exchange, { type: 'tokenRenew', name, hash, ...times }, options, ({ revision }) => {
     exchange.respondJson(200, revision, jsonIssued(name, text, revision));
   });
@@ -474,11 +482,6 @@ function parseTokenName(exchange: HttpExchange): string {
     'the name of a token has 1 to 64 lower-case letters, digits and hyphens, and is not "admin", ' +
     `unlike ${quoteBytes(rest)}`;
   throw new Problem('invalid_parameter', detail, { extra: { parameter: 'name' } });
-}
-
-function drawToken(name: string): { readonly text: string; readonly hash: string } {
-  const text = `synod_${name}_${randomBytes(SECRET_BYTES).toString('base64url')}`;
-  return { text, hash: hashOfToken(text) };
 }
 
 function rulesOf(given: readonly RuleJson[]): Rules {

@@ -103,6 +103,12 @@ export const createTokenSchema = closedObject({
   rules,
   ...RATES,
   ttl: ttlMs.optional().describe('the token expires after this time; never if absent'),
+  declaredSecret: z
+    .string()
+    .optional()
+    .describe(
+      'declares the token with this secret: `synod_NAME_`, and 32 random bytes in base64url. Needs cluster level 7',
+    ),
 })
   .describe('The token to create.')
   .register(COMPONENTS, { id: 'CreateToken' });
@@ -130,6 +136,10 @@ export const accessSchema = z
       z.object({
         ...tokenShape,
         createdRevision: revision.describe('the revision that created the token'),
+        declared: z
+          .literal(true)
+          .optional()
+          .describe('the token was created with `declaredSecret`'),
         ttl: durationText.optional().describe('how long the token lasts after each renewal'),
         remaining,
         expired: z.literal(true).optional().describe('the token is refused until it is renewed'),

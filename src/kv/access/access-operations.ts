@@ -13,6 +13,7 @@
  */
 import type { Rates } from './rates.ts';
 import type { Rules } from './rules.ts';
+import type { TokenExtras } from './token-extras.ts';
 import type { UsersChange } from './users.ts';
 
 /** The sender of a command, as authenticated by the replica that received it. */
@@ -41,7 +42,8 @@ interface Grant extends Rates {
   readonly rules: Rules;
 }
 
-export interface TokenCreate extends Grant {
+/** A declared token replaces a declared one of its name, and keeps that one's leases. */
+export interface TokenCreate extends Grant, TokenExtras {
   readonly type: 'tokenCreate';
   readonly hash: string;
   /** Absent if the token never expires. */

@@ -15,14 +15,14 @@ import { systemKey } from '../system-records.ts';
 import { readRules, writeRules } from './access-codec.ts';
 import { readRate, writeRate } from './rates.ts';
 import type { Token } from './rules.ts';
-import { hasExtras, readExtras, writeExtras } from './token-extras.ts';
+import { hasExtras, readExtras, type TokenExtras, writeExtras } from './token-extras.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import type { Expiry, Secret, Secrets } from './token-secrets.ts';
 import { readUsers, usersAfter } from './user-records.ts';
 import type { Users } from './users.ts';
 
 /** A token in the replicated state. */
-export interface IssuedToken extends Token, Secrets {
+export interface IssuedToken extends Token, Secrets, TokenExtras {
   /** Identifies the token: a renewal keeps it, and a later token of the same name has another. */
   readonly createdRevision: number;
 }

@@ -75,7 +75,7 @@ function change(
   const key = tokenKey(operation.name);
   const item = view.item(key);
   if (operation.type === 'tokenCreate') {
-    if (item !== undefined) return 'tokenExists';
+    if (item !== undefined) return declareAgain(item.value, operation, next, timeMs);
     const isFull = names.length >= MAX_TOKENS;
     const evicted = isFull && tokens !== undefined ? longestExpired(tokens, timeMs) : undefined;
     if (isFull && evicted === undefined) return 'tooManyTokens';
@@ -105,6 +105,22 @@ function change(
     default:
       return unreachable(operation);
   }
+}
+
+function declareAgain(
+  stored: Uint8Array,
+  operation: TokenCreate,
+  next: number,
+  timeMs: number,
+): Values | 'tokenExists' {
+  const { hash, isDeclared, issuedRevision } = decodeToken(stored);
+  if (!isDeclared || !operation.isDeclared) return 'tokenExists';
+  // Writes that are under way stay valid as long as their secret does.
+  const value = encodeToken(
+    issued(operation, hash === operation.hash ? issuedRevision : next, timeMs),
+  );
+  const isSame = value.length === stored.length && value.every((byte, at) => byte === stored[at]);
+  return isSame ? NOTHING : [[tokenKey(operation.name), value]];
 }
 
 function issued(operation: TokenCreate, issuedRevision: number, timeMs: number) {

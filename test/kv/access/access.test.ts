@@ -114,6 +114,50 @@ describe('access control', () => {
   });
 });
 
+describe('a declared token', () => {
+  const declared = {
+    type: 'tokenCreate',
+    name: 'web',
+    rules: WEB,
+    hash: HASH,
+    isDeclared: true,
+  } as const;
+
+  it('changes only as far as its declaration does', () => {
+    const store = new GuardedStore();
+    store.change(declared);
+    const sender = store.senderOf('web');
+    expect(store.change(declared)).toEqual({ type: 'accessChanged', revision: 1 });
+    store.change({ ...declared, rules: [write('shop/')] });
+    expect([put('web/a'), put('shop/a')].map((one) => store.forbids(one, sender))).toEqual([
+      true,
+      false,
+    ]);
+    store.change({ ...declared, hash: OTHER_HASH });
+    expect(store.forbids(put('web/a'), sender)).toBe(true);
+    expect(store.access.tokens.get('web')).toMatchObject({ createdRevision: 1, hash: OTHER_HASH });
+  });
+
+  it('keeps its mark through a change and a renewal by hand', () => {
+    const store = new GuardedStore();
+    store.change(declared);
+    store.change({ type: 'tokenChange', name: 'web', rules: [] });
+    store.change({ type: 'tokenRenew', name: 'web', hash: OTHER_HASH });
+    expect(store.access.tokens.get('web')?.isDeclared).toBe(true);
+  });
+
+  it('neither takes the name of another token, nor gives up its own', () => {
+    const store = new GuardedStore();
+    store.create('own');
+    store.change({ ...declared, hash: OTHER_HASH });
+    const exists = { type: 'tokenExists', revision: 2 };
+    expect([store.change({ ...declared, name: 'own' }), store.create('web')]).toEqual([
+      exists,
+      exists,
+    ]);
+  });
+});
+
 describe('a token', () => {
   it('has a name of its own, and its hash, rules and rate are kept', () => {
     const store = new GuardedStore();

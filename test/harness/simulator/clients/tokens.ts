@@ -29,7 +29,7 @@ export interface AdminOptions {
   readonly random: Random;
   /** Draws TTLs and overlaps. Absent if tokens never expire. */
   readonly expiries: Random | undefined;
-  /** Draws `ownLeases` and rates, which need level 7. Absent if nobody gets them. */
+  /** Draws `ownLeases`, rates and declarations, which need level 7. Absent if there are none. */
   readonly teams: Random | undefined;
   readonly time: VirtualTime;
   readonly choices: Choices;
@@ -85,6 +85,7 @@ const KINDS = [
 
 export class Admin {
   readonly #options: AdminOptions;
+  readonly #declared = new Map<number, string>();
   #isOff = false;
   #isStopped = false;
 
@@ -167,6 +168,14 @@ export class Admin {
     const name = `c${client}`;
     switch (kind) {
       case 'create':
+        if (this.#options.teams?.chance(0.4))
+          return {
+            type: 'tokenCreate',
+            name,
+            ...grant,
+            hash: this.#declaredHash(client),
+            isDeclared: true,
+          };
         return {
           type: 'tokenCreate',
           name,
@@ -190,6 +199,15 @@ export class Admin {
         this.#isOff = !this.#isOff;
         return { type: 'accessSwitch', isOn: !this.#isOff };
     }
+  }
+
+  /** Mostly the secret of the last declaration, as when the same values are applied again. */
+  #declaredHash(client: number): string {
+    const { teams, wallets } = this.#options;
+    const hash =
+      (teams?.chance(0.7) ? this.#declared.get(client) : undefined) ?? wallets.issue(client);
+    this.#declared.set(client, hash);
+    return hash;
   }
 
   #grant(rules: Rules): { readonly rules: Rules } {

@@ -3,6 +3,7 @@
  * without any code of the product. It knows the rules that simulated tokens have: keys, locks,
  * leases and the cluster.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { AccessAnswer } from '../../../../../src/kv/answer.ts';
 import type { AccessOperation } from '../../../../../src/kv/access/access-operations.ts';
 import type { Rules } from '../../../../../src/kv/access/rules.ts';
@@ -21,6 +22,8 @@ interface ModelToken {
   /** When each text stops working, by the revision in which it was issued. Oldest first. */
   readonly ends: ReadonlyMap<number | undefined, number>;
   readonly rules: Rules;
+  readonly rates: string;
+  readonly isDeclared: boolean;
 }
 
 /** Never changes: each operation makes a new one. */
@@ -34,6 +37,14 @@ interface AccessOutcome {
     | { readonly type: AccessAnswer['type'] }
     | { readonly type: 'usersRefused'; readonly reason: UsersRefusal };
   readonly hasChanged: boolean;
+}
+
+function grantOf({
+  bytesPerSecond,
+  ratePerSecond,
+  rules,
+}: Extract<AccessOperation, { rules: Rules }>) {
+  return { rules, rates: `${ratePerSecond} ${bytesPerSecond}` };
 }
 
 export class AccessModel {
@@ -75,19 +86,22 @@ export class AccessModel {
     const { name } = operation;
     const token = tokens.get(name);
     if (operation.type === 'tokenCreate') {
-      if (token !== undefined) return 'tokenExists';
-      const { hash, rules, ttlMs = Infinity } = operation;
-      this.#put(name, {
-        identity: Symbol(name),
+      const { hash, isDeclared = false, ttlMs = Infinity } = operation;
+      if (token !== undefined && !(isDeclared && token.isDeclared)) return 'tokenExists';
+      const issued = token?.hash === hash ? [...token.ends.keys()].at(-1) : next;
+      const created = {
+        identity: token?.identity ?? Symbol(name),
         hash,
-        rules,
+        isDeclared,
+        ...grantOf(operation),
         ttlMs,
-        ends: new Map([[next, timeMs + ttlMs]]),
-      });
+        ends: new Map([[issued, timeMs + ttlMs]]),
+      };
+      if (!isDeepStrictEqual(created, token)) this.#put(name, created);
       return 'accessChanged';
     }
     if (token === undefined) return 'tokenAbsent';
-    if (operation.type === 'tokenChange') this.#put(name, { ...token, rules: operation.rules });
+    if (operation.type === 'tokenChange') this.#put(name, { ...token, ...grantOf(operation) });
     else if (operation.type === 'tokenRenew') {
       const { hash, overlapMs = 0, ttlMs = token.ttlMs } = operation;
       const working = [...token.ends].filter(([, endMs]) => endMs > timeMs).slice(-4);
