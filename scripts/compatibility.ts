@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Argument } from 'commander';
+import { Argument, Option } from 'commander';
 import { wholeNumber } from '../src/process/command-line/option-values.ts';
 import {
   parseCommandLine,
@@ -15,7 +15,7 @@ import { ETCD_TOOLS } from '../test/harness/compatibility/etcd-tools.ts';
 import { ETCDCTL } from '../test/harness/compatibility/etcdctl.ts';
 import { ANSWERS } from '../test/harness/compatibility/answers/answers.ts';
 import { KUBERNETES } from '../test/harness/compatibility/kubernetes/control-plane.ts';
-import { PODS } from '../test/harness/compatibility/kubernetes/pods.ts';
+import { PODS, STORIES } from '../test/harness/compatibility/kubernetes/pods.ts';
 import { STORAGE_TESTS } from '../test/harness/compatibility/kubernetes/storage-tests.ts';
 import { MOVE } from '../test/harness/compatibility/move.ts';
 import { NGHTTP } from '../test/harness/compatibility/nghttp.ts';
@@ -86,7 +86,11 @@ const command = scriptCommand(
   .addArgument(new Argument('[part...]').choices(NAMES))
   .option('--seed <N>', 'of the random requests', wholeNumber(), 1)
   .option('--requests <N>', 'how many random requests', wholeNumber(), 2000)
-  .option('--image <file>', 'for the part pods: what "docker save" wrote of the image');
+  .option('--image <file>', 'for the part pods: what "docker save" wrote of the image')
+  .option('--released-image <file>', 'the same of the last release')
+  .addOption(
+    new Option('--story <name>', 'run only this one of pods').choices(Object.keys(STORIES)),
+  );
 
 async function runPart(name: (typeof NAMES)[number], options: SandboxOptions): Promise<void> {
   const { checks } = options;
@@ -110,7 +114,7 @@ async function run(): Promise<number> {
   const asked = command.args;
   for (const [part, names] of [
     ['answers', ['seed', 'requests']],
-    ['pods', ['image']],
+    ['pods', ['image', 'releasedImage', 'story']],
   ] as const) {
     if (asked.length === 0 || asked.includes(part)) continue;
     command.refuseUnused((name) => names.some((one) => one === name), `without the part ${part}`);

@@ -1,8 +1,17 @@
-# docs/guide/containers.md has the commands. NAME is the name of the release, followed by "-synod"
-# unless it contains that word. It has at most 47 characters.
+# docs/guide/containers.md has the commands.
 
-# Required: the image that you have built, such as registry.example/synod:0.7.0.
-image: ''
+enabled: true
+
+# NAME below is the name of the release, followed by "-synod" unless it contains that word. It has
+# at most 47 characters. nameOverride replaces "synod", and fullnameOverride all of it. A second
+# alias in a release needs one of them. Neither can change after the install.
+nameOverride: ''
+fullnameOverride: ''
+
+# Required: the image that you have built, of the chart's version. Write it in either way:
+#   image: registry.example/synod:0.7.0
+#   image: { repository: registry.example/synod, tag: 0.7.0 }
+# The tag defaults to the chart's version, and a `digest` may follow it.
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -15,6 +24,23 @@ settings:
   autoRejoin: true
   timing: { historyMs: 86400000 }
   limits: { historyRevisions: 1000000000 }
+
+# Each token arrives in a Secret with the keys `token`, `ca.crt` and `endpoint`. The fields are the
+# options of `synod access add`. Tokens need cluster level 7.
+#   web:
+#     read: ['keys:flags/']
+#     write: ['keys:web/', 'locks:web/', 'leases:own']
+#     rate: 500
+#     byteRate: 1MiB
+#     secretName: web-synod # by default, NAME-token-web
+tokens: {}
+
+#   - { prefix: web/, keys: 10000, bytes: 100MiB }
+quotas: []
+
+# By the number of the pod.
+#   '1': { priority: 1, readLeaseMs: 1000 }
+members: {}
 
 # Kubernetes does not let an upgrade change these. To enlarge a volume, edit its claim.
 storage:
@@ -32,10 +58,24 @@ auth:
 tls:
   # A Secret with `ca.crt`, `tls.crt` and `tls.key`. By default, NAME-tls is generated. The
   # certificate needs the usages "server auth" and "client auth", and the names NAME.NAMESPACE.svc
-  # and *.NAME-replicas.NAMESPACE.svc.
+  # and *.NAME-replicas.NAMESPACE.svc. With `tokens`, it needs NAME too.
   existingSecret: ''
   # More names and IP addresses for the generated certificate.
   extraHosts: []
+
+# The Service for clients. Add a name that they use from outside to tls.extraHosts.
+service:
+  type: ClusterIP
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+# Admits only the chart's own pods to the peer port. Outgoing traffic is not restricted.
+networkPolicy:
+  enabled: false
+  # Entries of `from`, for the client and etcd ports. By default, all pods of the namespace.
+  clients: []
+  # The same for the metrics. By default, the pods of all namespaces.
+  metrics: []
 
 etcd:
   # Serves etcd's API on port 2379.
@@ -58,6 +98,8 @@ archive:
   resources:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 1Gi }
+  podLabels: {}
+  podAnnotations: {}
 
 restore:
   # An archive or a backup in S3, or a file that you will copy to /data of the first pod.
@@ -86,26 +128,54 @@ tracing:
   # A Secret with more of them, such as OTEL_EXPORTER_OTLP_HEADERS.
   existingSecret: ''
 
+# The hooks, and the Job NAME-apply.
 hooks:
-  # A hook gives up after this time. Helm has a --timeout of its own.
+  # Each gives up after this time. Helm has a --timeout of its own.
   timeoutSeconds: 3600
   resources:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
+  podLabels: {}
+  # With a service mesh, turn its sidecar off here unless it ends with the Job.
+  podAnnotations: {}
+  # What these refer to must exist before the install, as must imagePullSecrets.
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
 
 # For the replicas' pods. Without an affinity of yours, they prefer different nodes and zones.
 topologySpreadConstraints: []
 affinity: {}
+podLabels: {}
 podAnnotations: {}
+podDisruptionBudget: { enabled: true, maxUnavailable: 1 }
+# Each takes initialDelaySeconds, periodSeconds, timeoutSeconds and failureThreshold. By default, a
+# replica has five minutes to start, and is restarted after a minute without a response.
+startupProbe: {}
+livenessProbe: {}
+readinessProbe: {}
+
+# For the replicas, their init containers and the archiver.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# For all objects and pods.
+commonLabels: {}
 
 # For all pods.
+commonPodAnnotations: {}
 nodeSelector: {}
 tolerations: []
 priorityClassName: ''
+# Of each container. It adds to a read-only root file system, and to dropping all privileges.
+securityContext: {}
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000
   runAsGroup: 1000
   fsGroup: 1000
-  fsGroupChangePolicy: OnRootMismatch
+  # Lets a new runAsUser read the files of the former one.
+  fsGroupChangePolicy: Always
   seccompProfile: { type: RuntimeDefault }

@@ -146,7 +146,11 @@ export const SUITES = {
     proves: 'the Helm chart works on a kubelet, with the image that .ci/release has saved',
     onlyIfNamed: true,
     tools: ['age', 'containerd', 'coredns', 'helm', 'ip', 'iptables', 'kubernetes', 'rclone'],
-    steps: [script(`compatibility pods --image runs/release/synod-image-${version}.tar.gz`)],
+    steps: [
+      script(
+        `compatibility pods --image runs/release/synod-image-${version}.tar.gz --released-image runs/released-image.tar`,
+      ),
+    ],
   },
   soak: {
     proves: 'a cluster survives an hour of all faults, and torture notices a broken one',

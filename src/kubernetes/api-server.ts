@@ -10,6 +10,9 @@ export interface ApiResponse {
 
 export type ApiServer = (method: string, path: string, body?: object) => Promise<ApiResponse>;
 
+/** Ends the path of a server-side apply. */
+export const APPLY = '?fieldManager=synod&force=true';
+
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 const REQUEST_MS = 30_000;
 
@@ -24,7 +27,7 @@ export function ownApiServer(env: NodeJS.ProcessEnv): ApiServer {
       headers: {
         // The kubelet replaces the token before it expires.
         authorization: `Bearer ${readFileSync(`${ACCOUNT}/token`, 'utf8')}`,
-        'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+        'content-type': contentTypeOf(method, path),
         // Node would send the body of a DELETE without a length.
         'content-length': String(Buffer.byteLength(json)),
       },
@@ -33,4 +36,9 @@ export function ownApiServer(env: NodeJS.ProcessEnv): ApiServer {
     });
     return { status: response.status, text: await response.text() };
   };
+}
+
+function contentTypeOf(method: string, path: string): string {
+  if (method !== 'PATCH') return 'application/json';
+  return path.endsWith(APPLY) ? 'application/apply-patch+yaml' : 'application/merge-patch+json';
 }

@@ -1,20 +1,41 @@
 /** The hook that runs before Helm applies the manifests. If it fails, Helm applies nothing. */
-import { UsageError } from '../process/exit-status.ts';
-import { mayRun, ordersCluster } from './cluster-record.ts';
+import { commandText, homeOf, mayRun, ordersCluster } from './cluster-record.ts';
 import type { Hook } from './hook.ts';
-import { GUIDE } from './release.ts';
+import {
+  checkCredentials,
+  checkDeclarations,
+  checkImmutable,
+  checkName,
+  checkRecord,
+  checkTokenSecrets,
+} from './plan-checks.ts';
 import { generateSecrets } from './secrets.ts';
 import { DONE, type Progress, repeat } from './steps.ts';
 
 /** The time that the nodes get to notice that a pod has left the Service. */
 const DRAIN_MS = 5_000;
 
+const STEPS = [
+  checkName,
+  checkImmutable,
+  checkRecord,
+  checkTokenSecrets,
+  provideSecrets,
+  checkCredentials,
+  checkDeclarations,
+  endOtherJobs,
+  recordCommand,
+  removeMembers,
+];
+
 export async function runBeforeHook(hook: Hook): Promise<void> {
-  for (const step of [endOtherJobs, checkRecord, provideSecrets, removeMembers])
-    await repeat(hook.pace, () => step(hook));
+  for (const step of STEPS) await repeat(hook.pace, () => step(hook));
 }
 
-/** A Job that Helm has stopped waiting for would work towards an older plan. */
+/**
+ * A Job that Helm has stopped waiting for would work towards an older plan. And a Job cannot be
+ * changed, so `apply` must be gone for Helm to run it again.
+ */
 async function endOtherJobs({ objects, plan }: Hook): Promise<Progress> {
   for (const name of plan.otherJobs) {
     if (!(await objects.deleteJob(name))) return `ending the Job ${name}`;
@@ -22,29 +43,21 @@ async function endOtherJobs({ objects, plan }: Hook): Promise<Progress> {
   return DONE;
 }
 
-async function checkRecord({ objects, plan }: Hook): Promise<Progress> {
-  const isUsed = (await objects.statefulSet()) !== undefined || (await objects.hasVolumes());
-  if (!(await objects.hasRecord())) {
-    if (isUsed) {
-      throw new UsageError(
-        `${plan.name} has pods or volumes, but no ConfigMap ${objects.recordName} names their cluster`,
-        `see "The record" in ${GUIDE}`,
-      );
-    }
-    await objects.createRecord();
-  }
-  const record = await objects.record();
-  if (ordersCluster(plan, record) || isUsed) return DONE;
-  throw new UsageError(
-    `all volumes of the cluster ${record.cluster} are gone`,
-    `to restore it, set restore.from and restore.replaces=${record.cluster}`,
-    `to start without its data: kubectl delete configmap ${objects.recordName}`,
-  );
+async function provideSecrets({ objects, plan }: Hook): Promise<Progress> {
+  await generateSecrets(objects, plan);
+  return DONE;
 }
 
-async function provideSecrets({ connect, objects, plan }: Hook): Promise<Progress> {
-  await generateSecrets(objects, plan);
-  await connect();
+async function recordCommand({ objects, plan }: Hook): Promise<Progress> {
+  if (await objects.hasRecord()) await objects.label('configmaps', objects.recordName, plan.labels);
+  else await objects.createRecord(plan.labels);
+  const record = await objects.record();
+  const home = record.home || homeOf(plan);
+  // The pods of a reinstall must not start on data that is about to be replaced, such as snapshots.
+  const isUninstalled =
+    (await objects.statefulSet()) === undefined && (await objects.pods()).length === 0;
+  const phase = isUninstalled && ordersCluster(plan, record) ? 'stopped' : record.phase;
+  await objects.writeRecord({ ...record, phase, home, command: commandText(plan), outcome: '' });
   return DONE;
 }
 

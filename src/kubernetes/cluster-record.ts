@@ -14,7 +14,7 @@
  */
 import { z } from 'zod';
 import { UsageError } from '../process/exit-status.ts';
-import type { Plan } from './release.ts';
+import type { Plan, Release } from './release.ts';
 
 const text = z.string().default('');
 
@@ -34,6 +34,18 @@ export const recordSchema = z
     attempts: text,
     /** Why pod 1 could not build it. */
     failure: text,
+    /** For a first restore: where pod 1 looks for a newer archive, and what it has found. */
+    archive: text,
+    warning: text,
+    /** The release for which `cluster` was built, as `homeOf` gives it. A copy keeps it. */
+    home: text,
+    /** What the hook `before` has last let through, as `commandText` gives it. */
+    command: text,
+    /** `SUCCEEDED`, or why the Job `apply` has failed at that command. Empty while it works. */
+    outcome: text,
+    /** JSON lists of the quotas and the members' settings that came from the values. */
+    quotas: text,
+    members: text,
   })
   // An operator who recreates a lost record names only the cluster.
   .transform(({ phase, ...rest }) => ({
@@ -42,7 +54,18 @@ export const recordSchema = z
   }));
 
 export type ClusterRecord = Readonly<z.infer<typeof recordSchema> & { version: string }>;
-export type RestoreSource = Pick<ClusterRecord, 'from' | 'to'>;
+type RestoreSource = Pick<ClusterRecord, 'from' | 'to'>;
+
+export const NO_RECORD: ClusterRecord = { ...recordSchema.parse({}), version: '' };
+export const SUCCEEDED = 'succeeded';
+
+export function homeOf({ name, namespace }: Release): string {
+  return `${namespace}/${name}`;
+}
+
+export function commandText({ checksum, isRollback }: Plan): string {
+  return `${isRollback ? 'rollback' : 'upgrade'} ${checksum}`;
+}
 
 export function sourceText({ from, to }: RestoreSource): string {
   return to === '' ? from : `${from} at ${to}`;
@@ -62,8 +85,15 @@ export function wasReplaced({ replaced }: ClusterRecord, cluster: string): boole
  */
 export function ordersCluster({ isRollback, restore }: Plan, record: ClusterRecord): boolean {
   if (record.cluster === '') {
-    if (!isRollback) return true;
-    throw new UsageError('this release has no cluster yet, and a rollback makes none: upgrade it');
+    if (isRollback)
+      throw new UsageError(
+        'this release has no cluster yet, and a rollback makes none: upgrade it',
+      );
+    if (restore.replaces === '') return true;
+    throw new UsageError(
+      `restore.replaces names the cluster ${restore.replaces}, but this release has none, so these values may be left from an old restore`,
+      'point restore.from at the newest archive, and clear restore.to and restore.replaces',
+    );
   }
   if (isRollback || restore.from === '') return false;
   if (restore.replaces === record.cluster) return true;

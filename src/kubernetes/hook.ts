@@ -1,4 +1,4 @@
-/** What both hooks work with. */
+/** What the two hooks and the Job `apply` work with. */
 import type { ReleaseObjects } from './release-objects.ts';
 import type { Plan } from './release.ts';
 import type { Replicas } from './replicas.ts';

@@ -1,9 +1,10 @@
 /**
  * The programs that the chart in config/helm runs in the image. They are not for use by hand.
  *
- *   before PLAN, after PLAN   the hooks of an install, an upgrade or a rollback
+ *   check PLAN, after PLAN    the hooks before and after an install, an upgrade or a rollback
+ *   apply PLAN                the Job that works between them
  *   volume RELEASE            the init container of a replica
- *   cluster-id                prints the id of the cluster behind the Service, for the archiver
+ *   archive PATH [KEY...]     waits until the archiver can write, and then prints the cluster's id
  */
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,18 +14,19 @@ import { runProgram } from '../process/command-line/program-run.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { runAfterHook } from './after-hook.ts';
 import { ownApiServer } from './api-server.ts';
+import { runApplyJob } from './apply-job.ts';
 import { runBeforeHook } from './before-hook.ts';
 import type { Hook } from './hook.ts';
 import { ReleaseObjects } from './release-objects.ts';
 import {
   configText,
+  parsePlan,
   type Plan,
-  planSchema,
   podMember,
   type Release,
   releaseSchema,
 } from './release.ts';
-import { replicasOf } from './replicas.ts';
+import { PodReplicas } from './replicas.ts';
 import { readCredentials } from './secrets.ts';
 import { checkSettings } from './settings-check.ts';
 import { DONE, type Pace, repeat } from './steps.ts';
@@ -32,6 +34,9 @@ import { prepareVolume } from './volume-preparation.ts';
 import { PodVolume } from './volume.ts';
 
 const CONFIG_FILE = '/etc/synod/config/config.json';
+const SERVING_FILE = '/etc/synod/pod/serving';
+/** The readiness probe of the archiver looks for this file. */
+const READY_FILE = '/tmp/ready';
 const PATIENT: Pace = { say, sleep, isOverdue: () => false };
 
 function say(line: string): void {
@@ -45,15 +50,30 @@ function hookOf(plan: Plan): Hook {
     plan,
     objects,
     pace: { say, sleep, isOverdue: () => process.uptime() > plan.timeoutSeconds },
-    connect: async () => replicasOf(plan, await readCredentials(objects, plan), say),
+    connect: async () =>
+      new PodReplicas({
+        count: plan.replicas,
+        memberOf: (id) => podMember(plan, id),
+        credentials: await readCredentials(objects, plan),
+        log: say,
+      }),
   };
 }
 
-async function preparePod(release: Release): Promise<void> {
+async function preparePod(rendered: Release): Promise<void> {
+  // They differ in a copy of the namespace.
+  const release = { ...rendered, namespace: process.env['POD_NAMESPACE'] ?? rendered.namespace };
   const objects = new ReleaseObjects(ownApiServer(process.env), release);
   const { id, ...address } = podMember(release, Number(process.env['POD_INDEX']));
   const identity = process.env['IDENTITY_FILE'];
-  const volume = new PodVolume({ root: '/data', replicaId: id, address, identity, say });
+  const volume = new PodVolume({
+    root: '/data',
+    replicaId: id,
+    address,
+    identity,
+    servingFile: SERVING_FILE,
+    say,
+  });
   await repeat(PATIENT, () => prepareVolume(objects, volume, id));
   await repeat(PATIENT, async () => {
     const set = await objects.statefulSet();
@@ -62,7 +82,13 @@ async function preparePod(release: Release): Promise<void> {
   });
 }
 
-async function printClusterId(): Promise<void> {
+async function prepareArchiver(path: string, recipients: readonly string[]): Promise<void> {
+  // Loaded on demand, to keep the start of every other program short.
+  const { tryWriting } = await import('./archives.ts');
+  const { encryptionTo } = await import('../backup/encryption.ts');
+  await encryptionTo(recipients);
+  await repeat(PATIENT, () => tryWriting(path).then(() => DONE));
+  writeFileSync(READY_FILE, '');
   const client = connect();
   await repeat(PATIENT, async () => {
     const { clusterId } = await client.cluster.status();
@@ -74,16 +100,18 @@ async function printClusterId(): Promise<void> {
 }
 
 await runProgram('synod', () => {
-  const [program, json = ''] = process.argv.slice(2);
+  const [program, json = '', ...rest] = process.argv.slice(2);
   switch (program) {
-    case 'before':
-      return runBeforeHook(hookOf(planSchema.parse(JSON.parse(json))));
+    case 'check':
+      return runBeforeHook(hookOf(parsePlan(json)));
+    case 'apply':
+      return runApplyJob(hookOf(parsePlan(json)));
     case 'after':
-      return runAfterHook(hookOf(planSchema.parse(JSON.parse(json))));
+      return runAfterHook(hookOf(parsePlan(json)));
     case 'volume':
       return preparePod(releaseSchema.parse(JSON.parse(json)));
-    case 'cluster-id':
-      return printClusterId();
+    case 'archive':
+      return prepareArchiver(json, rest);
     default:
       throw new UsageError(`this image has no program ${program}: use the chart of its version`);
   }

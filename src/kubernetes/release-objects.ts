@@ -1,74 +1,50 @@
 /** The Kubernetes objects of a release. Each is requested by its name, which RBAC can restrict. */
 import { z } from 'zod';
 import { UsageError } from '../process/exit-status.ts';
-import type { ApiServer } from './api-server.ts';
-import { type ClusterRecord, recordSchema } from './cluster-record.ts';
-import { GUIDE, idsUpTo, MAX_REPLICAS, type Release } from './release.ts';
-
-export interface StatefulSet {
-  readonly replicas: number;
-  readonly checksum: string | undefined;
-  /** The revision of the pod template; `undefined` until the controller has seen it. */
-  readonly revision: string | undefined;
-}
-
-export interface Pod {
-  readonly id: number;
-  readonly name: string;
-  readonly uid: string;
-  readonly version: string;
-  readonly revision: string | undefined;
-  /** Whether the pod has the label by which the clients' Service selects it. */
-  readonly isServing: boolean;
-  /** `preparing` while the init container runs, and `down` while no container does. */
-  readonly state: 'down' | 'preparing' | 'running' | 'ready' | 'terminating';
-}
+import { type ApiServer, APPLY } from './api-server.ts';
+import { type ClusterRecord, homeOf, recordSchema } from './cluster-record.ts';
+import {
+  deploymentSchema,
+  holds,
+  jobSchema,
+  type Pod,
+  podOf,
+  podSchema,
+  SERVING,
+  setSchema,
+  type StatefulSet,
+  statefulSetOf,
+  withData,
+} from './object-schemas.ts';
+import { GUIDE, idsUpTo, MAX_REPLICAS, type Plan, type Release } from './release.ts';
 
 export type SecretFiles = Readonly<Record<string, string>>;
 
-const SERVING = 'synod/serving';
+type Labels = Plan['labels'];
+type Claimed = 'members' | 'quotas';
+
+/** An annotation of a token's Secret: the cluster in which the token was last declared. */
+const DECLARED_IN = 'synod/declared-in';
 const GROUPS = {
   configmaps: 'api',
   persistentvolumeclaims: 'api',
   pods: 'api',
   secrets: 'api',
+  deployments: 'apis/apps',
   statefulsets: 'apis/apps',
   jobs: 'apis/batch',
 } as const;
 type Kind = keyof typeof GROUPS;
 
-const texts = z.record(z.string(), z.string()).default({});
-const metadata = z.object({
-  uid: z.string(),
-  resourceVersion: z.string(),
-  generation: z.number().optional(),
-  deletionTimestamp: z.string().optional(),
-  labels: texts,
-  annotations: texts,
-});
-const withData = z.object({ metadata, data: texts });
-const containers = z.array(z.object({ name: z.string(), state: z.looseObject({}) })).default([]);
-const podSchema = z.object({
-  metadata,
-  status: z.object({
-    conditions: z.array(z.object({ type: z.string(), status: z.string() })).default([]),
-    initContainerStatuses: containers,
-    containerStatuses: containers,
-  }),
-});
-const setSchema = z.object({
-  metadata,
-  spec: z.object({ replicas: z.number() }),
-  status: z.object({ observedGeneration: z.number(), updateRevision: z.string() }).partial(),
-});
-
 export class ReleaseObjects {
   readonly recordName: string;
+  readonly home: string;
   readonly #api: ApiServer;
   readonly #release: Release;
 
   constructor(api: ApiServer, release: Release) {
     this.recordName = `${release.name}-cluster`;
+    this.home = homeOf(release);
     this.#api = api;
     this.#release = release;
   }
@@ -84,8 +60,10 @@ export class ReleaseObjects {
     return { ...recordSchema.parse(found.data), version: found.metadata.resourceVersion };
   }
 
-  async createRecord(): Promise<void> {
-    await this.#change('POST', this.#path('configmaps'), { metadata: { name: this.recordName } });
+  async createRecord(labels: Labels): Promise<void> {
+    await this.#change('POST', this.#path('configmaps'), {
+      metadata: { name: this.recordName, ...keptMetadata(labels) },
+    });
   }
 
   /** Rejects if the record has changed since this version of it was read. */
@@ -95,14 +73,85 @@ export class ReleaseObjects {
     return { ...data, version: withData.parse(written).metadata.resourceVersion };
   }
 
+  /** Adds names to a list in the record, and resolves with the whole list. */
+  async claim(list: Claimed, names: readonly string[]): Promise<readonly string[]> {
+    const record = await this.record();
+    const former = z.array(z.string()).parse(JSON.parse(record[list] || '[]'));
+    const all = [...new Set([...former, ...names])];
+    if (all.length > former.length)
+      await this.writeRecord({ ...record, [list]: JSON.stringify(all) });
+    return all;
+  }
+
+  async keepClaims(list: Claimed, names: readonly string[]): Promise<void> {
+    await this.writeRecord({ ...(await this.record()), [list]: JSON.stringify(names) });
+  }
+
+  async label(kind: 'configmaps' | 'secrets', name: string, labels: Labels): Promise<void> {
+    await this.#change('PATCH', this.#path(kind, name), { metadata: keptMetadata(labels) });
+  }
+
+  /** The name that this instance of the chart has had so far. Version 0.6.0 did not record it. */
+  async formerName({ defaultName, labels, nameRecord }: Plan): Promise<string | undefined> {
+    const recorded = await this.#get('configmaps', nameRecord, withData);
+    if (recorded !== undefined) return recorded.data['name'];
+    const { metadata } = (await this.#get('statefulsets', defaultName, withData)) ?? {};
+    const instance = 'app.kubernetes.io/instance';
+    if (metadata === undefined || metadata.labels[instance] !== labels[instance]) return undefined;
+    const { annotations } = metadata;
+    return 'synod/checksum' in annotations && !('synod/name-record' in annotations)
+      ? defaultName
+      : undefined;
+  }
+
+  /** Throws if the name is that of a Secret which the chart has not made for a token. */
+  async tokenSecret(name: string): Promise<{ token: string; cluster: string } | undefined> {
+    const found = await this.#get('secrets', name, withData);
+    if (found === undefined) return undefined;
+    const cluster = found.metadata.annotations[DECLARED_IN];
+    if (cluster !== undefined) return { token: atob(found.data['token'] ?? ''), cluster };
+    throw new UsageError(
+      `the Secret ${name} exists, and is not from this chart: delete it, or give the token another secretName`,
+    );
+  }
+
+  /**
+   * Unlike a POST, a server-side apply can be restricted to a name. The Secret belongs to Helm's
+   * ConfigMap of the same name, so Kubernetes deletes it when no Role names it any more.
+   */
+  async applyTokenSecret(
+    name: string,
+    files: SecretFiles,
+    cluster: string,
+    labels: Labels,
+  ): Promise<void> {
+    const owner = await this.#get('configmaps', name, withData);
+    if (owner === undefined) throw new Error(`the ConfigMap ${name} does not exist`);
+    const ownerReferences = [
+      { apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.metadata.uid },
+    ];
+    await this.#change('PATCH', this.#path('secrets', name) + APPLY, {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name, labels, annotations: { [DECLARED_IN]: cluster }, ownerReferences },
+      data: Object.fromEntries(
+        Object.entries(files).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+      ),
+    });
+  }
+
+  /** The files have one character for each byte. */
   async secret(name: string): Promise<SecretFiles | undefined> {
     const found = await this.#get('secrets', name, withData);
     if (found === undefined) return undefined;
     return Object.fromEntries(Object.entries(found.data).map(([key, data]) => [key, atob(data)]));
   }
 
-  async createSecret(name: string, stringData: SecretFiles): Promise<void> {
-    await this.#change('POST', this.#path('secrets'), { metadata: { name }, stringData });
+  async createSecret(name: string, stringData: SecretFiles, labels: Labels): Promise<void> {
+    await this.#change('POST', this.#path('secrets'), {
+      metadata: { name, ...keptMetadata(labels) },
+      stringData,
+    });
   }
 
   async updateSecret(name: string, stringData: SecretFiles): Promise<void> {
@@ -111,14 +160,18 @@ export class ReleaseObjects {
 
   async statefulSet(): Promise<StatefulSet | undefined> {
     const found = await this.#get('statefulsets', this.#release.name, setSchema);
-    if (found === undefined) return undefined;
-    const { metadata, spec, status } = found;
-    const isSeen = status.observedGeneration === metadata.generation;
-    return {
-      replicas: spec.replicas,
-      checksum: metadata.annotations['synod/checksum'],
-      revision: isSeen ? status.updateRevision : undefined,
-    };
+    return found && statefulSetOf(found);
+  }
+
+  /** Empty without an archiver, and `undefined` while a former one may still run. */
+  async archiverDestination(): Promise<string | undefined> {
+    const found = await this.#get('deployments', `${this.#release.name}-archive`, deploymentSchema);
+    if (found === undefined) return '';
+    const { metadata, status } = found;
+    const isSettled =
+      status.observedGeneration === metadata.generation &&
+      status.replicas === status.updatedReplicas;
+    return isSettled ? metadata.annotations['synod/destination'] : undefined;
   }
 
   async hasVolumes(): Promise<boolean> {
@@ -134,11 +187,7 @@ export class ReleaseObjects {
     for (const id of idsUpTo(MAX_REPLICAS)) {
       const name = `${this.#release.name}-${id}`;
       const found = await this.#get('pods', name, podSchema);
-      if (found === undefined) continue;
-      const { labels, resourceVersion: version, uid } = found.metadata;
-      const revision = labels['controller-revision-hash'];
-      const isServing = labels[SERVING] === 'true';
-      pods.push({ id, name, uid, version, revision, isServing, state: stateOf(found) });
+      if (found !== undefined) pods.push(podOf(id, name, found));
     }
     return pods;
   }
@@ -165,6 +214,11 @@ export class ReleaseObjects {
   async deletePod({ name, uid, version }: Pod): Promise<void> {
     const preconditions = { uid, resourceVersion: version };
     await this.#change('DELETE', this.#path('pods', name), { preconditions });
+  }
+
+  async hasJobFailed(name: string): Promise<boolean> {
+    const found = await this.#get('jobs', name, jobSchema);
+    return found !== undefined && holds(found, 'Failed');
   }
 
   /** Begins to delete a Job. Resolves with whether the Job and its pods are gone. */
@@ -195,17 +249,18 @@ export class ReleaseObjects {
     if (status < 300) return JSON.parse(text);
     const problem = `${method} ${path}: ${status} ${text.trim()}`;
     if (status !== 401 && status !== 403) throw new Error(problem);
-    throw new UsageError(problem, 'Helm withdraws the rights of a hook when it stops waiting');
+    throw new UsageError(
+      problem,
+      'a Job loses its rights when Helm stops waiting, or begins another command',
+    );
   }
 }
 
-function stateOf({ metadata, status }: z.infer<typeof podSchema>): Pod['state'] {
-  if (metadata.deletionTimestamp !== undefined) return 'terminating';
-  if (status.conditions.some((one) => one.type === 'Ready' && one.status === 'True'))
-    return 'ready';
-  const running = [...status.initContainerStatuses, ...status.containerStatuses]
-    .filter(({ state }) => 'running' in state)
-    .map(({ name }) => name);
-  if (running.includes('synod')) return 'running';
-  return running.includes('volume') ? 'preparing' : 'down';
+/** Argo CD takes an object with a release's labels for one that has left its manifests. */
+function keptMetadata(labels: Labels) {
+  const annotations = {
+    'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
+    'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+  };
+  return { labels, annotations };
 }

@@ -1,5 +1,7 @@
 /** A release of the chart: its names, and what its templates tell the programs of this folder. */
 import { z } from 'zod';
+import { UsageError } from '../process/exit-status.ts';
+import { DECLARATIONS } from './declarations.ts';
 
 export const MAX_REPLICAS = 9;
 export const GUIDE = 'docs/guide/containers.md';
@@ -15,21 +17,39 @@ export type Release = z.infer<typeof releaseSchema>;
 const secretSchema = z.object({ name: z.string(), isGenerated: z.boolean() });
 
 /** What one install, upgrade or rollback asks for. */
-export const planSchema = releaseSchema.extend({
+const planSchema = releaseSchema.extend({
   replicas: z.number(),
   /** The StatefulSet has the same checksum once this plan's manifests are applied. */
   checksum: z.string(),
+  /** Only the hook `before` knows this. It tells the Job `apply` through the record. */
   isRollback: z.boolean(),
+  /** The name without any override. */
+  defaultName: z.string(),
+  /** A ConfigMap that no override renames, and that holds the name of the last upgrade. */
+  nameRecord: z.string(),
+  /** For the objects that the Jobs create. */
+  labels: z.record(z.string(), z.string()),
+  storage: z.object({ size: z.string(), className: z.string() }),
+  /** `name` is the one under which the cluster watches the archive. */
+  archive: z.object({ to: z.string(), name: z.string() }),
+  ...DECLARATIONS,
   restore: z.object({ from: z.string(), to: z.coerce.string(), replaces: z.string() }),
   auth: secretSchema,
   tls: secretSchema.extend({ hosts: z.array(z.string()) }),
-  /** The names of the release's other hook Jobs. */
+  /** The names of the release's other Jobs. */
   otherJobs: z.array(z.string()),
   timeoutSeconds: z.number(),
 });
 export type Plan = z.infer<typeof planSchema>;
 
-interface PodMember {
+export function parsePlan(json: string): Plan {
+  const { data, error } = planSchema.safeParse(JSON.parse(json));
+  if (data !== undefined) return data;
+  const problems = error.issues.map(({ message, path }) => `${z.core.toDotPath(path)}: ${message}`);
+  throw new UsageError('the values are wrong:', ...problems);
+}
+
+export interface PodMember {
   readonly id: number;
   readonly peerUrl: string;
   readonly clientUrl: string;

@@ -2,18 +2,35 @@
  * One step towards the plan's members and pods. New members come before restarts, so that a bad
  * image stops at pods that the cluster does not need yet.
  */
+import { applyAccess } from './declared-access.ts';
 import type { Hook } from './hook.ts';
-import type { Pod } from './release-objects.ts';
+import { applyMemberSettings } from './member-settings.ts';
+import type { Pod } from './object-schemas.ts';
 import { GUIDE } from './release.ts';
-import type { View } from './replicas.ts';
+import { type Replicas, unready, type View } from './replicas.ts';
 import { DONE, type Progress } from './steps.ts';
 
 interface Replica extends Pod {
   readonly view: View;
 }
 
+type Task = (hook: Hook, replicas: Replicas) => Promise<void>;
+
 /** `revision` is that of the plan's pod template. */
-export async function rollOut(hook: Hook, revision: string): Promise<Progress> {
+export function rolloutSteps(hook: Hook, revision: string): () => Promise<Progress> {
+  const done = new Set<Task>();
+  const once = async (task: Task): Promise<void> => {
+    if (!done.has(task)) await task(hook, await hook.connect());
+    done.add(task);
+  };
+  return () => rollOut(hook, revision, once);
+}
+
+async function rollOut(
+  hook: Hook,
+  revision: string,
+  once: (task: Task) => Promise<void>,
+): Promise<Progress> {
   const { connect, objects, plan } = hook;
   const record = await objects.record();
   const isGrowing = record.phase === 'growing';
@@ -36,8 +53,12 @@ export async function rollOut(hook: Hook, revision: string): Promise<Progress> {
     return `replacing ${idle.name}, which is out of service`;
   }
   const cluster = all.find(({ view }) => view.ready)?.view;
-  if (cluster === undefined)
-    return `no replica is ready; if volumes are lost, see ${GUIDE}. ${problemOf(all)}`;
+  if (cluster === undefined) {
+    const mayBeLost = !isGrowing && all.every(({ state }) => state !== 'ready');
+    return `${problemOf(all)}${mayBeLost ? `. No replica is ready; if volumes are lost, see ${GUIDE}` : ''}`;
+  }
+  // Revoking a token must not wait for a pod that is down.
+  if (!isGrowing) await once(applyAccess);
   if (!hasMembers(cluster, plan.replicas)) {
     const stopped = problemOf(all.filter((one) => !runs(one)));
     if (stopped !== undefined) return stopped;
@@ -46,8 +67,10 @@ export async function rollOut(hook: Hook, revision: string): Promise<Progress> {
   }
   const problem = problemOf(all);
   if (problem !== undefined) return problem;
+  await once(applyMemberSettings);
   if (isGrowing) {
-    await objects.writeRecord({ ...record, phase: 'running' });
+    await once(applyAccess);
+    await objects.writeRecord({ ...(await objects.record()), phase: 'running' });
     return `opening the cluster ${record.cluster} to clients`;
   }
   const next = outdated.findLast(({ id }) => id !== cluster.leader) ?? outdated[0];
@@ -61,8 +84,7 @@ function runs({ state }: Pod): boolean {
 }
 
 function notRunning({ name }: Pod): View {
-  const reasons = [`it is not running: kubectl logs ${name} --all-containers`];
-  return { ready: false, reasons, leader: null, members: [] };
+  return unready(`it is not running: kubectl logs ${name} --all-containers`);
 }
 
 function hasMembers({ members }: View, count: number): boolean {
@@ -89,9 +111,9 @@ function isDispensable(pod: Replica, all: readonly Replica[]): boolean {
  * while it joins, and a follower may know only the former address of a pod that has restarted.
  */
 function problemOf(replicas: readonly Replica[]): string | undefined {
-  const unready = replicas.find(({ state, view }) => state !== 'ready' || !view.ready);
-  if (unready !== undefined)
-    return [`waiting for ${unready.name} to be ready`, ...unready.view.reasons].join(': ');
+  const late = replicas.find(({ state, view }) => state !== 'ready' || !view.ready);
+  if (late !== undefined)
+    return [`waiting for ${late.name} to be ready`, ...late.view.reasons].join(': ');
   for (const { name, view } of replicas) {
     const heard = view.members.filter(({ reachable, role }) => reachable && role === 'voter');
     const missing = replicas.find(({ id }) => !heard.some((member) => member.id === id));

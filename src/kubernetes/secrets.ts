@@ -8,55 +8,122 @@ import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { makeCertificates } from '../certificates/certificate-issuing.ts';
+import { readCertificate } from '../certificates/port-certificate.ts';
+import { PortTls } from '../certificates/port-tls.ts';
+import { tryAsPeers } from '../certificates/trial-handshake.ts';
+import { readAdminToken, readSecrets } from '../config/secret.ts';
 import { UsageError } from '../process/exit-status.ts';
 import type { ReleaseObjects, SecretFiles } from './release-objects.ts';
 import { idsUpTo, type Plan, podMember } from './release.ts';
 
-export type Credentials = Readonly<Record<'token' | 'ca' | 'cert' | 'key', string>>;
+export interface Credentials extends Readonly<Record<'token' | 'ca' | 'cert' | 'key', string>> {
+  readonly secret: Buffer;
+}
 
 const SECRET_BYTES = 32;
 /** As long as the CA lasts, because nothing runs between upgrades that could renew it. */
 const CERTIFICATE_DAYS = 3_650;
 
 /** Creates the Secrets that are missing, and reissues a certificate that lacks a host. */
-export async function generateSecrets(objects: ReleaseObjects, { auth, tls }: Plan): Promise<void> {
-  if (auth.isGenerated && (await objects.secret(auth.name)) === undefined)
-    await create(objects, auth.name, { secret: drawSecret(), 'admin-token': drawSecret() });
+export async function generateSecrets(
+  objects: ReleaseObjects,
+  { auth, labels, tls }: Plan,
+): Promise<void> {
+  const provide = async (name: string, make: () => Promise<SecretFiles> | SecretFiles) => {
+    const files = await objects.secret(name);
+    if (files === undefined) await create(objects, name, await make(), labels);
+    else await objects.label('secrets', name, labels);
+    return files;
+  };
+  if (auth.isGenerated)
+    await provide(auth.name, () => ({ secret: drawSecret(), 'admin-token': drawSecret() }));
   if (!tls.isGenerated) return;
-  const files = await objects.secret(tls.name);
-  if (files === undefined) await create(objects, tls.name, await issue(tls.hosts, {}));
-  else if (!tls.hosts.every((host) => covers(files['tls.crt'] ?? '', host)))
+  const files = await provide(tls.name, () => issue(tls.hosts, {}));
+  if (files !== undefined && !tls.hosts.every((host) => covers(files['tls.crt'] ?? '', host)))
     await objects.updateSecret(tls.name, await issue(tls.hosts, files));
 }
 
-/** Rejects if the replicas could not work with the Secrets. */
+/** Reads the Secrets as a replica does. Rejects if the replicas could not work with them. */
 export async function readCredentials(objects: ReleaseObjects, plan: Plan): Promise<Credentials> {
-  const auth = await readerOf(objects, plan.auth.name);
-  const tls = await readerOf(objects, plan.tls.name);
-  auth('secret');
-  const cert = tls('tls.crt');
-  const hosts = idsUpTo(plan.replicas).map((id) => new URL(podMember(plan, id).peerUrl).hostname);
-  const missing = [...hosts, `${plan.name}.${plan.namespace}.svc`].filter(
-    (host) => !covers(cert, host),
-  );
+  const auth = await withSecret(objects, plan.auth.name, (file, refuse) => {
+    const secrets = readSecrets(
+      { secretFile: file('secret') },
+      { secret: undefined, previousSecret: undefined },
+    );
+    const admin = readAdminToken(file('admin-token'), undefined);
+    if (secrets.type === 'refused') throw refuse(secrets.problem);
+    if (admin.type === 'refused') throw refuse(admin.problem);
+    return { secret: Buffer.from(secrets.secrets.secret ?? []), token: admin.token ?? '' };
+  });
+  const {
+    ca = '',
+    cert,
+    key,
+  } = await withSecret(objects, plan.tls.name, async (file, refuse) => {
+    const files = { certFile: file('tls.crt'), keyFile: file('tls.key'), caFile: file('ca.crt') };
+    const read = readCertificate('tls', files);
+    if (read.type === 'refused') throw refuse(read.problem);
+    const settings = { ...files, requireCertificate: true, allowPlainText: false };
+    const failure = await tryAsPeers(new PortTls(settings, read.certificate));
+    if (failure === undefined) return read.certificate;
+    throw refuse(
+      `tls.crt must be valid, signed by a CA in ca.crt, and for "server auth" and "client auth" (${failure.message})`,
+    );
+  });
+  const missing = neededHosts(plan).filter((host) => !covers(cert, host));
   if (missing.length > 0)
     throw new UsageError(`add ${missing.join(', ')} to the certificate in ${plan.tls.name}`);
-  return { token: auth('admin-token').trim(), ca: tls('ca.crt'), cert, key: tls('tls.key') };
+  return { ...auth, ca, cert, key };
 }
 
-async function readerOf(objects: ReleaseObjects, name: string): Promise<(key: string) => string> {
+function neededHosts(plan: Plan): readonly string[] {
+  return [
+    ...idsUpTo(plan.replicas).map((id) => new URL(podMember(plan, id).peerUrl).hostname),
+    `${plan.name}.${plan.namespace}.svc`,
+    ...(Object.keys(plan.tokens).length > 0 ? [plan.name] : []),
+  ];
+}
+
+async function withSecret<T>(
+  objects: ReleaseObjects,
+  name: string,
+  use: (file: (key: string) => string, refuse: (problem: string) => Error) => Promise<T> | T,
+): Promise<T> {
   const files = await objects.secret(name);
   // This is worth a retry: cert-manager may be about to issue it.
   if (files === undefined) throw new Error(`the Secret ${name} does not exist`);
-  return (key) => {
-    const text = files[key];
-    if (text === undefined) throw new UsageError(`the Secret ${name} needs the key ${key}`);
-    return text;
-  };
+  return inFolder(files, (folder) =>
+    use(
+      (key) => {
+        if (key in files) return join(folder, key);
+        throw new UsageError(`the Secret ${name} needs the key ${key}`);
+      },
+      (problem) => new UsageError(`the Secret ${name}: ${problem.replaceAll(`${folder}/`, '')}`),
+    ),
+  );
 }
 
-async function create(objects: ReleaseObjects, name: string, files: SecretFiles): Promise<void> {
-  if ((await objects.statefulSet()) === undefined) return objects.createSecret(name, files);
+async function inFolder<T>(
+  files: SecretFiles,
+  use: (folder: string) => Promise<T> | T,
+): Promise<T> {
+  const folder = mkdtempSync(join(tmpdir(), 'synod-secret-'));
+  try {
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(join(folder, name), text, { encoding: 'latin1', mode: 0o600 });
+    return await use(folder);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+async function create(
+  objects: ReleaseObjects,
+  name: string,
+  files: SecretFiles,
+  labels: Plan['labels'],
+): Promise<void> {
+  if ((await objects.statefulSet()) === undefined) return objects.createSecret(name, files, labels);
   throw new UsageError(
     `the Secret ${name} is missing, and a new one would lock out the running replicas and clients`,
     'put it back, or uninstall the release and install it again, which keeps its data',
@@ -73,11 +140,9 @@ function covers(pem: string, host: string): boolean {
 }
 
 /** Uses the CA in `former`, if there is one. */
-async function issue(hosts: readonly string[], former: SecretFiles): Promise<SecretFiles> {
-  const folder = mkdtempSync(join(tmpdir(), 'synod-certificates-'));
-  const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  try {
-    for (const [name, text] of Object.entries(former)) writeFileSync(join(folder, name), text);
+function issue(hosts: readonly string[], former: SecretFiles): Promise<SecretFiles> {
+  return inFolder(former, async (folder) => {
+    const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
     const made = await makeCertificates(folder, {
       hosts,
       days: CERTIFICATE_DAYS,
@@ -90,7 +155,5 @@ async function issue(hosts: readonly string[], former: SecretFiles): Promise<Sec
       'tls.crt': read('replica.crt'),
       'tls.key': read('replica.key'),
     };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  });
 }

@@ -1,6 +1,6 @@
 /** Repeats a step until it is done. A step reads the state anew, so it can be cut off anywhere. */
 import { messageOf } from '../runtime/errors.ts';
-import { UsageError } from '../process/exit-status.ts';
+import { CommandError, UsageError } from '../process/exit-status.ts';
 
 export const DONE = Symbol('done');
 
@@ -29,4 +29,9 @@ export async function repeat(pace: Pace, step: () => Promise<Progress>): Promise
     said = progress;
     await pace.sleep(PAUSE_MS);
   }
+}
+
+/** An error with its hints, in one line. */
+export function failureText(error: unknown): string {
+  return [messageOf(error), ...(error instanceof CommandError ? error.hints : [])].join('; ');
 }

@@ -6,16 +6,18 @@
  *   replaced-ID-TIME/    the data directory of a cluster that a restore has replaced
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { accessSync, constants, existsSync, renameSync, rmSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { dataWarnings } from '../cli/backup/new-member.ts';
 import { levelPart, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
-import { type Address, majorities } from '../paxos/membership.ts';
+import { type Address, majorities, type Membership } from '../paxos/membership.ts';
+import { UsageError } from '../process/exit-status.ts';
+import { messageOf } from '../runtime/errors.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
-import { readGenesis, readIdentity } from '../storage/directory/directory-reader.ts';
-import { syncDirectory } from '../storage/directory/durable-file.ts';
+import { readGenesis, readIdentity, readLatest } from '../storage/directory/directory-reader.ts';
+import { readFileIfThere, syncDirectory } from '../storage/directory/durable-file.ts';
 import type { NewReplica } from '../storage/directory/new-cluster.ts';
-import type { RestoreSource } from './cluster-record.ts';
+import type { ClusterRecord } from './cluster-record.ts';
 
 export type Volume = Pick<PodVolume, keyof PodVolume>;
 
@@ -25,10 +27,14 @@ interface VolumeOptions {
   readonly address: Address;
   /** The file with the key of an encrypted backup. */
   readonly identity: string | undefined;
+  /** The file in which the kubelet keeps the pod's label `synod/serving`. */
+  readonly servingFile: string;
   readonly say: (line: string) => void;
 }
 
 const CLUSTER_ID_BYTES = 16;
+/** The name and the namespace of the release in the URL of a pod. */
+const RELEASE_IN_URL = /[^.]+-replicas\.[^.]+\.svc/;
 
 export class PodVolume {
   readonly #options: VolumeOptions;
@@ -39,10 +45,29 @@ export class PodVolume {
 
   /** `undefined` also for a damaged directory, which the replica reports when it opens it. */
   clusterIn(folder: 'replica' | 'staged'): string | undefined {
+    return this.#membershipIn(folder)?.clusterId;
+  }
+
+  /** The address of the members that the data names, if they are the pods of another release. */
+  copiedFrom(): string | undefined {
+    const [own, ...stored] = [
+      this.#options.address,
+      ...(this.#membershipIn('replica')?.members ?? []),
+    ].map(({ peerUrl }) => RELEASE_IN_URL.exec(peerUrl)?.[0]);
+    return stored.includes(own) ? undefined : stored[0];
+  }
+
+  isServing(): boolean {
+    return readFileIfThere(this.#options.servingFile) === 'true';
+  }
+
+  #membershipIn(folder: string): Membership | undefined {
     const path = join(this.#options.root, folder);
+    refuseUnreadable(path);
     try {
       const identity = readIdentity(path, this.#options.replicaId);
-      return identity && readGenesis(path, identity)?.clusterId;
+      const genesis = identity && readGenesis(path, identity);
+      return readLatest(path, genesis) ?? genesis;
     } catch (error) {
       if (error instanceof StorageError) return undefined;
       throw error;
@@ -65,17 +90,35 @@ export class PodVolume {
   }
 
   /** Builds a cluster of this one replica, and resolves with its id once it is durable. */
-  async stage({ from, to }: RestoreSource): Promise<string> {
+  async stage({
+    archive,
+    from,
+    to,
+  }: Pick<ClusterRecord, 'archive' | 'from' | 'to'>): Promise<
+    Pick<ClusterRecord, 'cluster' | 'warning'>
+  > {
     const { address, identity, replicaId, root, say } = this.#options;
     const replica = { dataDir: join(root, 'staged'), replicaId, address };
     rmSync(replica.dataDir, { recursive: true, force: true });
-    if (from === '') return found(replica);
+    if (from === '') return { cluster: await found(replica), warning: '' };
     // Loaded on demand, to keep every other start of a pod short.
     const { restoreReplicas } = await import('../cli/backup/restore.ts');
     const made = await restoreReplicas(from, { identity, to: to || undefined }, replica);
     say(`restored ${made.keys} keys of ${made.moment} from ${from}`);
     for (const warning of dataWarnings(made)) say(`warning: ${warning}`);
-    return made.membership.clusterId;
+    const cluster = made.membership.clusterId;
+    if (archive === '') return { cluster, warning: '' };
+    const { newerArchive } = await import('./archives.ts');
+    const warning = await newerArchive(archive, { ...made.head, wallMs: made.wallMs }).then(
+      (newer) =>
+        newer === undefined
+          ? ''
+          : `this cluster has started with ${made.moment}, but there is a newer archive: ${newer}. To use that, set restore.from to it, and restore.replaces=${cluster}`,
+      (error: unknown) =>
+        `${archive} may hold a newer archive than was restored: ${messageOf(error)}`,
+    );
+    if (warning !== '') say(`warning: ${warning}`);
+    return { cluster, warning };
   }
 
   #move(from: string, to: string): string {
@@ -83,6 +126,17 @@ export class PodVolume {
     renameSync(join(root, from), join(root, to));
     syncDirectory(root);
     return join(root, to);
+  }
+}
+
+function refuseUnreadable(path: string): void {
+  try {
+    if (existsSync(path)) accessSync(path, constants.R_OK);
+  } catch {
+    throw new UsageError(
+      `${path} belongs to another user than this pod runs as`,
+      'after a change of runAsUser, podSecurityContext needs an fsGroup, and fsGroupChangePolicy: Always',
+    );
   }
 }
 

@@ -1,11 +1,12 @@
 /** What `helm template` makes of config/helm. `npm run compatibility -- pods` runs it. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import { UNDO_HISTORY } from '../../src/config/undo-history.ts';
-import { type Plan, planSchema } from '../../src/kubernetes/release.ts';
+import { parsePlan, type Plan } from '../../src/kubernetes/release.ts';
 import { checkSettings } from '../../src/kubernetes/settings-check.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -25,16 +26,21 @@ const EVERYTHING = [
   'auth.existingSecret=own-auth,tls.existingSecret=own-tls,archive.to=s3://backups/prod',
   'restore.from=s3://backups/old,restore.to=220000000000001,restore.identitySecret=key',
   's3.existingSecret=s3,s3.env.AWS_REGION=eu-west-1,s3.serviceAccountAnnotations.role=backup',
+  'tokens.web.read={keys:web/},networkPolicy.enabled=true',
 ].join();
 
 function render(values = 'replicas=3'): Manifests {
+  return template('synod', 'config/helm', `image=synod,${values}`);
+}
+
+function template(release: string, chart: string, values: string): Manifests {
   const args = [
     'template',
-    'synod',
-    'config/helm',
+    release,
+    chart,
     '--namespace=prod',
     '--kube-version=1.28.0',
-    `--set=image=synod,${values}`,
+    `--set=${values}`,
   ];
   const { status, stderr, stdout } = spawnSync('helm', args, { encoding: 'utf8' });
   if (status !== 0) throw new Error(stderr);
@@ -42,12 +48,16 @@ function render(values = 'replicas=3'): Manifests {
     expect(part.errors).toEqual([]);
     return manifestSchema.parse(part.toJS());
   });
-  return Object.fromEntries(manifests.map((one) => [`${one.kind}/${one.metadata.name}`, one]));
+  const byName = Object.fromEntries(
+    manifests.map((one) => [`${one.kind}/${one.metadata.name}`, one]),
+  );
+  expect(Object.keys(byName)).toHaveLength(manifests.length);
+  return byName;
 }
 
 function planOf(manifests: Manifests, job = 'before'): Plan {
   const [json = ''] = manifests[`Job/synod-${job}`]?.spec.template?.spec.containers[0]?.args ?? [];
-  return planSchema.parse(JSON.parse(json));
+  return parsePlan(json);
 }
 
 function podOf(values: string): unknown {
@@ -101,9 +111,9 @@ describe.skipIf(!hasHelm)('rendered,', () => {
     expect(render()).toEqual(render());
   });
 
-  test('the Jobs of a rollback know that they are, and Argo CD skips them', () => {
+  test('the Job that works is no hook of Helm, and a rollback has its own check', () => {
     const manifests = render(EVERYTHING);
-    const jobs = ['before', 'after', 'before-rollback', 'after-rollback'].map((job) => {
+    const jobs = ['before', 'before-rollback', 'apply', 'after'].map((job) => {
       const { annotations = {} } = manifests[`Job/synod-${job}`]?.metadata ?? {};
       return [
         annotations['helm.sh/hook'],
@@ -113,9 +123,9 @@ describe.skipIf(!hasHelm)('rendered,', () => {
     });
     expect(jobs).toEqual([
       ['pre-install,pre-upgrade', 'PreSync', false],
-      ['post-install,post-upgrade', 'Sync', false],
       ['pre-rollback', 'Skip', true],
-      ['post-rollback', 'Skip', true],
+      [undefined, 'Sync', false],
+      ['post-install,post-upgrade,post-rollback', 'Skip', false],
     ]);
     expect(planOf(manifests).restore.to).toBe('220000000000001');
   });
@@ -152,9 +162,130 @@ describe.skipIf(!hasHelm)('rendered,', () => {
     ]);
   });
 
+  test('the replicas have no rights to Secrets or pods', () => {
+    expect(render(EVERYTHING)['Role/synod']?.rules.flatMap((rule) => rule['resources'])).toEqual([
+      'configmaps',
+      'statefulsets',
+    ]);
+  });
+
+  test('the values are read as the CLI reads its options', () => {
+    const token =
+      'tokens.web.write={keys:$(HOME)/,leases:own},tokens.web.byteRate=1MiB,tokens.gone=null';
+    const manifests = render(
+      `${token},quotas[0].prefix=,quotas[0].bytes=5000000000,members.2.priority=1`,
+    );
+    const { members, quotas, tokens } = planOf(manifests);
+    const rules = [
+      { allow: 'write', keys: '$(HOME)/' },
+      { allow: 'write', ownLeases: true },
+    ];
+    expect(tokens).toEqual({
+      web: { name: 'web', secretName: 'synod-token-web', rules, bytesPerSecond: 2 ** 20 },
+    });
+    expect([quotas, members]).toEqual([
+      [{ prefix: '', maxKeys: null, maxBytes: 5e9 }],
+      { 2: { priority: 1 } },
+    ]);
+    expect(JSON.stringify(manifests)).not.toContain('$(HOME)');
+  });
+
+  test.each([
+    ['tokens.web.read={web/}', 'tokens.web.read[0]: '],
+    ['tokens.web.rate=5', 'a token needs 1 to'],
+    ['tokens.admin.read={keys:}', 'choose another name'],
+    ['quotas[0].prefix=a', 'a quota needs'],
+    ['quotas[0].prefix=a,quotas[0].bytes=5M', 'is not a size'],
+  ])('the hook refuses %s', (values, hint) => {
+    expect(() => planOf(render(values))).toThrow(
+      expect.objectContaining({ hints: [expect.stringContaining(hint)] }),
+    );
+  });
+
+  test('every pod gets labels, annotations, variables, volumes and the security context', () => {
+    const extras = [
+      'extraEnv[0].name=A',
+      'extraVolumes[0].name=ca',
+      'extraVolumeMounts[0].name=ca',
+    ];
+    const values = [
+      EVERYTHING,
+      'commonLabels.team=shop,commonPodAnnotations.mesh=none,securityContext.readOnlyRootFilesystem=false',
+      ...['', 'archive.', 'hooks.'].map(
+        (at) => `${at}podLabels.own=label,${at}podAnnotations.own=note`,
+      ),
+      ...extras.flatMap((one) => [one, `hooks.${one}`]),
+    ];
+    const pods = Object.values(render(values.join())).flatMap(({ spec }) => spec.template ?? []);
+    const ca = expect.arrayContaining([{ name: 'ca' }]);
+    const container = {
+      env: expect.arrayContaining([{ name: 'A' }]),
+      volumeMounts: ca,
+      securityContext: { readOnlyRootFilesystem: false, allowPrivilegeEscalation: false },
+    };
+    expect(pods).toHaveLength(6);
+    for (const pod of pods) {
+      expect(pod).toMatchObject({
+        metadata: {
+          labels: { team: 'shop', own: 'label' },
+          annotations: { mesh: 'none', own: 'note' },
+        },
+        spec: { containers: [container], volumes: ca },
+      });
+    }
+    expect(podOf(values.join())).toMatchObject({ spec: { initContainers: [container] } });
+  });
+
+  test('the Service, the probes, the budget and the image can be set', () => {
+    const manifests = template(
+      'synod',
+      'config/helm',
+      'image.repository=own/synod,image.tag=v1,service.type=LoadBalancer,service.annotations.a=b,livenessProbe.periodSeconds=30,podDisruptionBudget.enabled=false',
+    );
+    const livenessProbe = { periodSeconds: 30, httpGet: { path: '/livez' } };
+    expect(manifests).toMatchObject({
+      'Service/synod': { metadata: { annotations: { a: 'b' } }, spec: { type: 'LoadBalancer' } },
+      'StatefulSet/synod': {
+        spec: { template: { spec: { containers: [{ image: 'own/synod:v1', livenessProbe }] } } },
+      },
+    });
+    expect(manifests).not.toHaveProperty('PodDisruptionBudget/synod');
+    expect(render(`${EVERYTHING},enabled=false,image=`)).toEqual({});
+  });
+
+  test('an alias keeps the names and selectors of 0.6.0, and a second one needs its own', () => {
+    const parent = temporaryFolder();
+    const dependencies = ['a', 'b'].map((alias) => ({ name: 'synod', version: '*', alias }));
+    writeFileSync(
+      join(parent, 'Chart.yaml'),
+      JSON.stringify({ apiVersion: 'v2', name: 'two', version: '1.0.0', dependencies }),
+    );
+    cpSync('config/helm', join(parent, 'charts/synod'), { recursive: true });
+    const both = 'a.image=synod,b.image=synod,a.commonLabels.team=shop';
+    expect(() => template('shop', parent, both)).toThrow('give each further alias a nameOverride');
+    const manifests = template('shop', parent, `${both},b.fullnameOverride=locks`);
+    expect(
+      ['shop-synod', 'locks'].map((name) => manifests[`StatefulSet/${name}`]?.spec['selector']),
+    ).toEqual(
+      ['synod', 'locks'].map((name) => ({
+        matchLabels: {
+          'app.kubernetes.io/name': name,
+          'app.kubernetes.io/instance': 'shop',
+          'app.kubernetes.io/component': 'replica',
+        },
+      })),
+    );
+  });
+
   test.each([
     ['image=', 'name the image'],
     ['replicas=2', 'replicas'],
+    ['members.4.priority=1', 'remove members.4'],
+    ['tokens.web.reads={keys:}', 'reads'],
+    ['tokens.web.secretName=synod-tls', 'needs the name synod-tls'],
+    ['tokens.a.secretName=one,tokens.b.secretName=one', 'the Secret one is used twice'],
+    ['podLabels.synod/serving=no', 'podLabels'],
+    ['podDisruptionBudget.maxUnavailable=2', 'take the majority'],
     ['replicaCount=5', 'replicaCount'],
     ['archive.to=/backups', 'archive'],
     ['restore.to=10m', 'need restore.from'],

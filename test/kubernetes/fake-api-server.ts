@@ -6,7 +6,9 @@ import type { ModelCluster, ModelPod } from './model-cluster.ts';
 const texts = z.record(z.string(), z.string());
 const bodySchema = z
   .object({
-    metadata: z.object({ name: z.string(), resourceVersion: z.string(), labels: texts }).partial(),
+    metadata: z
+      .object({ name: z.string(), resourceVersion: z.string(), labels: texts, annotations: texts })
+      .partial(),
     data: texts,
     stringData: texts,
     preconditions: texts,
@@ -24,9 +26,12 @@ export class FakeApiServer {
   set: { readonly replicas: number; readonly image: string; readonly checksum: string } | undefined;
   record: Record<string, string> | undefined;
   readonly secrets = new Map<string, Record<string, string>>();
+  /** The destination of the archiver's Deployment, and that of its pod, which follows later. */
+  readonly archiver = { wanted: '', running: '' };
   /** A function that ends each Job. */
   readonly jobs = new Map<string, () => void>();
   readonly #cluster: ModelCluster;
+  readonly #annotations = new Map<string, object>();
   #recordVersion = 0;
 
   constructor(cluster: ModelCluster) {
@@ -34,7 +39,7 @@ export class FakeApiServer {
   }
 
   respond(method: string, path: string, body: object = {}): ApiResponse {
-    const [kind = '', name = ''] = path.replace(/.*namespaces\/\w+\//, '').split('/');
+    const [kind = '', name = ''] = path.replace(/.*namespaces\/\w+\/|\?.*/g, '').split('/');
     const result = this.#route(method, kind, name, bodySchema.parse(body));
     return { status: typeof result === 'number' ? result : 200, text: JSON.stringify(result) };
   }
@@ -43,7 +48,15 @@ export class FakeApiServer {
     const id = Number(name.at(-1));
     switch (kind) {
       case 'configmaps':
-        return this.#record(method, body);
+        if (name.startsWith('token-')) return { metadata: ANY };
+        return name === 'name' ? 404 : this.#record(method, body);
+      case 'deployments': {
+        const { running, wanted } = this.archiver;
+        return {
+          metadata: { ...ANY, annotations: { 'synod/destination': wanted } },
+          status: { replicas: running === wanted ? 1 : 2, updatedReplicas: 1 },
+        };
+      }
       case 'pods':
         return this.#pod(method, this.#cluster.pods.get(id), body);
       case 'secrets':
@@ -51,13 +64,17 @@ export class FakeApiServer {
       case 'persistentvolumeclaims':
         return this.#cluster.volumes.has(id) ? { metadata: ANY } : 404;
       case 'jobs':
+        if (method === 'GET') return { status: {} };
         this.jobs.get(name)?.();
         return this.jobs.delete(name) ? {} : 404;
       default:
         if (this.set === undefined) return 404;
         return {
           metadata: { ...ANY, generation: 1, annotations: { 'synod/checksum': this.set.checksum } },
-          spec: this.set,
+          spec: {
+            ...this.set,
+            volumeClaimTemplates: [{ spec: { resources: { requests: { storage: '1536Mi' } } } }],
+          },
           status: { observedGeneration: 1, updateRevision: this.set.image },
         };
     }
@@ -75,12 +92,22 @@ export class FakeApiServer {
     return { metadata: { ...ANY, resourceVersion: `${this.#recordVersion}` }, data: next };
   }
 
-  #secret(name: string, { stringData }: Body): Result {
+  #secret(name: string, { data, metadata, stringData }: Body): Result {
+    if (data !== undefined) {
+      this.secrets.set(
+        name,
+        Object.fromEntries(Object.entries(data).map(([key, text]) => [key, atob(text)])),
+      );
+      this.#annotations.set(name, metadata?.annotations ?? {});
+    }
     if (stringData !== undefined) this.secrets.set(name, stringData);
     const files = this.secrets.get(name);
     if (files === undefined) return 404;
     const encoded = Object.entries(files).map(([key, text]) => [key, btoa(text)]);
-    return { metadata: ANY, data: Object.fromEntries(encoded) };
+    return {
+      metadata: { ...ANY, annotations: this.#annotations.get(name) },
+      data: Object.fromEntries(encoded),
+    };
   }
 
   #pod(method: string, pod: ModelPod | undefined, body: Body): Result {
@@ -102,6 +129,7 @@ export class FakeApiServer {
         labels: { 'controller-revision-hash': pod.image, 'synod/serving': `${pod.isServing}` },
         ...(pod.isTerminating && { deletionTimestamp: 'now' }),
       },
+      spec: { volumes: [] },
       status: {
         conditions: [{ type: 'Ready', status: pod.isReady ? 'True' : 'False' }],
         initContainerStatuses: statuses('volume', 'preparing'),

@@ -1,37 +1,10 @@
 /** The chart's hooks and init containers in a seeded model (model-release.ts). */
 import { expect, test } from 'vitest';
-import { idsUpTo } from '../../src/kubernetes/release.ts';
-import { type Command, ModelRelease } from './model-release.ts';
+import { ModelRelease } from './model-release.ts';
+import { cutShort, forEachSeed, succeed } from './stories.ts';
 
-const SEEDS = idsUpTo(12);
 /** Several times the steps that a command needs. */
 const LONG_STEPS = 600;
-
-async function forEachSeed(story: (release: ModelRelease) => Promise<void>): Promise<void> {
-  for (const seed of SEEDS) {
-    const release = new ModelRelease(seed);
-    try {
-      await story(release);
-      expect(release.cluster.violations).toEqual([]);
-    } catch (cause) {
-      throw new Error(`seed ${seed}, after:\n${release.log.slice(-8).join('\n')}`, { cause });
-    }
-  }
-}
-
-async function succeed(release: ModelRelease, command: Command = {}): Promise<void> {
-  const { api, cluster } = release;
-  const ids = idsUpTo(command.replicas ?? 3);
-  expect(await release.helm(command)).toBe('done');
-  expect([...cluster.members.keys()].map((id) => cluster.votes(id))).toEqual(ids.map(() => true));
-  for (const id of ids)
-    expect(cluster.pods.get(id)).toMatchObject({ image: command.image ?? 'a', isServing: true });
-  expect(api.record).toMatchObject({ phase: 'running', cluster: cluster.id });
-}
-
-function cutShort(release: ModelRelease, command: Command): Promise<string> {
-  return release.helm({ ...command, timeoutSteps: 1 + release.scheduler.below(200) });
-}
 
 function uidsOf({ cluster }: ModelRelease): readonly (string | undefined)[] {
   return [1, 2, 3].map((id) => cluster.pods.get(id)?.uid);
@@ -45,6 +18,53 @@ test.each(['', 'archive'])('an interrupted install from "%s" makes one cluster',
     expect(release.log).not.toContain('staged while serving');
   }),
 );
+
+test('with --wait, neither an install nor a restore needs the hook "after"', () =>
+  forEachSeed(async (release) => {
+    await succeed(release, { waits: true, tokens: ['a'] });
+    release.loseVolumes(1, 2, 3);
+    await succeed(release, {
+      waits: true,
+      tokens: ['b'],
+      from: 'archive',
+      replaces: release.cluster.id,
+    });
+    expect(release.cluster.started).toHaveLength(2);
+  }));
+
+test('an install goes on without a Secret that its own release creates', async () => {
+  const release = new ModelRelease(1);
+  release.api.secrets.clear();
+  await succeed(release);
+  expect(release.cluster.started).toHaveLength(1);
+});
+
+test('the Service stays closed if the founder restarts while no Job runs', () =>
+  forEachSeed(async (release) => {
+    const { api, cluster } = release;
+    await release.helm({ endsAt: () => api.record?.['phase'] === 'growing' });
+    api.jobs.get('synod-apply')?.();
+    for (const pod of cluster.pods.values()) pod.isTerminating = true;
+    await release.pass(LONG_STEPS);
+    expect(release.tokensAtOpening.size).toBe(0);
+    await succeed(release);
+  }));
+
+test('the order of an old restore is refused in an empty namespace', async () => {
+  const release = new ModelRelease(1);
+  expect(await release.helm({ from: 'archive', replaces: 'gone' })).toContain('old restore');
+  expect(release.api.record).toBeUndefined();
+});
+
+test('a reinstall that restores never runs the data that it replaces', () =>
+  forEachSeed(async (release) => {
+    await succeed(release);
+    const replaces = release.cluster.id;
+    release.uninstall();
+    release.tokensAtOpening.clear();
+    await succeed(release, { from: 'archive', replaces });
+    expect([...release.tokensAtOpening.keys()]).toEqual([release.cluster.id]);
+  }));
 
 test('a change of size restarts nobody, even if it is interrupted and rolled back', () =>
   forEachSeed(async (release) => {
@@ -113,7 +133,9 @@ test('a rollback withdraws a restore that has failed, and orders none itself', (
   forEachSeed(async (release) => {
     await succeed(release);
     const replaces = release.cluster.id;
-    expect(await release.helm({ from: 'missing', replaces })).toBe('not restored');
+    expect(await release.helm({ from: 'missing', replaces })).toMatch(
+      /^not restored; correct the values.*; or roll back/,
+    );
     await succeed(release, { from: 'archive', replaces, isRollback: true });
     expect(release.cluster.started).toEqual([replaces]);
   }));
@@ -139,7 +161,9 @@ test('a restore that does not name the present cluster is refused', async () => 
 
 test('a rollback does not found an empty cluster in place of a restore that has failed', async () => {
   const release = new ModelRelease(1);
-  expect(await release.helm({ from: 'missing' })).toBe('not restored');
+  expect(await release.helm({ from: 'missing' })).toBe(
+    'not restored; correct the values and upgrade the release',
+  );
   expect(await release.helm({ isRollback: true })).toContain('no cluster yet');
 });
 

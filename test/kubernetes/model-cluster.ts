@@ -1,6 +1,7 @@
 /** A model of a release's pods, volumes and replicas. It notes each broken promise of the chart. */
 import { idsUpTo } from '../../src/kubernetes/release.ts';
 import type { View } from '../../src/kubernetes/replicas.ts';
+import { emptyAccess, type ModelAccess } from './model-access.ts';
 
 export interface ModelPod {
   readonly id: number;
@@ -28,6 +29,12 @@ export class ModelCluster {
   /** The clusters that have ever run. `members` are those of the last. */
   readonly started: string[] = [];
   members = new Map<number, 'voter' | 'joining'>();
+  level = 7;
+  access = emptyAccess();
+  /** What a restore brings back. By default, the last state. */
+  archived: ModelAccess | undefined;
+  /** What the replicas say to a trial of credentials. */
+  objection: string | undefined;
 
   get id(): string {
     return this.started.at(-1) ?? '';
@@ -48,6 +55,7 @@ export class ModelCluster {
       );
       if (isOldRunning) this.violations.push('two clusters run');
       this.started.push(replica);
+      this.access = this.archived ?? this.access;
       this.members = new Map([[pod.id, 'voter']]);
     }
     pod.stage = pod.image === 'crashing' ? 'crashing' : 'running';
@@ -72,7 +80,7 @@ export class ModelCluster {
       role,
       reachable: this.#isUp(id),
     }));
-    return { ready, reasons: [], leader: ready ? 2 : null, members };
+    return { ready, reasons: [], leader: ready ? 2 : null, level: this.level, members };
   }
 
   /** Adds or removes one member. Returns false if there is nothing left to do. */

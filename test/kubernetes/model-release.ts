@@ -5,6 +5,7 @@
  */
 import { messageOf } from '../../src/runtime/errors.ts';
 import { runAfterHook } from '../../src/kubernetes/after-hook.ts';
+import { runApplyJob } from '../../src/kubernetes/apply-job.ts';
 import { runBeforeHook } from '../../src/kubernetes/before-hook.ts';
 import type { Hook } from '../../src/kubernetes/hook.ts';
 import { ReleaseObjects } from '../../src/kubernetes/release-objects.ts';
@@ -14,6 +15,7 @@ import { type Pace, repeat } from '../../src/kubernetes/steps.ts';
 import { prepareVolume } from '../../src/kubernetes/volume-preparation.ts';
 import type { Volume } from '../../src/kubernetes/volume.ts';
 import { FakeApiServer } from './fake-api-server.ts';
+import { accessCalls } from './model-access.ts';
 import { ModelCluster, type ModelPod } from './model-cluster.ts';
 import { Scheduler } from './scheduler.ts';
 
@@ -23,6 +25,15 @@ export interface Command extends Partial<Plan['restore']> {
   readonly isRollback?: boolean;
   /** Helm stops waiting for a hook after this many steps, and leaves its Job running. */
   readonly timeoutSteps?: number;
+  /** Or as soon as this holds. */
+  readonly endsAt?: () => boolean;
+  /** `--wait`, with an application that needs the Service and its tokens. */
+  readonly waits?: boolean;
+  readonly tokens?: readonly string[];
+  readonly quotas?: readonly string[];
+  readonly members?: Plan['members'];
+  readonly archive?: string;
+  readonly size?: string;
 }
 
 export const PLAN: Plan = {
@@ -35,10 +46,53 @@ export const PLAN: Plan = {
   restore: { from: '', to: '', replaces: '' },
   auth: { name: 'auth', isGenerated: false },
   tls: { name: 'tls', isGenerated: false, hosts: [] },
-  otherJobs: ['abandoned'],
+  defaultName: 'synod',
+  nameRecord: 'name',
+  labels: {},
+  storage: { size: '1.5Gi', className: '' },
+  archive: { to: '', name: '' },
+  tokens: {},
+  quotas: [],
+  members: {},
+  otherJobs: ['synod-apply', 'synod-after'],
   timeoutSeconds: 1,
 };
 const LARGEST_SIZE = 5;
+
+interface Job {
+  outcome: string;
+  readonly restart: () => void;
+}
+
+function planOf(command: Command): Plan {
+  const {
+    archive = '',
+    from = '',
+    members = {},
+    quotas = [],
+    replaces = '',
+    to = '',
+    tokens = [],
+  } = command;
+  const tokenOf = (name: string) => ({
+    name,
+    secretName: `token-${name}`,
+    rules: [],
+    ratePerSecond: undefined,
+    bytesPerSecond: undefined,
+  });
+  const plan = {
+    ...PLAN,
+    replicas: command.replicas ?? 3,
+    restore: { from, to, replaces },
+    storage: { ...PLAN.storage, size: command.size ?? PLAN.storage.size },
+    archive: { to: archive, name: archive && `chart:${archive}` },
+    tokens: Object.fromEntries(tokens.map((name) => [name, tokenOf(name)])),
+    quotas: quotas.map((prefix) => ({ prefix, maxKeys: 1, maxBytes: null })),
+    members,
+  };
+  return { ...plan, checksum: JSON.stringify([plan, command.image]) };
+}
 
 export class ModelRelease {
   readonly cluster = new ModelCluster();
@@ -46,43 +100,48 @@ export class ModelRelease {
   readonly scheduler: Scheduler;
   /** Everything that the programs have said. */
   readonly log: string[] = [];
+  /** For each cluster, the secrets that were valid when the Service first had a ready pod. */
+  readonly tokensAtOpening = new Map<string, readonly unknown[]>();
+  readonly #jobs = new Set<Job>();
   readonly #lateWrites: (() => void)[] = [];
   #serial = 0;
 
   constructor(seed: number) {
     this.scheduler = new Scheduler(seed);
+    this.api.secrets.set('auth', {}).set('tls', {});
   }
 
   /** Resolves with `done`, `timed out`, or the error of a hook. */
   async helm(command: Command = {}): Promise<string> {
-    const {
-      image = 'a',
-      isRollback = false,
-      replicas = 3,
-      timeoutSteps = 20_000,
-      ...restore
-    } = command;
-    const checksum = JSON.stringify(command);
-    const plan = {
-      ...PLAN,
-      checksum,
-      isRollback,
-      replicas,
-      restore: { ...PLAN.restore, ...restore },
+    const { api, cluster } = this;
+    const { endsAt, image = 'a', isRollback = false, timeoutSteps = 40_000, tokens = [] } = command;
+    const plan = planOf(command);
+    const { checksum, replicas } = plan;
+    const until = async (outcome: () => string): Promise<string> => {
+      for (let step = 0; step < timeoutSteps && !outcome() && !endsAt?.(); step += 1)
+        await this.pass(1);
+      return outcome() || 'timed out';
     };
-    const outcome = await this.#runJob(runBeforeHook, plan, timeoutSteps);
+    const before = this.#startJob('synod-before', runBeforeHook, { ...plan, isRollback });
+    const outcome = await until(() => before.outcome);
     if (outcome !== 'done') return outcome;
-    if (
-      restore.replaces !== this.cluster.id &&
-      [...this.cluster.members.keys()].some((id) => id > replicas)
-    )
-      this.cluster.violations.push('the pod of a member is stopped');
-    this.api.set = { checksum, image, replicas };
-    return this.#runJob(runAfterHook, plan, timeoutSteps);
+    const isReplaced = !isRollback && plan.restore.replaces === cluster.id;
+    if (!isReplaced && [...cluster.members.keys()].some((id) => id > replicas))
+      cluster.violations.push('the pod of a member is stopped');
+    if (api.jobs.has('synod-apply')) cluster.violations.push('Helm cannot change a Job');
+    api.set = { checksum, image, replicas };
+    api.archiver.wanted = plan.archive.name;
+    this.#startJob('synod-apply', runApplyJob, plan);
+    const isUp = (): boolean =>
+      this.#isOpen && tokens.every((name) => api.secrets.has(`token-${name}`));
+    if (command.waits && (await until(() => (isUp() ? 'up' : ''))) !== 'up') return 'timed out';
+    const after = this.#startJob('synod-after', runAfterHook, plan);
+    return until(() => after.outcome);
   }
 
   uninstall(): void {
     this.api.set = undefined;
+    this.api.jobs.get('synod-apply')?.();
     for (const pod of this.cluster.pods.values()) this.#remove(pod);
   }
 
@@ -95,30 +154,56 @@ export class ModelRelease {
     for (let step = 0; step < steps; step += 1) {
       this.#advancePod(1 + this.scheduler.below(LARGEST_SIZE));
       if (this.scheduler.oneIn(20)) this.#lateWrites.shift()?.();
+      for (const job of this.#jobs) if (this.scheduler.oneIn(150)) job.restart();
+      this.#advanceArchiver();
+      this.#watchService();
       await this.scheduler.step();
     }
   }
 
-  async #runJob(
-    program: (hook: Hook) => Promise<void>,
-    plan: Plan,
-    steps: number,
-  ): Promise<string> {
-    const job = { outcome: '' };
+  get #isOpen(): boolean {
+    return [...this.cluster.pods.values()].some(
+      (pod) => pod.isServing && pod.isReady && !pod.isTerminating,
+    );
+  }
+
+  #watchService(): void {
+    const { access, id, violations } = this.cluster;
+    if (!this.#isOpen || this.tokensAtOpening.has(id)) return;
+    if (this.api.record?.['phase'] === 'growing') violations.push('a growing cluster has clients');
+    this.tokensAtOpening.set(
+      id,
+      [...access.tokens.values()].map((one) => one.declaredSecret),
+    );
+  }
+
+  #advanceArchiver(): void {
+    const { archiver } = this.api;
+    if (archiver.running !== '') this.cluster.access.destinations.add(archiver.running);
+    if (this.scheduler.oneIn(100)) archiver.running = archiver.wanted;
+  }
+
+  #startJob(name: string, program: (hook: Hook) => Promise<void>, plan: Plan): Job {
     const connect = (): Promise<Replicas> => Promise.resolve(this.#replicas(job));
-    for (let step = 0; step < steps; step += 1) {
-      if (step === 0 || this.scheduler.oneIn(100)) {
+    const end = (): void => {
+      this.scheduler.kill(job);
+      this.#jobs.delete(job);
+    };
+    const job: Job = {
+      outcome: '',
+      restart: () => {
         this.scheduler.kill(job);
         void program({ plan, connect, objects: this.#objects(job), pace: this.#pace(job) })
           .then(() => 'done', messageOf)
-          .then((outcome) => (job.outcome = outcome));
-      }
-      await this.pass(1);
-      if (job.outcome !== '') return job.outcome;
-    }
-    this.api.jobs.get('abandoned')?.();
-    this.api.jobs.set('abandoned', () => this.scheduler.kill(job));
-    return 'timed out';
+          .then((outcome) => (job.outcome = outcome))
+          .then(end);
+      },
+    };
+    this.api.jobs.get(name)?.();
+    this.api.jobs.set(name, end);
+    this.#jobs.add(job);
+    job.restart();
+    return job;
   }
 
   #advancePod(id: number): void {
@@ -174,10 +259,22 @@ export class ModelRelease {
   }
 
   #replicas(owner: object): Replicas {
+    const { cluster, scheduler } = this;
     return {
-      viewOf: (id) => Promise.resolve(this.cluster.viewOf(id)),
-      applyMembers: async (count) => {
-        while (this.cluster.changeMember(count)) await this.scheduler.turnOf(owner);
+      ...accessCalls(async (use) => {
+        await scheduler.turnOf(owner);
+        if (![...cluster.pods.keys()].some((id) => cluster.viewOf(id).ready))
+          throw new Error('no leader');
+        const result = use(cluster.access);
+        if (scheduler.oneIn(20)) throw new Error('no response');
+        return result;
+      }),
+      viewOf: (id) => Promise.resolve(cluster.viewOf(id)),
+      tryCredentials: () => Promise.resolve(cluster.objection),
+      applyMembers: async (count, settings = {}) => {
+        while (cluster.changeMember(count)) await scheduler.turnOf(owner);
+        const { members } = cluster.access;
+        for (const [id, own] of Object.entries(settings)) members[id] = { ...members[id], ...own };
       },
     };
   }
@@ -187,6 +284,8 @@ export class ModelRelease {
     return {
       clusterIn: (folder) => folders[folder],
       lacks: () => false,
+      copiedFrom: () => undefined,
+      isServing: () => pod.isServing,
       setAside: () => {
         folders.aside.push(folders.replica ?? '');
         folders.replica = undefined;
@@ -199,7 +298,7 @@ export class ModelRelease {
         await this.scheduler.turnOf(pod);
         if (from === 'missing') throw new Error('not restored');
         folders.staged = `${from || 'empty'}-${this.#serial++}`;
-        return folders.staged;
+        return { cluster: folders.staged, warning: '' };
       },
     };
   }

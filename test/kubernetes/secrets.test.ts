@@ -56,3 +56,27 @@ test('the error for an existing Secret names the host or the key that it lacks',
   api.secrets.set('auth', {});
   await expect(readCredentials(objects, PLAN)).rejects.toThrow('auth needs the key secret');
 });
+
+test.each([
+  ['tls', 'ca.crt', 'signed by a CA in ca.crt'],
+  ['tls', 'tls.key', 'tls.key is not the key of'],
+])('%s is refused with the %s of another Secret', async (name, key, reason) => {
+  const [[objects, api], [, other]] = [await generated(), await generated()];
+  api.secrets.set(name, { ...api.secrets.get(name), [key]: other.secrets.get(name)?.[key] ?? '' });
+  await expect(readCredentials(objects, PLAN)).rejects.toThrow(reason);
+});
+
+test('the auth Secret is read as a replica reads it', async () => {
+  const [objects, api] = await generated();
+  const token = 'saved-by-an-editor';
+  api.secrets.set('auth', {
+    secret: `${'\xff'.repeat(16)}\n`,
+    'admin-token': `\xef\xbb\xbf${token}\r\n`,
+  });
+  expect(await readCredentials(objects, PLAN)).toMatchObject({
+    token,
+    secret: Buffer.alloc(16, 0xff),
+  });
+  api.secrets.set('auth', { secret: 'short', 'admin-token': token });
+  await expect(readCredentials(objects, PLAN)).rejects.toThrow('the Secret auth: secretFile');
+});

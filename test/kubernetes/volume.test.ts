@@ -1,23 +1,33 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { podMember } from '../../src/kubernetes/release.ts';
 import { PodVolume } from '../../src/kubernetes/volume.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const EMPTY = { from: '', to: '' };
+const EMPTY = { from: '', to: '', archive: '' };
 
-function newVolume(): [PodVolume, string] {
-  const root = temporaryFolder();
-  const address = { peerUrl: 'https://127.0.0.1:1', clientUrl: 'https://127.0.0.1:2' };
-  return [new PodVolume({ root, replicaId: 1, address, identity: undefined, say: () => {} }), root];
+function newVolume(root = temporaryFolder(), namespace = 'prod'): [PodVolume, string] {
+  const { id: replicaId, ...address } = podMember({ name: 'synod', namespace, settings: {} }, 1);
+  return [
+    new PodVolume({
+      root,
+      replicaId,
+      address,
+      servingFile: '',
+      identity: undefined,
+      say: () => {},
+    }),
+    root,
+  ];
 }
 
 test('the last staged cluster takes the place of the data, which is kept', async () => {
   const [volume, root] = newVolume();
-  const former = await volume.stage(EMPTY);
+  const { cluster: former } = await volume.stage(EMPTY);
   volume.useStaged();
   await volume.stage(EMPTY);
-  const last = await volume.stage(EMPTY);
+  const { cluster: last } = await volume.stage(EMPTY);
   expect([volume.clusterIn('replica'), volume.clusterIn('staged')]).toEqual([former, last]);
   volume.useStaged();
   expect(volume.clusterIn('replica')).toBe(last);
@@ -25,6 +35,15 @@ test('the last staged cluster takes the place of the data, which is kept', async
     expect.stringContaining(`replaced-${former}-`),
     'replica',
   ]);
+});
+
+test('a volume is known as a copy in another namespace', async () => {
+  const [volume, root] = newVolume();
+  const [copy] = newVolume(root, 'staging');
+  expect(copy.copiedFrom()).toBeUndefined();
+  await volume.stage(EMPTY);
+  volume.useStaged();
+  expect([volume.copiedFrom(), copy.copiedFrom()]).toEqual([undefined, 'synod-replicas.prod.svc']);
 });
 
 test('a damaged data directory has no cluster, and is kept too', () => {
@@ -40,6 +59,6 @@ test('a file is awaited, and stages nothing if it is no backup', async () => {
   const from = join(root, 'today.backup');
   expect([volume.lacks(from), volume.lacks('s3://bucket')]).toEqual([true, false]);
   writeFileSync(from, 'no backup');
-  await expect(volume.stage({ from, to: '' })).rejects.toThrow('not restored');
+  await expect(volume.stage({ ...EMPTY, from })).rejects.toThrow('not restored');
   expect(volume.clusterIn('staged')).toBeUndefined();
 });

@@ -1,33 +1,46 @@
-{{/* Names and labels, and the input of the programs in src/kubernetes. */}}
+{{/*
+The input of the programs in src/kubernetes. An upgrade with --reuse-values lacks the defaults that
+values.yaml has gained since, so all templates must work without the values added after 0.6.0.
+*/}}
 
-{{- define "synod.name" -}}
-{{- $name := ternary .Release.Name (printf "%s-synod" .Release.Name) (contains "synod" .Release.Name) -}}
-{{- if not (regexMatch "^[a-z][a-z0-9-]{0,46}$" $name) -}}
-{{- fail (printf "%s cannot name Services and Jobs: it must begin with a letter, and have no dots and at most 47 characters. Choose another name for the release" $name) -}}
+{{- define "synod.isEnabled" -}}
+{{ if ne (toString .Values.enabled) "false" }}true{{ end }}
+{{- end }}
+
+{{/*
+Helm does not tell a manifest that it is applied in a rollback, so that has a hook of its own.
+Argo CD runs "apply" in each sync, and waits for it without the help of "after".
+*/}}
+{{- define "synod.jobs" -}}
+before: { program: check, account: hook, helm: 'pre-install,pre-upgrade', argo: PreSync }
+before-rollback: { program: check, account: hook, helm: pre-rollback, argo: Skip }
+apply: { program: apply, account: apply, argo: Sync }
+after: { program: after, account: apply, helm: 'post-install,post-upgrade,post-rollback', argo: Skip }
+{{- end }}
+
+{{/* Version 0.6.0 may have left a Job "after-rollback" running. */}}
+{{- define "synod.jobNames" -}}
+{{- $names := list -}}
+{{- range append (include "synod.jobs" . | fromYaml | keys | sortAlpha) "after-rollback" -}}
+{{- $names = append $names (print (include "synod.name" $) "-" .) -}}
 {{- end -}}
-{{- $name -}}
+{{ toJson $names }}
 {{- end }}
 
-{{- define "synod.authSecret" -}}
-{{ .Values.auth.existingSecret | default (printf "%s-auth" (include "synod.name" .)) }}
+{{/* Helm keeps a null if no default is there to remove, and it means the same. */}}
+{{- define "synod.withoutNulls" -}}
+{{- $kept := dict -}}
+{{- range $key, $value := . -}}
+{{- if kindIs "map" $value }}{{ $value = include "synod.withoutNulls" $value | fromJson }}{{ end -}}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $kept $key $value }}{{ end -}}
+{{- end -}}
+{{ toJson $kept }}
 {{- end }}
 
-{{- define "synod.tlsSecret" -}}
-{{ .Values.tls.existingSecret | default (printf "%s-tls" (include "synod.name" .)) }}
+{{- define "synod.tokens" -}}
+{{- range $name, $token := include "synod.withoutNulls" .Values.tokens | fromJson }}
+{{ quote $name }}: {{ merge $token (dict "name" $name "secretName" (print (include "synod.name" $) "-token-" $name)) | toJson }}
 {{- end }}
-
-{{/* Takes the context and a component. No label has a version, which would restart the pods. */}}
-{{- define "synod.labels" -}}
-app.kubernetes.io/name: synod
-app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
-app.kubernetes.io/component: {{ last . }}
-{{- end }}
-
-{{/* Takes the context, a suffix for the name, and a component. */}}
-{{- define "synod.metadata" -}}
-name: {{ include "synod.name" (first .) }}{{ index . 1 }}
-namespace: {{ (first .).Release.Namespace | quote }}
-labels: {{- include "synod.labels" . | nindent 2 }}
 {{- end }}
 
 {{- define "synod.ownSettings" -}}
@@ -80,7 +93,19 @@ settings: {{ mergeOverwrite (include "synod.ownSettings" . | fromYaml) .Values.s
 {{- if and .Values.tls.existingSecret .Values.tls.extraHosts -}}
 {{- fail "tls.extraHosts cannot change the certificate in tls.existingSecret: remove one of them" -}}
 {{- end -}}
+{{- $members := include "synod.withoutNulls" .Values.members | fromJson -}}
+{{- range $id, $_ := $members -}}
+{{- if gt (int $id) (int $.Values.replicas) }}{{ fail (printf "remove members.%s: there are %v replicas" $id $.Values.replicas) }}{{ end -}}
+{{- end -}}
 {{ include "synod.release" . }}
+defaultName: {{ include "synod.defaultName" . }}
+nameRecord: {{ include "synod.nameRecord" . }}
+labels: {{- include "synod.labels" (list . "state") | nindent 2 }}
+storage: {{ toJson .Values.storage }}
+archive: { to: {{ trimSuffix "/" .Values.archive.to | quote }}, name: {{ include "synod.destination" . | quote }} }
+tokens: {{ include "synod.tokens" . | fromYaml | toJson }}
+quotas: {{ .Values.quotas | default list | toJson }}
+members: {{ toJson $members }}
 replicas: {{ .Values.replicas }}
 checksum: {{ include "synod.checksum" . }}
 restore: {{ toJson .Values.restore }}

@@ -1,4 +1,4 @@
-{{- if .Values.serviceMonitor.enabled }}
+{{- if and (include "synod.isEnabled" .) .Values.serviceMonitor.enabled }}
 {{- $job := printf "%s/%s" .Release.Namespace (include "synod.name" .) }}
 {{- $metadata := include "synod.metadata" (list . "" "monitoring") | fromYaml }}
 {{- $metadata = mergeOverwrite $metadata (pick .Values.serviceMonitor "labels") | toYaml | nindent 2 -}}
@@ -7,7 +7,7 @@ kind: ServiceMonitor
 metadata: {{- $metadata }}
 spec:
   selector:
-    matchLabels: {{- include "synod.labels" (list . "replica") | nindent 6 }}
+    matchLabels: {{- include "synod.selector" (list . "replica") | nindent 6 }}
   endpoints:
     - port: metrics
       # The alerts take a job for a cluster, and an instance for a replica.

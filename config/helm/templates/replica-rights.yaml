@@ -1,3 +1,4 @@
+{{- if include "synod.isEnabled" . }}
 {{- $name := include "synod.name" . }}
 {{- $metadata := include "synod.metadata" (list . "" "replica") | nindent 2 -}}
 apiVersion: v1
@@ -27,3 +28,4 @@ metadata: {{- $metadata }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
 subjects:
   - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }} }
+{{- end }}

@@ -1,5 +1,6 @@
+{{- if include "synod.isEnabled" . }}
 {{- $name := include "synod.name" . }}
-{{- $labels := include "synod.labels" (list . "replica") }}
+{{- $labels := include "synod.selector" (list . "replica") }}
 {{- $identity := and .Values.restore.from .Values.restore.identitySecret -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -7,28 +8,26 @@ metadata:
   {{- include "synod.metadata" (list . "" "replica") | nindent 2 }}
   annotations:
     synod/checksum: {{ include "synod.checksum" . }}
+    synod/name-record: {{ include "synod.nameRecord" . }}
 spec:
   serviceName: {{ $name }}-replicas
   replicas: {{ .Values.replicas }}
   ordinals: { start: 1 }
   # A replica cannot become ready without a quorum, so the pods start together. A rolling update
-  # would then delete one while another is down. The hook "after" evicts them instead.
+  # would then delete one while another is down. The Job "apply" evicts them instead.
   podManagementPolicy: Parallel
   updateStrategy: { type: OnDelete }
   selector:
     matchLabels: {{- $labels | nindent 6 }}
   template:
+    {{- $annotations := dict "kubectl.kubernetes.io/default-container" "synod" }}
+    {{- /* Only a new pod gets a new workload identity. */}}
+    {{- with and .Values.restore.from .Values.s3.serviceAccountAnnotations }}
+    {{- $_ := set $annotations "synod/identity" (toJson . | sha256sum) }}
+    {{- end }}
     metadata:
-      labels:
-        {{- $labels | nindent 8 }}
+      {{- include "synod.podMetadata" (list . .Values $annotations "replica") | nindent 6 }}
         synod/serving: 'true'
-      annotations:
-        kubectl.kubernetes.io/default-container: synod
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
-        {{- with and .Values.restore.from .Values.s3.serviceAccountAnnotations }}
-        # Only a new pod gets a new workload identity.
-        synod/identity: {{ toJson . | sha256sum | quote }}
-        {{- end }}
     spec:
       {{- include "synod.pod" . | nindent 6 }}
       serviceAccountName: {{ $name }}
@@ -67,6 +66,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            {{- include "synod.namespaceVariable" . | nindent 12 }}
+            {{- include "synod.items" .Values.extraEnv | indent 12 }}
             {{- if $identity }}
             - { name: IDENTITY_FILE, value: /etc/synod/identity/backup.key }
             {{- end }}
@@ -86,9 +87,11 @@ spec:
             - { name: tmp, mountPath: /tmp }
             - { name: config, mountPath: /etc/synod/config }
             - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
+            - { name: pod, mountPath: /etc/synod/pod, readOnly: true }
             {{- if $identity }}
             - { name: identity, mountPath: /etc/synod/identity, readOnly: true }
             {{- end }}
+            {{- include "synod.items" .Values.extraVolumeMounts | indent 12 }}
       containers:
         - name: synod
           {{- include "synod.container" . | nindent 10 }}
@@ -98,12 +101,14 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            {{- include "synod.namespaceVariable" . | nindent 12 }}
             - name: SYNOD_ENDPOINTS
-              value: https://$(POD_NAME).{{ $name }}-replicas.{{ .Release.Namespace }}.svc:7600
+              value: https://$(POD_NAME).{{ $name }}-replicas.$(POD_NAMESPACE).svc:7600
             {{- include "synod.clientVariables" . | nindent 12 }}
             {{- range $variable, $value := (.Values.tracing).env }}
             - { name: {{ $variable }}, value: {{ quote $value }} }
             {{- end }}
+            {{- include "synod.items" .Values.extraEnv | indent 12 }}
           {{- with (.Values.tracing).existingSecret }}
           envFrom:
             - secretRef: { name: {{ quote . }} }
@@ -118,19 +123,9 @@ spec:
             - { name: metrics, containerPort: 7603 }
             {{- end }}
           # The client port answers these without TLS. Checking a large database may take minutes.
-          startupProbe:
-            httpGet: { path: /livez, port: client }
-            periodSeconds: 2
-            failureThreshold: 150
-          livenessProbe:
-            httpGet: { path: /livez, port: client }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: client }
-            periodSeconds: 5
-            timeoutSeconds: 2
+          startupProbe: {{ include "synod.over" (list .Values.startupProbe "{ httpGet: { path: /livez, port: client }, periodSeconds: 2, failureThreshold: 150 }") }}
+          livenessProbe: {{ include "synod.over" (list .Values.livenessProbe "{ httpGet: { path: /livez, port: client }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }") }}
+          readinessProbe: {{ include "synod.over" (list .Values.readinessProbe "{ httpGet: { path: /readyz, port: client }, periodSeconds: 5, timeoutSeconds: 2 }") }}
           # The Service stops sending clients here before the replica gets SIGTERM.
           lifecycle:
             preStop:
@@ -142,12 +137,16 @@ spec:
             - { name: config, mountPath: /etc/synod/config, readOnly: true }
             - { name: auth, mountPath: /etc/synod/auth, readOnly: true }
             - { name: tls, mountPath: /etc/synod/tls, readOnly: true }
+            {{- include "synod.items" .Values.extraVolumeMounts | indent 12 }}
       volumes:
         - { name: tmp, emptyDir: {} }
         - { name: config, emptyDir: {} }
         - name: auth
           secret: { secretName: {{ include "synod.authSecret" . | quote }}, defaultMode: 0400 }
         {{- include "synod.tlsVolume" . | nindent 8 }}
+        - name: pod
+          downwardAPI:
+            items: [{ path: serving, fieldRef: { fieldPath: "metadata.labels['synod/serving']" } }]
         - name: account
           projected:
             sources:
@@ -157,6 +156,7 @@ spec:
         - name: identity
           secret: { secretName: {{ quote . }}, defaultMode: 0400, optional: true }
         {{- end }}
+        {{- include "synod.items" .Values.extraVolumes | indent 8 }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
@@ -169,11 +169,19 @@ spec:
         {{- end }}
         resources:
           requests: { storage: {{ .Values.storage.size }} }
+{{- $budget := include "synod.over" (list .Values.podDisruptionBudget "{ enabled: true, maxUnavailable: 1 }") | fromJson }}
+{{- if $budget.enabled }}
+{{- $spare := div (sub .Values.replicas 1) 2 | max 1 }}
+{{- if gt (int $budget.maxUnavailable) $spare }}
+{{- fail (printf "podDisruptionBudget.maxUnavailable would let a drain take the majority: set it to at most %d" $spare) }}
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {{- include "synod.metadata" (list . "" "replica") | nindent 2 }}
 spec:
-  maxUnavailable: 1
+  {{- omit $budget "enabled" | toYaml | nindent 2 }}
   selector:
     matchLabels: {{- $labels | nindent 6 }}
+{{- end }}
+{{- end }}

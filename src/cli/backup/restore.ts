@@ -29,6 +29,7 @@ export interface RestoreOptions extends SourceFlags {
 interface Restored extends NewCluster, CheckedBackup {
   /** The restored revision and, if it is known, its time. */
   readonly moment: string;
+  readonly wallMs: number | undefined;
 }
 
 const CLUSTER_ID_BYTES = 16;
@@ -75,7 +76,12 @@ export async function restoreReplicas(
         if (source.isFile === true) await checkBackup(open());
         const made = await restoreBackup({ ...first, others, clusterId, open, ifInterrupted });
         const repairs = [...(source.repairs ?? []), ...made.repairs];
-        return { ...made, repairs, moment: revisionText(made.head.revision, source) };
+        return {
+          ...made,
+          repairs,
+          wallMs: source.wallMs,
+          moment: revisionText(made.head.revision, source),
+        };
       }),
     );
   } catch (thrown) {

@@ -8,7 +8,6 @@ import type {
   OwnRule,
   Permissions,
   Rates,
-  Rule,
 } from '../../client/routes/auth.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
 import { messageOf } from '../../runtime/errors.ts';
@@ -18,6 +17,7 @@ import { parseDuration, parseWhole, roundedDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 import { parseSize, sizeText } from '../sizes.ts';
+import { ruleOf } from './rule-text.ts';
 
 export interface TokenFileOptions {
   /** The file to write the token to. Only its owner can read it. */
@@ -40,8 +40,6 @@ export interface RemoveOptions {
 const HEAD = ['TOKEN', 'MAY', 'REQUESTS/S', 'EXPIRES', 'BYTES/S'];
 const USERS_HEAD = ['USER', 'REQUESTS/S', 'BYTES/S'];
 const UNLIMITED = 'any number';
-const WITH_PREFIX = /^(keys|locks)(?::(.*))?$/s;
-const WHOLE = /^(leases|cluster|access)$/;
 const CHECK = ['access'];
 const NEW_FILE = { mode: 0o600, flag: 'wx' } as const;
 
@@ -61,6 +59,11 @@ export async function access({ session }: Call<object>): Promise<void> {
     session.out.table(
       HEAD,
       tokens.map((token) => rowOf(session, token)),
+    );
+  const declared = tokens.filter((token) => token.declared).map(({ name }) => name);
+  if (declared.length > 0)
+    session.out.note(
+      `Declared by a program, such as the Helm chart, which undoes changes by hand: ${declared.join(', ')}`,
     );
 }
 
@@ -253,16 +256,6 @@ function ratesIn({ byteRate, rate }: RuleOptions): Rates {
     ratePerSecond: rate === undefined ? undefined : parseWhole('--rate', rate, 1),
     bytesPerSecond,
   };
-}
-
-function ruleOf(allow: 'read' | 'write', what: string): Rule {
-  const [, kind, prefix = ''] = WITH_PREFIX.exec(what) ?? [];
-  if (kind !== undefined) return { allow, [kind]: prefix };
-  if (what === 'leases:own') return { allow, ownLeases: true };
-  if (WHOLE.test(what)) return { allow, [what]: true };
-  throw new UsageError(
-    `--${allow}: "${what}" must be keys:PREFIX, locks:PREFIX, leases:own, leases, cluster or access`,
-  );
 }
 
 function rowOf(session: Session, token: ListedToken): readonly string[] {

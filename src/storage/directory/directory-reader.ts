@@ -38,18 +38,18 @@ export function makeDirectory(root: string): void {
 }
 
 /**
- * Whether a directory is owned by root with full group access, as Kubernetes mounts a volume for a
- * pod's `fsGroup`. Its mode must be left alone: only root could change it, and removing group
- * access would lock the replica out.
+ * Whether a directory has another owner and full group access, as Kubernetes mounts a volume for a
+ * pod's `fsGroup`. The owner is root, or a former `runAsUser`. The mode must be left alone: only
+ * the owner could change it, and removing group access would lock the replica out.
  */
-export function isSharedWithGroup({
-  gid,
-  mode,
-  uid,
-}: Pick<Stats, 'gid' | 'mode' | 'uid'>): boolean {
-  if (uid !== 0 || (mode & GROUP_ALL) !== GROUP_ALL) return false;
+export function isSharedWithGroup(
+  { gid, mode, uid }: Pick<Stats, 'gid' | 'mode' | 'uid'>,
+  ownUid = process.getuid?.(),
+): boolean {
+  if ((mode & GROUP_ALL) !== GROUP_ALL) return false;
+  if (uid !== 0) return ownUid !== 0 && ownUid !== uid && (mode & SET_GID) !== 0;
   // When running as root, a root:root directory is our own, not a Kubernetes `fsGroup` volume.
-  if (gid === 0 && process.getuid?.() === 0) return false;
+  if (gid === 0 && ownUid === 0) return false;
   return (mode & SET_GID) !== 0 || (mode & OTHERS_WRITE) === 0;
 }
 

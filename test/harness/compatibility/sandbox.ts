@@ -20,6 +20,10 @@ export interface SandboxOptions {
   readonly requests: number;
   /** A file of `docker save`, with Synod's image. */
   readonly image?: string | undefined;
+  /** The same for the last release. */
+  readonly releasedImage?: string | undefined;
+  /** The only story of the part `pods` to run. */
+  readonly story?: string | undefined;
 }
 
 /** A program that runs in the background. */

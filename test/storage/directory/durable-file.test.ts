@@ -40,7 +40,10 @@ test.each<[string, { uid: number; gid: number; mode: number }, boolean]>([
   ['a directory that anybody may change', { uid: 0, gid: 2000, mode: 0o40777 }, false],
   ['/tmp', { uid: 0, gid: 0, mode: 0o41777 }, false],
   ['one that the group can only read', { uid: 0, gid: 2000, mode: 0o42750 }, false],
-  ['one of another user', { uid: 1000, gid: 2000, mode: 0o42770 }, false],
+  ['its own on such a volume', { uid: 3000, gid: 2000, mode: 0o42770 }, false],
+  ['that of a former runAsUser', { uid: 1000, gid: 2000, mode: 0o42770 }, true],
+  ['one of another user, without fsGroup', { uid: 1000, gid: 2000, mode: 0o40770 }, false],
 ])('changes the mode of a data directory only if it may: %s', (_name, stat, isLent) => {
-  expect(isSharedWithGroup(stat)).toBe(isLent);
+  expect(isSharedWithGroup(stat, 3000)).toBe(isLent);
+  expect(isSharedWithGroup(stat, 0)).toBe(isLent && stat.uid === 0);
 });

@@ -1,16 +1,19 @@
 /** The guide's commands for the chart, as the life of one release. */
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
 import { Counter, COUNTER_KEY } from './counter.ts';
 import { DEAF_IMAGE } from './node.ts';
-import { guide, guideImage, NEXT_IMAGE, type Operator, type Steps } from './operator.ts';
+import {
+  CLI,
+  guide,
+  guideImage,
+  NEXT_IMAGE,
+  onThisNode,
+  type Operator,
+  type Steps,
+  UPGRADE,
+} from './operator.ts';
 
-/** Lets five replicas fit on a small node, which has no registry. */
-const ON_THIS_NODE =
-  '--set resources.requests.cpu=50m,resources.requests.memory=256Mi,hooks.resources.requests.cpu=200m,imagePullPolicy=Never';
-const UPGRADE = 'helm upgrade synod config/helm --reset-then-reuse-values';
 const HOOK_LOG = 'kubectl logs -l app.kubernetes.io/component=hook';
-const CLI = resolve('dist/src/cli/main.js');
 
 export function chartSteps(operator: Operator): Steps {
   let counter: Counter;
@@ -18,7 +21,7 @@ export function chartSteps(operator: Operator): Steps {
   const underLoad = (voters: number, disturb: () => Promise<unknown>): Promise<string> =>
     counter.during(async () => [await disturb(), await operator.untilVoters(voters)]);
   const install = (flags: string): Promise<string> =>
-    run(guide('install', { 'config/helm': `config/helm ${ON_THIS_NODE} ${flags}` }));
+    run(guide('install', { 'config/helm': `config/helm ${onThisNode()} ${flags}` }));
   const clusterId = (): Promise<string> => operator.get('configmap synod-cluster', '.data.cluster');
   const uids = (): Promise<readonly string[]> => operator.ofPods('.metadata.uid');
   const images = (): Promise<readonly string[]> => operator.ofPods('.spec.containers[0].image');
@@ -144,7 +147,7 @@ export function chartSteps(operator: Operator): Steps {
         node ${CLI} certs own --name tls --host copy-synod.${operator.namespace}.svc \
           '*.copy-synod-replicas.${operator.namespace}.svc'
         kubectl create secret generic own --from-file=own/ca.crt,own/tls.crt,own/tls.key
-        helm install copy config/helm ${ON_THIS_NODE} --wait --set image=${guideImage()},replicas=1 \
+        helm install copy config/helm ${onThisNode()} --wait --set image=${guideImage()},replicas=1 \
           --set restore.from=s3://backups/prod/${moment.cluster},restore.to=${moment.time} \
           --set auth.existingSecret=synod-auth,tls.existingSecret=own \
           --set restore.identitySecret=key,s3.existingSecret=synod-s3,archive.to=s3://backups/copy`);

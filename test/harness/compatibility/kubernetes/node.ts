@@ -20,6 +20,8 @@ const IMPORT_MS = 600_000;
 /** Its replicas run but never become ready, because no peer finds their port. */
 export const DEAF_IMAGE = 'registry.example/synod:deaf';
 
+export const RELEASED_IMAGE = 'registry.example/synod:released';
+
 const imageConfig = z.looseObject({ config: z.looseObject({ Env: z.array(z.string()) }) });
 const manifest = z.tuple([z.looseObject({ Config: z.string() })]);
 
@@ -119,24 +121,20 @@ root = "${join(sandbox.directory, 'containerd')}"
   );
 }
 
+/** Adds the image of the last release to a running node. */
+export async function importReleasedImage({ directory }: Sandbox, file: string): Promise<void> {
+  const folder = join(directory, 'released-image');
+  await load(folder, [{ ...(await unpack(file, folder)), RepoTags: [RELEASED_IMAGE] }]);
+}
+
 /** No registry is asked, so the first container of each pod is made of the same layers. */
 async function importImages(
   { directory }: Sandbox,
   { file, names }: Parameters<typeof startNode>[2],
 ): Promise<void> {
   const folder = join(directory, 'image');
-  mkdirSync(folder);
-  await outputOf('tar', [
-    '-xf',
-    file,
-    '-C',
-    folder,
-    '--exclude=index.json',
-    '--exclude=oci-layout',
-  ]);
-  const read = (name: string): unknown => JSON.parse(readFileSync(join(folder, name), 'utf8'));
-  const [synod] = manifest.parse(read('manifest.json'));
-  const own = imageConfig.parse(read(synod.Config));
+  const synod = await unpack(file, folder);
+  const own = imageConfig.parse(JSON.parse(readFileSync(join(folder, synod.Config), 'utf8')));
   const deaf = { ...own.config, Env: [...own.config.Env, 'SYNOD_LISTEN_PEER_PORT=7699'] };
   writeFileSync(join(folder, 'deaf.json'), JSON.stringify({ ...own, config: deaf }));
   const pause = {
@@ -149,6 +147,23 @@ async function importImages(
     { ...synod, Config: 'deaf.json', RepoTags: [DEAF_IMAGE] },
     { ...synod, Config: 'pause.json', RepoTags: [PAUSE] },
   ];
+  await load(folder, images);
+}
+
+async function unpack(file: string, folder: string): Promise<z.infer<typeof manifest>[0]> {
+  mkdirSync(folder);
+  await outputOf('tar', [
+    '-xf',
+    file,
+    '-C',
+    folder,
+    '--exclude=index.json',
+    '--exclude=oci-layout',
+  ]);
+  return manifest.parse(JSON.parse(readFileSync(join(folder, 'manifest.json'), 'utf8')))[0];
+}
+
+async function load(folder: string, images: readonly object[]): Promise<void> {
   writeFileSync(join(folder, 'manifest.json'), JSON.stringify(images));
   await outputOf(
     'sh',

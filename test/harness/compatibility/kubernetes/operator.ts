@@ -1,6 +1,7 @@
 /** Someone who follows docs/guide/containers.md in one namespace. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { ClusterStatus } from '../../../../src/client/routes/cluster.ts';
 import { waitFor } from '../../../../src/dev/processes/wait.ts';
 import { outputOf } from '../programs.ts';
@@ -8,6 +9,8 @@ import { outputOf } from '../programs.ts';
 export type Steps = Readonly<Record<string, () => Promise<string | void>>>;
 
 export const NEXT_IMAGE = 'registry.example/synod:next';
+export const UPGRADE = 'helm upgrade synod config/helm --reset-then-reuse-values';
+export const CLI = resolve('dist/src/cli/main.js');
 const COMMAND_MS = 600_000;
 const ASK_EVERY_MS = 2_000;
 
@@ -26,6 +29,17 @@ export function guideImage(): string {
   return /image=(\S+)/.exec(guide('install'))?.[1] ?? '';
 }
 
+/** Lets five replicas fit on a small node, which has no registry. `at` is the prefix of a subchart. */
+export function onThisNode(at = ''): string {
+  const values = [
+    'resources.requests.cpu=50m',
+    'resources.requests.memory=256Mi',
+    'hooks.resources.requests.cpu=200m',
+    'imagePullPolicy=Never',
+  ];
+  return `--set ${values.map((value) => at + value).join()}`;
+}
+
 export class Operator {
   readonly namespace: string;
   readonly #directory: string;
@@ -40,6 +54,13 @@ export class Operator {
   run(commands: string): Promise<string> {
     const variables = [`KUBECONFIG=${this.#kubeconfig}`, `HOME=${this.#directory}`];
     return outputOf('env', [...variables, 'sh', '-ec', `cd\n${commands}`], '', COMMAND_MS);
+  }
+
+  /** The hook `before` must fail this command of Helm, which then prints the hook's log. */
+  async expectRefusal(command: string, reason: RegExp): Promise<void> {
+    const said = await this.run(`! ${command} 2>&1`);
+    assert.match(said, /pre-(install|upgrade)/);
+    assert.match(said, reason);
   }
 
   /** The namespace enforces the strictest of Kubernetes' security standards for pods. */
@@ -58,8 +79,8 @@ export class Operator {
     return (await this.get('pods -l apps.kubernetes.io/pod-index', `.items[*]${path}`)).split(' ');
   }
 
-  async status(): Promise<ClusterStatus> {
-    return JSON.parse(await this.run('kubectl exec synod-1 -- synod status --json'));
+  async status(name = 'synod'): Promise<ClusterStatus> {
+    return JSON.parse(await this.run(`kubectl exec ${name}-1 -- synod status --json`));
   }
 
   async until(what: string, holds: () => Promise<boolean>): Promise<void> {

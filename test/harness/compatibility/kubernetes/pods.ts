@@ -3,7 +3,7 @@
  * needs root, and runs itself again in new namespaces for the network, mounts and processes.
  */
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { startChild } from '../../../../src/dev/processes/child.ts';
 import { findProgram } from '../programs.ts';
@@ -11,9 +11,11 @@ import type { Part, Sandbox } from '../sandbox.ts';
 import { type ApiServer, startApiServer, startControllers } from './api-server.ts';
 import { chartSteps } from './chart-steps.ts';
 import { manifestSteps } from './manifest-steps.ts';
-import { ADDRESS, CNI_PLUGINS, isolate, NODE, startNode } from './node.ts';
+import { ADDRESS, CNI_PLUGINS, importReleasedImage, isolate, NODE, startNode } from './node.ts';
 import { guideImage, NEXT_IMAGE, Operator } from './operator.ts';
+import { releasedSteps } from './released-steps.ts';
 import { startSynod } from './stores.ts';
+import { subchartSteps } from './subchart-steps.ts';
 
 const PROGRAMS = [
   'unshare',
@@ -34,15 +36,25 @@ const PROGRAMS = [
   'kube-scheduler',
 ];
 /** A volume is never used twice, so deleting its claim loses its data. */
-const VOLUMES = 24;
+const VOLUMES = 40;
+
+/** Each runs in the namespace of its name. */
+export const STORIES = {
+  chart: chartSteps,
+  subchart: subchartSteps,
+  released: releasedSteps,
+  manifest: manifestSteps,
+};
 
 export const PODS: Part = {
-  missing: ({ image }) => [
+  missing: ({ image, releasedImage }) => [
     ...PROGRAMS.filter((name) => findProgram(name) === undefined),
     ...(existsSync(join(CNI_PLUGINS, 'bridge')) ? [] : ['containernetworking-plugins']),
     ...(process.getuid?.() === 0 ? [] : ['the rights of root']),
     ...(image === undefined ? ['an image (--image)'] : []),
-    ...(image === undefined || existsSync(image) ? [] : [`the image ${image}`]),
+    ...[image, releasedImage].flatMap((file) =>
+      file === undefined || existsSync(file) ? [] : `the image ${file}`,
+    ),
   ],
   async run(sandbox) {
     if (process.env['SYNOD_IS_UNSHARED'] === '1' && process.pid === 1) return runPods(sandbox);
@@ -56,13 +68,18 @@ export const PODS: Part = {
       '--kill-child',
       '--mount-proc',
     ];
+    const { image = '', releasedImage, story } = sandbox.options;
     const again = [
       process.execPath,
       process.argv[1] ?? '',
       'pods',
       '--image',
-      sandbox.options.image ?? '',
+      image,
+      ...(releasedImage === undefined ? [] : ['--released-image', releasedImage]),
+      ...(story === undefined ? [] : ['--story', story]),
     ];
+    if (releasedImage === undefined && (story ?? 'released') === 'released')
+      sandbox.checks.skip('pods: the upgrade of a released chart', 'it needs --released-image');
     const environment = { ...process.env, SYNOD_IS_UNSHARED: '1' };
     await sandbox.checks.run('the guide runs on a kubelet', async () => {
       const child = startChild('unshare', [...namespaces, ...again], {
@@ -79,10 +96,14 @@ async function runPods(sandbox: Sandbox): Promise<void> {
   const { kubeconfig } = await startKubernetes(sandbox);
   await startS3(sandbox);
   symlinkSync(resolve('config'), join(sandbox.directory, 'config'));
-  for (const [namespace, stepsOf] of Object.entries({
-    chart: chartSteps,
-    manifest: manifestSteps,
-  })) {
+  cpSync('examples/helm', join(sandbox.directory, 'examples/helm'), { recursive: true });
+  const { releasedImage, story } = sandbox.options;
+  for (const [namespace, stepsOf] of Object.entries(STORIES)) {
+    if (story !== undefined && story !== namespace) continue;
+    if (namespace === 'released') {
+      if (releasedImage === undefined) continue;
+      await importReleasedImage(sandbox, releasedImage);
+    }
     const operator = new Operator(sandbox.directory, kubeconfig, namespace);
     await operator.enterNamespace();
     await sandbox.checks.runInOrder(stepsOf(operator));

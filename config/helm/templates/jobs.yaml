@@ -1,20 +1,7 @@
-{{- /*
-A rollback has its own Jobs, which never order a restore. Under Argo CD, "after" cannot be a
-PostSync hook: that waits for ready pods, and a new pod is ready only once the hook has added it.
-*/}}
-{{- define "synod.jobs" -}}
-before: { helm: 'pre-install,pre-upgrade', argo: PreSync }
-after: { helm: 'post-install,post-upgrade', argo: Sync }
-before-rollback: { helm: pre-rollback, argo: Skip }
-after-rollback: { helm: post-rollback, argo: Skip }
-{{- end }}
+{{- if include "synod.isEnabled" . }}
 {{- $name := include "synod.name" . }}
-{{- $jobs := include "synod.jobs" . | fromYaml }}
-{{- range $job, $events := $jobs }}
-{{- $others := list }}
-{{- range $other, $_ := omit $jobs $job }}
-{{- $others = append $others (printf "%s-%s" $name $other) }}
-{{- end }}
+{{- range $job, $kind := include "synod.jobs" . | fromYaml }}
+{{- $others := without (include "synod.jobNames" $ | fromJsonArray) (print $name "-" $job) }}
 {{- $plan := include "synod.plan" $ | fromYaml }}
 {{- $plan = set (set $plan "otherJobs" $others) "isRollback" (hasSuffix "-rollback" $job) }}
 ---
@@ -23,15 +10,20 @@ kind: Job
 metadata:
   {{- include "synod.metadata" (list $ (printf "-%s" $job) "hook") | nindent 2 }}
   annotations:
-    helm.sh/hook: {{ $events.helm }}
+    {{- with $kind.helm }}
+    helm.sh/hook: {{ . }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-failed
-    argocd.argoproj.io/hook: {{ $events.argo }}
+    helm.sh/hook-output-log-policy: hook-failed{{ if and $.Values.restore.from (eq $job "after") }},hook-succeeded{{ end }}
+    {{- end }}
+    argocd.argoproj.io/hook: {{ $kind.argo }}
     argocd.argoproj.io/hook-delete-policy: BeforeHookCreation
 spec:
   # For a pod that never starts. One that runs gives up earlier, and so keeps its log.
   activeDeadlineSeconds: {{ add $.Values.hooks.timeoutSeconds 300 }}
+  {{- /* Flux would take the end of "apply" for drift, and run it again. */}}
+  {{- if $kind.helm }}
   ttlSecondsAfterFinished: 86400
+  {{- end }}
   backoffLimit: 3
   podFailurePolicy:
     rules:
@@ -41,20 +33,26 @@ spec:
       - action: FailJob
         onExitCodes: { operator: In, values: [2] }
   template:
-    metadata:
-      labels: {{- include "synod.labels" (list $ "hook") | nindent 8 }}
+    metadata: {{- include "synod.podMetadata" (list $ $.Values.hooks dict "hook") | nindent 6 }}
     spec:
       {{- include "synod.pod" $ | nindent 6 }}
-      serviceAccountName: {{ $name }}-hook
+      serviceAccountName: {{ $name }}-{{ $kind.account }}
       restartPolicy: Never
       containers:
         - name: hook
           {{- include "synod.container" $ | nindent 10 }}
-          command: [node, /app/dist/src/kubernetes/main.js, {{ trimSuffix "-rollback" $job }}]
-          args: [{{ toJson $plan | quote }}]
+          command: [node, /app/dist/src/kubernetes/main.js, {{ $kind.program }}]
+          {{- /* Kubernetes would expand $(NAME) and $$ in a prefix. */}}
+          args: [{{ toJson $plan | replace "$" `\u0024` | quote }}]
+          {{- with $.Values.hooks.extraEnv }}
+          env: {{ toJson . }}
+          {{- end }}
           resources: {{ toJson $.Values.hooks.resources }}
           volumeMounts:
             - { name: tmp, mountPath: /tmp }
+            {{- include "synod.items" $.Values.hooks.extraVolumeMounts | indent 12 }}
       volumes:
         - { name: tmp, emptyDir: { medium: Memory } }
+        {{- include "synod.items" $.Values.hooks.extraVolumes | indent 8 }}
+{{- end }}
 {{- end }}

@@ -1,0 +1,135 @@
+/** Refuses a plan that would fail halfway, or do harm. None of these steps changes anything. */
+import { PRIORITIES, TEAM_ISOLATION, TEAMS } from '../paxos/cluster-level.ts';
+import { UsageError } from '../process/exit-status.ts';
+import { homeOf, mayRun, NO_RECORD, ordersCluster } from './cluster-record.ts';
+import { refuseTakenNames } from './declared-access.ts';
+import type { Hook } from './hook.ts';
+import { GUIDE } from './release.ts';
+import { DONE, type Progress } from './steps.ts';
+
+/** Under another name, the release would find no volumes, and found an empty cluster. */
+export async function checkName({ objects, plan }: Hook): Promise<Progress> {
+  const former = await objects.formerName(plan);
+  if (former === undefined || former === plan.name) return DONE;
+  throw new UsageError(
+    `the cluster ${former} cannot be renamed to ${plan.name}, which would start without its data`,
+    'set nameOverride and fullnameOverride back',
+    'to add a second cluster to a release of version 0.6.0, first upgrade the release without it',
+  );
+}
+
+/** Helm would learn of these only after members have been removed. */
+export async function checkImmutable({ objects, plan }: Hook): Promise<Progress> {
+  const set = await objects.statefulSet();
+  if (set === undefined) return DONE;
+  if (set.nameLabel !== plan.labels['app.kubernetes.io/name']) {
+    throw new UsageError(
+      `the pods of ${plan.name} are selected by the name ${set.nameLabel}: set nameOverride back`,
+    );
+  }
+  const { className, size } = set.storage;
+  if (bytesIn(size) === bytesIn(plan.storage.size) && className === plan.storage.className)
+    return DONE;
+  throw new UsageError(
+    `Kubernetes does not let an upgrade change storage: keep storage.size=${size} and storage.className="${className}"`,
+    `to enlarge a volume: kubectl edit pvc data-${plan.name}-1`,
+  );
+}
+
+/** Kubernetes rewrites a quantity: 1.5Gi comes back as 1536Mi, and 1.2Gi in thousandths of a byte. */
+function bytesIn(quantity: string): number {
+  const [, number, unit = ' ', binary] = /^([\d.]+)([a-z])?(i)?$/i.exec(quantity) ?? [];
+  const power = unit === 'm' ? -1 : ' KMGTP'.indexOf(unit.toUpperCase());
+  return Math.round(Number(number) * (binary ? 1024 : 1000) ** power);
+}
+
+export async function checkRecord({ objects, plan }: Hook): Promise<Progress> {
+  const isUsed = (await objects.statefulSet()) !== undefined || (await objects.hasVolumes());
+  const hasRecord = await objects.hasRecord();
+  if (isUsed && !hasRecord) {
+    throw new UsageError(
+      `${plan.name} has pods or volumes, but no ConfigMap ${objects.recordName} names their cluster`,
+      `see "The record" in ${GUIDE}`,
+    );
+  }
+  const record = hasRecord ? await objects.record() : NO_RECORD;
+  if (ordersCluster(plan, record)) return DONE;
+  if (record.home !== '' && record.home !== homeOf(plan)) {
+    throw new UsageError(
+      `this is a copy of ${record.home}, whose replicas would join the original cluster`,
+      `to make it a cluster of its own, see "Volume snapshots and copies" in ${GUIDE}`,
+    );
+  }
+  if (isUsed) return DONE;
+  throw new UsageError(
+    `all volumes of the cluster ${record.cluster} are gone`,
+    `to restore it, set restore.from and restore.replaces=${record.cluster}`,
+    `to start without its data: kubectl delete configmap ${objects.recordName}`,
+  );
+}
+
+export async function checkTokenSecrets({ objects, plan }: Hook): Promise<Progress> {
+  for (const { secretName } of Object.values(plan.tokens)) await objects.tokenSecret(secretName);
+  return DONE;
+}
+
+/** Pods restart one at a time, so those with the plan's Secrets must get along with the others. */
+export async function checkCredentials(hook: Hook): Promise<Progress> {
+  const { connect, objects, plan } = hook;
+  const names = [plan.auth.name, plan.tls.name];
+  const ready = (await objects.pods()).filter(({ state }) => state === 'ready');
+  for (const name of names) {
+    if ((await objects.secret(name)) !== undefined) continue;
+    // The release itself may create it, which it can do only after this hook.
+    if (ready.length === 0) return DONE;
+    throw new UsageError(
+      `the Secret ${name} does not exist, so it cannot be tried on the running replicas`,
+      'create it first, and name it in a later upgrade',
+    );
+  }
+  const replicas = await connect();
+  if (!(await keepsCluster(hook))) return DONE;
+  for (const { id, name, secrets } of ready) {
+    const isSwitched = names.some((one) => !secrets.includes(one));
+    const refusal = await replicas.tryCredentials(id, isSwitched);
+    if (refusal !== undefined)
+      throw new UsageError(`${name} ${refusal}`, `see "Use your own Secrets" in ${GUIDE}`);
+  }
+  return DONE;
+}
+
+/** A cluster that is down cannot be asked, and may need this upgrade to start. */
+export async function checkDeclarations(hook: Hook): Promise<Progress> {
+  const { connect, objects, plan } = hook;
+  const levels = [
+    ['tokens', TEAM_ISOLATION],
+    ['quotas', TEAMS],
+    ['members', PRIORITIES],
+  ] as const;
+  const used = levels.filter(([value]) => Object.keys(plan[value]).length > 0);
+  const ready = (await objects.pods()).filter(({ state }) => state === 'ready');
+  if (used.length === 0 || ready.length === 0 || !(await keepsCluster(hook))) return DONE;
+  const replicas = await connect();
+  const views = await Promise.all(ready.map(({ id }) => replicas.viewOf(id)));
+  if (!views.some((view) => view.ready))
+    return `waiting for a replica: ${views[0]?.reasons.join()}`;
+  const level = Math.max(...views.map((view) => view.level));
+  for (const [value, needed] of used) {
+    if (level >= needed) continue;
+    throw new UsageError(
+      `the value "${value}" needs cluster level ${needed}, and the cluster has level ${level}`,
+      `upgrade without it, run "kubectl exec ${plan.name}-1 -- synod upgrade finish --yes", and then add it`,
+    );
+  }
+  refuseTakenNames(plan, await replicas.tokens());
+  const members = Math.max(...views.map((view) => view.members.length));
+  if (used.some(([value]) => value === 'members'))
+    await replicas.checkMembers(Math.min(members, plan.replicas), plan.members);
+  return DONE;
+}
+
+async function keepsCluster({ objects, plan }: Hook): Promise<boolean> {
+  if (!(await objects.hasRecord())) return false;
+  const record = await objects.record();
+  return mayRun(record) && !ordersCluster(plan, record);
+}

@@ -1,0 +1,98 @@
+/** What the values declare, in the seeded model and together with everything else that a release does. */
+import { expect, test } from 'vitest';
+import { type Command, ModelRelease } from './model-release.ts';
+import { cutShort, forEachSeed, succeed } from './stories.ts';
+
+const LIMITS = { maxKeys: 7, maxBytes: null };
+
+function secretOf({ api }: ModelRelease, name: string): string | undefined {
+  return api.secrets.get(`token-${name}`)?.['token'];
+}
+
+function drawCommand({ cluster, scheduler }: ModelRelease): Command {
+  const some = (): string[] => ['a', 'b', 'c'].filter(() => scheduler.oneIn(2));
+  return {
+    tokens: some(),
+    quotas: some(),
+    members: scheduler.oneIn(2) ? { [1 + scheduler.below(3)]: { priority: 2 } } : {},
+    archive: some().join(''),
+    replicas: scheduler.oneIn(3) ? 5 : 3,
+    image: scheduler.oneIn(3) ? 'b' : 'a',
+    isRollback: scheduler.oneIn(3),
+    ...(scheduler.oneIn(4) && { from: 'archive', replaces: cluster.id }),
+  };
+}
+
+test('after any interrupted commands, a cluster has the last values, and all that was made by hand', () =>
+  forEachSeed(async (release) => {
+    const { cluster } = release;
+    await succeed(release);
+    cluster.access.tokens.set('own', { name: 'own', rules: [] });
+    cluster.access.quotas.set('own', LIMITS);
+    cluster.access.destinations.add('own');
+    cluster.access.members[2] = { readLeaseMs: 9 };
+    for (let round = 0; round < 3; round += 1) {
+      await cutShort(release, drawCommand(release));
+      // An order that is under way may change the cluster's id, which a new order must name.
+      const command = { ...drawCommand(release), from: '', replaces: '' };
+      await succeed(release, command);
+      const { archive, members = {}, quotas = [], tokens = [] } = command;
+      const { access } = cluster;
+      expect([...access.tokens.keys()].toSorted()).toEqual([...tokens, 'own']);
+      for (const name of tokens)
+        expect(secretOf(release, name)).toBe(access.tokens.get(name)?.declaredSecret);
+      expect([...access.quotas.keys()].toSorted()).toEqual([...quotas, 'own']);
+      expect([...access.destinations].filter((one) => one !== `chart:${archive}`)).toEqual(['own']);
+      for (const id of [1, 2, 3])
+        expect(access.members[id]?.priority ?? 0).toBe(members[id]?.priority ?? 0);
+      expect(access.members[2]?.readLeaseMs).toBe(9);
+    }
+  }));
+
+test('the same values write nothing, and a restore keeps the secret but no former token', () =>
+  forEachSeed(async (release) => {
+    const { cluster } = release;
+    await succeed(release, { tokens: ['former'] });
+    cluster.archived = structuredClone(cluster.access);
+    const values = { tokens: ['web'], quotas: ['web/'] };
+    await succeed(release, values);
+    const [secret, { writes }] = [secretOf(release, 'web'), cluster.access];
+    await succeed(release, values);
+    expect(cluster.access.writes).toBe(writes);
+    await succeed(release, { ...values, from: 'archive', replaces: cluster.id });
+    expect(release.tokensAtOpening.get(cluster.id)).toEqual([secret]);
+  }));
+
+test('a secret that was revoked by hand does not come back', () =>
+  forEachSeed(async (release) => {
+    await succeed(release, { tokens: ['web'] });
+    const leaked = secretOf(release, 'web');
+    release.cluster.access.tokens.delete('web');
+    await succeed(release, { tokens: ['web'] });
+    expect(secretOf(release, 'web')).not.toBe(leaked);
+  }));
+
+test.each<[string, Command, (release: ModelRelease) => unknown]>([
+  [
+    'made by hand',
+    { tokens: ['web'] },
+    ({ cluster }) => cluster.access.tokens.set('web', { name: 'web', rules: [] }),
+  ],
+  ['is not from this chart', { tokens: ['web'] }, ({ api }) => api.secrets.set('token-web', {})],
+  ['needs cluster level 7', { tokens: ['web'] }, ({ cluster }) => (cluster.level = 6)],
+  ['needs cluster level 6', { quotas: ['web/'] }, ({ cluster }) => (cluster.level = 5)],
+  ['keep storage.size=1536Mi', { size: '2Gi' }, () => {}],
+  ['synod-1 objects', {}, ({ cluster }) => (cluster.objection = 'objects')],
+  ['cannot be tried', {}, ({ api }) => api.secrets.delete('tls')],
+  ['is a copy of', {}, ({ api }) => (api.record = { ...api.record, home: 'other/synod' })],
+])('a scale-down is refused before anything changes: %s', async (reason, command, prepare) => {
+  const release = new ModelRelease(1);
+  const { api, cluster } = release;
+  await succeed(release, { replicas: 5 });
+  prepare(release);
+  const state = (): unknown =>
+    structuredClone([api.record, api.set, cluster.members, cluster.access]);
+  const before = state();
+  expect(await release.helm(command)).toContain(reason);
+  expect(state()).toEqual(before);
+});

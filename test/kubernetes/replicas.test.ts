@@ -1,0 +1,52 @@
+/** The Jobs' calls for tokens, on a real replica. */
+import { expect, test } from 'vitest';
+import { drawTokenText } from '../../src/api/access/token-text.ts';
+import { PodReplicas } from '../../src/kubernetes/replicas.ts';
+import { UsageError } from '../../src/process/exit-status.ts';
+import { startStore } from '../client/store.ts';
+import { turnOn } from '../http/access/tokens.ts';
+
+const ADMIN = 'the-secret-of-the-admin';
+const WEB = {
+  name: 'web',
+  rules: [{ allow: 'read', keys: '网/' }],
+  declaredSecret: drawTokenText('web'),
+} as const;
+
+async function start() {
+  const { replica, store, url } = await startStore({ token: ADMIN }, { adminToken: ADMIN });
+  await turnOn(replica);
+  const replicas = new PodReplicas({
+    count: 1,
+    memberOf: (id) => ({ id, clientUrl: url, peerUrl: url }),
+    credentials: { token: ADMIN, secret: Buffer.alloc(0), ca: '', cert: '', key: '' },
+    log: () => {},
+  });
+  return { auth: store.auth, replicas };
+}
+
+test('a declared secret is accepted until an operator replaces it, even with an overlap', async () => {
+  const { auth, replicas } = await start();
+  const verdict = (): Promise<string> => replicas.tryToken(WEB.declaredSecret);
+  expect(await verdict()).toBe('refused');
+  await replicas.declareToken(WEB);
+  expect(await replicas.tokens()).toMatchObject([
+    { name: 'web', rules: WEB.rules, declared: true },
+  ]);
+  expect(await verdict()).toBe('accepted');
+  await auth.tokenRenew('web', { overlap: '1h' });
+  expect(await verdict()).toBe('refused');
+  await auth.disable();
+  expect(await verdict()).toBe('unknown');
+});
+
+test('the name of another token, a weak secret and the secret of another name are refused', async () => {
+  const { auth, replicas } = await start();
+  for (const declaredSecret of ['', 'synod_web_password', drawTokenText('shop')])
+    await expect(replicas.declareToken({ ...WEB, declaredSecret })).rejects.toThrow(
+      '32 random bytes',
+    );
+  const { token } = await auth.tokenAdd({ name: 'web', rules: [] });
+  await expect(replicas.declareToken(WEB)).rejects.toThrow(UsageError);
+  expect(await replicas.tryToken(token)).toBe('accepted');
+});
