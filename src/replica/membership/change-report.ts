@@ -22,6 +22,8 @@ export interface CheckedChange {
   readonly next: Membership;
   /** The current members, as the leader sees them. */
   readonly members: readonly MemberStatus[];
+  /** The members with stalled disks. They count for no quorum, even if they answer a probe. */
+  readonly stalled: readonly ReplicaId[];
   /** The probe response of the replica that joins or changes its address, if any. */
   readonly probed: Probed | undefined;
   /** The leader's version. */
@@ -31,14 +33,16 @@ export interface CheckedChange {
 
 /** Checks a membership change. Returns its report, or why it is refused. */
 export function checkChange(change: CheckedChange): ChangeReport | Notice {
-  const { core, members, next, order, probed } = change;
+  const { core, members, next, order, probed, stalled } = change;
   const refusal =
     probedProblem(change, probed) ??
     promotionProblem(change) ??
     (order.type === 'level' ? levelProblem(members, order.level) : undefined);
   if (refusal !== undefined) return refusal;
-  const before = reportOf(core.membership, members);
-  const after = reportOf(next, order.type === 'move' ? moved(change, order.id) : members);
+  const canVote = ({ id }: MemberStatus): boolean => !stalled.includes(id);
+  const answering = order.type === 'move' ? moved(change, order.id) : members;
+  const before = reportOf(core.membership, members.filter(canVote));
+  const after = reportOf(next, answering.filter(canVote));
   const needed = Math.max(next.quorums.phase1, next.quorums.phase2);
   if (after.reachable.length < needed) {
     return notice('cluster_would_stop', {

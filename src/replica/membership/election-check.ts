@@ -28,7 +28,7 @@ export interface ElectionCheckOptions {
   readonly loop: Loop;
   readonly peers: Peers;
   readonly clock: Clock;
-  readonly diskSpeed: { isMuchSlower(peerMs: number): boolean };
+  readonly diskSpeed: { readonly isHung: boolean; isMuchSlower(peerMs: number): boolean };
   readonly write: (expire: Expire, options: WriteOptions, done: () => void) => void;
 }
 
@@ -49,11 +49,21 @@ export class ElectionCheck {
     this.#options = options;
   }
 
+  /** The members whose disks keep them from voting. They still answer heartbeats and probes. */
+  get stalled(): readonly ReplicaId[] {
+    const { diskSpeed, loop, peers } = this.#options;
+    const { membership, self } = loop.core;
+    const isStalled = (id: ReplicaId): boolean =>
+      id === self ? diskSpeed.isHung : diskSpeed.isMuchSlower(peers.slowDiskMsOf(id) ?? 0);
+    return membership.members.map(({ id }) => id).filter(isStalled);
+  }
+
   /** The members, of which only those count as reachable that could promise a ballot. */
   get electors(): readonly MemberStatus[] {
-    const { diskSpeed, loop, peers } = this.#options;
+    const { loop, peers } = this.#options;
+    const { stalled } = this;
     const canPromise = (id: ReplicaId): boolean =>
-      answersLeader(loop.core, id) && !diskSpeed.isMuchSlower(peers.slowDiskMsOf(id) ?? 0);
+      answersLeader(loop.core, id) && !stalled.includes(id);
     return peers
       .members(loop.core)
       .map((one) => (canPromise(one.id) ? one : { ...one, reachable: false }));

@@ -259,6 +259,7 @@ export class MembershipRequests {
       order,
       next,
       members: members ?? (needsMore ? electionCheck.electors : peers.members(loop.core)),
+      stalled: electionCheck.stalled,
       probed,
       version,
       wallMs: wallMs(),

@@ -44,7 +44,7 @@ function checked(
   };
   const order = { type: 'move', id: 3, address: ADDRESS } as const;
   const leader = { core: cores.core(1), version: '', wallMs: 0 };
-  const result = checkChange({ ...leader, order, next, members, probed });
+  const result = checkChange({ ...leader, order, next, members, stalled: [], probed });
   return isNotice(result) ? result.text : result;
 }
 

@@ -1,9 +1,13 @@
 /** A leader that can write keeps its role while no other could be elected. */
 import { describe, expect, test } from 'vitest';
+import { NEWEST_LEVEL } from '../../../src/paxos/cluster-level.ts';
 import { STEADY_MS } from '../../../src/replica/membership/preferred-leader.ts';
 import type { TransferOutcome } from '../../../src/replica/outcomes.ts';
-import type { SimulatedReplica } from '../../harness/simulator/replica/simulated-replica.ts';
-import { CalmWorld, Pending, put } from '../calm-world.ts';
+import {
+  NEW_VERSION,
+  type SimulatedReplica,
+} from '../../harness/simulator/replica/simulated-replica.ts';
+import { CalmWorld, memberOf, Pending, put } from '../calm-world.ts';
 
 function start(version?: string) {
   const world = new CalmWorld(5, {}, 0, version, { quorums: { phase1: 4, phase2: 2 } }).start();
@@ -120,4 +124,54 @@ test('a member with a hung disk is not promoted if writes would need its vote', 
   expectToLead(world, 1);
   world.replica(2).heal();
   world.untilReady([2]);
+});
+
+describe('a change is refused if the next epoch needs a hung disk', () => {
+  const REFUSED = { type: 'refused', reason: expect.stringContaining('the cluster would stop') };
+
+  function hang(world: CalmWorld, ids: readonly number[]): void {
+    for (const id of ids) world.replica(id).hangDisk(Infinity);
+    world.write(world.leader, put('a'));
+    world.runMs(6_000);
+  }
+
+  test('although its replica answers at a new address', () => {
+    const { heir, leader, other, world } = start();
+    hang(world, [heir, other]);
+    const address = { peerUrl: memberOf(heir).peerUrl, clientUrl: 'http://moved:7600' };
+    expect(world.order({ type: 'move', id: heir, address })).toMatchObject(REFUSED);
+    expectToLead(world, leader);
+  });
+
+  test('although its replica reports a new version', () => {
+    const { world } = start('0.6.0');
+    for (const replica of world.replicas) {
+      replica.crash('kill');
+      replica.version = NEW_VERSION;
+      replica.start();
+    }
+    world.untilReady([1, 2, 3, 4, 5]);
+    const { followers, leader } = world;
+    hang(world, followers.slice(0, 2));
+    expect(world.order({ type: 'level', level: NEWEST_LEVEL })).toMatchObject(REFUSED);
+    expectToLead(world, leader);
+  });
+
+  test('of the leader itself', () => {
+    const { heir, leader, other, world } = start();
+    world.replica(other).crash();
+    hang(world, [leader]);
+    expect(world.order({ type: 'priority', id: heir, priority: 1 })).toMatchObject(REFUSED);
+    expect(world.leader).toBe(leader);
+  });
+
+  test('for a majority, but its own replica can be removed', () => {
+    const world = new CalmWorld(3).start();
+    const { followers, leader } = world;
+    const [hung = 0, healthy = 0] = followers;
+    hang(world, [hung]);
+    expect(world.order({ type: 'remove', id: healthy })).toMatchObject(REFUSED);
+    expect(world.order({ type: 'remove', id: hung }).type).toBe('changed');
+    expectToLead(world, leader);
+  });
 });
