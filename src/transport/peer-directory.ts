@@ -156,7 +156,7 @@ export class PeerDirectory {
       return isForeign ? 'wrongCluster' : 'unknownSender';
     }
     if (isForeign && !isBootstrapType(type)) return 'wrongCluster';
-    if (frame.toIncarnation !== this.self.incarnation) {
+    if (frame.toIncarnation !== this.self.incarnation && !this.#isFirstGenesis(type)) {
       if (frame.toIncarnation !== '' || !isForAnyIncarnation(type)) return 'wrongIncarnation';
     }
     if (isBootstrapType(type)) return undefined;
@@ -164,6 +164,15 @@ export class PeerDirectory {
     return frame.fromIncarnation === this.#incarnationOf(frame.from)
       ? undefined
       : 'wrongSenderIncarnation';
+  }
+
+  /**
+   * An empty replica takes a genesis that is addressed to its lost data directory: a peer that is
+   * missing from its configuration never hears from the new one. A stale genesis does no harm,
+   * because only one whose membership names the new directory is stored.
+   */
+  #isFirstGenesis(type: string): boolean {
+    return type === 'genesis' && this.#membership === undefined;
   }
 
   /**

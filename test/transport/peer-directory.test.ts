@@ -133,8 +133,14 @@ describe('without a genesis', () => {
     );
     expect(passing).toEqual(['hello', 'genesis']);
     expect(mine.judge({ ...stranger, cluster: '' }, 'genesis')).toBe('unknownSender');
-    const another = { ...stranger, toIncarnation: incarnationOf(2, 0) };
-    expect(mine.judge(another, 'genesis')).toBe('wrongIncarnation');
+  });
+
+  it('refuses all messages to an earlier incarnation, except a genesis', () => {
+    const earlier = { ...FRAME, toIncarnation: incarnationOf(2, 0) };
+    const passing = [...ordinary, ...bootstrap].filter(
+      (type) => mine.judge(earlier, type) === undefined,
+    );
+    expect(passing).toEqual(['genesis']);
   });
 
   it('sends nothing else either', () => {

@@ -168,8 +168,8 @@ ${APPENDED}
       },
       {
         file: 'transport/peer-directory.ts',
-        find: '    if (frame.toIncarnation !== this.self.incarnation) {',
-        replace: '    if (frame.to !== this.self.replicaId) {',
+        find: '    if (frame.toIncarnation !== this.self.incarnation && !this.#isFirstGenesis(type)) {',
+        replace: '    if (frame.to !== this.self.replicaId && !this.#isFirstGenesis(type)) {',
       },
     ],
     hints: [1],
