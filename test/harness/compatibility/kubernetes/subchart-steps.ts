@@ -72,6 +72,13 @@ export function subchartSteps(operator: Operator): Steps {
       await run('helm rollback shop 3 --wait');
       assert.equal((await operator.status('shop-synod')).members.length, 3);
     },
+    async 'subchart: --wait fails if S3 is unreachable'() {
+      const closed = 'synod.s3.env.AWS_ENDPOINT_URL=http://127.0.0.1:9';
+      await assert.rejects(
+        run(`${UPGRADE} --wait --timeout 45s --set ${closed}`),
+        /shop-synod-archive/,
+      );
+    },
     async 'subchart: an upgrade with --wait restores a dead cluster, with the tokens of the values'() {
       const [report, shop] = [await tokenOf('report'), await tokenOf('shop')];
       await untilArchived('off');
@@ -118,12 +125,7 @@ export function subchartSteps(operator: Operator): Steps {
       );
       await run('kubectl delete namespace copy --wait=false');
     },
-    async 'subchart: --wait fails if S3 is unreachable, and a dropped destination is retired'() {
-      const closed = 'synod.s3.env.AWS_ENDPOINT_URL=http://127.0.0.1:9';
-      await assert.rejects(
-        run(`${UPGRADE} --wait --timeout 45s --set ${closed}`),
-        /shop-synod-archive/,
-      );
+    async 'subchart: a dropped destination is retired'() {
       assert.deepEqual(await destinations(), ['chart:s3://backups/shop']);
       await run(`${UPGRADE} --wait --set synod.archive.to=`);
       assert.deepEqual(await destinations(), []);
