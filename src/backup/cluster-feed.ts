@@ -2,7 +2,7 @@
 import { type Client, SynodError } from '../client/client.ts';
 import type { StreamedResponse } from '../client/responses.ts';
 import { messageOf } from '../runtime/errors.ts';
-import { BACKUP_DESTINATIONS, BACKUP_RECORD } from '../paxos/cluster-level.ts';
+import { BACKUP_DESTINATIONS, BACKUP_RECORD } from '../levels/gates.ts';
 import type { Slot } from '../paxos/command.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
 import { type DecodedLog, decodeLogFile, type LogHead } from '../storage/log/log-file.ts';

@@ -5,7 +5,7 @@
 import type { Client } from '../client/client.ts';
 import type { CallOptions } from '../client/requests.ts';
 import type { ClusterStatus } from '../client/routes/cluster.ts';
-import { BACKUP_DESTINATIONS } from '../paxos/cluster-level.ts';
+import { BACKUP_DESTINATIONS } from '../levels/gates.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { isLasting } from './archive-loop.ts';
 import { BackupError } from './backup-error.ts';

@@ -1,7 +1,7 @@
 /** Copies a cluster's log into its archive, as long as both have the same history. */
 import { hash } from 'node:crypto';
 import { assert } from '../paxos/assert.ts';
-import { HISTORY_HASHES } from '../paxos/cluster-level.ts';
+import { HISTORY_HASHES } from '../levels/gates.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { type DecodedLog, encodeLogFile, type LogHead } from '../storage/log/log-file.ts';
 import { contentOf } from '../storage/log/log-records.ts';

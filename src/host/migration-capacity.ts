@@ -8,7 +8,8 @@
 import { isNotice, type Notice, notice, refusal, warningFields } from '../notices/notice.ts';
 import { warningsIn } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { STATE_ENGINE, levelOf } from '../paxos/cluster-level.ts';
+import { STATE_ENGINE } from '../levels/gates.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import { levelProblem } from '../replica/membership/change-report.ts';
 import type { Replica } from '../replica/replica.ts';
 import {

@@ -1,5 +1,5 @@
 /** Refuses a plan that would fail halfway, or do harm. None of these steps changes anything. */
-import { PRIORITIES, TEAM_ISOLATION, TEAMS } from '../paxos/cluster-level.ts';
+import { PRIORITIES, TEAM_ISOLATION, TEAMS } from '../levels/gates.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { homeOf, mayRun, NO_RECORD, ordersCluster } from './cluster-record.ts';
 import { refuseTakenNames } from './declared-access.ts';

@@ -1,5 +1,5 @@
 /**
- * Detects operations that need cluster level 3 (paxos/cluster-level.ts). Older replicas cannot
+ * Detects operations that need cluster level 3 (levels/gates.ts). Older replicas cannot
  * decode them, so they must stay out of the log below that level.
  */
 import { MAX_TTL_MS } from './lifetime.ts';

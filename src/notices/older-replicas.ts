@@ -5,7 +5,8 @@
  * A text comes without its code from such a version, and from whatever one might read: messages and
  * `suspect.json` below cluster level 7, the refusal of a stranger, and a recorded run.
  */
-import { type Level, NOTICE_CODES } from '../paxos/cluster-level.ts';
+import type { Level } from '../paxos/cluster-level.ts';
+import { NOTICE_CODES } from '../levels/gates.ts';
 import type { Notice, NoticeCode } from './notice.ts';
 
 /**

@@ -4,39 +4,8 @@
  * the membership and holds for a whole epoch. An operator raises it once every member runs a
  * version that supports the new level. Until then, a member can return to the previous version.
  *
- *   1  everything that version 0.1.0 does
- *   2  - heartbeats carry the cluster time (cluster-time.ts)
- *      - an idempotent write that changes no key creates no revision (kv/deferred-writes.ts)
- *      - retries of a request may differ in `timeout` and `trace` (http/request/write.ts)
- *      - access control for the whole cluster (kv/access)
- *      - members may have a `peerUrl` with TLS
- *      - large items have a record of their own on the disk (storage/legacy-store/long-items.ts)
- *   3  the operations that etcd's clients need (kv/etcd-operations.ts)
- *   4  - the state engine replaces the legacy store, and log records have XXH64 checksums
- *      - writes are resubmitted after a leader change, and a handover does not wait for open slots
- *      - heartbeats have a second connection, and large message bodies their own MAC
- *      - replicas report slow disks and low memory
- *      - users and roles (kv/access/users.ts)
- *   5  - range deletes of a million keys of any size (kv/range-deletes)
- *      - stored responses that are compact and expire automatically (kv/responses)
- *      - missed slots and snapshots are streamed
- *      - a client keeps its position in the queue of a lock from one request to the next
- *      - reads and writes at a follower take one round trip
- *      - batches carry the leader's wall clock, and the state records the last backup
- *   6  - replicas compare their histories by a chained hash
- *      - keys may be longer than 1,024 bytes
- *      - the state has a summary of old deletions (storage/engine/old-deletions.ts)
- *      - followers collect their own quorums, and can hold read leases
- *      - quotas (kv/quotas), and tokens that expire (kv/access/token-secrets.ts)
- *      - members can have priorities for leadership
- *      - replicas pass on each other's etcd URLs, and snapshot chunks have XXH64 digests
- *   7  - recorded requests between replicas cannot be replayed (transport/replay-guard.ts)
- *      - backups are recorded by destination
- *      - warnings, reasons and refusals keep their codes between replicas (notices)
- *      - leases have owners, tokens a rate in bytes, and users both rates (kv/team-operations.ts)
- *      - the membership remembers the operator's quorum sizes while a voter rejoins
- *
- * To add a level, add it here and name its version in replica/membership/level-versions.ts.
+ * This file has the gates that the core itself checks. levels/gates.ts has all others, and lists
+ * what each level turns on.
  */
 export type Level = number;
 
@@ -46,56 +15,11 @@ export const NEWEST_LEVEL: Level = 7;
 
 /** From this cluster level on, heartbeats carry the cluster time. */
 export const TIMED_HEARTBEATS: Level = 2;
-/** From this cluster level on, storing the response to a no-op write creates no revision. */
-export const WAITING_ANSWERS: Level = 2;
-/** From this cluster level on, a retry may differ from its request in `timeout` and `trace`. */
-export const BARE_REQUESTS: Level = 2;
-/** From this cluster level on, the `peerUrl` of a member may begin with `https://`. */
-export const PEERS_WITH_TLS: Level = 2;
-/** From this cluster level on, the legacy store keeps each large item in a separate record. */
-export const LONG_ITEMS: Level = 2;
-/** From this cluster level on, commands can identify their client, and tokens can be created. */
-export const ACCESS_CONTROL: Level = 2;
-/** From this cluster level on, the log may hold the operations that etcd's clients need. */
-export const ETCD_OPERATIONS: Level = 3;
-/** From this cluster level on, a write is resubmitted to the next leader. */
-export const WRITE_RESUBMISSION: Level = 4;
 /**
  * From this cluster level on, a handover does not wait for open slots, and a new leader announces
  * itself at once.
  */
 export const FAST_HANDOVER: Level = 4;
-/** From this cluster level on, status messages report slow disks and low memory. */
-export const RESOURCE_REPORTS: Level = 4;
-/** From this cluster level on, the state engine replaces the legacy store. */
-export const STATE_ENGINE: Level = 4;
-/** From this cluster level on, log records have XXH64 checksums. */
-export const XXH64_CHECKSUMS: Level = 4;
-/** From this cluster level on, heartbeats bypass large messages on a second connection. */
-export const HEARTBEAT_LANES: Level = 4;
-/** From this cluster level on, large message bodies have their own MAC (transport/body-macs.ts). */
-export const BODY_MACS: Level = 4;
-/** From this cluster level on, members must use challenges (transport/replay-guard.ts). */
-export const CHALLENGES: Level = 7;
-/**
- * From this cluster level on, slots and snapshots are streamed, and snapshots report their expected
- * size.
- */
-export const FETCH_STREAMS: Level = 5;
-/** From this cluster level on, there can be users and roles. */
-export const USERS_AND_ROLES: Level = 4;
-/**
- * From this cluster level on, a range delete can remove a million keys of any size
- * (kv/range-deletes).
- */
-export const BULK_DELETES: Level = 5;
-/**
- * From this cluster level on, stored responses are compact, expire automatically and have a memory
- * limit.
- */
-export const RESPONSE_GENERATIONS: Level = 5;
-/** From this cluster level on, a lock request can keep an earlier request's place in the queue. */
-export const LOCK_TICKETS: Level = 5;
 /**
  * From this cluster level on, the leader announces chosen slots without waiting for a heartbeat.
  */
@@ -104,39 +28,8 @@ export const ANNOUNCEMENTS: Level = 5;
 export const CONFIRMING_READS: Level = 5;
 /** From this cluster level on, a follower can learn from the leader's vote (shared-votes.ts). */
 export const SHARED_VOTES: Level = 5;
-/** From this cluster level on, batches carry the leader's wall clock (kv/batch-codec.ts). */
-export const WALL_CLOCK: Level = 5;
-/** From this cluster level on, the state records the last good backup (kv/last-backup.ts). */
-export const BACKUP_RECORD: Level = 5;
-/** From this cluster level on, it does so for each scheduled destination too. */
-export const BACKUP_DESTINATIONS: Level = 7;
-/** From this cluster level on, replicas compare their histories by a chained hash. */
-export const HISTORY_HASHES: Level = 6;
-/** From this cluster level on, a replica tells its peers the etcd URLs of the other members. */
-export const SHARED_ETCD_URLS: Level = 6;
-/** From this cluster level on, keys may be longer than 1,024 bytes. */
-export const LONG_KEYS: Level = 6;
-/** From this cluster level on, the state and its snapshots have a summary of old deletions. */
-export const OLD_DELETIONS: Level = 6;
 /** From this cluster level on, a follower can collect votes and confirmations from all voters. */
 export const FOLLOWER_QUORUMS: Level = 6;
-/** From this cluster level on, the membership can name holders of read leases. */
-export const FOLLOWER_LEASES: Level = 6;
-/** From this cluster level on, members can have priorities. */
-export const PRIORITIES: Level = 6;
-/** From this cluster level on, the chunks of a snapshot have XXH64 digests. */
-export const XXH64_CHUNKS: Level = 6;
-/** From this cluster level on, there can be quotas, and tokens can expire. */
-export const TEAMS: Level = 6;
-/**
- * From this cluster level on, leases have owners, expired tokens make room for new ones, and the
- * log may hold the operations of kv/team-operations.ts.
- */
-export const TEAM_ISOLATION: Level = 7;
-/** From this cluster level on, messages and `suspect.json` have codes beside their texts. */
-export const NOTICE_CODES: Level = 7;
-/** From this cluster level on, a membership can have `intendedQuorums`. */
-export const INTENDED_QUORUMS: Level = 7;
 
 /** A membership's cluster level. Level 1 is implicit, as version 0.1.0 rejects unknown fields. */
 export function levelOf(membership: { readonly level?: Level }): Level {

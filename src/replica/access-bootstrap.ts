@@ -5,7 +5,8 @@
  */
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { Operation } from '../kv/operation.ts';
-import { ACCESS_CONTROL, levelOf } from '../paxos/cluster-level.ts';
+import { ACCESS_CONTROL } from '../levels/gates.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import type { Loop } from './loop.ts';
 import type { WriteOptions } from './outcomes.ts';
 

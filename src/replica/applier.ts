@@ -41,12 +41,11 @@ import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import {
   BULK_DELETES,
-  type Level,
-  levelOf,
   RESPONSE_GENERATIONS,
   TEAM_ISOLATION,
   WAITING_ANSWERS,
-} from '../paxos/cluster-level.ts';
+} from '../levels/gates.ts';
+import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
 import { ballotAfter, timeAfter } from './writes/stamp.ts';

@@ -4,7 +4,8 @@
  * are registered here.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
+import { RESOURCE_REPORTS } from '../levels/gates.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { answersLeader } from '../paxos/election.ts';

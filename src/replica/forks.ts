@@ -12,7 +12,8 @@
  */
 import { type Notice, notice } from '../notices/notice.ts';
 import { isAtLeast, isSame, type ReplicaId } from '../paxos/ballot.ts';
-import { HISTORY_HASHES, type Level, levelOf } from '../paxos/cluster-level.ts';
+import { HISTORY_HASHES } from '../levels/gates.ts';
+import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import { type Command, type EpochProposal, isSameCommand, type Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { type Epoch, FIRST_EPOCH, majorities, memberOf, votersOf } from '../paxos/membership.ts';

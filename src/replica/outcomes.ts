@@ -28,7 +28,7 @@ export type NotDoneReason =
   | 'removed'
   /** A key is longer than the cluster's level allows (kv/long-keys.ts). */
   | 'longKey'
-  /** The cluster's level does not allow this operation yet (paxos/cluster-level.ts). */
+  /** The cluster's level does not allow this operation yet (levels/gates.ts). */
   | 'levelTooLow';
 
 export type WriteOutcome =

@@ -2,7 +2,8 @@
 import type { Notice } from '../notices/notice.ts';
 import type { Slot } from '../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
-import { RESOURCE_REPORTS, levelOf } from '../paxos/cluster-level.ts';
+import { RESOURCE_REPORTS } from '../levels/gates.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState, Known } from '../paxos/core-state.ts';
 import { knownAsOf } from '../paxos/freshness.ts';
 import { leasedReadIndex } from '../paxos/held-lease.ts';

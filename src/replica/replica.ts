@@ -20,15 +20,13 @@ import {
   BACKUP_DESTINATIONS,
   BACKUP_RECORD,
   ETCD_OPERATIONS,
-  type Level,
-  levelOf,
   LOCK_TICKETS,
   LONG_KEYS,
-  NEWEST_LEVEL,
   TEAM_ISOLATION,
   TEAMS,
   USERS_AND_ROLES,
-} from '../paxos/cluster-level.ts';
+} from '../levels/gates.ts';
+import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';

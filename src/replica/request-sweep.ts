@@ -1,5 +1,6 @@
 /** Fails pending requests that have passed their deadline or waited too long for a leader. */
-import { WRITE_RESUBMISSION, levelOf } from '../paxos/cluster-level.ts';
+import { WRITE_RESUBMISSION } from '../levels/gates.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { NotDoneReason } from './outcomes.ts';
 import type { PendingReads } from './reads/pending-reads.ts';

@@ -7,7 +7,8 @@
  * the same response if the record of an applied slot is damaged. The log is then trimmed past it.
  */
 import { commandBytes, type EpochProposal, type Slot } from '../paxos/command.ts';
-import { HISTORY_HASHES, type Level, levelOf } from '../paxos/cluster-level.ts';
+import { HISTORY_HASHES } from '../levels/gates.ts';
+import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { Lineage } from '../storage/state/lineage.ts';

@@ -1,7 +1,8 @@
 /** The streams that this replica opens: a link and a heartbeat lane to each peer. */
 import { Scratch } from '../runtime/scratch.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { HEARTBEAT_LANES, levelOf } from '../paxos/cluster-level.ts';
+import { HEARTBEAT_LANES } from '../levels/gates.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import type { AddressBook } from './address-book.ts';
 import { HeartbeatLane } from './heartbeat-lane.ts';
 import type { PeerDirectory, Peer } from './peer-directory.ts';

@@ -8,14 +8,8 @@
  */
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import {
-  BODY_MACS,
-  CHALLENGES,
-  FETCH_STREAMS,
-  HISTORY_HASHES,
-  type Level,
-  levelOf,
-} from '../paxos/cluster-level.ts';
+import { BODY_MACS, CHALLENGES, FETCH_STREAMS, HISTORY_HASHES } from '../levels/gates.ts';
+import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import { memberOf, type Incarnation, type Member, type Membership } from '../paxos/membership.ts';
 import type { Envelope, FrameHeader } from './signed-frame.ts';
 import { isBootstrapType, isForAnyIncarnation, PROBE_TYPE } from './messages/messages.ts';

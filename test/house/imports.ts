@@ -5,6 +5,7 @@ import { importsOf, type SourceFile } from './source.ts';
 /** The folders in order. A folder may only import from those before it. */
 export const ORDER = [
   'src/paxos',
+  'src/levels',
   'src/kv',
   'src/runtime',
   'src/notices',

@@ -35,7 +35,8 @@ import { isEtcdOperation } from '../../src/kv/etcd-operations.ts';
 import type { Key } from '../../src/kv/key.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import type { Command, Slot } from '../../src/paxos/command.ts';
-import { ETCD_OPERATIONS, NEWEST_LEVEL, TEAM_ISOLATION } from '../../src/paxos/cluster-level.ts';
+import { ETCD_OPERATIONS, TEAM_ISOLATION } from '../../src/levels/gates.ts';
+import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import type {
   RequestedChange,
   MembershipOutcome,

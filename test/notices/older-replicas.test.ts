@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { because, notice, reasonFields } from '../../src/notices/notice.ts';
 import { noticeOfText, reasonIn, reasonsIn } from '../../src/notices/older-replicas.ts';
-import { NOTICE_CODES } from '../../src/paxos/cluster-level.ts';
+import { NOTICE_CODES } from '../../src/levels/gates.ts';
 import { parseSuspicion, suspicionText } from '../../src/storage/directory/directory-files.ts';
 import type { MembershipOutcome, RequestedChange } from '../../src/transport/membership-request.ts';
 import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';

@@ -4,7 +4,7 @@ import { createDecipheriv, createHmac, hkdfSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { senderOf } from '../../src/dev/links/frame-lines.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
-import { BODY_MACS } from '../../src/paxos/cluster-level.ts';
+import { BODY_MACS } from '../../src/levels/gates.ts';
 import { MAX_RUNS } from '../../src/storage/state/lineage.ts';
 import { BodyMacs } from '../../src/transport/body-macs.ts';
 import { DEFAULT_LIMITS, MAX_REPLICA_ID } from '../../src/transport/limits.ts';

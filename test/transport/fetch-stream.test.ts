@@ -3,7 +3,7 @@ import { Buffer } from 'node:buffer';
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
-import { FETCH_STREAMS } from '../../src/paxos/cluster-level.ts';
+import { FETCH_STREAMS } from '../../src/levels/gates.ts';
 import { encodeRecords } from '../../src/storage/state/snapshot-chunk.ts';
 import {
   DEFAULT_LIMITS,

@@ -2,7 +2,8 @@
 import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
-import { HEARTBEAT_LANES, type Level } from '../../src/paxos/cluster-level.ts';
+import { HEARTBEAT_LANES } from '../../src/levels/gates.ts';
+import type { Level } from '../../src/paxos/cluster-level.ts';
 import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
 

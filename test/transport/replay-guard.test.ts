@@ -3,7 +3,7 @@ import { fail } from 'node:assert';
 import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
-import { CHALLENGES } from '../../src/paxos/cluster-level.ts';
+import { CHALLENGES } from '../../src/levels/gates.ts';
 import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';
 import { REMEMBERED_RUNS, REMEMBERED_SERIALS } from '../../src/transport/replay-guard.ts';
 import * as routes from '../../src/transport/routes.ts';

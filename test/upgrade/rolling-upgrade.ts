@@ -5,7 +5,8 @@
  */
 import { expect } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
-import { BACKUP_RECORD, NEWEST_LEVEL, STATE_ENGINE } from '../../src/paxos/cluster-level.ts';
+import { BACKUP_RECORD, STATE_ENGINE } from '../../src/levels/gates.ts';
+import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import type { Release } from '../released/releases.ts';
 import { statusOf } from '../support/cluster.ts';
 import { type ReleasedBuild, whyNoRelease } from '../support/released-build.ts';

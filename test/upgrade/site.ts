@@ -10,7 +10,7 @@ import type { Fetch } from '../../src/client/transport.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { askReplica, useCredentials } from '../../src/dev/processes/replica-requests.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { ACCESS_CONTROL } from '../../src/paxos/cluster-level.ts';
+import { ACCESS_CONTROL } from '../../src/levels/gates.ts';
 import { toHttps } from '../harness/processes/replica-cluster.ts';
 import { SynodCommand } from '../processes/synod-command.ts';
 import { ADMIN_TOKEN } from '../released/contents.ts';

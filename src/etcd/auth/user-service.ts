@@ -13,7 +13,7 @@ import {
   type UsersChange,
 } from '../../kv/access/users.ts';
 import { keyFromText } from '../../kv/key.ts';
-import { USERS_AND_ROLES } from '../../paxos/cluster-level.ts';
+import { USERS_AND_ROLES } from '../../levels/gates.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer, USERS_FAILURES } from '../failures.ts';
 import type { Handlers } from '../handlers.ts';

@@ -2,7 +2,7 @@
  * The gRPC health service. As in etcd, an empty service name checks only the process. A named
  * service mirrors `/health`.
  */
-import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { ETCD_OPERATIONS } from '../../levels/gates.ts';
 import { CODE, Failure } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import type { PortContext } from '../port-context.ts';

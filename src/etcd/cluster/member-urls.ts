@@ -4,7 +4,7 @@
  * The URL of a member that is down comes from this replica's disk, or else from another member.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { ETCD_OPERATIONS } from '../../levels/gates.ts';
 import type { MemberStatus } from '../../replica/peers.ts';
 import type { EtcdUrl, MemberEtcdUrl } from '../../transport/messages/probe-messages.ts';
 import type { EtcdReplica } from '../port-context.ts';

@@ -11,7 +11,7 @@ import {
   mayWriteAccess,
   mayWriteCluster,
 } from '../../kv/access/rules.ts';
-import { ETCD_OPERATIONS } from '../../paxos/cluster-level.ts';
+import { ETCD_OPERATIONS } from '../../levels/gates.ts';
 import { Call, type CallHead, type Wire } from '../call.ts';
 import { denied, type Failure, FAILURES, notDone, ofServer } from '../failures.ts';
 import { Connection } from '../http2/connection.ts';

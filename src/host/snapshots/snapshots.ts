@@ -4,7 +4,8 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { FETCH_STREAMS, type Level, levelOf, XXH64_CHUNKS } from '../../paxos/cluster-level.ts';
+import { FETCH_STREAMS, XXH64_CHUNKS } from '../../levels/gates.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
 import { StagingLock } from '../../storage/state/staged-state.ts';
 import type { StateMeta } from '../../storage/state/state-meta.ts';

@@ -12,7 +12,7 @@ import type { Key } from '../../kv/key.ts';
 import { leaseKey, lockKey } from '../../kv/leases/lease-records.ts';
 import { lockOf } from '../../kv/leases/lease-draft.ts';
 import { positionOf } from '../../kv/leases/lock-and-lease-grants.ts';
-import { LOCK_TICKETS } from '../../paxos/cluster-level.ts';
+import { LOCK_TICKETS } from '../../levels/gates.ts';
 import type { WriteOutcome } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../response/outcome.ts';

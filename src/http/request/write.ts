@@ -11,7 +11,7 @@ import { ADMIN } from '../../kv/access/rules.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
 import { MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Operation } from '../../kv/operation.ts';
-import { BARE_REQUESTS } from '../../paxos/cluster-level.ts';
+import { BARE_REQUESTS } from '../../levels/gates.ts';
 import type { WriteDone } from '../../replica/outcomes.ts';
 import { percentDecode } from './key-encoding.ts';
 import { denied, lacksRight } from '../access/refusals.ts';

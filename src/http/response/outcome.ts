@@ -22,10 +22,10 @@ import {
   ETCD_OPERATIONS,
   LOCK_TICKETS,
   LONG_KEYS,
-  type Level,
   TEAM_ISOLATION,
   TEAMS,
-} from '../../paxos/cluster-level.ts';
+} from '../../levels/gates.ts';
+import type { Level } from '../../paxos/cluster-level.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/memory-pressure.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { SHORT_KEY_BYTES } from '../../kv/key.ts';

@@ -1,7 +1,7 @@
 /** Routes that describe this replica: health, metrics, limits, events and API documentation. */
 import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
-import { LONG_KEYS } from '../../paxos/cluster-level.ts';
+import { LONG_KEYS } from '../../levels/gates.ts';
 import type { FastifyInstance } from 'fastify';
 import { mayReadAccess, mayReadCluster } from '../../kv/access/rules.ts';
 import { withRight } from '../access/further-rights.ts';

@@ -11,7 +11,7 @@ import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import { livingLease } from '../../kv/leases/lease-draft.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { notice } from '../../notices/notice.ts';
-import { STATE_ENGINE } from '../../paxos/cluster-level.ts';
+import { STATE_ENGINE } from '../../levels/gates.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';

@@ -1,7 +1,7 @@
 /** Read-only routes for `synod undo` and `synod rollback`, which write via normal transactions. */
 import type { FastifyInstance } from 'fastify';
 import type { LeaderClock } from '../../host/api.ts';
-import { WALL_CLOCK } from '../../paxos/cluster-level.ts';
+import { WALL_CLOCK } from '../../levels/gates.ts';
 import type { DatedRevision } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';

@@ -5,13 +5,8 @@
 import { isNotice, type Notice, notice } from '../../notices/notice.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import {
-  FOLLOWER_LEASES,
-  type Level,
-  levelOf,
-  PEERS_WITH_TLS,
-  PRIORITIES,
-} from '../../paxos/cluster-level.ts';
+import { FOLLOWER_LEASES, PEERS_WITH_TLS, PRIORITIES } from '../../levels/gates.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import {
   type Address,
   type Incarnation,

@@ -3,7 +3,8 @@
  * keeps its size. That rule cannot be reversed: 3 and 2 of four voters become majorities of three.
  * So while a voter rejoins, the membership remembers the sizes to return to.
  */
-import { INTENDED_QUORUMS, levelOf } from '../../paxos/cluster-level.ts';
+import { INTENDED_QUORUMS } from '../../levels/gates.ts';
+import { levelOf } from '../../paxos/cluster-level.ts';
 import {
   type IntendedQuorums,
   majorities,

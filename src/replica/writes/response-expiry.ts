@@ -10,7 +10,8 @@ import {
   generationEndMs,
 } from '../../kv/responses/generations.ts';
 import { isSame } from '../../paxos/ballot.ts';
-import { levelOf, RESPONSE_GENERATIONS } from '../../paxos/cluster-level.ts';
+import { levelOf } from '../../paxos/cluster-level.ts';
+import { RESPONSE_GENERATIONS } from '../../levels/gates.ts';
 import { peekClusterTimeMs } from '../../paxos/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';

@@ -12,7 +12,8 @@
  */
 import { ballotOfBatch } from '../../kv/batch-codec.ts';
 import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { WRITE_RESUBMISSION, type Level, levelOf } from '../../paxos/cluster-level.ts';
+import { WRITE_RESUBMISSION } from '../../levels/gates.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { Command } from '../../paxos/command.ts';
 import { type Epoch, FIRST_EPOCH, type Membership } from '../../paxos/membership.ts';
 import { unreachable } from '../../paxos/assert.ts';

@@ -26,7 +26,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { type Level, levelOf, LONG_ITEMS } from '../../paxos/cluster-level.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
+import { LONG_ITEMS } from '../../levels/gates.ts';
 import type { Incarnation, Membership } from '../../paxos/membership.ts';
 import {
   isMarkedGuarded,

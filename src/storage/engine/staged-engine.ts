@@ -1,7 +1,8 @@
 /** Imports a peer's engine snapshot. Each flush also stores the transfer's progress. */
 import { toError } from '../../runtime/errors.ts';
 import { assert } from '../../paxos/assert.ts';
-import { STATE_ENGINE, type Level } from '../../paxos/cluster-level.ts';
+import { STATE_ENGINE } from '../../levels/gates.ts';
+import type { Level } from '../../paxos/cluster-level.ts';
 import type { Database, Entry, WriteDone } from '../database/database.ts';
 import { caught, DamagedStateError } from '../database/storage-error.ts';
 import type { SnapshotTotals } from '../state/snapshot-chunk.ts';

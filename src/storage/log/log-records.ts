@@ -17,7 +17,8 @@
 import { hash } from 'node:crypto';
 import { allocateNew, oneAtATime } from '../../runtime/scratch.ts';
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
-import { XXH64_CHECKSUMS, type Level } from '../../paxos/cluster-level.ts';
+import { XXH64_CHECKSUMS } from '../../levels/gates.ts';
+import type { Level } from '../../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Epoch, Incarnation } from '../../paxos/membership.ts';
 import { unreachable } from '../../paxos/assert.ts';

@@ -1,5 +1,5 @@
 /** Opens a database's state as an engine or a legacy store, whichever it holds. */
-import { STATE_ENGINE } from '../../paxos/cluster-level.ts';
+import { STATE_ENGINE } from '../../levels/gates.ts';
 import type { Database } from '../database/database.ts';
 import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
 import { type EngineOptions, engineStatus, openEngine } from '../engine/open-engine.ts';

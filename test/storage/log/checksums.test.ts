@@ -2,7 +2,8 @@
 import { hash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import xxhash from 'xxhash-wasm';
-import { XXH64_CHECKSUMS, type Level } from '../../../src/paxos/cluster-level.ts';
+import { XXH64_CHECKSUMS } from '../../../src/levels/gates.ts';
+import type { Level } from '../../../src/paxos/cluster-level.ts';
 import { DamagedRecordError } from '../../../src/storage/database/storage-error.ts';
 import { type LogEvidence, readLogEvidence } from '../../../src/storage/log/log-evidence.ts';
 import { encodeAccepted, LogSeal, slotKey } from '../../../src/storage/log/log-records.ts';

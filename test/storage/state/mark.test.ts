@@ -25,6 +25,8 @@ test('the two hashes are equal if the ballot is left out (O212)', async () => {
   const modules = ['storage/state/state-recovery.ts'];
   const planted = await importMutant<typeof Recovery>([HASH_WITHOUT_BALLOT], modules, [
     'paxos',
+    'levels',
+    'notices',
     'kv',
     'runtime',
     'config',

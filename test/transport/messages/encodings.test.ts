@@ -107,7 +107,7 @@ test.for([
   'a long accept that loses its $field is found',
   { tags: 'search' },
   async ({ field, mutation }) => {
-    const folders = ['transport', 'paxos', 'runtime', 'storage', 'kv'];
+    const folders = ['transport', 'paxos', 'levels', 'notices', 'runtime', 'storage', 'kv'];
     const mutant = await importMutant<typeof frames>(
       [mutation],
       ['transport/signed-frame.ts'],

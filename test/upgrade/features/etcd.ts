@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { type Etcd3, EtcdLockFailedError, EtcdPermissionDeniedError } from 'etcd3';
 import { expect } from 'vitest';
 import { fetchWith } from '../../../src/client/tls.ts';
-import { ETCD_OPERATIONS, USERS_AND_ROLES } from '../../../src/paxos/cluster-level.ts';
+import { ETCD_OPERATIONS, USERS_AND_ROLES } from '../../../src/levels/gates.ts';
 import { callerOf } from '../caller.ts';
 import { withEtcd } from '../site.ts';
 import type { Feature } from './feature.ts';

@@ -1,7 +1,8 @@
 /** Keys, transactions and their history. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { expect } from 'vitest';
-import { ETCD_OPERATIONS, FIRST_LEVEL, LONG_KEYS } from '../../../src/paxos/cluster-level.ts';
+import { ETCD_OPERATIONS, LONG_KEYS } from '../../../src/levels/gates.ts';
+import { FIRST_LEVEL } from '../../../src/paxos/cluster-level.ts';
 import type { Feature } from './feature.ts';
 
 const singleKeys: Feature = {

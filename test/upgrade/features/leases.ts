@@ -1,6 +1,7 @@
 /** Leases, keys that expire, and locks. */
 import { expect } from 'vitest';
-import { FIRST_LEVEL, LOCK_TICKETS } from '../../../src/paxos/cluster-level.ts';
+import { FIRST_LEVEL } from '../../../src/paxos/cluster-level.ts';
+import { LOCK_TICKETS } from '../../../src/levels/gates.ts';
 import { until } from '../../support/until.ts';
 import { LIMIT_MS } from '../site.ts';
 import type { Feature } from './feature.ts';

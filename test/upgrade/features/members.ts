@@ -1,7 +1,7 @@
 /** What the membership says about single members. */
 import { expect } from 'vitest';
 import { askReplica } from '../../../src/dev/processes/replica-requests.ts';
-import { FOLLOWER_LEASES, PRIORITIES } from '../../../src/paxos/cluster-level.ts';
+import { FOLLOWER_LEASES, PRIORITIES } from '../../../src/levels/gates.ts';
 import { until } from '../../support/until.ts';
 import { LIMIT_MS } from '../site.ts';
 import type { Feature } from './feature.ts';

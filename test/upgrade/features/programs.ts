@@ -1,6 +1,6 @@
 /** The client library and the CLI of the release, and those of this version. */
 import { expect } from 'vitest';
-import { BULK_DELETES, ETCD_OPERATIONS } from '../../../src/paxos/cluster-level.ts';
+import { BULK_DELETES, ETCD_OPERATIONS } from '../../../src/levels/gates.ts';
 import { commandOf, libraryOf, otherBuildThan, TODAY } from '../site.ts';
 import type { Feature } from './feature.ts';
 

@@ -1,6 +1,6 @@
 /** Tokens and quotas. */
 import { expect } from 'vitest';
-import { ACCESS_CONTROL, TEAMS } from '../../../src/paxos/cluster-level.ts';
+import { ACCESS_CONTROL, TEAMS } from '../../../src/levels/gates.ts';
 import { bearer } from '../../released/contents.ts';
 import { until } from '../../support/until.ts';
 import type { Call } from '../caller.ts';

@@ -6,7 +6,8 @@
  * the copy.
  */
 import { assert } from '../../../paxos/assert.ts';
-import { STATE_ENGINE, type Level, levelOf } from '../../../paxos/cluster-level.ts';
+import { STATE_ENGINE } from '../../../levels/gates.ts';
+import { type Level, levelOf } from '../../../paxos/cluster-level.ts';
 import type { Database, WriteDone } from '../../database/database.ts';
 import { caught, DamagedStateError } from '../../database/storage-error.ts';
 import type { Engine } from '../../engine/engine.ts';

@@ -7,7 +7,7 @@ import type { CommandId } from '../../../../src/kv/command-id.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../../../src/kv/lifetime.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
-import { LOCK_TICKETS } from '../../../../src/paxos/cluster-level.ts';
+import { LOCK_TICKETS } from '../../../../src/levels/gates.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { HeldLock } from '../../../../src/host/watches/lock-waits.ts';
 import type { Choices } from '../choices.ts';

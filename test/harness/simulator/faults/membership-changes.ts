@@ -1,7 +1,8 @@
 /** An operator sends membership orders to any replica while faults strike. */
 import type { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import { FOLLOWER_LEASES, levelOf } from '../../../../src/paxos/cluster-level.ts';
+import { FOLLOWER_LEASES } from '../../../../src/levels/gates.ts';
+import { levelOf } from '../../../../src/paxos/cluster-level.ts';
 import { majorities, type Membership, namesHolders } from '../../../../src/paxos/membership.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type {

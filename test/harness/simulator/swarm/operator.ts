@@ -2,7 +2,8 @@
  * The operator of a swarm world. It remembers what it has ordered, and otherwise knows only what the
  * replicas say: it takes the next one away as soon as all are ready.
  */
-import { levelOf, NEWEST_LEVEL, PRIORITIES } from '../../../../src/paxos/cluster-level.ts';
+import { levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
+import { PRIORITIES } from '../../../../src/levels/gates.ts';
 import {
   majorities,
   type Member,

@@ -3,7 +3,8 @@
  * drew. The tasks come in random order, half of them in a storm. Clients, backups, transfers and
  * changes of address go on beside them. A fork comes last, since it ends the usual invariants.
  */
-import { HISTORY_HASHES, levelOf } from '../../../../src/paxos/cluster-level.ts';
+import { HISTORY_HASHES } from '../../../../src/levels/gates.ts';
+import { levelOf } from '../../../../src/paxos/cluster-level.ts';
 import { checkBackup, takeBackup } from '../backups/taken-backup.ts';
 import type { Faults } from '../faults/faults.ts';
 import { drawMove } from '../faults/membership-changes.ts';

@@ -14,6 +14,8 @@ const FOLDERS = [
   'runtime',
   'config',
   'paxos',
+  'levels',
+  'notices',
   'kv',
   'storage',
   'transport',
