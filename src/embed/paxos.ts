@@ -14,7 +14,7 @@ import {
   type Recovered,
 } from '../paxos/core-state.ts';
 import type { Effect as CoreEffect, Input as CoreInput, LogRecord } from '../paxos/effects.ts';
-import { canPropose } from '../paxos/leader.ts';
+import { canPropose } from '../paxos/phase2.ts';
 import { majorities, MAX_MEMBERS, type Membership } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
 import { checkPaxosOptions, checkRecord, inputCheckOf } from './paxos-checks.ts';

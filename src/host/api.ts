@@ -69,7 +69,7 @@ export type StoreReader = Pick<
 
 export interface LeaderClock {
   readonly wallMs: number;
-  /** Cluster time (paxos/cluster-time.ts). At a follower, that of the last heartbeat. */
+  /** Cluster time (paxos/leadership/cluster-time.ts). At a follower, that of the last heartbeat. */
   readonly clusterMs: number;
 }
 

@@ -8,7 +8,7 @@ import type { Slot } from '../paxos/command.ts';
 import type { RoleName } from '../paxos/effects.ts';
 import type { Epoch } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
-import type { RoleCause } from '../paxos/role-causes.ts';
+import type { RoleCause } from '../paxos/leadership/role-causes.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 
 export type RoleEvent = Extract<ReplicaEvent, { type: 'role' }>;

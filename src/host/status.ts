@@ -8,7 +8,7 @@ import {
   withNote,
 } from '../notices/notice.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
-import { isFetchingSnapshot } from '../paxos/catch-up.ts';
+import { isFetchingSnapshot } from '../paxos/catch-up/fetches.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { type CoreState, leaderOf } from '../paxos/core-state.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';

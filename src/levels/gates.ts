@@ -2,7 +2,7 @@
  * What each cluster level turns on. The gates of the protocol are in paxos/cluster-level.ts.
  *
  *   1  everything that version 0.1.0 does
- *   2  - heartbeats carry the cluster time (paxos/cluster-time.ts)
+ *   2  - heartbeats carry the cluster time (paxos/leadership/cluster-time.ts)
  *      - an idempotent write that changes no key creates no revision (kv/deferred-writes.ts)
  *      - retries of a request may differ in `timeout` and `trace` (http/request/write.ts)
  *      - access control for the whole cluster (kv/access)

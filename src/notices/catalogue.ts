@@ -3,7 +3,7 @@
  * declares a value. Programs rely on the codes and on the names of their values, so these never
  * change. A new code also needs a Chinese text in the web UI, and an entry in docs/guide/codes.md.
  */
-import { ROLE_CAUSES } from '../paxos/role-causes.ts';
+import { ROLE_CAUSES } from '../paxos/leadership/role-causes.ts';
 
 export const SUSPECT_ADVICE =
   'the replica may have forgotten votes, so it no longer votes. It rejoins the cluster by itself once the leader can reach a quorum of the other replicas';

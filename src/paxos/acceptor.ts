@@ -1,28 +1,75 @@
 /**
- * The acceptor of the log (PMS 2.2, 3). It keeps one promise for all slots and, for each slot, the
- * accepted proposal with the highest ballot.
+ * The acceptor (PMS 2.2): it answers `prepare` with a promise (phase 1b), and `accept` with a vote
+ * (phase 2b), unless it has promised a higher ballot. One promise covers all slots (PMS 3).
  *
- * - `promised` never decreases, and is at least the ballot of every accepted proposal (I4, I5).
- * - Every answer waits for the writes that it depends on (I6). Accepting a proposal raises
- *   `promised` in the same atomic write.
- * - A promise reports everything accepted above the chosen slots, including proposals that are not
- *   durable yet. The promise waits for a later write than theirs (I7).
+ * - An answer leaves only when what it claims is on disk (PMS 2.5, I6). That is what
+ *   `sendAfter(context, core.writes, ...)` means: send once all writes so far are durable.
+ * - A promise reports every vote above the slots that are known to be chosen (I7).
+ *
+ * Calls of `additions` are not in the paper. Skip them on a first reading.
  */
-import { assert, assertAgreed } from './assert.ts';
-import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from './ballot.ts';
-import { commandBytes, isSameCommand, type Proposal, type Slot } from './command.ts';
-import { type AcceptorState, type CoreState, FORGOTTEN } from './core-state.ts';
-import type { Prepare, PromiseMessage } from './messages.ts';
-import { sendAfter, type StepContext, write } from './step-context.ts';
+import { accept, canStore, promise } from './acceptor-record.ts';
+import { mayAccept, mayPromise } from './acceptor-rules.ts';
+import * as additions from './additions/in-acceptor.ts';
+import { assert } from './assert.ts';
+import type { Ballot, ReplicaId } from './ballot.ts';
+import { commandBytes, type Proposal, type Slot } from './command.ts';
+import type { CoreState } from './core-state.ts';
+import { hearCandidate, hearLeader, yieldTo } from './leadership/election.ts';
+import { learnAnnounced } from './learner.ts';
+import type { Accept, Accepted, Prepare, PromiseMessage } from './messages.ts';
+import { sendAfter, type StepContext } from './step-context.ts';
 
-/** Promises `ballot`. The promise is durable before any message that depends on it leaves. */
-export function promise(context: StepContext, ballot: Ballot): void {
-  const { acceptor, election, membership } = context.core;
-  if (!isHigher(ballot, acceptor.promised)) return;
-  acceptor.promised = ballot;
-  election.highestRound = Math.max(election.highestRound, ballot.round);
-  write(context, { type: 'promised', epoch: membership.epoch, ballot });
-  acceptor.promisedWrite = context.core.writes;
+/** Phase 1b: promises to accept no lower ballot, and reports the votes cast so far. */
+export function receivePrepare(context: StepContext, from: ReplicaId, message: Prepare): void {
+  const { core } = context;
+  if (!additions.admitPrepare(context, from, message)) return;
+  const isRefused = additions.protectsLeader(context, from, message);
+  if (isRefused || !mayPromise(core.acceptor.promised, message.ballot)) {
+    reject(context, from, message.ballot);
+    return;
+  }
+  // This replica may be a proposer too. If so, it gives up its own, lower ballot.
+  yieldTo(context, message.ballot);
+  promise(context, message.ballot);
+  hearCandidate(context, message.ballot);
+  answerPrepare(context, from, message);
+}
+
+/** Phase 2b: votes for the proposal in an `accept`, unless a higher ballot is promised (P1a). */
+export function receiveAccept(context: StepContext, from: ReplicaId, message: Accept): void {
+  const { core } = context;
+  const { epoch, ballot, slot } = message;
+  if (!additions.admitAccept(context, from, message)) return;
+  if (!mayAccept(core.acceptor.promised, message.ballot)) {
+    reject(context, from, ballot);
+    return;
+  }
+  yieldTo(context, ballot);
+  let isNews = false;
+  if (canStore(core, message)) {
+    isNews = accept(context, message);
+    const vote: Accepted = { type: 'accepted', epoch, ballot, slot };
+    sendAfter(context, core.writes, ballot.leader, vote);
+    additions.afterVote(context, message, vote);
+  }
+  // The message also shows that the leader is alive, and says which earlier slots are chosen.
+  hearLeader(context, ballot, isNews);
+  learnAnnounced(context, ballot, message.chosenUpTo);
+  additions.afterAccept(context, message);
+}
+
+/**
+ * Rejects a ballot, because a higher one is promised or the current leader is still alive. The
+ * rejection is sent only once this replica's promise is durable. That is for liveness, not safety:
+ * a candidate whose disk hangs would otherwise depose a healthy leader with a ballot that it can
+ * never use.
+ */
+export function reject(context: StepContext, to: ReplicaId, ballot: Ballot): void {
+  const { core } = context;
+  const { promised, promisedWrite } = core.acceptor;
+  const { epoch } = core.membership;
+  sendAfter(context, promisedWrite, to, { type: 'rejected', epoch, ballot, promised });
 }
 
 /**
@@ -71,75 +118,4 @@ function splitReport(core: CoreState, from: Slot): Proposal[][] {
     bytes += size;
   }
   return parts;
-}
-
-/**
- * Accepts a proposal. A duplicate writes nothing, but its answer still waits for the first write.
- * Returns whether the proposal is new and its slot not yet applied.
- */
-export function accept(context: StepContext, proposal: Proposal): boolean {
-  const { core } = context;
-  const { acceptor } = core;
-  const { epoch } = core.membership;
-  const { slot, ballot, command } = proposal;
-  assert(slot > acceptor.floor, 'I19: nothing is accepted at or below the trim floor');
-  assert(slot >= core.epochFrom, 'I20: a slot belongs to one epoch');
-  const existing = acceptor.accepted.get(slot);
-  if (existing !== undefined) {
-    assert(!isHigher(existing.ballot, ballot), 'I5: an accepted ballot never decreases');
-    const isOpen = slot > core.learner.chosenUpTo;
-    if (isSame(existing.ballot, ballot) || !isOpen) {
-      assertAgreed(isSameCommand(existing.command, command), slot, 'I3, I1: one command per slot');
-    }
-    if (isSame(existing.ballot, ballot)) return false;
-  }
-  promise(context, ballot);
-  if (slot > core.learner.appliedUpTo) {
-    release(acceptor, slot);
-    acceptor.accepted.set(slot, { epoch, ballot, command });
-    acceptor.openBytes += commandBytes(command);
-  }
-  acceptor.highestSlot = Math.max(acceptor.highestSlot, slot);
-  write(context, { type: 'accepted', epoch, slot, ballot, command });
-  return slot > core.learner.appliedUpTo;
-}
-
-/** Drops a slot's accepted proposal from memory. */
-export function release(acceptor: AcceptorState, slot: Slot): void {
-  const entry = acceptor.accepted.get(slot);
-  if (entry === undefined) return;
-  acceptor.openBytes -= commandBytes(entry.command);
-  entry.command = FORGOTTEN;
-  acceptor.accepted.delete(slot);
-}
-
-/**
- * Whether there is memory for this proposal. The slot right after the last applied one is always
- * accepted, because otherwise no memory would ever be freed. So is a proposal that was already
- * accepted.
- */
-export function hasRoomFor(
-  { acceptor, learner, limits }: CoreState,
-  { ballot, slot }: Pick<Proposal, 'ballot' | 'slot'>,
-): boolean {
-  if (slot <= learner.appliedUpTo + 1) return true;
-  if (slot > learner.appliedUpTo + limits.openSlots) return false;
-  const known = acceptor.accepted.get(slot);
-  return (
-    acceptor.openBytes < limits.openBytes || (known !== undefined && isSame(known.ballot, ballot))
-  );
-}
-
-/**
- * Whether this acceptor has accepted a stop (reconfiguration) command in `ballot` or higher that it
- * does not know to be chosen. If so, the next epoch may already have begun, so it must not confirm
- * reads for the leader of `ballot`. A stop command with a lower ballot does not matter: had it been
- * chosen, that leader would have found it in phase 1.
- */
-export function hasOpenStop({ acceptor, learner }: CoreState, ballot: Ballot): boolean {
-  for (const [slot, entry] of acceptor.accepted) {
-    if (slot <= learner.chosenUpTo || entry.command.type !== 'stop') continue;
-    if (isAtLeast(entry.ballot, ballot)) return true;
-  }
-  return false;
 }

@@ -26,7 +26,7 @@ export const FAST_HANDOVER: Level = 4;
 export const ANNOUNCEMENTS: Level = 5;
 /** From this cluster level on, a read index request counts as a confirmation of leadership. */
 export const CONFIRMING_READS: Level = 5;
-/** From this cluster level on, a follower can learn from the leader's vote (shared-votes.ts). */
+/** From this cluster level on, a follower can learn from the leader's vote (shared-votes/). */
 export const SHARED_VOTES: Level = 5;
 /** From this cluster level on, a follower can collect votes and confirmations from all voters. */
 export const FOLLOWER_QUORUMS: Level = 6;

@@ -4,11 +4,11 @@
  * - A batch carries client commands. Its bytes are opaque to Paxos (PMS 3).
  * - A `NOOP` fills a gap. It is also the first command that a leader proposes in its own ballot,
  *   which tells the store who leads.
- * - A stop ends its epoch and carries the membership of the next (epochs.ts).
+ * - A stop ends its epoch and carries the membership of the next (reconfiguration/epochs.ts).
  *
- * `timeMs` is the cluster time of the slot (cluster-time.ts). A command that a new leader inherits
- * keeps its timestamp, so timestamps may decrease from slot to slot. The store's time is the
- * highest applied timestamp, excluding deposed leaders' (replica/writes/stamp.ts).
+ * `timeMs` is the cluster time of the slot (leadership/cluster-time.ts). A command that a new
+ * leader inherits keeps its timestamp, so timestamps may decrease from slot to slot. The store's
+ * time is the highest applied timestamp, excluding deposed leaders' (replica/writes/stamp.ts).
  */
 import { unreachable } from './assert.ts';
 import { type Ballot, isSame } from './ballot.ts';

@@ -6,7 +6,7 @@ export interface CoreLimits {
   /**
    * A follower campaigns after hearing nothing from its leader for one to one and a half times this
    * long. A leader that reaches no quorum for this long steps down. Both wait longer while things
-   * are slow (timeouts.ts).
+   * are slow (leadership/timeouts.ts).
    */
   readonly leaderTimeoutTicks: number;
   /** An `accept`, `prepare` or `confirmLeader` is sent again after this long without an answer. */
@@ -21,11 +21,14 @@ export interface CoreLimits {
   /** Maximum size of the commands in one part of a promise. A part holds at least one proposal. */
   readonly promisePartBytes: number;
   /**
-   * Read lease duration: how long after a heartbeat an acceptor refuses to promise to any replica
-   * but its leader. 0 turns read leases off.
+   * The length of the leader's lease: how long after a heartbeat an acceptor refuses to promise to
+   * any replica but its leader. 0 turns it off.
    */
   readonly leaseGrantMs: number;
-  /** Clock drift that read leases tolerate, in parts per thousand; at most 200 (read-lease.ts). */
+  /**
+   * Clock drift that read leases tolerate, in parts per thousand; at most 200
+   * (reads/clock-drift.ts).
+   */
   readonly leaseDriftPerMille: number;
 }
 

@@ -3,50 +3,53 @@
  * out. The core has no clock, randomness, disk or network, so the server, the simulator and the
  * lessons all run this same code. Start with `example.ts`, which drives three cores by hand.
  */
+import { receiveAccept, receivePrepare } from './acceptor.ts';
 import { unreachable } from './assert.ts';
 import type { ReplicaId } from './ballot.ts';
-import {
-  leadIfReady,
-  receiveCampaignChecked,
-  receivePromise,
-  receiveRejected,
-  receiveTakeOver,
-  startCampaign,
-  tickElection,
-} from './campaign.ts';
 import {
   notePeer,
   receiveFetched,
   receiveFetchProgress,
   receiveSnapshotFailed,
+  receiveTrimmed,
   stopWaitingFor,
-  tickLearner,
-} from './catch-up.ts';
+  tickCatchUp,
+} from './catch-up/fetches.ts';
 import { type CoreOptions, type CoreState, createCoreState } from './core-state.ts';
 import type { Effect, Input } from './effects.ts';
-import { receiveLinkClosed } from './election.ts';
-import { answerEnded, finishEpoch, noteLaterEpoch, receiveEpochEnded } from './epochs.ts';
-import { announce, receiveHeard } from './heartbeats.ts';
-import { returnLease, voidHeldLease } from './held-lease.ts';
-import { propose, proposeStop, receiveAccepted, tickLeader } from './leader.ts';
-import { learnAnnounced, receiveApplied, receiveTrimmed, resumeChosen } from './learner.ts';
-import { receiveLeaseReturned } from './lease-holders.ts';
+import { isBoundByLeaderLease } from './leader-lease/granting.ts';
+import { voidLeaderLease } from './leader-lease/holding.ts';
+import { receiveLinkClosed } from './leadership/election.ts';
+import { announce, receiveHeard, receiveHeartbeat } from './leadership/heartbeats.ts';
+import { receiveCampaignChecked, receiveCheckCampaign } from './leadership/pre-vote.ts';
+import { receiveTakeOver } from './leadership/succession.ts';
+import { tickElection, tickLeader } from './leadership/ticks.ts';
+import { receiveHandOver, transfer } from './leadership/transfer.ts';
+import { learnAnnounced, receiveApplied, resumeChosen } from './learner.ts';
+import { becomeSuspect, mayCampaign } from './lost-votes/suspect.ts';
+import { receiveLeaseReturned } from './member-leases/granting.ts';
+import { returnMemberLease, voidMemberLease } from './member-leases/holding.ts';
 import { memberOf } from './membership.ts';
 import type { Message } from './messages.ts';
-import { collectRead, receiveConfirmRead, receiveReadConfirmed } from './quorum-reads.ts';
-import { isBoundByLease, voidLease } from './read-lease.ts';
-import { read, receiveLeaderConfirmed, receiveReadIndex, receiveReadIndexed } from './reads.ts';
-import { countVote } from './shared-votes.ts';
-import { becomeSuspect, mayCampaign } from './suspect.ts';
-import { receiveHandOver, transfer } from './transfer.ts';
-import type { StepContext } from './step-context.ts';
+import { leadIfReady, receivePromise, receiveRejected, startCampaign } from './phase1.ts';
+import { propose, receiveAccepted } from './phase2.ts';
+import { collectRead, receiveConfirmRead, receiveReadConfirmed } from './reads/quorum-reads.ts';
 import {
-  receiveAccept,
-  receiveCheckCampaign,
+  read,
   receiveConfirmLeader,
-  receiveHeartbeat,
-  receivePrepare,
-} from './voting.ts';
+  receiveLeaderConfirmed,
+  receiveReadIndex,
+  receiveReadIndexed,
+} from './reads/read-index.ts';
+import {
+  answerEnded,
+  finishEpoch,
+  noteLaterEpoch,
+  proposeStop,
+  receiveEpochEnded,
+} from './reconfiguration/epochs.ts';
+import { countSharedVote } from './shared-votes/tally.ts';
+import type { StepContext } from './step-context.ts';
 
 /**
  * Creates the Paxos core at startup. Also returns the effects that redeliver chosen but unapplied
@@ -54,7 +57,7 @@ import {
  */
 export function startCore(options: CoreOptions): { core: CoreState; effects: Effect[] } {
   const core = createCoreState(options);
-  core.grants.silentUntilMs = options.nowMs + options.limits.leaseGrantMs;
+  core.grantedLeaderLease.silentUntilMs = options.nowMs + options.limits.leaseGrantMs;
   const context: StepContext = { core, nowMs: options.nowMs, effects: [] };
   resumeChosen(context, options.recovered.chosenUpTo);
   finishEpoch(context);
@@ -64,8 +67,8 @@ export function startCore(options: CoreOptions): { core: CoreState; effects: Eff
 /**
  * Handles one input. Changes `core` in place and returns the effects in the order in which they
  * must be executed. `nowMs` is the replica's monotonic clock. It stamps commands and times read
- * leases (read-lease.ts). Once the epoch has ended, this core only records what the store has
- * applied. All other input is for the core of the next epoch.
+ * leases. Once a change of membership has ended the epoch, this core only records what the store
+ * has applied. All other input is for the core of the next epoch.
  */
 export function step(core: CoreState, nowMs: number, input: Input): Effect[] {
   const context: StepContext = { core, nowMs, effects: [] };
@@ -81,19 +84,23 @@ export function step(core: CoreState, nowMs: number, input: Input): Effect[] {
 function handleInput(context: StepContext, input: Input): void {
   const { core } = context;
   switch (input.type) {
-    case 'message':
-      receive(context, input.from, input.message);
-      break;
-    case 'tick':
-      core.extraTicks = input.extraTicks ?? 0;
-      core.learner.isLeaderSending = input.isLeaderSending ?? false;
-      if (core.role.name === 'leader') core.role.heartbeatIn -= input.missedTicks ?? 0;
-      context.core.writingMs = input.writingMs ?? 0;
-      tick(context, input.diskStalled, input.isPromisePending ?? false);
-      break;
     case 'propose':
       propose(context, input.bytes, input.awaitedBy);
       break;
+    case 'message':
+      receive(context, input.from, input.message);
+      break;
+    case 'applied':
+      receiveApplied(context, input.upTo, input.timeMs);
+      break;
+    case 'campaign':
+      if (mayCampaign(core) && !isBoundByLeaderLease(context, core.self))
+        startCampaign(context, undefined);
+      break;
+    case 'tick':
+      tick(context, input);
+      break;
+    // The remaining inputs belong to the additions.
     case 'announce':
       announce(context, input.to);
       break;
@@ -107,11 +114,11 @@ function handleInput(context: StepContext, input: Input): void {
       collectRead(context, input.nonce);
       break;
     case 'returnLease':
-      returnLease(context);
+      returnMemberLease(context);
       break;
     case 'linkClosed':
       receiveLinkClosed(context, input.peer);
-      if (core.learner.fetching?.isArriving !== true) stopWaitingFor(core, input.peer);
+      if (core.catchUp.fetching?.isArriving !== true) stopWaitingFor(core, input.peer);
       break;
     case 'fetchProgress':
       receiveFetchProgress(core, input.from);
@@ -126,9 +133,6 @@ function handleInput(context: StepContext, input: Input): void {
     case 'trimmed':
       receiveTrimmed(core, input.upTo);
       break;
-    case 'applied':
-      receiveApplied(context, input.upTo, input.timeMs);
-      break;
     case 'transfer':
       transfer(context, input.to);
       break;
@@ -136,24 +140,12 @@ function handleInput(context: StepContext, input: Input): void {
       becomeSuspect(context);
       break;
     case 'machinePaused':
-      voidLease(context);
-      voidHeldLease(context);
-      break;
-    case 'campaign':
-      if (mayCampaign(core) && !isBoundByLease(context, core.self))
-        startCampaign(context, undefined);
+      voidLeaderLease(context);
+      voidMemberLease(context);
       break;
     default:
       unreachable(input);
   }
-}
-
-function tick(context: StepContext, diskStalled: boolean, isPromisePending: boolean): void {
-  const { role } = context.core;
-  context.core.diskStalled = diskStalled;
-  if (role.name === 'leader') tickLeader(context, role, diskStalled);
-  else tickElection(context, diskStalled, isPromisePending);
-  tickLearner(context);
 }
 
 /** Dispatches a message. One from another epoch only triggers catch-up. Non-members are ignored. */
@@ -174,10 +166,6 @@ function receiveInEpoch(
 ): void {
   const { core } = context;
   switch (message.type) {
-    case 'checkCampaign':
-      return receiveCheckCampaign(context, from, message);
-    case 'campaignChecked':
-      return receiveCampaignChecked(context, from, message);
     case 'prepare':
       return isFromOwner(context, from, message)
         ? receivePrepare(context, from, message)
@@ -191,13 +179,18 @@ function receiveInEpoch(
     case 'accepted':
       return message.ballot.leader === core.self
         ? receiveAccepted(context, from, message)
-        : countVote(context, from, message.ballot, message.slot);
+        : countSharedVote(context, from, message.ballot, message.slot);
+    case 'rejected':
+      return receiveRejected(context, from, message);
     case 'announce':
       return from === core.self || isFromOwner(context, from, message)
         ? learnAnnounced(context, message.ballot, message.chosenUpTo)
         : undefined;
-    case 'rejected':
-      return receiveRejected(context, from, message);
+    // The remaining messages belong to the additions.
+    case 'checkCampaign':
+      return receiveCheckCampaign(context, from, message);
+    case 'campaignChecked':
+      return receiveCampaignChecked(context, from, message);
     case 'heartbeat':
       return isFromOwner(context, from, message)
         ? receiveHeartbeat(context, from, message)
@@ -240,4 +233,20 @@ function isFromOwner(
   if (message.ballot.leader === from) return true;
   context.effects.push({ type: 'alarm', from, reason: 'used the ballot of another replica' });
   return false;
+}
+
+function tick(context: StepContext, input: Extract<Input, { type: 'tick' }>): void {
+  const { core } = context;
+  const { role } = core;
+  core.diskStalled = input.diskStalled;
+  core.writingMs = input.writingMs ?? 0;
+  core.extraTicks = input.extraTicks ?? 0;
+  core.catchUp.isLeaderSending = input.isLeaderSending ?? false;
+  if (role.name === 'leader') {
+    role.heartbeatIn -= input.missedTicks ?? 0;
+    tickLeader(context, role, input.diskStalled);
+  } else {
+    tickElection(context, input.diskStalled, input.isPromisePending ?? false);
+  }
+  tickCatchUp(context);
 }

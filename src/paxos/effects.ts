@@ -10,13 +10,14 @@ import type { Ballot, ReplicaId } from './ballot.ts';
 import type { Command, EpochProposal, Slot } from './command.ts';
 import type { Epoch, Membership } from './membership.ts';
 import type { Message } from './messages.ts';
-import type { RoleCause } from './role-causes.ts';
+import type { RoleCause } from './leadership/role-causes.ts';
 
 export type Input =
   | { readonly type: 'message'; readonly from: ReplicaId; readonly message: Message }
   /**
    * One unit of logical time. `diskStalled`: a write has been pending for too long to lead.
-   * `extraTicks`: how many ticks to add to the minimum timeout (timeouts.ts); 0 if absent.
+   * `extraTicks`: how many ticks to add to the minimum timeout (leadership/timeouts.ts); 0 if
+   * absent.
    * `missedTicks`: how many ticks the replica was not running. They count toward no timeout.
    * `isPromisePending`: the write of the latest promise is not durable yet.
    * `isLeaderSending`: a message from the leader has partly arrived.
@@ -33,7 +34,7 @@ export type Input =
     }
   /**
    * Proposes a batch in the next slot. Only allowed while `canPropose` is true. `awaitedBy` lists
-   * the followers that should learn of it from the votes (shared-votes.ts).
+   * the followers that should learn of it from the votes (shared-votes/).
    */
   | {
       readonly type: 'propose';
@@ -48,7 +49,7 @@ export type Input =
   | { readonly type: 'read'; readonly nonce: number }
   /** Like `read`, but a follower asks the voters itself. A `read` may follow with the same nonce. */
   | { readonly type: 'collectRead'; readonly nonce: number }
-  /** This replica is shutting down, and gives its read lease back (held-lease.ts). */
+  /** This replica is shutting down, and gives its read lease back (member-leases/). */
   | { readonly type: 'returnLease' }
   /** The stream from a peer has ended, which hints that the peer is down. */
   | { readonly type: 'linkClosed'; readonly peer: ReplicaId }
@@ -71,7 +72,7 @@ export type Input =
   | { readonly type: 'trimmed'; readonly upTo: Slot }
   /**
    * The store has applied all slots up to this one, so the core may forget their commands. `timeMs`
-   * is the time of the store, if it keeps one (cluster-time.ts).
+   * is the time of the store, if it keeps one (leadership/cluster-time.ts).
    */
   | { readonly type: 'applied'; readonly upTo: Slot; readonly timeMs?: number }
   | { readonly type: 'transfer'; readonly to: ReplicaId }
@@ -131,7 +132,7 @@ export type Effect =
   | { readonly type: 'readRefused'; readonly nonce: number }
   /**
    * The epoch ended with the stop command in `slot`. This is the core's last effect: further input
-   * goes to the core that `startNextEpoch` creates from this one (epochs.ts).
+   * goes to the core that `startNextEpoch` creates from this one (reconfiguration/epochs.ts).
    */
   | { readonly type: 'epochEnded'; readonly slot: Slot; readonly membership: Membership }
   /** Reports a protocol violation by a peer. */

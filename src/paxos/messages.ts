@@ -10,18 +10,18 @@
  *
  *   each slot  leader --accept (2a)--> all           carries the leader's chosenUpTo
  *              leader <--accepted (2b)-- each        or <--rejected--
- *              each --accepted--> the learners       followers that count too (shared-votes.ts)
+ *              each --accepted--> the learners       followers that count too (shared-votes/)
  *              leader --announce--> all              chosenUpTo, if no accept follows
  *
  *   heartbeat  leader --heartbeat--> all             carries chosenUpTo as well
- *              leader <--heard-- each                may grant a read lease (read-lease.ts)
- *              leader <--leaseReturned-- a holder    at its shutdown (held-lease.ts)
+ *              leader <--heard-- each                may grant the leader's lease (leader-lease/)
+ *              leader <--leaseReturned-- a holder    at its shutdown (member-leases/)
  *
  *   read       follower --readIndex--> leader        answered at once if these two are a quorum
  *              leader --confirmLeader--> all         otherwise, with a new nonce
  *              leader <--leaderConfirmed-- a phase 2 quorum
  *              follower <--readIndexed-- leader
- *       or     follower --confirmRead--> all voters  it collects the quorum (quorum-reads.ts)
+ *       or     follower --confirmRead--> all voters  it collects the quorum (reads/quorum-reads.ts)
  *              follower <--readConfirmed-- each
  *
  *   hand-over  any replica --handOver--> leader      "hand over to this replica"
@@ -89,9 +89,9 @@ export interface Accept {
   readonly slot: Slot;
   readonly command: Command;
   readonly chosenUpTo: Slot;
-  /** The followers to which each acceptor also sends its vote (shared-votes.ts). */
+  /** The followers to which each acceptor also sends its vote (shared-votes/). */
   readonly learners?: readonly ReplicaId[];
-  /** The lease holders without whose votes the slot must not be delivered (lease-holders.ts). */
+  /** The lease holders without whose votes the slot must not be delivered (member-leases/). */
   readonly holders?: readonly ReplicaId[];
 }
 
@@ -128,18 +128,18 @@ export interface Heartbeat {
   readonly chosenUpTo: Slot;
   /**
    * When the heartbeat was sent, by the leader's clock, rounded down to whole milliseconds. Its
-   * presence requests a read lease.
+   * presence requests the leader's lease.
    */
   readonly sentAtMs?: number;
-  /** A bound on the staleness of `chosenUpTo`; absent if unknown (freshness.ts). */
+  /** A bound on the staleness of `chosenUpTo`; absent if unknown (reads/freshness.ts). */
   readonly fresh?: Freshness;
   /** Cluster time; absent at cluster level 1. */
   readonly timeMs?: number;
-  readonly grant?: HolderGrant;
+  readonly grant?: MemberLeaseGrant;
 }
 
-/** A read lease for the receiver of a heartbeat (held-lease.ts). */
-export interface HolderGrant {
+/** A member lease for the receiver of a heartbeat (member-leases/). */
+export interface MemberLeaseGrant {
   /** The nonce of the response that asked for the lease. The lease counts from that response. */
   readonly nonce: number;
   /** The leader's last proposed slot. Later ones wait for the holder's vote. */
@@ -162,7 +162,7 @@ export interface Freshness {
   readonly ageMs: number;
 }
 
-export interface LeaseGrant {
+export interface LeaderLeaseGrant {
   /** The leader's send time, copied from the heartbeat that this grant answers. */
   readonly sentAtMs: number;
   /** Read lease duration, by the granting acceptor's clock. Meanwhile it elects no other leader. */
@@ -175,10 +175,10 @@ export interface Heard {
   readonly ballot: Ballot;
   /** The number of the heartbeat being acknowledged. */
   readonly beat: number;
-  /** The sender's clock plus a random offset, opaque to the receiver (freshness.ts). */
+  /** The sender's clock plus a random offset, opaque to the receiver (reads/freshness.ts). */
   readonly nonce: number;
-  readonly lease?: LeaseGrant;
-  /** Asks for a read lease for the sender (held-lease.ts). */
+  readonly lease?: LeaderLeaseGrant;
+  /** Asks for a member lease for the sender (member-leases/). */
   readonly wantsLease?: true;
 }
 
@@ -280,7 +280,7 @@ export interface Status {
   readonly version: string;
   /** The sender's log no longer holds slots up to this one, but it can send a snapshot. */
   readonly floor: Slot;
-  /** Whether the sender may have lost votes from its log, and so does not vote (suspect.ts). */
+  /** Whether the sender may have lost votes from its log, and so does not vote (lost-votes/). */
   readonly suspect: boolean;
   readonly disk: CapacityLevel;
   /** Memory pressure from the stored keys; absent if there is none, or below cluster level 4. */

@@ -2,7 +2,7 @@
  * The adaptive election timeout: how long a replica waits for a leader, or a leader for its quorum.
  * The timeout is a multiple of the worst recently observed delay, clamped between
  * `leaderTimeoutTicks` and a maximum. It is passed to the Paxos core on each tick
- * (paxos/timeouts.ts).
+ * (paxos/leadership/timeouts.ts).
  *
  * - Silence alone is not a delay, as the peer may be dead. A message that arrives late is.
  * - A delay above the maximum was an outage. Waiting would not have helped, so it is ignored.
@@ -11,8 +11,9 @@
  * - Delays are forgotten only while heartbeats arrive or are answered, so never in an election.
  */
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../paxos/ballot.ts';
-import type { Beats, Candidate, Checking, CoreState } from '../paxos/core-state.ts';
-import { confirmedBeat } from '../paxos/freshness.ts';
+import type { Beats, Checking } from '../paxos/leadership/state.ts';
+import type { Candidate, CoreState } from '../paxos/core-state.ts';
+import { confirmedBeat } from '../paxos/reads/freshness.ts';
 import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { Heard, Heartbeat, Message } from '../paxos/messages.ts';
 import type { ReplicaLimits } from './limits.ts';

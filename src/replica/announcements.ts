@@ -7,10 +7,10 @@
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { ANNOUNCEMENTS, levelOf } from '../paxos/cluster-level.ts';
-import { hasUnannounced } from '../paxos/heartbeats.ts';
+import { hasUnannounced } from '../paxos/leadership/heartbeats.ts';
 import { memberOf, readLeaseMsOf } from '../paxos/membership.ts';
 import type { Status } from '../paxos/messages.ts';
-import { isQuorumWith } from '../paxos/shared-votes.ts';
+import { isQuorumWith } from '../paxos/shared-votes/sharing.ts';
 import type { Distances } from './distances.ts';
 import type { Loop } from './loop.ts';
 

@@ -8,7 +8,7 @@ import { RESOURCE_REPORTS } from '../levels/gates.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
-import { answersLeader } from '../paxos/election.ts';
+import { answersLeader } from '../paxos/leadership/election.ts';
 import { isHarderToElect, isPhase1Quorum, isPhase2Quorum, isVoter } from '../paxos/membership.ts';
 
 /** A disk counts as faster than another if its latency is below this fraction of the other's. */

@@ -32,7 +32,8 @@ interface Hold {
 
 /** Log progress of this replica and its peers. */
 interface LearnerProgress {
-  readonly learner: Pick<CoreState['learner'], 'appliedUpTo' | 'peersChosenUpTo'>;
+  readonly learner: Pick<CoreState['learner'], 'appliedUpTo'>;
+  readonly catchUp: Pick<CoreState['catchUp'], 'peersChosenUpTo'>;
 }
 
 export class LogHolds {
@@ -49,7 +50,7 @@ export class LogHolds {
     if (hold?.stateSlot === stateSlot) {
       hold.usedAtMs = nowMs;
     } else {
-      const before = core.learner.peersChosenUpTo.get(to) ?? 0;
+      const before = core.catchUp.peersChosenUpTo.get(to) ?? 0;
       const place = { stateSlot, slot: stateSlot, before, goal: undefined };
       this.#holds.set(to, { ...place, sinceMs: nowMs, usedAtMs: nowMs });
     }
@@ -57,7 +58,8 @@ export class LogHolds {
 
   /** The slot above which the log must be kept; `undefined` if no peer needs it. */
   lowest(core: LearnerProgress, nowMs: number): Slot | undefined {
-    const { appliedUpTo, peersChosenUpTo } = core.learner;
+    const { appliedUpTo } = core.learner;
+    const { peersChosenUpTo } = core.catchUp;
     let lowest: Slot | undefined;
     for (const [peer, hold] of this.#holds) {
       this.#follow(hold, peersChosenUpTo.get(peer) ?? 0, nowMs);

@@ -7,12 +7,12 @@
  *
  * The core's effects are executed only here, in the order in which the core returned them.
  */
-import type { RoleCause } from '../paxos/role-causes.ts';
+import type { RoleCause } from '../paxos/leadership/role-causes.ts';
 import { toError } from '../runtime/errors.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { step } from '../paxos/core.ts';
-import { startNextEpoch } from '../paxos/epochs.ts';
+import { startNextEpoch } from '../paxos/reconfiguration/epochs.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect, Input, LogRecord, RoleName } from '../paxos/effects.ts';
 import { unreachable } from '../paxos/assert.ts';

@@ -1,8 +1,9 @@
 /**
  * Detects that this replica's log has lost writes that were durable. The replica and its peers
  * remember how long each other's logs were. If this replica's log turns out to be shorter than it
- * once was, the replica may have forgotten votes, and becomes a suspect (paxos/suspect.ts). The
- * directory records that durably before anything else happens, and never forgets it.
+ * once was, the replica may have forgotten votes, and becomes a suspect
+ * (paxos/lost-votes/suspect.ts). The directory records that durably before anything else happens,
+ * and never forgets it.
  *
  * Replicas only ever report durable writes. So while a disk works correctly, its log is never
  * behind what the peers remember of it.

@@ -21,7 +21,7 @@ import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import { RESPONSE_GENERATIONS } from '../levels/gates.ts';
-import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
+import { peekClusterTimeMs } from '../paxos/leadership/cluster-time.ts';
 import type { CapacityLevel } from '../paxos/messages.ts';
 import { COMPACTED_MS } from '../storage/state/state-options.ts';
 import type { State } from '../storage/state/state.ts';

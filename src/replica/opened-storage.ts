@@ -1,6 +1,6 @@
 /** The log, state and epoch that a replica recovers from disk at startup. */
 import type { Slot } from '../paxos/command.ts';
-import { type EpochHistory, resolveEpochs } from '../paxos/epoch-history.ts';
+import { type EpochHistory, resolveEpochs } from '../paxos/reconfiguration/epoch-history.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { AcceptorLog, RecoveredLog } from '../storage/log/acceptor-log.ts';
 import type { State } from '../storage/state/state.ts';

@@ -4,9 +4,10 @@ import type { Slot } from '../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { RESOURCE_REPORTS } from '../levels/gates.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
-import type { CoreState, Known } from '../paxos/core-state.ts';
-import { knownAsOf } from '../paxos/freshness.ts';
-import { leasedReadIndex } from '../paxos/held-lease.ts';
+import type { CoreState } from '../paxos/core-state.ts';
+import type { Known } from '../paxos/reads/state.ts';
+import { knownAsOf } from '../paxos/reads/freshness.ts';
+import { memberLeaseReadIndex } from '../paxos/member-leases/holding.ts';
 import type { CapacityLevel, Message, Status } from '../paxos/messages.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { Network } from '../transport/network.ts';
@@ -194,7 +195,8 @@ export class Peers {
   }
 
   #holdsLease(core: CoreState, id: ReplicaId): boolean {
-    if (id === core.self) return leasedReadIndex(core, this.#options.clock.nowMs()) !== undefined;
+    if (id === core.self)
+      return memberLeaseReadIndex(core, this.#options.clock.nowMs()) !== undefined;
     const said = this.#statuses.get(id);
     return (
       said?.holdsLease === true && said.epoch === core.membership.epoch && this.isReachable(id)

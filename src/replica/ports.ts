@@ -10,7 +10,7 @@ import type { Effect, Input, RoleName } from '../paxos/effects.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../paxos/membership.ts';
 import type { CapacityLevel, Message } from '../paxos/messages.ts';
-import type { RoleCause } from '../paxos/role-causes.ts';
+import type { RoleCause } from '../paxos/leadership/role-causes.ts';
 import type { DiskCapacity, HistoryCut } from '../storage/state/space-reclaimer.ts';
 
 export interface Clock {

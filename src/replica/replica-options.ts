@@ -9,7 +9,7 @@ import { ZERO_BALLOT } from '../paxos/ballot.ts';
 import { startCore } from '../paxos/core.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect } from '../paxos/effects.ts';
-import type { EpochHistory } from '../paxos/epoch-history.ts';
+import type { EpochHistory } from '../paxos/reconfiguration/epoch-history.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { DivergenceMark } from '../storage/directory/directory-files.ts';
 import type { Network } from '../transport/network.ts';

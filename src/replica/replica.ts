@@ -13,7 +13,7 @@ import { isTeamOperation } from '../kv/team-operations.ts';
 import type { Notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
-import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
+import { peekClusterTimeMs } from '../paxos/leadership/cluster-time.ts';
 import type { Slot } from '../paxos/command.ts';
 import {
   ACCESS_CONTROL,

@@ -7,7 +7,7 @@ import {
   type StreamedEvent,
 } from '../../src/host/replica-events.ts';
 import { because, notice } from '../../src/notices/notice.ts';
-import { roleCause } from '../../src/paxos/role-causes.ts';
+import { roleCause } from '../../src/paxos/leadership/role-causes.ts';
 import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';

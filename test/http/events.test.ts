@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, expectTypeOf, test } from 'vitest';
 import type { z } from 'zod';
 import type { StreamedEvent } from '../../src/host/replica-events.ts';
 import type { happeningSchema as Documented } from '../../src/http/status/events.ts';
-import { roleCause } from '../../src/paxos/role-causes.ts';
+import { roleCause } from '../../src/paxos/leadership/role-causes.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
 import { hastenHeartbeats } from './quick-heartbeats.ts';

@@ -10,7 +10,7 @@ import { startCore, step } from '../../src/paxos/core.ts';
 import type { CoreState, Leader } from '../../src/paxos/core-state.ts';
 import { type CoreLimits, DEFAULT_CORE_LIMITS } from '../../src/paxos/core-limits.ts';
 import type { Effect, Input, LogRecord } from '../../src/paxos/effects.ts';
-import { startNextEpoch } from '../../src/paxos/epochs.ts';
+import { startNextEpoch } from '../../src/paxos/reconfiguration/epochs.ts';
 import { majorities, type Membership, type QuorumSizes } from '../../src/paxos/membership.ts';
 import type { Message } from '../../src/paxos/messages.ts';
 import { epochOf, foundingMembership, recover } from './founding.ts';

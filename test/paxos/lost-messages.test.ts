@@ -28,7 +28,7 @@ function afterLoss(between: (cores: Cores) => void) {
   cores.heal();
   runSlowly(cores, heartbeatTicks + 1);
   const { learner, role } = cores.core(1);
-  const isRead = role.name === 'leader' && role.round === undefined;
+  const isRead = role.name === 'leader' && role.reads.round === undefined;
   return { chosen: learner.chosenUpTo - before, isRead };
 }
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { isSameCommand } from '../../src/paxos/command.ts';
 import type { Input } from '../../src/paxos/effects.ts';
-import { bytesInFlight } from '../../src/paxos/leader.ts';
+import { bytesInFlight } from '../../src/paxos/phase2.ts';
 import {
   latestOf,
   MAX_MEMBERS,
@@ -55,8 +55,8 @@ describe('a core', () => {
     'keeps downloading a snapshot after a late %s from another peer',
     (type) => {
       const cores = new Cores({ replicas: 3 });
-      const { learner } = cores.core(3);
-      learner.fetching = {
+      const { catchUp } = cores.core(3);
+      catchUp.fetching = {
         from: 1,
         what: 'snapshot',
         fromLeader: true,
@@ -64,18 +64,18 @@ describe('a core', () => {
         isArriving: false,
       };
       cores.input(3, { type, from: 2 });
-      expect(learner.fetching).toMatchObject({ from: 1, what: 'snapshot' });
+      expect(catchUp.fetching).toMatchObject({ from: 1, what: 'snapshot' });
     },
   );
 
   test('remembers the trim floors of its peers in the next epoch', () => {
     const cores = new Cores({ replicas: 3 });
     cores.elect(1);
-    cores.core(1).learner.floors.set(2, 1);
+    cores.core(1).catchUp.floors.set(2, 1);
     cores.stop(1, [1, 2]);
     cores.deliver();
     expect(cores.core(1).membership.epoch).toBe(2);
-    expect(cores.core(1).learner.floors.get(2)).toBe(1);
+    expect(cores.core(1).catchUp.floors.get(2)).toBe(1);
   });
 
   test('steps down only once as a suspect, and then has nothing in flight', () => {

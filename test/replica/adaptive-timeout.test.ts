@@ -1,7 +1,7 @@
 /** With the default limits, timeouts grow when things are slow, and shrink when they are calm. */
 import { describe, expect, test } from 'vitest';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
-import { leaderTimeoutTicksOf } from '../../src/paxos/timeouts.ts';
+import { leaderTimeoutTicksOf } from '../../src/paxos/leadership/timeouts.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
 import { CalmWorld, put } from './calm-world.ts';
 

@@ -1,7 +1,7 @@
 /** A leader whose proposals are not chosen tests its disk. */
 import { expect, test } from 'vitest';
 import type { CoreState, InFlight, Leader } from '../../src/paxos/core-state.ts';
-import { noBeats } from '../../src/paxos/freshness.ts';
+import { noBeats } from '../../src/paxos/leadership/state.ts';
 import { DiskProbe, DiskSpeed } from '../../src/replica/disk-stalls.ts';
 
 const AFTER_MS = 1_000;
@@ -28,10 +28,8 @@ function leader(inFlight: readonly number[]): Leader {
     unlinked: new Set(),
     beats: noBeats(),
     heartbeatIn: 0,
-    round: undefined,
-    readQueue: [],
-    quickest: undefined,
-    lease: undefined,
+    reads: { round: undefined, queue: [], quickest: undefined },
+    leaderLease: undefined,
     holders: new Map(),
     transfer: undefined,
     recentVotes: new Map(),

@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 
 function core() {
-  return { learner: { appliedUpTo, peersChosenUpTo } };
+  return { learner: { appliedUpTo }, catchUp: { peersChosenUpTo } };
 }
 
 function sent(to: number, stateSlot: number, nowMs: number): void {

@@ -22,7 +22,7 @@ export interface MonitorOptions extends Omit<EventLoopOptions, 'onDelay'> {
   readonly self: ReplicaId;
   readonly logger: { readonly info: WriteLine; readonly warn: WriteLine };
   /** The Paxos core's state; `undefined` while no replica is running. */
-  readonly core: () => Pick<CoreState, 'election' | 'learner' | 'membership' | 'role'> | undefined;
+  readonly core: () => Pick<CoreState, 'catchUp' | 'election' | 'membership' | 'role'> | undefined;
 }
 
 const SLOW_REQUEST_MS = 500;
@@ -229,7 +229,7 @@ export class Monitor implements Meter {
 
   #noteCatchUp(delayMs: number, nowMs: number): void {
     const core = this.#options.core();
-    const what = core?.learner.fetching?.what;
+    const what = core?.catchUp.fetching?.what;
     const sinceMs = this.#sampledAtMs ?? nowMs;
     this.#sampledAtMs = nowMs;
     if (what === 'snapshot') this.#catchUps.add(sinceMs, nowMs);

@@ -7,7 +7,7 @@ import { DEFAULT_CORE_LIMITS } from '../../paxos/core-limits.ts';
 import { NOTHING_RECOVERED } from '../../paxos/core-state.ts';
 import { startCore } from '../../paxos/core.ts';
 import type { Effect, Input, LogRecord } from '../../paxos/effects.ts';
-import { canPropose } from '../../paxos/leader.ts';
+import { canPropose } from '../../paxos/phase2.ts';
 import { majorities, type Membership } from '../../paxos/membership.ts';
 import { tellReplica, whyBroken } from './broken-rules.ts';
 import { Clients } from './clients.ts';

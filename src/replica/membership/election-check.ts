@@ -10,7 +10,7 @@ import { type Notice, notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Leader } from '../../paxos/core-state.ts';
-import { answersLeader } from '../../paxos/election.ts';
+import { answersLeader } from '../../paxos/leadership/election.ts';
 import { isHarderToElect, isPhase1Quorum } from '../../paxos/membership.ts';
 import type { QuorumReport } from '../../transport/membership-request.ts';
 import type { Loop } from '../loop.ts';

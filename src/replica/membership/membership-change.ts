@@ -1,6 +1,6 @@
 /** Ends the current epoch at the leader, so that the next one has another membership. */
 import { notice, type Refusal, refusal } from '../../notices/notice.ts';
-import { canStop } from '../../paxos/leader.ts';
+import { canStop } from '../../paxos/reconfiguration/epochs.ts';
 import { isSameMembership, type Membership, successorProblem } from '../../paxos/membership.ts';
 import type { MembershipNotDone } from '../../transport/membership-request.ts';
 import type { Clock } from '../ports.ts';

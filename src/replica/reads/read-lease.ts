@@ -1,6 +1,7 @@
 /**
  * Serves reads from this replica's read lease. The core knows until when it is valid
- * (paxos/read-lease.ts, held-lease.ts). This class checks it once more after each read arrives.
+ * (paxos/leader-lease, paxos/member-leases). This class checks it once more after each read
+ * arrives.
  *
  * The monotonic clock stops while the machine is suspended; the wall clock does not. If the wall
  * clock has advanced more than the monotonic one by more than a lease allows, the lease has
@@ -9,10 +10,11 @@
  * suspended hides it.
  */
 import type { Slot } from '../../paxos/command.ts';
-import { readBound } from '../../paxos/core-state.ts';
-import { leasedReadIndex } from '../../paxos/held-lease.ts';
+import { readBound } from '../../paxos/reads/read-bound.ts';
+import { memberLeaseReadIndex } from '../../paxos/member-leases/holding.ts';
 import { readLeaseMsOf } from '../../paxos/membership.ts';
-import { holdsLease, maxUnnoticedPauseMs } from '../../paxos/read-lease.ts';
+import { holdsLeaderLease } from '../../paxos/leader-lease/holding.ts';
+import { maxUnnoticedPauseMs } from '../../paxos/reads/clock-drift.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';
 import type { Clock } from '../ports.ts';
@@ -38,14 +40,15 @@ export class ReadLease {
   get isHeld(): boolean {
     const { clock, loop } = this.#options;
     const nowMs = clock.nowMs();
-    const isValid = holdsLease(loop.core, nowMs) || leasedReadIndex(loop.core, nowMs) !== undefined;
+    const isValid =
+      holdsLeaderLease(loop.core, nowMs) || memberLeaseReadIndex(loop.core, nowMs) !== undefined;
     return isValid && !this.#wasSuspended(this.#aheadMs());
   }
 
   /** Whether this replica may hold a lease that it should give back before it stops. */
   get isOwed(): boolean {
-    const { held, membership, self } = this.#options.loop.core;
-    return readLeaseMsOf(membership, self) > 0 && !held.isReturned;
+    const { memberLease, membership, self } = this.#options.loop.core;
+    return readLeaseMsOf(membership, self) > 0 && !memberLease.isReturned;
   }
 
   /** The read index of a read that has arrived; `undefined` if the read must ask the peers. */
@@ -54,8 +57,8 @@ export class ReadLease {
     const { appliedUpTo, revision } = store;
     if (revision < minRevision) return undefined;
     const nowMs = clock.nowMs();
-    const leadsAlone = holdsLease(loop.core, nowMs) && appliedUpTo >= readBound(loop.core);
-    const readIndex = leadsAlone ? appliedUpTo : leasedReadIndex(loop.core, nowMs);
+    const leadsAlone = holdsLeaderLease(loop.core, nowMs) && appliedUpTo >= readBound(loop.core);
+    const readIndex = leadsAlone ? appliedUpTo : memberLeaseReadIndex(loop.core, nowMs);
     return readIndex === undefined || this.#wasSuspended(this.#aheadMs()) ? undefined : readIndex;
   }
 

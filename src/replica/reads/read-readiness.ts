@@ -44,7 +44,7 @@ export class ReadReadiness {
     if (learner.announced.ballot.round === 0) return 'behind';
     this.#timeGoal(core, nowMs);
     if (this.#isBehind) return 'behind';
-    const heardAtMs = Math.max(this.#followsSinceMs, election.known?.atMs ?? -Infinity);
+    const heardAtMs = Math.max(this.#followsSinceMs, core.reads.known?.atMs ?? -Infinity);
     const heartbeatMs = core.limits.heartbeatTicks * this.#tickMs;
     const limitMs = MAX_UNHEARD_MS + CONFIRMATION_HEARTBEATS * heartbeatMs + extraMs;
     return !core.isSuspect && nowMs - heardAtMs > limitMs ? 'unheard' : undefined;

@@ -2,7 +2,7 @@
  * Decides how a read gets its read index. A distant follower collects its own quorum. If that takes
  * too long, it also asks the leader, which may reach voters that the follower does not.
  */
-import { canCollectRead } from '../../paxos/quorum-reads.ts';
+import { canCollectRead } from '../../paxos/reads/quorum-reads.ts';
 import type { Distances } from '../distances.ts';
 import type { Loop } from '../loop.ts';
 
@@ -42,7 +42,7 @@ export class ReadRoute {
     if (this.#collecting === undefined || nowMs < this.#collecting.untilMs) return;
     const { nonce } = this.#collecting;
     this.#collecting = undefined;
-    if (this.#loop.core.quorumRead?.nonce !== nonce) return;
+    if (this.#loop.core.reads.quorumRead?.nonce !== nonce) return;
     this.#cautiousRounds = CAUTIOUS_ROUNDS;
     this.#loop.input({ type: 'read', nonce });
   }

@@ -15,7 +15,7 @@ import type { Effect, Input } from '../../paxos/effects.ts';
 import { isVoter } from '../../paxos/membership.ts';
 import type { Announce } from '../../paxos/messages.ts';
 import { peersOf } from '../../paxos/step-context.ts';
-import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
+import { leaderTimeoutTicksOf } from '../../paxos/leadership/timeouts.ts';
 import type { Trace, Traced } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
 import type { WriteTrace } from '../../transport/write-trace.ts';
@@ -150,11 +150,11 @@ export class WriteTraces implements StepWatcher {
     }
   }
 
-  /** A follower announces slots to itself when it has counted their votes (shared-votes.ts). */
-  #noteLearned({ learner, self }: CoreState, { ballot, chosenUpTo }: Announce): void {
-    if (!isSame(ballot, learner.tally.ballot)) return;
+  /** A follower announces slots to itself when it has counted their votes (paxos/shared-votes). */
+  #noteLearned({ learner, self, tally }: CoreState, { ballot, chosenUpTo }: Announce): void {
+    if (!isSame(ballot, tally.ballot)) return;
     for (let slot = learner.chosenUpTo + 1; slot <= chosenUpTo; slot += 1) {
-      const from = [ballot.leader, self, ...(learner.tally.votes.get(slot) ?? [])];
+      const from = [ballot.leader, self, ...(tally.votes.get(slot) ?? [])];
       for (const write of this.#open) write.learned(slot, from);
     }
   }

@@ -8,7 +8,7 @@ import type { Key } from '../../kv/key.ts';
 import { type Expire, MAX_EXPIRED } from '../../kv/leases/lease-operations.ts';
 import { decodeLease, dueOf, duesFrom, isDueKey, leaseKey } from '../../kv/leases/lease-records.ts';
 import { isSame } from '../../paxos/ballot.ts';
-import { peekClusterTimeMs } from '../../paxos/cluster-time.ts';
+import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { WriteOptions } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';

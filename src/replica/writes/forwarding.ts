@@ -7,7 +7,7 @@ import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import { type ClientCommand, isTimeless } from '../../kv/operation.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
-import { leaderTimeoutTicksOf } from '../../paxos/timeouts.ts';
+import { leaderTimeoutTicksOf } from '../../paxos/leadership/timeouts.ts';
 import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
 import type { WriteTrace } from '../../transport/write-trace.ts';

@@ -13,7 +13,7 @@ import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ba
 import { ACCESS_CONTROL, WALL_CLOCK } from '../../levels/gates.ts';
 import { levelOf } from '../../paxos/cluster-level.ts';
 import { isNoopChosen } from '../../paxos/core-state.ts';
-import { bytesInFlight, canPropose } from '../../paxos/leader.ts';
+import { bytesInFlight, canPropose } from '../../paxos/phase2.ts';
 import type { WriteDone, WriteOptions } from '../outcomes.ts';
 import { BatchTiming, WRITE_BATCHING } from '../batch-timing.ts';
 import { commandId } from './forward-filter.ts';
@@ -171,7 +171,7 @@ export class Proposer {
   /**
    * The next command to propose. One that may start a TTL or lease waits until the leader's initial
    * no-op is chosen. Otherwise its expiry time could depend on a clock that later leaders do not
-   * know (paxos/cluster-time.ts). Later commands wait too, to preserve their order.
+   * know (paxos/leadership/cluster-time.ts). Later commands wait too, to preserve their order.
    */
   #next(): PendingWrite | undefined {
     const { loop, writes } = this.#options;

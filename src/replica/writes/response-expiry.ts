@@ -12,7 +12,7 @@ import {
 import { isSame } from '../../paxos/ballot.ts';
 import { levelOf } from '../../paxos/cluster-level.ts';
 import { RESPONSE_GENERATIONS } from '../../levels/gates.ts';
-import { peekClusterTimeMs } from '../../paxos/cluster-time.ts';
+import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';
 import type { WriteOptions } from '../outcomes.ts';

@@ -77,8 +77,8 @@ export function ballotAfter(before: Ballot, command: Command, level: Level): Bal
 
 /**
  * The store's cluster time after applying a slot. From cluster level 4, a deposed leader's commands
- * do not advance it, as their timestamps run ahead (paxos/cluster-time.ts). Nor does a stop
- * (reconfiguration) command, which has no ballot to identify its leader.
+ * do not advance it, as their timestamps run ahead (paxos/leadership/cluster-time.ts). Nor does a
+ * stop (reconfiguration) command, which has no ballot to identify its leader.
  */
 export function timeAfter(
   before: { readonly ballot: Ballot; readonly timeMs: number },

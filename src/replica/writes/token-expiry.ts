@@ -6,7 +6,7 @@ import type { AccessState } from '../../kv/access/access-records.ts';
 import { nextExpiryMs } from '../../kv/access/token-secrets.ts';
 import type { Expire } from '../../kv/leases/lease-operations.ts';
 import { isSame } from '../../paxos/ballot.ts';
-import { peekClusterTimeMs } from '../../paxos/cluster-time.ts';
+import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';
 import type { WriteOptions } from '../outcomes.ts';

@@ -5,7 +5,13 @@
  */
 import { isCommandId } from '../../kv/command-id.ts';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
-import type { Accept, Accepted, Freshness, Heartbeat, HolderGrant } from '../../paxos/messages.ts';
+import type {
+  Accept,
+  Accepted,
+  Freshness,
+  Heartbeat,
+  MemberLeaseGrant,
+} from '../../paxos/messages.ts';
 import { MAX_COMMAND_BYTES, MAX_REMAINING_MS } from '../limits.ts';
 import { bytes, exactFields, integer, list, refuse, text, typeOf } from './json-checks.ts';
 import { MESSAGE, WRITE_TRACE } from './message-schemas.ts';
@@ -75,7 +81,7 @@ function parseHeartbeat(value: unknown): Heartbeat {
   };
 }
 
-function parseGrant(value: unknown): HolderGrant {
+function parseGrant(value: unknown): MemberLeaseGrant {
   const { nonce, upTo } = exactFields(value, ['nonce', 'upTo']);
   return { nonce: integer(nonce, 0), upTo: integer(upTo, 1) };
 }

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { Monitor } from '../../../src/api/metrics/monitor.ts';
 import { slowWarning } from '../../../src/api/metrics/slow-warnings.ts';
-import { type RoleCause, roleCause } from '../../../src/paxos/role-causes.ts';
+import { type RoleCause, roleCause } from '../../../src/paxos/leadership/role-causes.ts';
 import { CalmWorld } from '../../replica/calm-world.ts';
 import { samplesIn } from '../../support/prometheus.ts';
 
@@ -37,7 +37,7 @@ class Bench {
         const core = world.host(world.followers[0] ?? 0).replica?.core;
         if (core === undefined || !this.isFetchingSnapshot) return core;
         const fetching = { from: 2, what: 'snapshot', fromLeader: true, ticks: 0 } as const;
-        return { ...core, learner: { ...core.learner, fetching } };
+        return { ...core, catchUp: { ...core.catchUp, fetching } };
       },
     });
     this.replaceTimers();

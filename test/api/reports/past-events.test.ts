@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { KEPT_EVENTS, PastEvents } from '../../../src/api/reports/past-events.ts';
 import type { RoleEvent } from '../../../src/host/replica-events.ts';
 import { damageReport } from '../../../src/host/replica-events.ts';
-import { roleCause } from '../../../src/paxos/role-causes.ts';
+import { roleCause } from '../../../src/paxos/leadership/role-causes.ts';
 
 function role(name: RoleEvent['role'], round: number, leader?: number): RoleEvent {
   return {

@@ -35,7 +35,7 @@ test.each([
   const readiness = new ReadReadiness(10);
   const seen = new Set<unknown>();
   for (let nowMs = 0; nowMs < 20_000; nowMs += 100) {
-    core.election.known = { atMs: nowMs, upTo: 0 };
+    core.reads.known = { atMs: nowMs, upTo: 0 };
     core.learner.announced = { ...core.learner.announced, upTo: nowMs + lagMs };
     core.learner.appliedUpTo = nowMs;
     const result = readiness.check(core, nowMs, 0);

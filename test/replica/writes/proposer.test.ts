@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { WRITE_BATCHING } from '../../../src/replica/batch-timing.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
-import { bytesInFlight } from '../../../src/paxos/leader.ts';
+import { bytesInFlight } from '../../../src/paxos/phase2.ts';
 import type { Forward } from '../../../src/transport/messages/messages.ts';
 import { NO_KNOWN_WRITES } from '../../../src/transport/network.ts';
 import { CalmWorld, put } from '../calm-world.ts';

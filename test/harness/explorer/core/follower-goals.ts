@@ -85,7 +85,7 @@ const LEASE_GOALS: readonly Goal[] = [
       (holder, { machines }) =>
         hasLease(holder) &&
         leadersOf(machines).some(
-          (role) => isHigher(role.ballot, holder.core.held.ballot) && isWaiting(role),
+          (role) => isHigher(role.ballot, holder.core.memberLease.ballot) && isWaiting(role),
         ),
     ),
   },
@@ -94,7 +94,7 @@ const LEASE_GOALS: readonly Goal[] = [
     isIn: ({ returns }) => returns,
     holds: ofHolder(
       (holder, cluster) =>
-        holder.nowMs === 0 && holder.core.held.isReturned && isLeftOut(holder, cluster),
+        holder.nowMs === 0 && holder.core.memberLease.isReturned && isLeftOut(holder, cluster),
     ),
   },
   {
@@ -115,7 +115,7 @@ function hasFollowingHolder({ holders }: CoreScope): boolean {
 
 function ofHolder(holds: (holder: Machine, cluster: Cluster) => boolean): Goal['holds'] {
   return (cluster) =>
-    cluster.machines.some((one) => one.core.held.ballot.round > 0 && holds(one, cluster));
+    cluster.machines.some((one) => one.core.memberLease.ballot.round > 0 && holds(one, cluster));
 }
 
 function hasLease(machine: Machine): boolean {

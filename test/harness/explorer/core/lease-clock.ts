@@ -5,9 +5,9 @@
  * after the first jump outlast the run, so an old lease can end while its renewal is valid.
  */
 import { DEFAULT_CORE_LIMITS } from '../../../../src/paxos/core-limits.ts';
-import { finishEpoch } from '../../../../src/paxos/epochs.ts';
-import { tickLeader } from '../../../../src/paxos/leader.ts';
-import { countedMs } from '../../../../src/paxos/read-lease.ts';
+import { finishEpoch } from '../../../../src/paxos/reconfiguration/epochs.ts';
+import { tickLeader } from '../../../../src/paxos/leadership/ticks.ts';
+import { countedMs } from '../../../../src/paxos/reads/clock-drift.ts';
 import type { StepContext } from '../../../../src/paxos/step-context.ts';
 
 export const LEASE_MS = 1000;

@@ -14,8 +14,8 @@ import {
 } from '../../../../src/paxos/ballot.ts';
 import { type Command, isSameCommand, type Slot } from '../../../../src/paxos/command.ts';
 import { step } from '../../../../src/paxos/core.ts';
-import { startNextEpoch } from '../../../../src/paxos/epochs.ts';
-import { sendHeartbeats } from '../../../../src/paxos/heartbeats.ts';
+import { startNextEpoch } from '../../../../src/paxos/reconfiguration/epochs.ts';
+import { sendHeartbeats } from '../../../../src/paxos/leadership/heartbeats.ts';
 import type { StepContext } from '../../../../src/paxos/step-context.ts';
 import type { Epoch } from '../../../../src/paxos/membership.ts';
 import type { CoreState, Leader } from '../../../../src/paxos/core-state.ts';

@@ -9,10 +9,11 @@ import { unreachable } from '../../../../src/paxos/assert.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../../../../src/paxos/command.ts';
 import { startCore } from '../../../../src/paxos/core.ts';
-import { resolveEpochs } from '../../../../src/paxos/epoch-history.ts';
-import type { CoreState, Holder, PromiseReport, Role } from '../../../../src/paxos/core-state.ts';
+import { resolveEpochs } from '../../../../src/paxos/reconfiguration/epoch-history.ts';
+import type { CoreState, PromiseReport, Role } from '../../../../src/paxos/core-state.ts';
+import type { MemberLeaseHolder } from '../../../../src/paxos/member-leases/state.ts';
 import type { Effect, LogRecord } from '../../../../src/paxos/effects.ts';
-import { leasedReadIndex } from '../../../../src/paxos/held-lease.ts';
+import { memberLeaseReadIndex } from '../../../../src/paxos/member-leases/holding.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
 import type { Epoch } from '../../../../src/paxos/membership.ts';
 import { type CoreScope, isVictimChosen, limitsOf, membershipOf, membershipsOf } from './scope.ts';
@@ -97,7 +98,7 @@ export function newMachine(self: ReplicaId, scope: CoreScope, hasSlowDisk: boole
 
 /** The index of a lease read that arrives now; `undefined` without a valid lease. */
 export function leasedIndexOf({ core, nowMs }: Machine): Slot | undefined {
-  return leasedReadIndex(core, nowMs);
+  return memberLeaseReadIndex(core, nowMs);
 }
 
 /** After a crash, only the disk is left, and the remaining campaigns and commands. */
@@ -159,23 +160,28 @@ function copyDisk(disk: Disk): Disk {
 
 /** Copies what the core modifies in place and shares what it replaces. */
 function copyCore(core: CoreState): CoreState {
-  const { acceptor, learner, quorumRead } = core;
+  const { acceptor, catchUp, learner, reads, tally } = core;
   const accepted = new Map([...acceptor.accepted].map(([slot, entry]) => [slot, { ...entry }]));
-  const { fetching, tally } = learner;
+  const { fetching } = catchUp;
+  const { quorumRead } = reads;
   const votes = new Map([...tally.votes].map(([slot, ids]) => [slot, new Set(ids)]));
   return {
     ...core,
     acceptor: { ...acceptor, accepted },
-    learner: {
-      ...learner,
-      tally: { ...tally, votes, holders: new Map(tally.holders) },
-      peersChosenUpTo: new Map(learner.peersChosenUpTo),
-      floors: new Map(learner.floors),
+    learner: { ...learner },
+    tally: { ...tally, votes, holders: new Map(tally.holders) },
+    catchUp: {
+      ...catchUp,
+      peersChosenUpTo: new Map(catchUp.peersChosenUpTo),
+      floors: new Map(catchUp.floors),
       fetching: fetching === undefined ? undefined : { ...fetching },
     },
     election: { ...core.election },
-    held: { ...core.held },
-    quorumRead: quorumRead && { ...quorumRead, confirmed: new Set(quorumRead.confirmed) },
+    memberLease: { ...core.memberLease },
+    reads: {
+      ...reads,
+      quorumRead: quorumRead && { ...quorumRead, confirmed: new Set(quorumRead.confirmed) },
+    },
     role: copyRole(core.role),
   };
 }
@@ -205,8 +211,14 @@ function copyRole(role: Role): Role {
           bounds: new Map(role.beats.bounds),
           answers: new Map(role.beats.answers),
         },
-        readQueue: [...role.readQueue],
-        round: role.round && { ...role.round, confirmed: new Set(role.round.confirmed) },
+        reads: {
+          ...role.reads,
+          queue: [...role.reads.queue],
+          round: role.reads.round && {
+            ...role.reads.round,
+            confirmed: new Set(role.reads.round.confirmed),
+          },
+        },
         holders: new Map([...role.holders].map(([id, holder]) => [id, copyHolder(holder)])),
         recentVotes: new Map(),
       };
@@ -216,7 +228,7 @@ function copyRole(role: Role): Role {
   }
 }
 
-function copyHolder(holder: Holder): Holder {
+function copyHolder(holder: MemberLeaseHolder): MemberLeaseHolder {
   return { ...holder, requests: holder.requests.map((request) => ({ ...request })) };
 }
 

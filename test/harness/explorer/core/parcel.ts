@@ -62,7 +62,7 @@ export function isWithoutEffect(parcel: Parcel, receiver: Machine): boolean {
     case 'confirmRead':
       return message.ballot.leader !== parcel.to;
     case 'readConfirmed':
-      return receiver.core.quorumRead === undefined;
+      return receiver.core.reads.quorumRead === undefined;
     case 'promise': {
       const endsLease =
         role.name === 'leader' && (role.holders.get(from)?.inheritedUntilMs ?? 0) > receiver.nowMs;
@@ -113,7 +113,7 @@ export function isForgotten(parcel: Parcel, sender: Machine): boolean {
     case 'heartbeat':
       return isOver(message.ballot, sender);
     case 'confirmRead':
-      return sender.core.quorumRead === undefined;
+      return sender.core.reads.quorumRead === undefined;
     default:
       return true;
   }

@@ -59,7 +59,7 @@ export function nameMachine(machine: Machine): string {
  */
 export function canFetch({ core, campaignsLeft, lastEpoch }: Machine): boolean {
   if (core.membership.epoch < lastEpoch) return true;
-  return campaignsLeft > 0 || core.role.name === 'candidate' || core.learner.fetching !== undefined;
+  return campaignsLeft > 0 || core.role.name === 'candidate' || core.catchUp.fetching !== undefined;
 }
 
 /** From which slot on a leader may end the epoch, if it still can. */
@@ -75,16 +75,18 @@ function nameReads({ core, readsLeft }: Machine): string {
   if (membership.level === undefined) return '';
   const asks = readsLeft > 0 ? `asks ${election.leader} ${formatBallot(election.heard)}` : '';
   if (role.name !== 'leader') return asks;
-  const { firstOwnSlot, quickest = [], readQueue, round, sharedUpTo } = role;
+  const { firstOwnSlot, sharedUpTo } = role;
+  const { queue, quickest = [], round } = role.reads;
   const running = round && [round.nonce, round.readIndex, round.waiters, [...round.confirmed]];
-  return JSON.stringify([asks, firstOwnSlot, sharedUpTo, readQueue, running, [...quickest]]);
+  return JSON.stringify([asks, firstOwnSlot, sharedUpTo, queue, running, [...quickest]]);
 }
 
 /** The votes and confirmations that a follower has collected. */
 function nameQuorums({
-  learner: { chosenUpTo, tally },
+  learner: { chosenUpTo },
   membership,
-  quorumRead,
+  reads: { quorumRead },
+  tally,
 }: CoreState): string {
   if (membership.level === undefined) return '';
   return JSON.stringify([
@@ -99,10 +101,10 @@ function nameQuorums({
 /** What decides about read leases. All deadlines that have passed are alike. */
 function nameLeases(machine: Machine): string {
   const { core, nowMs } = machine;
-  const { election, firstNonce, held, membership, role, self } = core;
+  const { election, firstNonce, memberLease, membership, role, self } = core;
   if (!namesHolders(membership)) return '';
   const isHolder = readLeaseMsOf(membership, self) > 0;
-  const { ballot, hasStop, isReturned, untilMs, upTo } = held;
+  const { ballot, hasStop, isReturned, untilMs, upTo } = memberLease;
   return JSON.stringify([
     formatBallot(election.heard),
     election.beat,
@@ -168,11 +170,11 @@ function nameLearner({ announced, chosenUpTo }: LearnerState): string {
 }
 
 /** The peers from which it would fetch. */
-function nameSources({ election, learner }: CoreState): string {
-  const ahead = [...learner.peersChosenUpTo]
+function nameSources({ catchUp, election, learner }: CoreState): string {
+  const ahead = [...catchUp.peersChosenUpTo]
     .filter(([, upTo]) => upTo > learner.chosenUpTo)
     .toSorted(([a], [b]) => a - b);
-  const { failed, fetching, isPausing } = learner;
+  const { failed, fetching, isPausing } = catchUp;
   return JSON.stringify([
     election.leader,
     formatBallot(election.heard),

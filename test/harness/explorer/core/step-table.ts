@@ -6,9 +6,10 @@ import { unreachable } from '../../../../src/paxos/assert.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { leaderOf } from '../../../../src/paxos/core-state.ts';
 import { peersOf } from '../../../../src/paxos/step-context.ts';
-import { canPropose, canStop } from '../../../../src/paxos/leader.ts';
+import { canPropose } from '../../../../src/paxos/phase2.ts';
+import { canStop } from '../../../../src/paxos/reconfiguration/epochs.ts';
 import { type Membership, readLeaseMsOf } from '../../../../src/paxos/membership.ts';
-import { mayCampaign } from '../../../../src/paxos/suspect.ts';
+import { mayCampaign } from '../../../../src/paxos/lost-votes/suspect.ts';
 import { Interner } from '../interner.ts';
 import { type Ghost, type ObservedEvent, nameGhost, observe } from './ghost.ts';
 import { chosenFrom, isForgotten, isWithoutEffect, nameParcel, type Parcel } from './parcel.ts';
@@ -78,7 +79,7 @@ export class StepTable {
     if (readsLeft > 0 && leaderOf(core) !== undefined) inputs.push('read');
     if (hasSlowDisk && pending.length > 0) inputs.push('sync');
     const isHolder = readLeaseMsOf(core.membership, core.self) > 0;
-    if (this.#scope.returns && isHolder && !core.held.isReturned) inputs.push('returnLease');
+    if (this.#scope.returns && isHolder && !core.memberLease.isReturned) inputs.push('returnLease');
     this.#allowed[number] = inputs;
     return inputs;
   }

@@ -36,7 +36,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: 'core.writes, core.self, ',
         replace: '0, core.self, ',
       },
@@ -49,7 +49,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 9,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '!isPhase2Quorum(membership, voted)',
         replace: 'voted.size < membership.quorums.phase2',
       },
@@ -62,7 +62,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '!isPhase2Quorum(membership, voted)',
         replace: '2 * voted.size <= membership.members.length',
       },
@@ -73,7 +73,9 @@ export const CORE_BUGS: readonly CoreBug[] = [
     scope: { ...CALM, proposers: 1, reader: 3 },
     found: 'I15',
     depth: 11,
-    mutations: [{ file: 'paxos/core-state.ts', find: '? role.sharedUpTo :', replace: '? 0 :' }],
+    mutations: [
+      { file: 'paxos/reads/read-bound.ts', find: '? role.sharedUpTo :', replace: '? 0 :' },
+    ],
   },
   {
     name: 'M01: accepting does not raise the promise',
@@ -82,7 +84,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 4,
     mutations: [
       {
-        file: 'paxos/acceptor.ts',
+        file: 'paxos/acceptor-record.ts',
         find: '  promise(context, ballot);\n  if (slot > core.learner.appliedUpTo)',
         replace: '  if (slot > core.learner.appliedUpTo)',
       },
@@ -139,7 +141,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 12,
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: 'best === undefined || isHigher(proposal.ballot, best.ballot)',
         replace: 'best === undefined || isHigher(best.ballot, proposal.ballot)',
       },
@@ -158,7 +160,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: '  entry.chosen = isPhase2Quorum(core.membership, entry.votes);',
         replace: `  const counter: { count?: number } = entry;
   counter.count = (counter.count ?? 0) + 1;
@@ -212,7 +214,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 1,
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: 'sendAfter(context, core.acceptor.promisedWrite, peer, message);',
         replace: 'sendAfter(context, 0, peer, message);',
       },
@@ -238,7 +240,12 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 4,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/acceptor.ts',
+        find: 'sendAfter(context, core.writes, ballot.leader, vote);',
+        replace: 'sendAfter(context, 0, ballot.leader, vote);',
+      },
+      {
+        file: 'paxos/shared-votes/sharing.ts',
         find: 'sendAfter(context, core.writes, to, vote);',
         replace: 'sendAfter(context, 0, to, vote);',
       },
@@ -252,7 +259,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '  if (!isSame(role.ballot, message.ballot) || !isHigher(message.promised, role.ballot)) return;',
         replace: `  if (role.name === 'leader') {
     for (const entry of role.inFlight.values()) entry.votes.add(from);
@@ -294,7 +301,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 10,
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '  if (learner.chosenUpTo < horizon) {',
         replace: '  if (learner.chosenUpTo < 0 * horizon) {',
       },
@@ -320,11 +327,11 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 5,
     mutations: [
       {
-        file: 'paxos/leader.ts',
-        find: '  advanceLeader(context, role);\n  if (from === core.self)',
+        file: 'paxos/phase2.ts',
+        find: '  deliverChosen(context, role);\n  if (from === core.self)',
         replace: `  const entry = role.inFlight.get(message.slot);
   if (entry?.chosen) context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
-  advanceLeader(context, role);
+  deliverChosen(context, role);
   if (from === core.self)`,
       },
     ],
@@ -336,7 +343,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 4,
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: '  role.nextSlot += 1;\n  const entry',
         replace: '  if (role.inFlight.size !== 0) role.nextSlot += 1;\n  const entry',
       },
@@ -349,7 +356,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 3,
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: '  sendAfter(context, core.writes, core.self, vote);',
         replace: '  sendNow(context, core.self, vote);',
       },

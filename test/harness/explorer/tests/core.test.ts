@@ -6,17 +6,15 @@ import { describe, expect, test } from 'vitest';
 import { step } from '../../../../src/paxos/core.ts';
 import type {
   AcceptorState,
-  Beats,
   Candidate,
   CoreState,
-  ElectionState,
-  HeldLease,
-  Holder,
   InFlight,
   Leader,
   LearnerState,
-  Tally,
 } from '../../../../src/paxos/core-state.ts';
+import type { Beats, ElectionState } from '../../../../src/paxos/leadership/state.ts';
+import type { MemberLease, MemberLeaseHolder } from '../../../../src/paxos/member-leases/state.ts';
+import type { Tally } from '../../../../src/paxos/shared-votes/state.ts';
 import { CoreSystem } from '../core/core-system.ts';
 import { newMachine } from '../core/machine.ts';
 import { PREPARED_STATES } from '../core/prepared-states.ts';
@@ -160,9 +158,11 @@ const CORE: Treatments<CoreState> = {
   learner: 'named',
   election: 'named',
   // `leaseReads` is off here.
-  grants: 'decides nothing',
-  held: 'named',
-  quorumRead: 'named',
+  grantedLeaderLease: 'decides nothing',
+  memberLease: 'named',
+  catchUp: 'named',
+  reads: 'named',
+  tally: 'named',
   incarnation: 'constant',
   isNamed: 'constant',
   isSuspect: 'constant',
@@ -190,7 +190,8 @@ const LEARNER: Treatments<LearnerState> = {
   chosenUpTo: 'named',
   appliedUpTo: 'constant',
   announced: 'named',
-  tally: 'named',
+};
+const CATCH_UP: Treatments<CoreState['catchUp']> = {
   peersChosenUpTo: 'named',
   behindTicks: 'constant',
   fetching: 'named',
@@ -207,7 +208,6 @@ const ELECTION: Treatments<ElectionState> = {
   leader: 'named',
   // Only with lease holders, like `beats`.
   beat: 'named',
-  known: 'decides nothing',
   ticksSinceLeader: 'decides nothing',
   isLeaderGone: 'decides nothing',
   timeoutTicks: 'decides nothing',
@@ -239,10 +239,8 @@ const LEADER: Treatments<Leader> = {
   unlinked: 'constant',
   beats: 'named',
   heartbeatIn: 'constant',
-  round: 'named',
-  readQueue: 'named',
-  quickest: 'named',
-  lease: 'constant',
+  reads: 'named',
+  leaderLease: 'constant',
   holders: 'named',
   transfer: 'constant',
   recentVotes: 'decides nothing',
@@ -256,13 +254,22 @@ const IN_FLIGHT: Treatments<InFlight> = {
   wasRepeated: 'constant',
   ticks: 'decides nothing',
 };
+const FOLLOWER_READS: Treatments<CoreState['reads']> = {
+  quorumRead: 'named',
+  known: 'decides nothing',
+};
+const LEADER_READS: Treatments<Leader['reads']> = {
+  round: 'named',
+  queue: 'named',
+  quickest: 'named',
+};
 const TALLY: Treatments<Tally> = {
   ballot: 'named',
   leaderUpTo: 'named',
   votes: 'named',
   holders: 'named',
 };
-const HELD: Treatments<HeldLease> = {
+const HELD: Treatments<MemberLease> = {
   ballot: 'named',
   untilMs: 'named',
   upTo: 'named',
@@ -271,7 +278,7 @@ const HELD: Treatments<HeldLease> = {
   voidUpToMs: 'decides nothing',
   isReturned: 'named',
 };
-const HOLDER: Treatments<Holder> = {
+const HOLDER: Treatments<MemberLeaseHolder> = {
   forMs: 'constant',
   inheritedUntilMs: 'named',
   requests: 'named',
@@ -295,8 +302,8 @@ test('every part of the core is in the name or has no influence here', () => {
   expect(Object.keys(ACCEPTOR).toSorted()).toEqual(Object.keys(core.acceptor).toSorted());
   expect(Object.keys(LEARNER).toSorted()).toEqual(Object.keys(core.learner).toSorted());
   expect(Object.keys(ELECTION).toSorted()).toEqual(Object.keys(core.election).toSorted());
-  expect(Object.keys(TALLY).toSorted()).toEqual(Object.keys(core.learner.tally).toSorted());
-  expect(Object.keys(HELD).toSorted()).toEqual(Object.keys(core.held).toSorted());
+  expect(Object.keys(TALLY).toSorted()).toEqual(Object.keys(core.tally).toSorted());
+  expect(Object.keys(HELD).toSorted()).toEqual(Object.keys(core.memberLease).toSorted());
   step(core, 0, { type: 'campaign' });
   expect(Object.keys(CANDIDATE).toSorted()).toEqual(Object.keys(core.role).toSorted());
   const promise = { epoch: 1, ballot: core.acceptor.promised, chosenUpTo: 0, part: 0, parts: 1 };
@@ -312,5 +319,8 @@ test('every part of the core is in the name or has no influence here', () => {
   expect(Object.keys(HOLDER).toSorted()).toEqual(
     Object.keys(leader?.holders.get(2) ?? {}).toSorted(),
   );
+  expect(Object.keys(CATCH_UP).toSorted()).toEqual(Object.keys(core.catchUp).toSorted());
+  expect(Object.keys(FOLLOWER_READS).toSorted()).toEqual(Object.keys(core.reads).toSorted());
+  expect(Object.keys(LEADER_READS).toSorted()).toEqual(Object.keys(leader?.reads ?? {}).toSorted());
   expect(Object.keys(BEATS).toSorted()).toEqual(Object.keys(leader?.beats ?? {}).toSorted());
 });

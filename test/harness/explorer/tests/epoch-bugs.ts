@@ -12,12 +12,12 @@ const STOP: CoreScope = {
 };
 const LEADER_ABOVE = [
   {
-    file: 'paxos/leader.ts',
+    file: 'paxos/additions/in-phase2.ts',
     find: '  if (role.stop !== undefined) return false;',
     replace: '',
   },
   {
-    file: 'paxos/leader.ts',
+    file: 'paxos/phase2.ts',
     find: "  assert(role.stop === undefined, 'I20: nothing is proposed above a stop');",
     replace: '',
   },
@@ -31,7 +31,7 @@ export const EPOCH_BUGS: readonly CoreBug[] = [
     depth: 6,
     mutations: [
       {
-        file: 'paxos/acceptor.ts',
+        file: 'paxos/acceptor-record.ts',
         find: '  acceptor.highestSlot = Math.max(acceptor.highestSlot, slot);\n  write',
         replace: `  if (command.type === 'stop') core.ended = { slot, membership: command.membership };
   acceptor.highestSlot = Math.max(acceptor.highestSlot, slot);
@@ -46,7 +46,7 @@ export const EPOCH_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '  if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;',
         replace: `  const ids = new Set(complete.map(([id]) => id));
   if (core.membership.epoch === 1 && !isPhase1Quorum(core.membership, ids)) return;`,
@@ -67,7 +67,7 @@ export const EPOCH_BUGS: readonly CoreBug[] = [
     depth: 16,
     mutations: [
       {
-        file: 'paxos/learner.ts',
+        file: 'paxos/reconfiguration/stop-rules.ts',
         find: '  core.ended = { slot, membership: command.membership };',
         replace: '',
       },
@@ -80,7 +80,7 @@ export const EPOCH_BUGS: readonly CoreBug[] = [
     depth: 10,
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: 'if (role.stop === undefined) proposeCommand(context, role, noop(context, ballot));',
         replace: 'proposeCommand(context, role, noop(context, ballot));',
       },
@@ -93,7 +93,7 @@ export const EPOCH_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/epochs.ts',
+        file: 'paxos/reconfiguration/epochs.ts',
         find: '  core.writes = before.writes;',
         replace: '  core.writes = 0;',
       },

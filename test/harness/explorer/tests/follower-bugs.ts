@@ -27,7 +27,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 9,
     mutations: [
       {
-        file: 'paxos/lease-holders.ts',
+        file: 'paxos/member-leases/granting.ts',
         find: 'nextBeat: role.beats.sent + 1',
         replace: 'nextBeat: role.beats.sent',
       },
@@ -40,9 +40,9 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 4,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
-        find: 'isSame(ballot, learner.tally.ballot) ? learner.tally : undefined',
-        replace: 'learner.tally',
+        file: 'paxos/shared-votes/tally.ts',
+        find: 'isSame(ballot, core.tally.ballot) ? core.tally : undefined',
+        replace: 'core.tally',
       },
     ],
   },
@@ -53,9 +53,9 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 4,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '= newTally(ballot);',
-        replace: '= { ...newTally(ballot), leaderUpTo: learner.tally.leaderUpTo };',
+        replace: '= { ...newTally(ballot), leaderUpTo: core.tally.leaderUpTo };',
       },
     ],
   },
@@ -66,9 +66,9 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 3,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '= newTally(ballot);',
-        replace: '= { ...learner.tally, ballot };',
+        replace: '= { ...core.tally, ballot };',
       },
     ],
   },
@@ -78,12 +78,11 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     found: 'I15',
     depth: 9,
     mutations: [
-      { file: 'paxos/shared-votes.ts', find: 'chosenUpTo < leaderUpTo && ', replace: '' },
+      { file: 'paxos/shared-votes/tally.ts', find: 'chosenUpTo < leaderUpTo && ', replace: '' },
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '.add(ballot.leader).add(self);',
-        replace:
-          '.add(self);\n  if (slot <= core.learner.tally.leaderUpTo) voted.add(ballot.leader);',
+        replace: '.add(self);\n  if (slot <= core.tally.leaderUpTo) voted.add(ballot.leader);',
       },
     ],
   },
@@ -94,7 +93,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 3,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '!isPhase2Quorum(membership, voted)',
         replace: 'voted.size < 2',
       },
@@ -107,7 +106,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/quorum-reads.ts',
+        file: 'paxos/reads/quorum-reads.ts',
         find: ' || !isPhase2Quorum(core.membership, open.confirmed)',
         replace: '',
       },
@@ -120,7 +119,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/quorum-reads.ts',
+        file: 'paxos/reads/quorum-reads.ts',
         find: '!isPhase2Quorum(core.membership, open.confirmed)',
         replace: 'open.confirmed.size < core.membership.quorums.phase2',
       },
@@ -133,7 +132,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 10,
     mutations: [
       {
-        file: 'paxos/quorum-reads.ts',
+        file: 'paxos/reads/quorum-reads.ts',
         find: 'if (mayConfirm(core, ballot)) sendNow',
         replace: 'sendNow',
       },
@@ -146,7 +145,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 10,
     mutations: [
       {
-        file: 'paxos/quorum-reads.ts',
+        file: 'paxos/reads/quorum-reads.ts',
         find: 'readIndex: readBound(core)',
         replace: 'readIndex: core.learner.chosenUpTo',
       },
@@ -159,7 +158,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 3,
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/additions/in-phase2.ts',
         find: 'awaitedHolders(context, role, slot).length === 0',
         replace: 'true',
       },
@@ -171,7 +170,11 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     found: STALE_LEASE,
     depth: 3,
     mutations: [
-      { file: 'paxos/shared-votes.ts', find: '(id) => voted.has(id)', replace: '() => true' },
+      {
+        file: 'paxos/shared-votes/tally.ts',
+        find: '(id) => voted.has(id)',
+        replace: '() => true',
+      },
     ],
   },
   {
@@ -181,7 +184,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 5,
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: 'voted.has(id)) === true',
         replace: 'voted.has(id)) !== false',
       },
@@ -193,7 +196,11 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     found: STALE_LEASE,
     depth: 5,
     mutations: [
-      { file: 'paxos/held-lease.ts', find: 'held.upTo = Math.max(held.upTo, slot);', replace: '' },
+      {
+        file: 'paxos/member-leases/holding.ts',
+        find: 'held.upTo = Math.max(held.upTo, slot);',
+        replace: '',
+      },
     ],
   },
   {
@@ -202,7 +209,11 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     found: STALE_LEASE,
     depth: 11,
     mutations: [
-      { file: 'paxos/held-lease.ts', find: 'held.upTo = Math.max(held.upTo, upTo);', replace: '' },
+      {
+        file: 'paxos/member-leases/holding.ts',
+        find: 'held.upTo = Math.max(held.upTo, upTo);',
+        replace: '',
+      },
     ],
   },
   {
@@ -211,7 +222,11 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     found: STALE_LEASE,
     depth: 5,
     mutations: [
-      { file: 'paxos/held-lease.ts', find: 'fromMs + countedMs', replace: 'nowMs + countedMs' },
+      {
+        file: 'paxos/member-leases/holding.ts',
+        find: 'fromMs + countedMs',
+        replace: 'nowMs + countedMs',
+      },
     ],
   },
   {
@@ -221,7 +236,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 5,
     mutations: [
       {
-        file: 'paxos/lease-holders.ts',
+        file: 'paxos/member-leases/granting.ts',
         find: 'inheritedUntilMs: nowMs + readLeaseMs',
         replace: 'inheritedUntilMs: 0',
       },
@@ -234,11 +249,15 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 7,
     mutations: [
       {
-        file: 'paxos/held-lease.ts',
+        file: 'paxos/member-leases/holding.ts',
         find: 'if (isHigher(acceptor.promised, held.ballot)) return undefined;',
         replace: '',
       },
-      { file: 'paxos/held-lease.ts', find: 'isSame(held.ballot, election.heard) && ', replace: '' },
+      {
+        file: 'paxos/member-leases/holding.ts',
+        find: 'isSame(held.ballot, election.heard) && ',
+        replace: '',
+      },
     ],
   },
   {
@@ -246,7 +265,9 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     scope: GRANT_AND_RIVAL,
     found: STALE_LEASE,
     depth: 10,
-    mutations: [{ file: 'paxos/lease-holders.ts', find: 'nextBeat <= confirmed', replace: 'true' }],
+    mutations: [
+      { file: 'paxos/member-leases/granting.ts', find: 'nextBeat <= confirmed', replace: 'true' },
+    ],
   },
   {
     name: 'a leader counts its own lease from now, not from its confirmed heartbeat',
@@ -255,7 +276,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 8,
     mutations: [
       {
-        file: 'paxos/held-lease.ts',
+        file: 'paxos/member-leases/holding.ts',
         find: 'extend(context, ballot, sentAtMs, 0)',
         replace: 'extend(context, ballot, context.nowMs, 0)',
       },
@@ -268,7 +289,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 5,
     mutations: [
       {
-        file: 'paxos/held-lease.ts',
+        file: 'paxos/member-leases/holding.ts',
         find: '? readBound(core) :',
         replace: '? core.learner.chosenUpTo :',
       },
@@ -279,7 +300,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     scope: LEASE_AND_STOP,
     found: STALE_LEASE,
     depth: 10,
-    mutations: [{ file: 'paxos/held-lease.ts', find: ' && !held.hasStop', replace: '' }],
+    mutations: [{ file: 'paxos/member-leases/holding.ts', find: ' && !held.hasStop', replace: '' }],
   },
   {
     name: 'a leader grants after it has proposed a stop',
@@ -288,7 +309,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 20,
     mutations: [
       {
-        file: 'paxos/lease-holders.ts',
+        file: 'paxos/member-leases/granting.ts',
         find: 'if (!mayServeReads(core, role)) return undefined;',
         replace: '',
       },
@@ -299,14 +320,22 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     scope: TWO_HOLDERS,
     found: STALE_LEASE,
     depth: 5,
-    mutations: [{ file: 'paxos/held-lease.ts', find: ' && !core.held.isReturned', replace: '' }],
+    mutations: [
+      {
+        file: 'paxos/member-leases/holding.ts',
+        find: ' && !core.memberLease.isReturned',
+        replace: '',
+      },
+    ],
   },
   {
     name: 'a restarted holder takes a grant for its last process',
     scope: RESTART,
     found: STALE_LEASE,
     depth: 6,
-    mutations: [{ file: 'paxos/held-lease.ts', find: ' || fromMs > nowMs', replace: '' }],
+    mutations: [
+      { file: 'paxos/member-leases/holding.ts', find: ' || fromMs > nowMs', replace: '' },
+    ],
   },
   {
     name: 'a late return ends the lease of the next process',
@@ -315,7 +344,7 @@ export const FOLLOWER_BUGS: readonly CoreBug[] = [
     depth: 12,
     mutations: [
       {
-        file: 'paxos/lease-holders.ts',
+        file: 'paxos/member-leases/granting.ts',
         find: 'nonce < firstNonce || nonce > lastNonce',
         replace: 'false',
       },

@@ -17,7 +17,7 @@ export const BALLOTS: readonly Mutant[] = [
     expected: ['I1', 'I4', 'I5', 'I6', 'I7'],
     mutations: [
       {
-        file: 'paxos/acceptor.ts',
+        file: 'paxos/acceptor-record.ts',
         find: '  promise(context, ballot);\n  if (slot > core.learner.appliedUpTo)',
         replace: '  if (slot > core.learner.appliedUpTo)',
       },
@@ -106,12 +106,12 @@ export const BALLOTS: readonly Mutant[] = [
     expected: ['I1', 'I8', 'I10'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: IS_BEST,
         replace: 'best === undefined || frequency(reports, proposal) > frequency(reports, best)',
       },
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '/** For each open slot, the reported',
         replace: `function frequency(
   reports: readonly (readonly [ReplicaId, PromiseReport])[],
@@ -135,7 +135,7 @@ export const BALLOTS: readonly Mutant[] = [
     priority: 'P0',
     title: 'a new leader proposes the command that was reported first',
     expected: ['I1', 'I8', 'I10'],
-    mutations: [{ file: 'paxos/campaign.ts', find: IS_BEST, replace: 'best === undefined' }],
+    mutations: [{ file: 'paxos/phase1.ts', find: IS_BEST, replace: 'best === undefined' }],
     plan: { directed: 'rivalProposals' },
     hints: [1],
   },
@@ -145,9 +145,9 @@ export const BALLOTS: readonly Mutant[] = [
     title: 'a new leader proposes the command that was reported last',
     expected: ['I1', 'I8', 'I10'],
     mutations: [
-      { file: 'paxos/campaign.ts', find: IS_BEST, replace: 'best === undefined || slotIsOpen' },
+      { file: 'paxos/phase1.ts', find: IS_BEST, replace: 'best === undefined || slotIsOpen' },
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '      const best = inherited.get(proposal.slot);',
         replace: '      const best = inherited.get(proposal.slot);\n      const slotIsOpen = true;',
       },
@@ -162,7 +162,7 @@ export const BALLOTS: readonly Mutant[] = [
     expected: ['I1', 'I8', 'I10'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: IS_BEST,
         replace: 'best === undefined || isHigher(best.ballot, proposal.ballot)',
       },

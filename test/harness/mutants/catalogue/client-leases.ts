@@ -35,7 +35,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I24'],
     mutations: [
       {
-        file: 'paxos/cluster-time.ts',
+        file: 'paxos/leadership/cluster-time.ts',
         find: 'atMs: context.nowMs',
         replace: 'atMs: 0',
       },
@@ -49,12 +49,12 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I24'],
     mutations: [
       {
-        file: 'paxos/cluster-time.ts',
+        file: 'paxos/leadership/cluster-time.ts',
         find: 'isSame(core.stampBallot, ballot) ? Math.max(core.stampMs, stampMs) : stampMs;',
         replace: 'Math.max(core.stampMs, stampMs);',
       },
       {
-        file: 'paxos/cluster-time.ts',
+        file: 'paxos/leadership/cluster-time.ts',
         find: 'core.stampMs = command.timeMs;',
         replace: 'core.stampMs = Math.max(core.stampMs, command.timeMs);',
       },
@@ -69,7 +69,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I24'],
     mutations: [
       {
-        file: 'paxos/cluster-time.ts',
+        file: 'paxos/leadership/cluster-time.ts',
         find: "    if (command.type !== 'noop' || !isHigher(",
         replace: `    core.stampMs = Math.max(core.stampMs, command.timeMs);
     if (command.type !== 'noop' || !isHigher(`,

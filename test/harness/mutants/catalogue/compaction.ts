@@ -5,7 +5,7 @@ import { SHORT_LOGS } from '../plans.ts';
 /** Both ends check this, so one alone would not show the mistake. */
 const FLOOR_ASSERTIONS = [
   {
-    file: 'paxos/acceptor.ts',
+    file: 'paxos/acceptor-record.ts',
     find: "  assert(slot > acceptor.floor, 'I19: nothing is accepted at or below the trim floor');\n",
     replace: '',
   },
@@ -38,9 +38,9 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I19'],
     mutations: [
       {
-        file: 'paxos/voting.ts',
-        find: 'const isHere = slot > core.acceptor.floor && hasRoomFor(core, message);',
-        replace: 'const isHere = hasRoomFor(core, message);',
+        file: 'paxos/acceptor-record.ts',
+        find: 'proposal.slot > core.acceptor.floor && ',
+        replace: '',
       },
       ...FLOOR_ASSERTIONS,
     ],
@@ -272,8 +272,8 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['L1', 'L5'],
     mutations: [
       {
-        file: 'paxos/catch-up.ts',
-        find: '  if (floor !== undefined) learner.floors.set(from, floor);\n',
+        file: 'paxos/catch-up/fetches.ts',
+        find: '  if (floor !== undefined) catchUp.floors.set(from, floor);\n',
         replace: '',
       },
     ],

@@ -40,7 +40,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I1', 'I6', 'I9', 'I11'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: 'sendAfter(context, core.writes, core.self, vote);',
         replace: 'sendAfter(context, 0, core.self, vote);',
       },
@@ -54,7 +54,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I3'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: '    command: entry.command,\n    chosenUpTo: core.learner.chosenUpTo,',
         replace: `    command: { ...entry.command, timeMs: clusterTimeMs(context) },
     chosenUpTo: core.learner.chosenUpTo,`,
@@ -69,7 +69,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I1', 'I11'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: '    command: entry.command,\n    chosenUpTo: core.learner.chosenUpTo,',
         replace: '    command: entry.command,\n    chosenUpTo: role.nextSlot - 2,',
       },
@@ -83,13 +83,13 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
-        find: '  if (role.readQueue.length < MAX_WAITERS) role.readQueue.push(waiter);',
-        replace: `  if (role.round !== undefined) {
-    role.round = { ...role.round, waiters: [...role.round.waiters, waiter] };
+        file: 'paxos/reads/read-index.ts',
+        find: '  if (role.reads.queue.length < MAX_WAITERS) role.reads.queue.push(waiter);',
+        replace: `  if (role.reads.round !== undefined) {
+    role.reads.round = { ...role.reads.round, waiters: [...role.reads.round.waiters, waiter] };
     return;
   }
-  if (role.readQueue.length < MAX_WAITERS) role.readQueue.push(waiter);`,
+  if (role.reads.queue.length < MAX_WAITERS) role.reads.queue.push(waiter);`,
       },
     ],
     plan: OVERLAPPING_READS,
@@ -102,13 +102,13 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/voting.ts',
+        file: 'paxos/reads/read-index.ts',
         find: `  if (isHigher(core.acceptor.promised, message.ballot)) {
     reject(context, from, message.ballot);
     return;
   }
   yieldTo(context, message.ballot);
-  hearBallot(context, message.ballot, true, false);
+  hearLeader(context, message.ballot, false);
   if (hasOpenStop`,
         replace: '  if (hasOpenStop',
       },
@@ -137,7 +137,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I1', 'I2', 'I3', 'I8'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: 'round: core.election.highestRound + 1, leader',
         replace: 'round: Math.max(1, core.election.highestRound), leader',
       },
@@ -151,7 +151,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I1', 'I7', 'I8', 'I9', 'I10'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '  return known?.parts === message.parts && known.chosenUpTo === message.chosenUpTo;',
         replace: '  return known !== undefined && message.part >= 0;',
       },
@@ -166,7 +166,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I1', 'I5', 'I8'],
     mutations: [
       {
-        file: 'paxos/catch-up.ts',
+        file: 'paxos/catch-up/fetches.ts',
         find: '  if (own !== undefined && isAtLeast(own.ballot, proposal.ballot)) {',
         replace:
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
@@ -181,7 +181,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I1', 'I8'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: 'inherited.get(role.nextSlot)?.command ?? noop(context, ballot)',
         replace: 'inherited.get(role.nextSlot - 1)?.command ?? noop(context, ballot)',
       },
@@ -195,7 +195,7 @@ export const CONSENSUS: readonly Mutant[] = [
     expected: ['I25'],
     mutations: [
       {
-        file: 'paxos/acceptor.ts',
+        file: 'paxos/acceptor-record.ts',
         find: 'acceptor.openBytes < limits.openBytes ||',
         replace: 'acceptor.openBytes < Infinity ||',
       },

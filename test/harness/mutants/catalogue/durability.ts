@@ -29,7 +29,7 @@ export const DURABILITY: readonly Mutant[] = [
     expected: ['I2', 'I6'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: 'sendAfter(context, core.acceptor.promisedWrite, peer, message);',
         replace: 'sendAfter(context, 0, peer, message);',
       },
@@ -100,7 +100,7 @@ ${SYNCED_WRITE}
     expected: ['I4', 'I13', 'P1a', 'the promised ballot never decreases'],
     mutations: [
       {
-        file: 'paxos/acceptor.ts',
+        file: 'paxos/acceptor-record.ts',
         find: '  promise(context, ballot);\n  if (slot > core.learner.appliedUpTo)',
         replace: '  acceptor.promised = ballot;\n  if (slot > core.learner.appliedUpTo)',
       },

@@ -3,12 +3,12 @@ import type { Mutant } from '../mutant.ts';
 import { CHANGING_MEMBERS } from '../plans.ts';
 
 const NOTHING_ABOVE_A_STOP = {
-  file: 'paxos/leader.ts',
+  file: 'paxos/phase2.ts',
   find: "  assert(role.stop === undefined, 'I20: nothing is proposed above a stop');\n",
   replace: '',
 };
 const NO_PROPOSAL_AFTER_A_STOP = {
-  file: 'paxos/leader.ts',
+  file: 'paxos/additions/in-phase2.ts',
   find: '  if (role.stop !== undefined) return false;\n',
   replace: '',
 };
@@ -21,7 +21,7 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I20', 'I9', 'I11'],
     mutations: [
       {
-        file: 'paxos/acceptor.ts',
+        file: 'paxos/acceptor-record.ts',
         find: '  acceptor.highestSlot = Math.max(acceptor.highestSlot, slot);\n  write',
         replace: `  if (command.type === 'stop') core.ended = { slot, membership: command.membership };
   acceptor.highestSlot = Math.max(acceptor.highestSlot, slot);
@@ -37,7 +37,7 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I8', 'I9', 'I10'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '  if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;',
         replace: `  const ids = new Set(complete.map(([id]) => id));
   if (core.membership.epoch === 1 && !isPhase1Quorum(core.membership, ids)) return;`,
@@ -60,7 +60,7 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I20', 'I11', 'I1', 'I14'],
     mutations: [
       {
-        file: 'paxos/learner.ts',
+        file: 'paxos/reconfiguration/stop-rules.ts',
         find: '  core.ended = { slot, membership: command.membership };',
         replace: '',
       },
@@ -114,7 +114,7 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I6'],
     mutations: [
       {
-        file: 'paxos/epochs.ts',
+        file: 'paxos/reconfiguration/epochs.ts',
         find: '  core.writes = before.writes;\n',
         replace: '',
       },

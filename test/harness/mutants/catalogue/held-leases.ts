@@ -14,7 +14,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/additions/in-phase2.ts',
         find: 'awaitedHolders(context, role, slot).length === 0',
         replace: 'true',
       },
@@ -29,7 +29,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: 'every((id) => voted.has(id))',
         replace: 'every(() => true)',
       },
@@ -42,7 +42,9 @@ export const HELD_LEASES: readonly Mutant[] = [
     priority: 'P0',
     title: 'a new leader assumes that nobody holds a lease',
     expected: ['I17'],
-    mutations: [{ file: 'paxos/lease-holders.ts', find: 'nowMs + readLeaseMs', replace: '0' }],
+    mutations: [
+      { file: 'paxos/member-leases/granting.ts', find: 'nowMs + readLeaseMs', replace: '0' },
+    ],
     plan: PARTITIONS,
     hints: [12],
   },
@@ -53,11 +55,15 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [
       {
-        file: 'paxos/held-lease.ts',
+        file: 'paxos/member-leases/holding.ts',
         find: '  if (isHigher(acceptor.promised, held.ballot)) return undefined;\n',
         replace: '',
       },
-      { file: 'paxos/held-lease.ts', find: 'isSame(held.ballot, election.heard) && ', replace: '' },
+      {
+        file: 'paxos/member-leases/holding.ts',
+        find: 'isSame(held.ballot, election.heard) && ',
+        replace: '',
+      },
     ],
     plan: HANDOVERS,
     hints: [1],
@@ -67,7 +73,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     priority: 'P0',
     title: 'a holder keeps its lease after it has voted for a stop',
     expected: ['I17'],
-    mutations: [{ file: 'paxos/held-lease.ts', find: ' && !held.hasStop', replace: '' }],
+    mutations: [{ file: 'paxos/member-leases/holding.ts', find: ' && !held.hasStop', replace: '' }],
     plan: STOPS,
     hints: [15],
   },
@@ -78,7 +84,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [
       {
-        file: 'paxos/held-lease.ts',
+        file: 'paxos/member-leases/holding.ts',
         find: '  held.upTo = Math.max(held.upTo, upTo);\n',
         replace: '',
       },
@@ -92,7 +98,11 @@ export const HELD_LEASES: readonly Mutant[] = [
     title: 'a holder counts its lease from the arrival of the grant',
     expected: ['I17'],
     mutations: [
-      { file: 'paxos/held-lease.ts', find: 'fromMs + countedMs', replace: 'nowMs + countedMs' },
+      {
+        file: 'paxos/member-leases/holding.ts',
+        find: 'fromMs + countedMs',
+        replace: 'nowMs + countedMs',
+      },
     ],
     plan: PARTITIONS,
     hints: [6],
@@ -102,7 +112,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     priority: 'P0',
     title: 'a holder keeps its lease after its machine was suspended',
     expected: ['I17'],
-    mutations: [{ file: 'paxos/core.ts', find: '      voidHeldLease(context);\n', replace: '' }],
+    mutations: [{ file: 'paxos/core.ts', find: '      voidMemberLease(context);\n', replace: '' }],
     plan: { ...HOLDERS, standstillEveryMs: 500 },
     hints: [1],
   },
@@ -113,7 +123,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [
       {
-        file: 'paxos/lease-holders.ts',
+        file: 'paxos/member-leases/granting.ts',
         find: 'if (mayMiss(holder, slot, nowMs))',
         replace: 'if (!role.unlinked.has(id) && mayMiss(holder, slot, nowMs))',
       },

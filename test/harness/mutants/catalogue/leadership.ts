@@ -16,7 +16,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3', 'L4'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: "  stepDown(context, roleCause('higher_promise'));",
         replace: '  startCampaign(context, undefined);',
       },
@@ -31,12 +31,12 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3', 'L4'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: "  stepDown(context, roleCause('higher_promise'));",
         replace: '',
       },
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/leadership/ticks.ts',
         find: `    backOff(context, roleCause('campaign_timed_out'));
     return;`,
         replace: '    role.ticks = 0;',
@@ -52,7 +52,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3', 'L5'],
     mutations: [
       {
-        file: 'paxos/voting.ts',
+        file: 'paxos/leadership/heartbeats.ts',
         find: REFUSE_LOWER_HEARTBEAT,
         replace: REFUSE_LOWER_HEARTBEAT.replace(
           '    reject(',
@@ -70,7 +70,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3', 'L5', 'I17', 'I22'],
     mutations: [
       {
-        file: 'paxos/voting.ts',
+        file: 'paxos/leadership/heartbeats.ts',
         find: REFUSE_LOWER_HEARTBEAT,
         replace: REFUSE_LOWER_HEARTBEAT.replace(
           '    reject(',
@@ -90,12 +90,12 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/leadership/pre-vote.ts',
         find: CHECK_FIRST,
         replace: '  startCampaign(context, undefined);',
       },
       {
-        file: 'paxos/election.ts',
+        file: 'paxos/leadership/election.ts',
         find: '  return election.ticksSinceLeader < limits.leaderTimeoutTicks + graceTicksOf(core);',
         replace: '  return false;',
       },
@@ -109,7 +109,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L3'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/leadership/pre-vote.ts',
         find: CHECK_FIRST,
         replace: '  startCampaign(context, undefined);',
       },
@@ -123,7 +123,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/leadership/ticks.ts',
         find: '  if (diskStalled) {',
         replace: '  if (core.writes < 0) {',
       },
@@ -138,7 +138,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L2'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/leadership/ticks.ts',
         find: '  if (!reachesQuorum(core, role)) {',
         replace: '  if (core.writes < 0) {',
       },
@@ -188,7 +188,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3', 'L5'],
     mutations: [
       {
-        file: 'paxos/election.ts',
+        file: 'paxos/leadership/election.ts',
         find: '  const isLatest = !isSame(ballot, election.heard) || beat > election.beat;',
         replace: '  const isLatest = beat > 0;',
       },
@@ -203,7 +203,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3', 'L5'],
     mutations: [
       {
-        file: 'paxos/heartbeats.ts',
+        file: 'paxos/leadership/heartbeats.ts',
         find: '  if (beat > (answers.get(from)?.beat ?? 0)) {',
         replace: '  if (beat > 0) {',
       },
@@ -218,9 +218,9 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1', 'L3', 'L5'],
     mutations: [
       {
-        file: 'paxos/voting.ts',
-        find: '  hearBallot(context, ballot, true, isNews);',
-        replace: '  hearBallot(context, ballot, true, isHere || isNews);',
+        file: 'paxos/acceptor.ts',
+        find: 'isNews = accept(context, message);',
+        replace: 'isNews = accept(context, message) || true;',
       },
     ],
     plan: { directed: 'onlyEchoes' },
@@ -233,7 +233,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['L1'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/leadership/ticks.ts',
         find: 'withBackoff(core.election, 2 * core.limits.leaderTimeoutTicks) + core.extraTicks',
         replace: '2 * core.limits.leaderTimeoutTicks',
       },
@@ -248,7 +248,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     expected: ['P1a'],
     mutations: [
       {
-        file: 'paxos/transfer.ts',
+        file: 'paxos/leadership/transfer.ts',
         find: '  if (isSame(acceptor.promised, role.ballot)) return;',
         replace: '  if (isSame(acceptor.promised, acceptor.promised)) return;',
       },

@@ -44,7 +44,7 @@ export const LOG: readonly Mutant[] = [
     expected: ['I1', 'I8', 'I10'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '  if (learner.chosenUpTo < horizon) {',
         replace: '  if (learner.chosenUpTo < 0 * horizon) {',
       },
@@ -58,10 +58,16 @@ export const LOG: readonly Mutant[] = [
     expected: ['I1', 'I3', 'I8'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/leadership/retransmission.ts',
         find: '    entry.ticks = 0;\n',
         replace: '    entry.ticks = 0;\n    entry.command = noop(context, role.ballot);\n',
       },
+      {
+        file: 'paxos/leadership/retransmission.ts',
+        find: '{ acceptOf,',
+        replace: '{ noop, acceptOf,',
+      },
+      { file: 'paxos/phase2.ts', find: 'function noop(', replace: 'export function noop(' },
     ],
     hints: [3],
   },
@@ -72,7 +78,7 @@ export const LOG: readonly Mutant[] = [
     expected: ['L1', 'I11'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: `    const command = inherited.get(role.nextSlot)?.command ?? noop(context, ballot);
     proposeCommand(context, role, command);`,
         replace: `    const command = inherited.get(role.nextSlot)?.command;
@@ -90,7 +96,7 @@ export const LOG: readonly Mutant[] = [
     expected: ['L1', 'I11'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: 'nextSlot: core.learner.chosenUpTo + 1,',
         replace: 'nextSlot: Math.min(lastInherited + 1, ...inherited.keys()),',
       },
@@ -114,11 +120,11 @@ export const LOG: readonly Mutant[] = [
     expected: ['I11', 'I12'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
-        find: '  advanceLeader(context, role);\n  if (from',
+        file: 'paxos/phase2.ts',
+        find: '  deliverChosen(context, role);\n  if (from',
         replace: `  const entry = role.inFlight.get(message.slot);
   if (entry?.chosen) context.effects.push({ type: 'chosen', slot: message.slot, command: entry.command });
-  advanceLeader(context, role);
+  deliverChosen(context, role);
   if (from`,
       },
     ],
@@ -152,7 +158,7 @@ export const LOG: readonly Mutant[] = [
     expected: ['I3'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: '  role.nextSlot += 1;\n  const entry',
         replace: '  if (role.inFlight.size !== 2) role.nextSlot += 1;\n  const entry',
       },
@@ -167,12 +173,12 @@ export const LOG: readonly Mutant[] = [
     mutations: [
       WHATEVER_BALLOT,
       {
-        file: 'paxos/acceptor.ts',
+        file: 'paxos/acceptor-record.ts',
         find: "      assertAgreed(isSameCommand(existing.command, command), slot, 'I3, I1: one command per slot');",
         replace: '',
       },
       {
-        file: 'paxos/catch-up.ts',
+        file: 'paxos/catch-up/fetches.ts',
         find: 'const isSame = isSameCommand(own.command, proposal.command);',
         replace: 'const isSame = true;',
       },

@@ -24,7 +24,7 @@ export const NARROW_LINKS: readonly Mutant[] = [
     expected: ['L5'],
     mutations: [
       {
-        file: 'paxos/catch-up.ts',
+        file: 'paxos/catch-up/fetches.ts',
         find: 'Math.max(acceptor.highestSlot, reported) <= learner.chosenUpTo',
         replace: 'Math.max(acceptor.highestSlot, reported) < learner.chosenUpTo',
       },

@@ -16,7 +16,7 @@ export const QUORUMS: readonly Mutant[] = [
     expected: ['I1', 'I9', 'I11'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: ON_ACCEPTED_QUORUM,
         replace: `  const counter: InFlight & { count?: number } = entry;
   counter.count = (counter.count ?? 0) + 1;
@@ -32,12 +32,12 @@ export const QUORUMS: readonly Mutant[] = [
     expected: ['I1', 'I8', 'I9', 'I10'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: '  if (isComplete(known)) return;\n',
         replace: '  if (isComplete(known)) role.reports.set(-role.reports.size, known);\n',
       },
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: ON_PROMISED_QUORUM,
         replace: '  if (complete.length < core.membership.quorums.phase1) return;',
       },
@@ -51,7 +51,7 @@ export const QUORUMS: readonly Mutant[] = [
     expected: ['I1', 'I9', 'I11'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: ON_REJECTED,
         replace: `  if (role.name === 'leader') {
     for (const entry of role.inFlight.values()) entry.votes.add(from);
@@ -68,7 +68,7 @@ export const QUORUMS: readonly Mutant[] = [
     expected: ['I1', 'I8', 'I9', 'I10'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
+        file: 'paxos/phase1.ts',
         find: ON_REJECTED,
         replace: `  if (!isSame(role.ballot, message.ballot)) return;
   if (role.name === 'candidate') {
@@ -88,9 +88,9 @@ export const QUORUMS: readonly Mutant[] = [
     expected: ['I1', 'I6', 'I9'],
     mutations: [
       {
-        file: 'paxos/voting.ts',
-        find: '  if (isHere) {',
-        replace: '  {',
+        file: 'paxos/acceptor.ts',
+        find: '  if (canStore(core, message)) {\n    isNews = ',
+        replace: '  {\n    isNews = canStore(core, message) && ',
       },
     ],
     hints: [2],
@@ -116,7 +116,7 @@ export const QUORUMS: readonly Mutant[] = [
     expected: ['I1', 'I9', 'I11'],
     mutations: [
       {
-        file: 'paxos/leader.ts',
+        file: 'paxos/phase2.ts',
         find: ON_ACCEPTED_QUORUM,
         replace: `  const near = [...role.ticksSinceHeard.values()].filter((ticks) => ticks < 1).length + 1;
   entry.chosen ||= entry.votes.size > near / 2;`,
@@ -135,7 +135,7 @@ export const QUORUMS: readonly Mutant[] = [
         find: 'isSuspect: options.isSuspect ?? false,',
         replace: 'isSuspect: false,',
       },
-      { file: 'paxos/suspect.ts', find: '  core.isSuspect = true;\n', replace: '' },
+      { file: 'paxos/lost-votes/suspect.ts', find: '  core.isSuspect = true;\n', replace: '' },
     ],
     hints: [7],
   },
@@ -146,7 +146,7 @@ export const QUORUMS: readonly Mutant[] = [
     expected: ['I1', 'I2', 'I4', 'I7', 'I9', 'I21'],
     mutations: [
       {
-        file: 'paxos/suspect.ts',
+        file: 'paxos/lost-votes/suspect.ts',
         find: 'return mayVote(core) && isVoter(core.membership, core.self);',
         replace: 'return isVoter(core.membership, core.self);',
       },

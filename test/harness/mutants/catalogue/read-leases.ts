@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 import { LEASE_TRANSFERS } from '../plans.ts';
 
 const DROPPED_FOR_TRANSFER =
-  '  role.lease = undefined;\n  role.transfer = { to, ticks: 0, takesLastBatch };\n';
+  '  role.leaderLease = undefined;\n  role.transfer = { to, ticks: 0, takesLastBatch };\n';
 
 export const READ_LEASES: readonly Mutant[] = [
   {
@@ -14,8 +14,8 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/reads/read-lease.ts',
-        find: 'isValid = holdsLease(loop.core, nowMs)',
-        replace: 'isValid = holdsLease(loop.core, this.#options.wallMs())',
+        find: 'holdsLeaderLease(loop.core, nowMs) ||',
+        replace: 'holdsLeaderLease(loop.core, this.#options.wallMs()) ||',
       },
     ],
     plan: { directed: 'wallClockSetBack' },
@@ -28,12 +28,12 @@ export const READ_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [
       {
-        file: 'paxos/read-lease.ts',
-        find: '  { core }: StepContext,\n  { lease }: Leader,\n',
-        replace: '  { core, nowMs }: StepContext,\n  { lease }: Leader,\n',
+        file: 'paxos/leader-lease/holding.ts',
+        find: '  { core }: StepContext,\n  { leaderLease: lease }: Leader,\n',
+        replace: '  { core, nowMs }: StepContext,\n  { leaderLease: lease }: Leader,\n',
       },
       {
-        file: 'paxos/read-lease.ts',
+        file: 'paxos/leader-lease/holding.ts',
         find: '  const untilMs = sentAtMs + countedMs(',
         replace: '  const untilMs = nowMs + countedMs(',
       },
@@ -49,7 +49,7 @@ export const READ_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/core.ts',
-        find: '  core.grants.silentUntilMs = options.nowMs + options.limits.leaseGrantMs;\n',
+        find: '  core.grantedLeaderLease.silentUntilMs = options.nowMs + options.limits.leaseGrantMs;\n',
         replace: '',
       },
     ],
@@ -63,10 +63,10 @@ export const READ_LEASES: readonly Mutant[] = [
     expected: ['I17', 'I15'],
     mutations: [
       {
-        file: 'paxos/election.ts',
+        file: 'paxos/leadership/election.ts',
         find: "  if (election.heard.leader !== peer || core.role.name !== 'follower') return;\n",
         replace: `  if (election.heard.leader !== peer || core.role.name !== 'follower') return;
-  core.grants.last = undefined;\n`,
+  core.grantedLeaderLease.last = undefined;\n`,
       },
     ],
     plan: { directed: 'holderDisconnects' },
@@ -79,8 +79,8 @@ export const READ_LEASES: readonly Mutant[] = [
     expected: ['I17', 'I15'],
     mutations: [
       {
-        file: 'paxos/campaign.ts',
-        find: '!mayCampaign(core) || isBoundByLease(context, core.self)) loseLeader',
+        file: 'paxos/leadership/ticks.ts',
+        find: '!mayCampaign(core) || isBoundByLeaderLease(context, core.self)) loseLeader',
         replace: '!mayCampaign(core)) loseLeader',
       },
     ],
@@ -94,7 +94,7 @@ export const READ_LEASES: readonly Mutant[] = [
     expected: ['I15', 'I17'],
     mutations: [
       {
-        file: 'paxos/transfer.ts',
+        file: 'paxos/leadership/transfer.ts',
         find: DROPPED_FOR_TRANSFER,
         replace: '  role.transfer = { to, ticks: 0, takesLastBatch };\n',
       },
@@ -109,7 +109,7 @@ export const READ_LEASES: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/read-lease.ts',
+        file: 'paxos/leader-lease/holding.ts',
         find: '  if (!isNoopChosen(core)) return false;\n',
         replace: '',
       },

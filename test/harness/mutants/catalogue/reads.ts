@@ -13,7 +13,7 @@ export const READS: readonly Mutant[] = [
     expected: ['I15', 'I16'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: '  if (!isPhase2Quorum(core.membership, round.confirmed)) return;',
         replace: '',
       },
@@ -27,7 +27,7 @@ export const READS: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/core-state.ts',
+        file: 'paxos/reads/read-bound.ts',
         find: 'isNoopChosen(core) && ',
         replace: '',
       },
@@ -40,7 +40,9 @@ export const READS: readonly Mutant[] = [
     priority: 'P0',
     title: 'the nonce of a read round is reused',
     expected: ['I15'],
-    mutations: [{ file: 'paxos/reads.ts', find: '  core.nextNonce += 1;\n', replace: '' }],
+    mutations: [
+      { file: 'paxos/reads/read-index.ts', find: '  core.nextNonce += 1;\n', replace: '' },
+    ],
     hints: [2],
   },
   {
@@ -50,7 +52,7 @@ export const READS: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: '  if (round === undefined || round.nonce !== message.nonce) return;',
         replace: '  if (round === undefined) return;',
       },
@@ -65,7 +67,7 @@ export const READS: readonly Mutant[] = [
     expected: ['L2'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: 'Math.min(most, 2 * round.backoffTicks)',
         replace: 'Math.min(most, round.backoffTicks)',
       },
@@ -93,20 +95,20 @@ export const READS: readonly Mutant[] = [
     expected: ['I15', 'I16'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: ASK_THE_LEADER,
         replace: `    for (const peer of peersOf(core)) {
       sendNow(context, peer, { type: 'readIndex', epoch: core.membership.epoch, nonce });
     }`,
       },
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: 'sendNow(context, from, refusal(core, nonce));',
         replace:
           'sendNow(context, from, { ...refusal(core, nonce), readIndex: core.learner.chosenUpTo });',
       },
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: '  learnFromBound(context, ballot, readIndex, message.chosenUpTo ?? readIndex);\n',
         replace: '',
       },
@@ -120,9 +122,9 @@ export const READS: readonly Mutant[] = [
     expected: ['I15', 'I16'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: ASK_THE_LEADER,
-        replace: `    const known = core.learner.peersChosenUpTo.values();
+        replace: `    const known = core.catchUp.peersChosenUpTo.values();
     const readIndex = Math.max(core.learner.chosenUpTo, ...known);
     const ballot = core.election.heard;
     context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });`,
@@ -136,7 +138,7 @@ export const READS: readonly Mutant[] = [
     title: 'a command that only the leader has accepted is applied and read',
     expected: ['I9', 'I11', 'I15', 'I16'],
     mutations: [
-      { file: 'paxos/leader.ts', find: ON_ACCEPTED_QUORUM, replace: '  entry.chosen = true;' },
+      { file: 'paxos/phase2.ts', find: ON_ACCEPTED_QUORUM, replace: '  entry.chosen = true;' },
     ],
     hints: [1],
   },
@@ -147,7 +149,7 @@ export const READS: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/freshness.ts',
+        file: 'paxos/reads/freshness.ts',
         find: '  const atMs = answeredAtMs - fresh.ageMs;',
         replace: '  const atMs = nowMs;',
       },
@@ -162,7 +164,7 @@ export const READS: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/freshness.ts',
+        file: 'paxos/reads/freshness.ts',
         find: '  return atMs === undefined ? undefined : { atMs, upTo };',
         replace: '  return atMs === undefined ? undefined : { atMs: nowMs, upTo };',
       },

@@ -12,7 +12,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I11'],
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: 'sendAfter(context, core.writes, core.self',
         replace: 'sendAfter(context, 0, core.self',
       },
@@ -27,7 +27,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I11'],
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '  if (!hasVoted(core, ballot, slot)) return false;\n',
         replace: '',
       },
@@ -41,7 +41,11 @@ export const SHARED_VOTES: readonly Mutant[] = [
     title: 'the leader shares a vote that is not its own',
     expected: ['I6', 'I11'],
     mutations: [
-      { file: 'paxos/leader.ts', find: 'if (from === core.self) shareVote', replace: 'shareVote' },
+      {
+        file: 'paxos/phase2.ts',
+        find: 'if (from === core.self) additions.afterOwnVote',
+        replace: 'additions.afterOwnVote',
+      },
     ],
     plan: THREE,
     hints: [3],
@@ -53,7 +57,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I15', 'I16'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: 'readIndex: readBound(core),',
         replace: 'readIndex: core.learner.chosenUpTo,',
       },
@@ -68,7 +72,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I15', 'I16'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: 'nonce }, readBound(core));',
         replace: 'nonce }, core.learner.chosenUpTo);',
       },
@@ -82,7 +86,11 @@ export const SHARED_VOTES: readonly Mutant[] = [
     title: 'a follower takes an open read index for chosen',
     expected: ['I11'],
     mutations: [
-      { file: 'paxos/reads.ts', find: 'message.chosenUpTo ?? readIndex', replace: 'readIndex' },
+      {
+        file: 'paxos/reads/read-index.ts',
+        find: 'message.chosenUpTo ?? readIndex',
+        replace: 'readIndex',
+      },
     ],
     plan: THREE,
     hints: [3],
@@ -94,7 +102,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/reads.ts',
+        file: 'paxos/reads/read-index.ts',
         find: 'isConfirmed && isQuorumWith(core, from)',
         replace: 'isConfirmed',
       },
@@ -109,7 +117,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/quorum-reads.ts',
+        file: 'paxos/reads/quorum-reads.ts',
         find: ' || !isPhase2Quorum(core.membership, open.confirmed)',
         replace: '',
       },
@@ -122,7 +130,9 @@ export const SHARED_VOTES: readonly Mutant[] = [
     priority: 'P0',
     title: 'a confirmation counts for a later read',
     expected: ['I15'],
-    mutations: [{ file: 'paxos/quorum-reads.ts', find: ' || open.nonce !== nonce', replace: '' }],
+    mutations: [
+      { file: 'paxos/reads/quorum-reads.ts', find: ' || open.nonce !== nonce', replace: '' },
+    ],
     plan: DISTANT_FIVE,
     hints: [17],
   },
@@ -133,7 +143,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I15'],
     mutations: [
       {
-        file: 'paxos/quorum-reads.ts',
+        file: 'paxos/reads/quorum-reads.ts',
         find: 'if (mayConfirm(core, ballot)) sendNow',
         replace: 'sendNow',
       },
@@ -148,7 +158,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
     expected: ['I11'],
     mutations: [
       {
-        file: 'paxos/shared-votes.ts',
+        file: 'paxos/shared-votes/tally.ts',
         find: '  if (!isPhase2Quorum(membership, voted)) return false;\n',
         replace: '',
       },
@@ -162,8 +172,8 @@ export const SHARED_VOTES: readonly Mutant[] = [
     title: 'a follower learns from a quorum that lacks the leader',
     expected: ['I15'],
     mutations: [
-      { file: 'paxos/shared-votes.ts', find: 'chosenUpTo < leaderUpTo && ', replace: '' },
-      { file: 'paxos/shared-votes.ts', find: '.add(ballot.leader)', replace: '' },
+      { file: 'paxos/shared-votes/tally.ts', find: 'chosenUpTo < leaderUpTo && ', replace: '' },
+      { file: 'paxos/shared-votes/tally.ts', find: '.add(ballot.leader)', replace: '' },
     ],
     plan: DISTANT_FIVE,
     hints: [2],

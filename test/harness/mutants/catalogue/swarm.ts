@@ -9,7 +9,7 @@ export const SWARM: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [
       {
-        file: 'paxos/lease-holders.ts',
+        file: 'paxos/member-leases/granting.ts',
         find: 'nowMs + readLeaseMs',
         replace:
           'nowMs + Math.min(...core.membership.members.map((one) => one.readLeaseMs ?? Infinity))',
@@ -109,7 +109,7 @@ export const SWARM: readonly Mutant[] = [
     expected: ['L8'],
     mutations: [
       {
-        file: 'paxos/lease-holders.ts',
+        file: 'paxos/member-leases/granting.ts',
         find: 'earned.findLast(',
         replace: 'holder.requests.findLast(',
       },

@@ -37,7 +37,7 @@ export class Leases {
   checkStep(id: ReplicaId, role: Role): void {
     const hadOne = this.#held.get(id);
     this.#held.delete(id);
-    if (role.name !== 'leader' || role.lease === undefined) return;
+    if (role.name !== 'leader' || role.leaderLease === undefined) return;
     if (this.#holders.get(id)?.()?.readLease.isHeld === true) {
       this.#held.set(id, role);
       this.checkOnlyHolder(id);

@@ -2,9 +2,9 @@
 import { isHigher, isSame } from '../../../../src/paxos/ballot.ts';
 import type { Candidate, CoreState, Role } from '../../../../src/paxos/core-state.ts';
 import type { Effect, Input } from '../../../../src/paxos/effects.ts';
-import { isSticky } from '../../../../src/paxos/election.ts';
+import { isSticky } from '../../../../src/paxos/leadership/election.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
-import { mayCampaign } from '../../../../src/paxos/suspect.ts';
+import { mayCampaign } from '../../../../src/paxos/lost-votes/suspect.ts';
 import type { StepWatcher } from '../../../../src/replica/ports.ts';
 import { elected, fetchedArrives, leads, leaves, messageArrives } from './message-probes.ts';
 import type { ProbeName, Probes } from './probes.ts';
@@ -115,7 +115,7 @@ export class StepProbes implements StepWatcher {
         return undefined;
       case 'confirmLeader':
         if (input.type === 'tick') this.#probes.reached('readRoundRetried');
-        if (role.name === 'leader' && (role.round?.waiters.length ?? 0) > 1) {
+        if (role.name === 'leader' && (role.reads.round?.waiters.length ?? 0) > 1) {
           this.#probes.reached('readRoundShared');
         }
         return undefined;
@@ -229,7 +229,7 @@ const NOTHING_SEEN: LeaseSeen = {
 function seeLease(core: CoreState, input: Input): LeaseSeen {
   const { role, limits } = core;
   if (limits.leaseGrantMs === 0) return NOTHING_SEEN;
-  const lease = role.name === 'leader' ? role.lease : undefined;
+  const lease = role.name === 'leader' ? role.leaderLease : undefined;
   const isPrepare = input.type === 'message' && input.message.type === 'prepare';
   return {
     role,
@@ -250,14 +250,14 @@ function leaseStepped(probes: Probes, core: CoreState, input: Input, seen: Lease
   if (input.type === 'machinePaused' && seen.isGranted) probes.reached('leaseVoided');
   if (input.type === 'tick' && !input.diskStalled) ticked(probes, core);
   if (!seen.hasLease || role !== seen.role || role.name !== 'leader') return;
-  if (role.lease !== undefined) return;
+  if (role.leaderLease !== undefined) return;
   probes.reached(role.stop === undefined ? 'leaseDropped' : 'leaseEndedByStop');
 }
 
 /** A campaign was due, and only a lease that this replica has granted can have delayed it. */
 function ticked(probes: Probes, core: CoreState): void {
-  const { election, grants, role } = core;
+  const { election, grantedLeaderLease, role } = core;
   const isDue = election.ticksSinceLeader >= election.timeoutTicks;
   if (role.name !== 'follower' || !isDue || !mayCampaign(core)) return;
-  probes.reached(grants.last === undefined ? 'leaseWaitedOut' : 'leaseHeldCampaign');
+  probes.reached(grantedLeaderLease.last === undefined ? 'leaseWaitedOut' : 'leaseHeldCampaign');
 }

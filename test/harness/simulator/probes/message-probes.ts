@@ -117,7 +117,7 @@ function acceptedArrives(
 function confirmationArrives(probes: Probes, core: CoreState, message: LeaderConfirmed): void {
   const { role } = core;
   if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
-  if (role.round !== undefined && role.round.nonce !== message.nonce) {
+  if (role.reads.round !== undefined && role.reads.round.nonce !== message.nonce) {
     probes.reached('lateConfirmation');
   }
 }
@@ -137,7 +137,7 @@ function announcementArrives(
 function readArrives(probes: Probes, { learner, role }: CoreState): void {
   if (role.name !== 'leader') probes.reached('readAtNoLeader');
   else if (learner.chosenUpTo < role.firstOwnSlot) probes.reached('readBeforeOwnNoop');
-  else if (role.round !== undefined) probes.reached('readBehindRound');
+  else if (role.reads.round !== undefined) probes.reached('readBehindRound');
 }
 
 export function fetchedArrives(
@@ -225,7 +225,7 @@ export function elected(probes: Probes, membership: Membership): void {
 }
 
 /** What a leader had not finished when it stepped down. */
-export function leaves(probes: Probes, { inFlight, readQueue, round }: Leader): void {
+export function leaves(probes: Probes, { inFlight, reads }: Leader): void {
   if (inFlight.size > 0) probes.reached('leftOpenSlots');
-  if (round !== undefined || readQueue.length > 0) probes.reached('leftReads');
+  if (reads.round !== undefined || reads.queue.length > 0) probes.reached('leftReads');
 }

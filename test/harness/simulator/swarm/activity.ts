@@ -20,8 +20,8 @@ type Evidence = ((replica: Replica, machine: SimulatedReplica) => boolean) | rea
 const EVIDENCE: Readonly<Record<Feature, Evidence>> = {
   nonVoters: ({ core }) => memberOf(core.membership, core.self)?.role === 'nonVoting',
   priorities: ({ core }) => new Set(votersOf(core.membership).map((one) => one.priority)).size > 1,
-  memberLeases: ({ core }, { clock }) => core.held.untilMs > clock.nowMs(),
-  leaderLease: ({ core: { role } }) => role.name === 'leader' && role.lease !== undefined,
+  memberLeases: ({ core }, { clock }) => core.memberLease.untilMs > clock.nowMs(),
+  leaderLease: ({ core: { role } }) => role.name === 'leader' && role.leaderLease !== undefined,
   flexibleQuorums: ({ core: { membership } }) =>
     Object.values(membership.quorums).some(
       (size) => size !== majorities(votersOf(membership).length).phase1,

@@ -7,7 +7,7 @@ import {
   NOTHING_RECOVERED,
 } from '../../../../../src/paxos/core-state.ts';
 import { startCore } from '../../../../../src/paxos/core.ts';
-import { noBeats } from '../../../../../src/paxos/freshness.ts';
+import { noBeats } from '../../../../../src/paxos/leadership/state.ts';
 import { majorities } from '../../../../../src/paxos/membership.ts';
 import type { PromiseMessage } from '../../../../../src/paxos/messages.ts';
 import { Campaigns } from '../../ghost/campaigns.ts';
@@ -44,10 +44,8 @@ function leaderOf(ballot = FIRST, inFlight: Leader['inFlight'] = new Map()): Lea
     unlinked: new Set(),
     beats: noBeats(),
     heartbeatIn: 0,
-    round: undefined,
-    readQueue: [],
-    quickest: undefined,
-    lease: undefined,
+    reads: { round: undefined, queue: [], quickest: undefined },
+    leaderLease: undefined,
     holders: new Map(),
     transfer: undefined,
     recentVotes: new Map(),

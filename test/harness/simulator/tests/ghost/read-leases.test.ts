@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_CORE_LIMITS } from '../../../../../src/paxos/core-limits.ts';
 import type { Leader } from '../../../../../src/paxos/core-state.ts';
-import { newLease } from '../../../../../src/paxos/read-lease.ts';
-import { noBeats } from '../../../../../src/paxos/freshness.ts';
+import { newLeaderLease } from '../../../../../src/paxos/leader-lease/state.ts';
+import { noBeats } from '../../../../../src/paxos/leadership/state.ts';
 import { type Holders, Leases } from '../../ghost/read-leases.ts';
 import { Probes } from '../../probes/probes.ts';
 import { ballotOf, violated } from './forbidden.ts';
@@ -22,10 +22,8 @@ function leaderOf(leader: number): Leader {
     unlinked: new Set(),
     beats: noBeats(),
     heartbeatIn: 0,
-    round: undefined,
-    readQueue: [],
-    quickest: undefined,
-    lease: newLease({ ...DEFAULT_CORE_LIMITS, leaseGrantMs: 300 }),
+    reads: { round: undefined, queue: [], quickest: undefined },
+    leaderLease: newLeaderLease({ ...DEFAULT_CORE_LIMITS, leaseGrantMs: 300 }),
     holders: new Map(),
     transfer: undefined,
     recentVotes: new Map(),
