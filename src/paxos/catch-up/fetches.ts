@@ -185,6 +185,7 @@ export function fetchIfBehind(context: StepContext, delayTicks: number): void {
   const source = sourceOf(core);
   if (source === undefined) return;
   const { from, what } = source;
+  assert(knownChosenUpTo(core, from) > learner.chosenUpTo, 'only a peer that is ahead is asked');
   catchUp.behindTicks = 0;
   if (what === 'snapshot') return fetchSnapshot(context, from);
   catchUp.fetching = { from, what, fromLeader: from === core.election.leader, ticks: 0 };

@@ -1,5 +1,6 @@
 /** The acceptor's side of the leader's lease (holding.ts): for a time, it elects nobody else. */
-import { type Ballot, isSame, type ReplicaId } from '../ballot.ts';
+import { assert } from '../assert.ts';
+import { type Ballot, isAtLeast, isSame, type ReplicaId } from '../ballot.ts';
 import type { Heartbeat, LeaderLeaseGrant } from '../messages.ts';
 import { hasOpenStop } from '../reconfiguration/stop-rules.ts';
 import type { StepContext } from '../step-context.ts';
@@ -15,6 +16,7 @@ export function grantLeaderLease(
   const forMs = limits.leaseGrantMs;
   if (forMs === 0 || sentAtMs === undefined) return undefined;
   if (!isSame(ballot, election.heard) || hasOpenStop(core, ballot)) return undefined;
+  assert(isAtLeast(ballot, core.acceptor.promised), 'I17: no lease is granted below the promise');
   core.grantedLeaderLease.last = { ballot, untilMs: nowMs + forMs };
   return { sentAtMs, forMs };
 }

@@ -24,6 +24,7 @@
  *   for that same fraction of a grant. After a longer pause, which the driver reports, earlier
  *   grants are void.
  */
+import { assert } from '../assert.ts';
 import type { ReplicaId } from '../ballot.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';
 import { isPhase2Quorum } from '../membership.ts';
@@ -35,6 +36,8 @@ import type { StepContext } from '../step-context.ts';
 export function holdsLeaderLease(core: CoreState, nowMs: number): boolean {
   const { membership, role, self } = core;
   if (role.name !== 'leader' || role.leaderLease === undefined) return false;
+  assert(role.transfer === undefined, 'I17: a leader drops its lease before it hands over');
+  assert(role.stop === undefined, 'I17: a leader drops its lease when it proposes a stop');
   if (!isNoopChosen(core)) return false;
   const granted = new Set([self]);
   for (const [peer, untilMs] of role.leaderLease.untilMs) if (nowMs < untilMs) granted.add(peer);

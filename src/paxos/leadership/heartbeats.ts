@@ -2,6 +2,7 @@
  * A heartbeat says that the leader is alive, and which slots are chosen. Heartbeats and their
  * responses also carry both kinds of lease, and the age of local reads.
  */
+import { assert } from '../assert.ts';
 import { reject } from '../acceptor.ts';
 import { isHigher, isSame, type ReplicaId } from '../ballot.ts';
 import { ANNOUNCEMENTS, levelOf, TIMED_HEARTBEATS } from '../cluster-level.ts';
@@ -28,6 +29,7 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   const { epoch } = core.membership;
   const { chosenUpTo } = core.learner;
   const { ballot } = role;
+  assert(core.role === role, 'a leader that has stepped down sends no heartbeat');
   const beat = nextBeat(context, role);
   const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS && isNoopChosen(core);
   const heartbeat: Omit<Heartbeat, 'type'> = { epoch, ballot, beat, chosenUpTo };

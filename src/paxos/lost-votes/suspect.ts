@@ -11,6 +11,7 @@
  * It continues as a learner. It fetches chosen slots from its peers and records them, but never
  * reports such a record as a vote.
  */
+import { assert } from '../assert.ts';
 import { ZERO_BALLOT } from '../ballot.ts';
 import { isFetchingSnapshot } from '../catch-up/fetches.ts';
 import type { CoreState } from '../core-state.ts';
@@ -44,6 +45,7 @@ export function becomeSuspect(context: StepContext): void {
 
 /** Learns from a leader's message who leads and what is chosen, without answering it. */
 export function followWithoutVote(context: StepContext, message: Accept | Heartbeat): void {
+  assert(context.core.role.name === 'follower', 'I9: a replica that must not vote only follows');
   const { ballot, chosenUpTo } = message;
   if (message.type === 'heartbeat') hearHeartbeat(context, message);
   else hearLeader(context, ballot, false);

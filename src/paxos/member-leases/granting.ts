@@ -4,6 +4,7 @@
  * surely ended. Safety rests on `newHolders`, `grantMemberLease` and `awaitedHolders`. The rest
  * keeps a slow or stopping holder from delaying writes.
  */
+import { assert } from '../assert.ts';
 import type { ReplicaId } from '../ballot.ts';
 import type { Slot } from '../command.ts';
 import type { Leader, LeaderAdditions } from '../core-state.ts';
@@ -93,6 +94,7 @@ export function grantMemberLease(
   const request = earned.findLast(({ nextBeat }) => nextBeat <= confirmed);
   if (request === undefined) return undefined;
   request.grantedUpTo ??= role.nextSlot - 1;
+  assert(request.grantedUpTo >= role.firstOwnSlot, 'I17: a grant covers every inherited slot');
   return { nonce: request.nonce, upTo: request.grantedUpTo };
 }
 

@@ -7,6 +7,7 @@
  *   leader --heartbeat--> all; a phase 2 quorum answers it
  *   leader --heartbeat, with a grant for that nonce--> holder
  */
+import { assert } from '../assert.ts';
 import { type Ballot, isHigher, isSame } from '../ballot.ts';
 import { isFetchingSnapshot } from '../catch-up/fetches.ts';
 import type { Slot } from '../command.ts';
@@ -48,6 +49,8 @@ export function wantsMemberLease(core: CoreState, { chosenUpTo }: Heartbeat): bo
 /** Takes the grant that came with a heartbeat. */
 export function takeMemberLease(context: StepContext, { ballot, grant }: Heartbeat): void {
   if (grant === undefined) return;
+  const { promised } = context.core.acceptor;
+  assert(!isHigher(promised, ballot), 'I17: a holder takes no grant below its promise');
   extend(context, ballot, grant.nonce - context.core.firstNonce, grant.upTo);
 }
 

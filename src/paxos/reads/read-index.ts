@@ -17,6 +17,7 @@
  * - Every attempt uses a new nonce, so a late answer confirms nothing new. Each retry waits twice
  *   as long as the one before, because otherwise slow answers would always come too late.
  */
+import { assert } from '../assert.ts';
 import { reject } from '../acceptor.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../ballot.ts';
 import { CONFIRMING_READS, levelOf } from '../cluster-level.ts';
@@ -111,6 +112,7 @@ export function startReadRound(context: StepContext, role: Leader): void {
 
 function probe(context: StepContext, role: Leader, round: ReadRound): void {
   const { core } = context;
+  assert(core.role === role, 'I15: a leader confirms itself only while it leads');
   core.nextNonce += 1;
   round.nonce = core.nextNonce;
   round.confirmed = new Set([core.self]);
@@ -178,10 +180,11 @@ function completeIfConfirmed(context: StepContext, role: Leader, round: ReadRoun
 
 function giveReadIndex(
   context: StepContext,
-  { ballot }: Leader,
+  { ballot, firstOwnSlot }: Leader,
   { from, nonce }: ReadWaiter,
   readIndex: Slot,
 ): void {
+  assert(readIndex >= firstOwnSlot, 'I15: a read index covers what earlier leaders chose');
   const { core, effects } = context;
   if (from === core.self)
     return void effects.push({ type: 'readIndexed', nonce, readIndex, ballot });

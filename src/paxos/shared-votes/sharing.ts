@@ -10,6 +10,7 @@
  *   last proposal of a ballot, so no shared vote covers one.
  * - A follower waits for the same lease holders as the leader does (member-leases/granting.ts).
  */
+import { assert } from '../assert.ts';
 import type { ReplicaId } from '../ballot.ts';
 import { FOLLOWER_QUORUMS, levelOf, SHARED_VOTES } from '../cluster-level.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';
@@ -42,6 +43,8 @@ export function learnersAmong(
 export function shareLeaderVote(context: StepContext, role: Leader, vote: Accepted): void {
   if (!isNoopChosen(context.core)) return;
   for (const follower of role.inFlight.get(vote.slot)?.awaitedBy ?? []) {
+    assert(vote.slot > role.firstOwnSlot, 'I15: no vote for an inherited slot is shared');
+    assert(vote.slot < (role.stop ?? Infinity), 'I20: no shared vote covers a stop');
     role.sharedUpTo = Math.max(role.sharedUpTo, vote.slot);
     sendNow(context, follower, vote);
   }

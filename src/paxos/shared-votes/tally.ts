@@ -3,6 +3,7 @@
  * ballot: a phase 2 quorum of them, including the leader's and those of the lease holders (I11,
  * I15, I17).
  */
+import { assert } from '../assert.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../ballot.ts';
 import type { Slot } from '../command.ts';
 import type { CoreState } from '../core-state.ts';
@@ -29,6 +30,7 @@ export function countSharedVote(
   const { core } = context;
   const tally = isOpen(core, slot) ? tallyOf(core, ballot) : undefined;
   if (tally === undefined) return;
+  assert(!tally.votes.has(core.learner.chosenUpTo), 'I25: a delivered slot keeps no votes');
   if (from === ballot.leader) tally.leaderUpTo = Math.max(tally.leaderUpTo, slot);
   else tally.votes.set(slot, (tally.votes.get(slot) ?? new Set<ReplicaId>()).add(from));
   learnFromVotes(context);

@@ -150,6 +150,12 @@ export const QUORUMS: readonly Mutant[] = [
         find: 'return mayVote(core) && isVoter(core.membership, core.self);',
         replace: 'return isVoter(core.membership, core.self);',
       },
+      // Without the assertion, so that the simulator has to find the harm.
+      {
+        file: 'paxos/lost-votes/suspect.ts',
+        find: "assert(context.core.role.name === 'follower',",
+        replace: 'assert(true,',
+      },
     ],
     plan: SUSPECTS,
     hints: [1],

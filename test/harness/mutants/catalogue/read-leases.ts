@@ -98,6 +98,12 @@ export const READ_LEASES: readonly Mutant[] = [
         find: DROPPED_FOR_TRANSFER,
         replace: '  role.transfer = { to, ticks: 0, takesLastBatch };\n',
       },
+      // Without the assertion, so that the simulator has to find the harm.
+      {
+        file: 'paxos/leader-lease/holding.ts',
+        find: 'assert(role.transfer === undefined,',
+        replace: 'assert(true,',
+      },
     ],
     plan: LEASE_TRANSFERS,
     hints: [5],

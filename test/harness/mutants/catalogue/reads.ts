@@ -31,6 +31,12 @@ export const READS: readonly Mutant[] = [
         find: 'isNoopChosen(core) && ',
         replace: '',
       },
+      // Without the assertion, so that the simulator has to find the harm.
+      {
+        file: 'paxos/reads/read-index.ts',
+        find: 'assert(readIndex >= firstOwnSlot,',
+        replace: 'assert(true,',
+      },
     ],
     plan: { directed: 'unannouncedWrite' },
     hints: [1],
