@@ -34,7 +34,7 @@ export interface CoreState extends CoreAdditions {
   readonly learner: LearnerState;
   /** The proposer. Its state lives in the role's variant, so only a leader has proposals. */
   role: Role;
-  /** Number of writes requested so far. */
+  /** Number of disk writes requested so far. */
   writes: number;
 }
 

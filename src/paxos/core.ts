@@ -156,6 +156,10 @@ function receive(context: StepContext, from: ReplicaId, message: Message): void 
   if (message.epoch < epoch) return answerEnded(context, from, message);
   if (message.type === 'epochEnded') return receiveEpochEnded(context, from, message);
   if (memberOf(core.membership, from) === undefined) return;
+  if (usesForeignBallot(core, from, message)) {
+    context.effects.push({ type: 'alarm', from, reason: 'used the ballot of another replica' });
+    return;
+  }
   receiveInEpoch(context, from, message);
 }
 
@@ -167,15 +171,11 @@ function receiveInEpoch(
   const { core } = context;
   switch (message.type) {
     case 'prepare':
-      return isFromOwner(context, from, message)
-        ? receivePrepare(context, from, message)
-        : undefined;
+      return receivePrepare(context, from, message);
     case 'promise':
       return receivePromise(context, from, message);
     case 'accept':
-      return isFromOwner(context, from, message)
-        ? receiveAccept(context, from, message)
-        : undefined;
+      return receiveAccept(context, from, message);
     case 'accepted':
       return message.ballot.leader === core.self
         ? receiveAccepted(context, from, message)
@@ -183,22 +183,16 @@ function receiveInEpoch(
     case 'rejected':
       return receiveRejected(context, from, message);
     case 'announce':
-      return from === core.self || isFromOwner(context, from, message)
-        ? learnAnnounced(context, message.ballot, message.chosenUpTo)
-        : undefined;
+      return learnAnnounced(context, message.ballot, message.chosenUpTo);
     // The remaining messages belong to the additions.
     case 'checkCampaign':
       return receiveCheckCampaign(context, from, message);
     case 'campaignChecked':
       return receiveCampaignChecked(context, from, message);
     case 'heartbeat':
-      return isFromOwner(context, from, message)
-        ? receiveHeartbeat(context, from, message)
-        : undefined;
+      return receiveHeartbeat(context, from, message);
     case 'confirmLeader':
-      return isFromOwner(context, from, message)
-        ? receiveConfirmLeader(context, from, message)
-        : undefined;
+      return receiveConfirmLeader(context, from, message);
     case 'heard':
       return receiveHeard(context, from, message);
     case 'leaderConfirmed':
@@ -224,15 +218,14 @@ function receiveInEpoch(
   }
 }
 
-/** Whether the sender owns the message's ballot. Raises an alarm if it does not. */
-function isFromOwner(
-  context: StepContext,
-  from: ReplicaId,
-  message: { readonly ballot: { readonly leader: ReplicaId } },
-): boolean {
-  if (message.ballot.leader === from) return true;
-  context.effects.push({ type: 'alarm', from, reason: 'used the ballot of another replica' });
-  return false;
+/** Whether only the owner of this message's ballot may send it, and the sender is someone else. */
+function usesForeignBallot({ self }: CoreState, from: ReplicaId, message: Message): boolean {
+  const { type } = message;
+  // A follower that has counted shared votes announces the result to itself.
+  if (type === 'announce') return from !== self && from !== message.ballot.leader;
+  const isRequest =
+    type === 'prepare' || type === 'accept' || type === 'heartbeat' || type === 'confirmLeader';
+  return isRequest && from !== message.ballot.leader;
 }
 
 function tick(context: StepContext, input: Extract<Input, { type: 'tick' }>): void {

@@ -68,7 +68,10 @@ function prepareOf(core: CoreState, role: Candidate, to: ReplicaId): Prepare {
   };
 }
 
-/** Collects the parts of a phase 1b promise. A newer promise replaces an incomplete older one. */
+/**
+ * Collects a phase 1b promise. It is one message, unless its report is so long that it comes in
+ * parts. A newer promise replaces an incomplete older one.
+ */
 export function receivePromise(
   context: StepContext,
   from: ReplicaId,
