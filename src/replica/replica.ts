@@ -13,22 +13,20 @@ import { isTeamOperation } from '../kv/team-operations.ts';
 import type { Notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
-import { peekClusterTimeMs } from '../paxos/cluster-time.ts';
+import { peekClusterTimeMs } from '../paxos/leadership/cluster-time.ts';
 import type { Slot } from '../paxos/command.ts';
 import {
   ACCESS_CONTROL,
   BACKUP_DESTINATIONS,
   BACKUP_RECORD,
   ETCD_OPERATIONS,
-  type Level,
-  levelOf,
   LOCK_TICKETS,
   LONG_KEYS,
-  NEWEST_LEVEL,
   TEAM_ISOLATION,
   TEAMS,
   USERS_AND_ROLES,
-} from '../paxos/cluster-level.ts';
+} from '../levels/gates.ts';
+import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';

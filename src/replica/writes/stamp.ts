@@ -12,7 +12,8 @@
  */
 import { ballotOfBatch } from '../../kv/batch-codec.ts';
 import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { WRITE_RESUBMISSION, type Level, levelOf } from '../../paxos/cluster-level.ts';
+import { WRITE_RESUBMISSION } from '../../levels/gates.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { Command } from '../../paxos/command.ts';
 import { type Epoch, FIRST_EPOCH, type Membership } from '../../paxos/membership.ts';
 import { unreachable } from '../../paxos/assert.ts';
@@ -76,8 +77,8 @@ export function ballotAfter(before: Ballot, command: Command, level: Level): Bal
 
 /**
  * The store's cluster time after applying a slot. From cluster level 4, a deposed leader's commands
- * do not advance it, as their timestamps run ahead (paxos/cluster-time.ts). Nor does a stop
- * (reconfiguration) command, which has no ballot to identify its leader.
+ * do not advance it, as their timestamps run ahead (paxos/leadership/cluster-time.ts). Nor does a
+ * stop (reconfiguration) command, which has no ballot to identify its leader.
  */
 export function timeAfter(
   before: { readonly ballot: Ballot; readonly timeMs: number },
