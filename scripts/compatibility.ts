@@ -87,7 +87,7 @@ const command = scriptCommand(
   .option('--seed <N>', 'of the random requests', wholeNumber(), 1)
   .option('--requests <N>', 'how many random requests', wholeNumber(), 2000)
   .option('--image <file>', 'for the part pods: what "docker save" wrote of the image')
-  .option('--released-image <file>', 'the same of the last release')
+  .option('--released-image <file>', 'the same of version 0.6.0')
   .addOption(
     new Option('--story <name>', 'run only this one of pods').choices(Object.keys(STORIES)),
   );

@@ -26,7 +26,8 @@ settings:
   limits: { historyRevisions: 1000000000 }
 
 # Each token arrives in a Secret with the keys `token`, `ca.crt` and `endpoint`. The fields are the
-# options of `synod access add`. Tokens need cluster level 7.
+# options of `synod access add`. Tokens need cluster level 7. An empty ConfigMap of the same name
+# owns each Secret, so that Helm deletes it.
 #   web:
 #     read: ['keys:flags/']
 #     write: ['keys:web/', 'locks:web/', 'leases:own']
@@ -160,7 +161,7 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# For all objects and pods.
+# For all objects and pods, except the volumes' claims.
 commonLabels: {}
 
 # For all pods.

@@ -1,4 +1,5 @@
 /** The hook that runs before Helm applies the manifests. If it fails, Helm applies nothing. */
+import { UsageError } from '../process/exit-status.ts';
 import { commandText, homeOf, mayRun, ordersCluster } from './cluster-record.ts';
 import type { Hook } from './hook.ts';
 import {
@@ -9,6 +10,7 @@ import {
   checkRecord,
   checkTokenSecrets,
 } from './plan-checks.ts';
+import { GUIDE } from './release.ts';
 import { generateSecrets } from './secrets.ts';
 import { DONE, type Progress, repeat } from './steps.ts';
 
@@ -29,7 +31,13 @@ const STEPS = [
 ];
 
 export async function runBeforeHook(hook: Hook): Promise<void> {
-  for (const step of STEPS) await repeat(hook.pace, () => step(hook));
+  try {
+    for (const step of STEPS) await repeat(hook.pace, () => step(hook));
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const advice = `before "helm rollback" or "helm uninstall", read "An upgrade fails" in ${GUIDE}`;
+    throw new UsageError(error.message, ...error.hints, advice);
+  }
 }
 
 /**
@@ -38,6 +46,9 @@ export async function runBeforeHook(hook: Hook): Promise<void> {
  */
 async function endOtherJobs({ objects, plan }: Hook): Promise<Progress> {
   for (const name of plan.otherJobs) {
+    // A rollback may be automatic, and the log of a failed hook is all that says why.
+    if (plan.isRollback && name !== `${plan.name}-apply` && (await objects.hasJobFailed(name)))
+      continue;
     if (!(await objects.deleteJob(name))) return `ending the Job ${name}`;
   }
   return DONE;

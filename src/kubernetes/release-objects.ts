@@ -111,7 +111,7 @@ export class ReleaseObjects {
     const cluster = found.metadata.annotations[DECLARED_IN];
     if (cluster !== undefined) return { token: atob(found.data['token'] ?? ''), cluster };
     throw new UsageError(
-      `the Secret ${name} exists, and is not from this chart: delete it, or give the token another secretName`,
+      `the Secret ${name} exists, and is not from this chart: give the token another secretName`,
     );
   }
 

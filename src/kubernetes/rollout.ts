@@ -54,7 +54,7 @@ async function rollOut(
   }
   const cluster = all.find(({ view }) => view.ready)?.view;
   if (cluster === undefined) {
-    const mayBeLost = !isGrowing && all.every(({ state }) => state !== 'ready');
+    const mayBeLost = !isGrowing && all.length > 1 && all.every(({ state }) => state !== 'ready');
     return `${problemOf(all)}${mayBeLost ? `. No replica is ready; if volumes are lost, see ${GUIDE}` : ''}`;
   }
   // Revoking a token must not wait for a pod that is down.

@@ -191,7 +191,7 @@ describe.skipIf(!hasHelm)('rendered,', () => {
   });
 
   test.each([
-    ['tokens.web.read={web/}', 'tokens.web.read[0]: '],
+    ['tokens.web.read={keys:},tokens.web.byteRate=0', 'tokens.web.byteRate: '],
     ['tokens.web.rate=5', 'a token needs 1 to'],
     ['tokens.admin.read={keys:}', 'choose another name'],
     ['quotas[0].prefix=a', 'a quota needs'],
@@ -281,6 +281,7 @@ describe.skipIf(!hasHelm)('rendered,', () => {
     ['image=', 'name the image'],
     ['replicas=2', 'replicas'],
     ['members.4.priority=1', 'remove members.4'],
+    ['tokens.web.read={web/}', 'keys:|locks:'],
     ['tokens.web.reads={keys:}', 'reads'],
     ['tokens.web.secretName=synod-tls', 'needs the name synod-tls'],
     ['tokens.a.secretName=one,tokens.b.secretName=one', 'the Secret one is used twice'],

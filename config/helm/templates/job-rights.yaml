@@ -44,7 +44,7 @@ rules:
   {{- if eq $account "hook" }}
   - { apiGroups: [''], resources: [configmaps], verbs: [get], resourceNames: [{{ include "synod.nameRecord" $ }}] }
   - { apiGroups: [''], resources: [persistentvolumeclaims], verbs: [get], resourceNames: {{ toJson $claims }} }
-  - { apiGroups: [batch], resources: [jobs], verbs: [delete], resourceNames: {{ include "synod.jobNames" $ }} }
+  - { apiGroups: [batch], resources: [jobs], verbs: [get, delete], resourceNames: {{ include "synod.jobNames" $ }} }
   # RBAC cannot restrict the name in a POST, which alone never replaces an object.
   - { apiGroups: [''], resources: [configmaps], verbs: [create] }
   {{- with $generated }}

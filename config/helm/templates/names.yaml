@@ -15,6 +15,20 @@
 {{- end }}
 {{- $_ := set $.Release (print "synod: " .) true }}
 {{- end }}
+{{- /*
+The hook checks this too, because Argo CD cannot look anything up. But after a refusal by the hook,
+Helm keeps the renamed manifests as its last revision, and would uninstall those.
+*/}}
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (include "synod.nameRecord" .)).data }}
+{{- if ne .name $name }}
+{{- fail (printf "the cluster %s cannot be renamed to %s, which would start without its data: set nameOverride and fullnameOverride back" .name $name) }}
+{{- end }}
+{{- end }}
+{{- range list .Values.commonLabels .Values.podLabels .Values.archive.podLabels .Values.hooks.podLabels }}
+{{- range $label, $_ := pick (. | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" "synod/serving" }}
+{{- fail (printf "remove the label %s from commonLabels and podLabels: the chart selects its pods by it" $label) }}
+{{- end }}
+{{- end }}
 {{- $metadata := include "synod.metadata" (list . "" "state") | fromYaml }}
 # Lets the next upgrade notice that an override would rename the cluster.
 apiVersion: v1

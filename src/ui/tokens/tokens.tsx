@@ -34,6 +34,7 @@ const TEXT = texts(
     none: 'There are no tokens yet.',
     name: 'Name',
     rights: 'May',
+    declared: 'Declared by a program, such as the Helm chart, which undoes changes by hand.',
     remaining: 'Time left',
     actions: 'Actions',
     create: 'New token',
@@ -60,6 +61,7 @@ const TEXT = texts(
     none: '暂无令牌。',
     name: '名称',
     rights: '权限',
+    declared: '由程序（如 Helm chart）声明，手动修改会被它还原。',
     remaining: '剩余有效期',
     actions: '操作',
     create: '新建令牌',
@@ -209,6 +211,7 @@ function TokenTable({ onChange, tokens }: TokenTableProps): JSX.Element {
             </th>
             <td data-label={text.rights} class="long">
               <RuleList rules={token.rules.map(ruleOf)} />
+              {token.declared && <p class="fine">{text.declared}</p>}
             </td>
             <RateCells rates={token} />
             <td data-label={text.remaining}>

@@ -20,7 +20,7 @@ export interface SandboxOptions {
   readonly requests: number;
   /** A file of `docker save`, with Synod's image. */
   readonly image?: string | undefined;
-  /** The same for the last release. */
+  /** The same for version 0.6.0. */
   readonly releasedImage?: string | undefined;
   /** The only story of the part `pods` to run. */
   readonly story?: string | undefined;

@@ -121,7 +121,7 @@ root = "${join(sandbox.directory, 'containerd')}"
   );
 }
 
-/** Adds the image of the last release to a running node. */
+/** Adds the image of version 0.6.0 to a running node. */
 export async function importReleasedImage({ directory }: Sandbox, file: string): Promise<void> {
   const folder = join(directory, 'released-image');
   await load(folder, [{ ...(await unpack(file, folder)), RepoTags: [RELEASED_IMAGE] }]);

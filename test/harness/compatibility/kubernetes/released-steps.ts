@@ -1,4 +1,4 @@
-/** A release of the last released chart is upgraded, and then gets other Secrets and another user. */
+/** A release of the chart of 0.6.0 is upgraded, and then gets other Secrets and another user. */
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { Counter } from './counter.ts';
@@ -12,8 +12,8 @@ import {
   type Steps,
   UPGRADE,
 } from './operator.ts';
-import { LAST_RELEASE } from '../../../released/releases.ts';
 
+const COMMIT = '7c04b8f4';
 const TOKEN = `--set 'tokens.web.read={keys:app/}'`;
 
 export function releasedSteps(operator: Operator): Steps {
@@ -29,8 +29,8 @@ export function releasedSteps(operator: Operator): Steps {
   ];
 
   return {
-    async [`released: the chart of ${LAST_RELEASE.version} is installed`]() {
-      await run(`mkdir released; git -C ${resolve()} archive ${LAST_RELEASE.commit}:config/helm | tar -x -C released
+    async 'released: the chart of 0.6.0 is installed'() {
+      await run(`mkdir released; git -C ${resolve()} archive ${COMMIT}:config/helm | tar -x -C released
         kubectl create secret generic s3 --from-env-file=s3.env
         helm install synod ./released ${onThisNode()} --wait --set image=${RELEASED_IMAGE} \
           --set archive.to=s3://backups/released,s3.existingSecret=s3,podAnnotations.team=shop

@@ -64,12 +64,13 @@ export function subchartSteps(operator: Operator): Steps {
         `${UPGRADE} --set 'synod.tokens.own.read={keys:}'`,
         /made by hand/,
       );
-      await operator.expectRefusal(`${UPGRADE} --set synod.nameOverride=kv`, /cannot be renamed/);
+      await assert.rejects(run(`${UPGRADE} --set synod.nameOverride=kv`), /cannot be renamed/);
       await operator.expectRefusal(
         `${UPGRADE} --set synod.replicas=1,synod.members=null,synod.storage.size=10Gi`,
         /keep storage.size=20Gi/,
       );
       await run('helm rollback shop 3 --wait');
+      assert.match(await run('kubectl logs job/shop-synod-before'), /keep storage.size/);
       assert.equal((await operator.status('shop-synod')).members.length, 3);
     },
     async 'subchart: --wait fails if S3 is unreachable'() {

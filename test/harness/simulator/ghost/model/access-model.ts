@@ -3,7 +3,6 @@
  * without any code of the product. It knows the rules that simulated tokens have: keys, locks,
  * leases and the cluster.
  */
-import { isDeepStrictEqual } from 'node:util';
 import type { AccessAnswer } from '../../../../../src/kv/answer.ts';
 import type { AccessOperation } from '../../../../../src/kv/access/access-operations.ts';
 import type { Rules } from '../../../../../src/kv/access/rules.ts';
@@ -45,6 +44,10 @@ function grantOf({
   rules,
 }: Extract<AccessOperation, { rules: Rules }>) {
   return { rules, rates: `${ratePerSecond} ${bytesPerSecond}` };
+}
+
+function textOf({ ends, hash, rates, rules, ttlMs }: ModelToken): string {
+  return JSON.stringify([hash, rules, rates, ttlMs, [...ends]]);
 }
 
 export class AccessModel {
@@ -97,7 +100,7 @@ export class AccessModel {
         ttlMs,
         ends: new Map([[issued, timeMs + ttlMs]]),
       };
-      if (!isDeepStrictEqual(created, token)) this.#put(name, created);
+      if (token === undefined || textOf(token) !== textOf(created)) this.#put(name, created);
       return 'accessChanged';
     }
     if (token === undefined) return 'tokenAbsent';
