@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import { drawTokenText } from '../../src/api/access/token-text.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { objectOf, textIn } from '../../src/client/json.ts';
 import { layOutCluster } from '../support/cluster.ts';
@@ -183,6 +184,15 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.press('Delete');
     await view.press('Delete the quota');
     await view.sees('There are no quotas to show.');
+  });
+
+  test('says that a program has declared a token', async () => {
+    const { auth } = storeOf(page(), ADMIN);
+    await auth.tokenAdd({ name: 'app', rules: [], declaredSecret: drawTokenText('app') });
+    const view = await openWith(ADMIN, 'tokens');
+    await view.sees('Declared by a program');
+    expect(await view.faults()).toEqual([]);
+    await auth.tokenDelete('app');
   });
 
   test('sets a time to live and an overlap, and says that a token has expired', async () => {
