@@ -183,7 +183,8 @@ export class ForkWorld {
     // Their states must be on their disks, since a log may not be readable afterwards.
     this.#director.wait(1_000);
     const lateOnes = { late: this.#reset, oneByOne: without(voters, ...this.#losers) }[trouble];
-    for (const replica of lateOnes ?? []) replica.crash();
+    // A restart that the last storm has scheduled must not complete the majority early.
+    for (const replica of lateOnes ?? []) replica.retire();
     if (suspects.includes(trouble)) this.#makeSuspect(random.pick(this.#reset), trouble);
     network.cut([]);
     network.disturb();
@@ -193,6 +194,7 @@ export class ForkWorld {
       2 * without(voters, ...minority).filter(({ isUp }) => isUp).length > voters.length;
     for (const replica of random.shuffle(lateOnes ?? [])) {
       if (!hasMajority()) this.#disturb(TIE_MS);
+      replica.staysDown = false;
       replica.start();
       probes.reached('forkWithoutMajority');
     }
