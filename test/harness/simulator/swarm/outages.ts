@@ -78,7 +78,13 @@ export class Outages {
     const boundMs =
       (leaseMs + (core.heartbeatTicks + 2) * tickMs) / (1 - plan.clockDrift) + WRITE_MS;
     const role = leader.host?.replica?.core.role;
+    const proposedUpTo = role?.name === 'leader' ? role.nextSlot - 1 : 0;
     weather.wait(leaseMs);
+    // A slot whose messages an earlier fault has lost stalls writes too, until it is retransmitted.
+    weather.until('L1: open slots are chosen', () => {
+      const now = leader.host?.replica?.core;
+      return now === undefined || now.role !== role || now.learner.chosenUpTo >= proposedUpTo;
+    });
     this.#during([holder], () => {
       // The holder's lease must also outlast the leader that granted it (I17).
       if (this.#random.chance(0.5)) {
