@@ -60,6 +60,7 @@ export class AdaptiveTimeout {
   #recentFromMs = Number.NEGATIVE_INFINITY;
   /** The latest heartbeat of each peer. */
   readonly #heartbeats = new Map<ReplicaId, { ballot: Ballot; beat: number; atMs: number }>();
+  #echoedNonce: number | undefined;
   /** The latest pre-vote, campaign and leadership, kept so that late responses can be timed. */
   readonly #asked = new Map<string, { role: Checking | Candidate; atMs: number }>();
   #led: { readonly ballot: Ballot; readonly beats: Beats } | undefined;
@@ -155,7 +156,9 @@ export class AdaptiveTimeout {
     const intervalMs = this.#limits.core.heartbeatTicks * this.#limits.tickMs;
     const lateMs = isNext ? nowMs - last.atMs - intervalMs : 0;
     this.#note('heartbeats came late', lateMs, nowMs);
-    if (fresh !== undefined) {
+    // A leader repeats its echo while responses are lost, so only the first one times a round trip.
+    if (fresh !== undefined && fresh.nonce !== this.#echoedNonce) {
+      this.#echoedNonce = fresh.nonce;
       // The echoed nonce encodes when this replica sent its heartbeat response (freshness.ts).
       const answeredAtMs = fresh.nonce - core.firstNonce;
       this.#note('round trips were long', nowMs - answeredAtMs - intervalMs, nowMs);

@@ -274,3 +274,25 @@ describe('a slow disk', () => {
     }
   });
 });
+
+describe('a follower that hears its leader, but is not heard', () => {
+  function unheardFollower(world: CalmWorld): ReplicaId {
+    const [follower = 0] = world.followers;
+    world.network.cut([[follower, world.leader]]);
+    world.runMs(CALM_MS);
+    return follower;
+  }
+
+  test('keeps its election timeout', () => {
+    const world = calmWorld();
+    expect(timeoutsOf(world, [unheardFollower(world)])).toEqual([MIN_MS]);
+  });
+
+  test('repeats a lost read request soon', () => {
+    const world = calmWorld();
+    const read = world.read(unheardFollower(world), { deadlineMs: 500 });
+    world.runMs(50);
+    world.network.cut([]);
+    expect(world.answered(read)[0]?.type).toBe('granted');
+  });
+});
