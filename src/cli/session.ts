@@ -421,7 +421,8 @@ export function failureOf(error: SynodError, undone: string): CommandError {
     ]);
   }
   if (status === 401) {
-    const hint = 'name a file with a token that is still valid:  --token-file FILE, or SYNOD_TOKEN_FILE';
+    const hint =
+      'name a file with a token that is still valid:  --token-file FILE, or SYNOD_TOKEN_FILE';
     const hasExpired = hasCode(reason, 'token_expired', 'old_secret_expired');
     return failed(EXIT.notAllowed, `not allowed: ${detail}`, hasExpired ? [] : [hint]);
   }

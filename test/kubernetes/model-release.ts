@@ -64,6 +64,14 @@ interface Job {
   readonly restart: () => void;
 }
 
+const tokenOf = (name: string) => ({
+  name,
+  secretName: `token-${name}`,
+  rules: [],
+  ratePerSecond: undefined,
+  bytesPerSecond: undefined,
+});
+
 function planOf(command: Command): Plan {
   const {
     archive = '',
@@ -74,13 +82,6 @@ function planOf(command: Command): Plan {
     to = '',
     tokens = [],
   } = command;
-  const tokenOf = (name: string) => ({
-    name,
-    secretName: `token-${name}`,
-    rules: [],
-    ratePerSecond: undefined,
-    bytesPerSecond: undefined,
-  });
   const plan = {
     ...PLAN,
     replicas: command.replicas ?? 3,
@@ -114,11 +115,11 @@ export class ModelRelease {
   /** Resolves with `done`, `timed out`, or the error of a hook. */
   async helm(command: Command = {}): Promise<string> {
     const { api, cluster } = this;
-    const { endsAt, image = 'a', isRollback = false, timeoutSteps = 40_000, tokens = [] } = command;
+    const { image = 'a', isRollback = false, timeoutSteps = 40_000, tokens = [] } = command;
     const plan = planOf(command);
     const { checksum, replicas } = plan;
     const until = async (outcome: () => string): Promise<string> => {
-      for (let step = 0; step < timeoutSteps && !outcome() && !endsAt?.(); step += 1)
+      for (let step = 0; step < timeoutSteps && !outcome() && !command.endsAt?.(); step += 1)
         await this.pass(1);
       return outcome() || 'timed out';
     };
@@ -271,10 +272,11 @@ export class ModelRelease {
       }),
       viewOf: (id) => Promise.resolve(cluster.viewOf(id)),
       tryCredentials: () => Promise.resolve(cluster.objection),
-      applyMembers: async (count, settings = {}) => {
+      applyMembers: async (count, settings) => {
         while (cluster.changeMember(count)) await scheduler.turnOf(owner);
         const { members } = cluster.access;
-        for (const [id, own] of Object.entries(settings)) members[id] = { ...members[id], ...own };
+        for (const [id, own] of Object.entries(settings ?? {}))
+          members[id] = { ...members[id], ...own };
       },
     };
   }

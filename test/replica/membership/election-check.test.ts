@@ -125,15 +125,14 @@ test('a member with a hung disk is not promoted if writes would need its vote', 
   world.replica(2).heal();
   world.untilReady([2]);
 });
+function hang(world: CalmWorld, ids: readonly number[]): void {
+  for (const id of ids) world.replica(id).hangDisk(Infinity);
+  world.write(world.leader, put('a'));
+  world.runMs(6_000);
+}
 
 describe('a change is refused if the next epoch needs a hung disk', () => {
   const REFUSED = { type: 'refused', reason: expect.stringContaining('the cluster would stop') };
-
-  function hang(world: CalmWorld, ids: readonly number[]): void {
-    for (const id of ids) world.replica(id).hangDisk(Infinity);
-    world.write(world.leader, put('a'));
-    world.runMs(6_000);
-  }
 
   test('although its replica answers at a new address', () => {
     const { heir, leader, other, world } = start();

@@ -5,6 +5,9 @@ import { CLI, guide, guideImage, onThisNode, type Operator, type Steps } from '.
 const UPGRADE = 'helm upgrade shop examples/helm --reset-then-reuse-values';
 const SYNOD = 'kubectl exec shop-synod-1 -- synod';
 
+const installAlone = (release: string, values: string): string =>
+  `helm install ${release} config/helm ${onThisNode()} --set image=${guideImage()},replicas=1,${values}`;
+
 export function subchartSteps(operator: Operator): Steps {
   const run = (commands: string): Promise<string> => operator.run(commands);
   const clusterId = (): Promise<string> =>
@@ -26,8 +29,12 @@ export function subchartSteps(operator: Operator): Steps {
     );
   const destinations = async (): Promise<readonly string[]> =>
     ((await operator.status('shop-synod')).backupDestinations ?? []).map(({ name }) => name);
-  const installAlone = (release: string, values: string): string =>
-    `helm install ${release} config/helm ${onThisNode()} --set image=${guideImage()},replicas=1,${values}`;
+  const state = async (): Promise<unknown> => [
+    await operator.get('secrets -l app.kubernetes.io/instance=shop', '..resourceVersion'),
+    await operator.ofPods('.metadata.uid'),
+    (await operator.status('shop-synod')).epoch,
+  ];
+
   let firstCluster = '';
 
   return {
@@ -49,11 +56,6 @@ export function subchartSteps(operator: Operator): Steps {
       assert.deepEqual([members[1]?.priority, members[2]?.readLeaseMs], [3, 2000]);
     },
     async 'subchart: the same values change nothing'() {
-      const state = async (): Promise<unknown> => [
-        await operator.get('secrets -l app.kubernetes.io/instance=shop', '..resourceVersion'),
-        await operator.ofPods('.metadata.uid'),
-        (await operator.status('shop-synod')).epoch,
-      ];
       const before = await state();
       await run(`${UPGRADE} --wait --wait-for-jobs`);
       assert.deepEqual(await state(), before);
