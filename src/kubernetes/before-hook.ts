@@ -26,6 +26,8 @@ const STEPS = [
   checkCredentials,
   checkDeclarations,
   endOtherJobs,
+  // They may have changed the record until now.
+  checkRecord,
   recordCommand,
   removeMembers,
 ];

@@ -39,6 +39,8 @@ export const recordSchema = z
     warning: text,
     /** The release for which `cluster` was built, as `homeOf` gives it. A copy keeps it. */
     home: text,
+    /** How many pods may be members of `cluster`, which cannot be asked while it is stopped. */
+    size: text,
     /** What the hook `before` has last let through, as `commandText` gives it. */
     command: text,
     /** `SUCCEEDED`, or why the Job `apply` has failed at that command. Empty while it works. */

@@ -60,6 +60,11 @@ export async function checkRecord({ objects, plan }: Hook): Promise<Progress> {
       `to make it a cluster of its own, see "Volume snapshots and copies" in ${GUIDE}`,
     );
   }
+  if (isUsed && !mayRun(record) && plan.replicas < Number(record.size)) {
+    throw new UsageError(
+      `the cluster is stopped for a restore, so it cannot lose members: start it with replicas=${record.size} first`,
+    );
+  }
   if (isUsed) return DONE;
   throw new UsageError(
     `all volumes of the cluster ${record.cluster} are gone`,

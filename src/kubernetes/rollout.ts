@@ -6,7 +6,7 @@ import { applyAccess } from './declared-access.ts';
 import type { Hook } from './hook.ts';
 import { applyMemberSettings } from './member-settings.ts';
 import type { Pod } from './object-schemas.ts';
-import { GUIDE } from './release.ts';
+import { GUIDE, MAX_REPLICAS } from './release.ts';
 import { type Replicas, unready, type View } from './replicas.ts';
 import { DONE, type Progress } from './steps.ts';
 
@@ -57,6 +57,9 @@ async function rollOut(
     const mayBeLost = !isGrowing && all.length > 1 && all.every(({ state }) => state !== 'ready');
     return `${problemOf(all)}${mayBeLost ? `. No replica is ready; if volumes are lost, see ${GUIDE}` : ''}`;
   }
+  const podIds = cluster.members.map(({ id }) => id).filter((id) => id <= MAX_REPLICAS);
+  const size = String(Math.max(plan.replicas, ...podIds));
+  if (record.size !== size) await objects.writeRecord({ ...record, size });
   // Revoking a token must not wait for a pod that is down.
   if (!isGrowing) await once(applyAccess);
   if (!hasMembers(cluster, plan.replicas)) {

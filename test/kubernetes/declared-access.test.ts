@@ -1,7 +1,7 @@
 /** What the values declare, in the seeded model and together with everything else that a release does. */
 import { expect, test } from 'vitest';
 import { type Command, ModelRelease } from './model-release.ts';
-import { cutShort, forEachSeed, succeed } from './stories.ts';
+import { cutShort, expectSettled, forEachSeed, succeed } from './stories.ts';
 
 const LIMITS = { maxKeys: 7, maxBytes: null };
 
@@ -35,7 +35,13 @@ test('after any interrupted commands, a cluster has the last values, and all tha
       await cutShort(release, drawCommand(release));
       // An order that is under way may change the cluster's id, which a new order must name.
       const command = { ...drawCommand(release), from: '', replaces: '' };
-      await succeed(release, command);
+      const outcome = await release.helm(command);
+      expect(outcome).toMatch(/^done$|start it with replicas=5 first/);
+      if (outcome !== 'done') {
+        await succeed(release, { ...command, replicas: 5 });
+        await succeed(release, command);
+      }
+      expectSettled(release, command);
       const { archive, members = {}, quotas = [], tokens = [] } = command;
       const { access } = cluster;
       expect([...access.tokens.keys()].toSorted()).toEqual([...tokens, 'own']);

@@ -140,6 +140,14 @@ test('a rollback withdraws a restore that has failed, and orders none itself', (
     expect(release.cluster.started).toEqual([replaces]);
   }));
 
+test('a restore is not withdrawn with fewer pods than the former cluster has members', async () => {
+  const release = new ModelRelease(1);
+  await succeed(release, { replicas: 5 });
+  await release.helm({ from: 'missing', replaces: release.cluster.id });
+  expect(await release.helm()).toContain('start it with replicas=5 first');
+  await succeed(release, { replicas: 5, isRollback: true });
+});
+
 test('a rollback at any moment of a restore ends with the recorded cluster on all pods', () =>
   forEachSeed(async (release) => {
     await succeed(release);

@@ -18,9 +18,12 @@ export async function forEachSeed(story: (release: ModelRelease) => Promise<void
 }
 
 export async function succeed(release: ModelRelease, command: Command = {}): Promise<void> {
-  const { api, cluster } = release;
-  const ids = idsUpTo(command.replicas ?? 3);
   expect(await release.helm(command)).toBe('done');
+  expectSettled(release, command);
+}
+
+export function expectSettled({ api, cluster }: ModelRelease, command: Command): void {
+  const ids = idsUpTo(command.replicas ?? 3);
   expect([...cluster.members.keys()].map((id) => cluster.votes(id))).toEqual(ids.map(() => true));
   for (const id of ids)
     expect(cluster.pods.get(id)).toMatchObject({ image: command.image ?? 'a', isServing: true });

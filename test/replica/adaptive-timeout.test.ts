@@ -275,14 +275,14 @@ describe('a slow disk', () => {
   });
 });
 
-describe('a follower that hears its leader, but is not heard', () => {
-  function unheardFollower(world: CalmWorld): ReplicaId {
-    const [follower = 0] = world.followers;
-    world.network.cut([[follower, world.leader]]);
-    world.runMs(CALM_MS);
-    return follower;
-  }
+function unheardFollower(world: CalmWorld): ReplicaId {
+  const [follower = 0] = world.followers;
+  world.network.cut([[follower, world.leader]]);
+  world.runMs(CALM_MS);
+  return follower;
+}
 
+describe('a follower that hears its leader, but is not heard', () => {
   test('keeps its election timeout', () => {
     const world = calmWorld();
     expect(timeoutsOf(world, [unheardFollower(world)])).toEqual([MIN_MS]);
