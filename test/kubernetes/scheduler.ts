@@ -28,6 +28,8 @@ export class Scheduler {
   }
 
   async step(): Promise<void> {
+    // A program that has just started must be waiting, or a kill would miss it.
+    await settle();
     this.#waiting.splice(this.below(this.#waiting.length), 1)[0]?.resume();
     await settle();
   }
