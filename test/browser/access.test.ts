@@ -191,6 +191,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await auth.tokenAdd({ name: 'app', rules: [], declaredSecret: drawTokenText('app') });
     const view = await openWith(ADMIN, 'tokens');
     await view.sees('Declared by a program');
+    view.expectFailures(401);
     expect(await view.faults()).toEqual([]);
     await auth.tokenDelete('app');
   });
