@@ -73,7 +73,10 @@ async function rollOut(
   await once(applyMemberSettings);
   if (isGrowing) {
     await once(applyAccess);
-    await objects.writeRecord({ ...(await objects.record()), phase: 'running' });
+    // The tasks write to the record too, so its version alone cannot guard this decision.
+    const now = await objects.record();
+    if (now.phase !== 'growing' || now.cluster !== record.cluster) return 'the record has changed';
+    await objects.writeRecord({ ...now, phase: 'running' });
     return `opening the cluster ${record.cluster} to clients`;
   }
   const next = outdated.findLast(({ id }) => id !== cluster.leader) ?? outdated[0];
