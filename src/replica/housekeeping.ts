@@ -8,7 +8,7 @@ import type { Distances } from './distances.ts';
 import type { Expiry } from './writes/expiry.ts';
 import type { ResponseExpiry } from './writes/response-expiry.ts';
 import type { TokenExpiry } from './writes/token-expiry.ts';
-import type { ElectionCheck } from './membership/election-check.ts';
+import type { RollCalls } from './membership/roll-calls.ts';
 import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
 import type { ReplicaLimits } from './limits.ts';
 import type { LogTrimmer } from './log-trimmer.ts';
@@ -39,7 +39,7 @@ export interface HousekeepingOptions {
   readonly readRoute: ReadRoute;
   readonly distances: Distances;
   readonly leadershipTransfer: LeadershipTransfer;
-  readonly electionCheck: ElectionCheck;
+  readonly rollCalls: RollCalls;
   readonly trimmer: LogTrimmer;
   readonly change: MembershipChange;
   readonly promotion: Promotion;
@@ -205,7 +205,7 @@ export class Housekeeping {
     this.#options.readLease.tick();
     this.#tickCore(ticks, nowMs);
     this.#tickReads(nowMs);
-    this.#options.electionCheck.tick(nowMs);
+    this.#options.rollCalls.tick(nowMs);
     leadershipTransfer.tick(nowMs);
     this.#options.change.tick(nowMs);
     this.#options.promotion.tick(nowMs);

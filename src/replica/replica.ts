@@ -162,9 +162,9 @@ export class Replica {
     this.adaptiveTimeout = health.adaptiveTimeout;
     this.lostWrites = new LostWriteDetector({ self, log, directory, loop, forks, observe });
 
-    const { electionCheck, peers } = health;
+    const { electionCheck, peers, rollCalls } = health;
     this.#electionCheck = electionCheck;
-    const members = wireMembership(options, { loop, distances, peers, electionCheck });
+    const members = wireMembership(options, { loop, distances, peers, rollCalls, electionCheck });
     this.leadershipTransfer = members.leadershipTransfer;
     this.change = members.change;
     this.membershipRequests = members.membershipRequests;

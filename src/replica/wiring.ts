@@ -26,6 +26,7 @@ import { PendingWrites } from './writes/pending-writes.ts';
 import { AutoRejoin } from './membership/auto-rejoin.ts';
 import { PreferredLeader } from './membership/preferred-leader.ts';
 import { Promotion } from './membership/promotion.ts';
+import { RollCalls } from './membership/roll-calls.ts';
 import { Proposer, type ProposerOptions } from './writes/proposer.ts';
 import { ResponseExpiry } from './writes/response-expiry.ts';
 import { TokenExpiry } from './writes/token-expiry.ts';
@@ -113,6 +114,7 @@ export interface HealthParts {
   readonly adaptiveTimeout: AdaptiveTimeout;
   readonly memoryPressure: MemoryPressure;
   readonly peers: Peers;
+  readonly rollCalls: RollCalls;
   readonly electionCheck: ElectionCheck;
   readonly diskPressure: DiskPressure;
 }
@@ -158,7 +160,8 @@ export function wireHealth(
     memory: memoryPressure,
     adaptiveTimeout,
   });
-  const electionCheck = new ElectionCheck({ loop, peers, clock, diskSpeed, write });
+  const rollCalls = new RollCalls({ loop, clock, write });
+  const electionCheck = new ElectionCheck({ loop, peers, diskSpeed, rollCalls });
   const diskPressure = new DiskPressure({ loop, peers, electionCheck, diskSpace, observe });
   return {
     spaceRecovery,
@@ -166,6 +169,7 @@ export function wireHealth(
     adaptiveTimeout,
     memoryPressure,
     peers,
+    rollCalls,
     electionCheck,
     diskPressure,
   };
@@ -187,11 +191,12 @@ export function wireMembership(
     readonly loop: Loop;
     readonly distances: Distances;
     readonly peers: Peers;
+    readonly rollCalls: RollCalls;
     readonly electionCheck: ElectionCheck;
   },
 ): MembershipParts {
   const { checkReadLease, clock, network, observe, self, version, wallMs } = options;
-  const { distances, electionCheck, loop, peers } = uses;
+  const { distances, electionCheck, loop, peers, rollCalls } = uses;
   const change = new MembershipChange(loop, clock);
   const membershipRequests = new MembershipRequests({
     self,
@@ -200,6 +205,7 @@ export function wireMembership(
     change,
     distances,
     electionCheck,
+    rollCalls,
     peers,
     network,
     clock,

@@ -22,7 +22,7 @@ export interface CheckedChange {
   readonly next: Membership;
   /** The current members, as the leader sees them. */
   readonly members: readonly MemberStatus[];
-  /** The members with stalled disks. They count for no quorum, even if they answer a probe. */
+  /** The members that cannot vote, as with a stalled disk, even if they answer a probe. */
   readonly stalled: readonly ReplicaId[];
   /** The probe response of the replica that joins or changes its address, if any. */
   readonly probed: Probed | undefined;
@@ -77,8 +77,14 @@ export function reportOf(membership: Membership, members: readonly MemberStatus[
     nonVoting: others.map(({ id }) => id),
     quorums: { phase1, phase2 },
     reachable: voters.filter(isHeard),
-    tolerates: voters.length - Math.max(phase1, phase2),
+    tolerates: toleratedBy(membership),
   };
+}
+
+/** How many voters may fail while the others can still elect a leader and write. */
+export function toleratedBy(membership: Membership): number {
+  const { phase1, phase2 } = membership.quorums;
+  return votersOf(membership).length - Math.max(phase1, phase2);
 }
 
 /** The id of the replica that joins the cluster or changes its address. */

@@ -7,13 +7,16 @@
 import { isNotice, type Notice, notice, refusal, warningFields } from '../../notices/notice.ts';
 import { warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { leaderOf } from '../../paxos/core-state.ts';
+import { type Leader, leaderOf } from '../../paxos/core-state.ts';
+import { answersLeader } from '../../paxos/leadership/election.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import {
   type Incarnation,
   isHarderToElect,
   memberOf,
   type Membership,
+  isVoter,
+  votersOf,
 } from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type {
@@ -23,7 +26,7 @@ import type {
   MembershipRequest,
   Probed,
 } from '../../transport/membership-request.ts';
-import { checkChange, levelProblem, reportOf } from './change-report.ts';
+import { checkChange, levelProblem, reportOf, toleratedBy } from './change-report.ts';
 import type { Distances } from '../distances.ts';
 import type { ElectionCheck } from './election-check.ts';
 import type { Loop } from '../loop.ts';
@@ -31,6 +34,7 @@ import type { MembershipChange } from './membership-change.ts';
 import { planChange, upgradeProblem } from './membership-plan.ts';
 import type { MemberStatus, Peers } from '../peers.ts';
 import type { Clock } from '../ports.ts';
+import type { RollCalls } from './roll-calls.ts';
 
 /** Time subtracted from a forwarded request's deadline, to let the response travel back. */
 const RELAY_MS = 250;
@@ -49,6 +53,8 @@ interface ProbeResult {
   readonly missing?: Notice;
   /** Member statuses with freshly probed versions. Set only if all members were probed. */
   readonly members?: readonly MemberStatus[];
+  /** The voters that have missed a roll call. Set only after one. */
+  readonly silent?: readonly ReplicaId[];
 }
 
 /** Says why an operator may not give a member a read lease of this length, if there is a reason. */
@@ -60,6 +66,7 @@ export interface MembershipRequestsOptions {
   readonly change: MembershipChange;
   readonly distances: Distances;
   readonly electionCheck: ElectionCheck;
+  readonly rollCalls: RollCalls;
   readonly peers: Peers;
   readonly network: Network;
   readonly clock: Clock;
@@ -154,12 +161,8 @@ export class MembershipRequests {
     for (const [done, outcome] of waiting) done(outcome);
   }
 
-  #decide(
-    { dryRun, order }: MembershipRequest,
-    result: ProbeResult,
-    deadlineAtMs: number,
-    done: Done,
-  ): void {
+  #decide(request: MembershipRequest, result: ProbeResult, deadlineAtMs: number, done: Done): void {
+    const { dryRun, order } = request;
     const { missing, probed } = result;
     const { change, clock, loop } = this.#options;
     const { core } = loop;
@@ -177,12 +180,46 @@ export class MembershipRequests {
     if (dryRun) {
       return done({ type: 'planned', report });
     }
+    if (result.silent === undefined && needsRollCall(core.membership, next)) {
+      return this.#callRoll(core.role, order, next, done, (silent) => {
+        this.#decide(request, { ...result, silent }, deadlineAtMs, done);
+      });
+    }
     const deadlineMs = Math.max(0, deadlineAtMs - clock.nowMs());
     change.start({
       membership: next,
       deadlineMs,
       done: (outcome) => {
         done(outcome.type === 'changed' ? { type: 'changed', report } : outcome);
+      },
+    });
+  }
+
+  /** Passes on which voters of the next epoch do not vote, once the others suffice or time is up. */
+  #callRoll(
+    role: Leader,
+    order: RequestedChange,
+    next: Membership,
+    done: Done,
+    then: (silent: readonly ReplicaId[]) => void,
+  ): void {
+    const { loop, rollCalls } = this.#options;
+    const { core } = loop;
+    // A replica that has moved can vote only when the leader uses its new address.
+    const hasMoved = (id: ReplicaId): boolean =>
+      order.type === 'move' && order.id === id && !answersLeader(core, id);
+    const silentOf = (voted: ReadonlySet<ReplicaId>): readonly ReplicaId[] =>
+      stayingVoters(core.membership, next).filter((id) => !voted.has(id) && !hasMoved(id));
+    this.#waiting.set(done, CLOSING);
+    rollCalls.start({
+      role,
+      isEnough: (voted) => silentOf(voted).length <= toleratedBy(next),
+      done: (voted) => {
+        if (!this.#waiting.delete(done)) return;
+        if (loop.core.membership.epoch >= next.epoch) done(refusal(notice('change_overtaken')));
+        else if (voted === undefined) done({ type: 'notApplied', reason: 'noLeader' });
+        else if (voted.size === 0) done({ type: 'notApplied', reason: 'deadline' });
+        else then(silentOf(voted));
       },
     });
   }
@@ -249,7 +286,7 @@ export class MembershipRequests {
   #check(
     order: RequestedChange,
     next: Membership,
-    { members, probed }: ProbeResult,
+    { members, probed, silent = [] }: ProbeResult,
   ): ReturnType<typeof checkChange> {
     const { electionCheck, loop, peers, version, wallMs } = this.#options;
     // The next epoch begins with an election, which may need voters that writes do without.
@@ -259,12 +296,24 @@ export class MembershipRequests {
       order,
       next,
       members: members ?? (needsMore ? electionCheck.electors : peers.members(loop.core)),
-      stalled: electionCheck.stalled,
+      stalled: [...electionCheck.stalled, ...silent],
       probed,
       version,
       wallMs: wallMs(),
     });
   }
+}
+
+/** Whether the next epoch needs voters beyond those that choosing its stop shows to be there. */
+function needsRollCall(present: Membership, next: Membership): boolean {
+  const mayMissStop = votersOf(present).length - present.quorums.phase2;
+  return Math.min(mayMissStop, stayingVoters(present, next).length) > toleratedBy(next);
+}
+
+function stayingVoters(present: Membership, next: Membership): readonly ReplicaId[] {
+  return votersOf(next)
+    .map(({ id }) => id)
+    .filter((id) => isVoter(present, id));
 }
 
 function isInEffect(membership: Membership, order: RequestedChange): boolean {

@@ -9,6 +9,8 @@ import {
 } from '../../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, memberOf, Pending, put } from '../calm-world.ts';
 
+const REFUSED = { type: 'refused', reason: expect.stringContaining('the cluster would stop') };
+
 function start(version?: string) {
   const world = new CalmWorld(5, {}, 0, version, { quorums: { phase1: 4, phase2: 2 } }).start();
   world.runMs(500);
@@ -53,6 +55,17 @@ describe.each<[string, (replica: SimulatedReplica) => void]>([
     world.runMs(3_000);
     expectToLead(world, ids.leader);
     expect(transfer(world, ids[at], ids.heir)).toMatchObject({ type: 'transferred' });
+  });
+
+  test('a change of the members is refused until one is back', () => {
+    const { heir, leader, two, world } = start();
+    const order = { type: 'priority', id: heir, priority: 1 } as const;
+    two.forEach(strike);
+    expect(world.order(order)).toMatchObject(REFUSED);
+    expectToLead(world, leader);
+    two[0]?.heal();
+    world.runMs(5_000);
+    expect(world.order(order).type).toBe('changed');
   });
 
   test('a leader with a full disk leads until one is back', () => {
@@ -125,6 +138,7 @@ test('a member with a hung disk is not promoted if writes would need its vote', 
   world.replica(2).heal();
   world.untilReady([2]);
 });
+
 function hang(world: CalmWorld, ids: readonly number[]): void {
   for (const id of ids) world.replica(id).hangDisk(Infinity);
   world.write(world.leader, put('a'));
@@ -132,8 +146,6 @@ function hang(world: CalmWorld, ids: readonly number[]): void {
 }
 
 describe('a change is refused if the next epoch needs a hung disk', () => {
-  const REFUSED = { type: 'refused', reason: expect.stringContaining('the cluster would stop') };
-
   test('although its replica answers at a new address', () => {
     const { heir, leader, other, world } = start();
     hang(world, [heir, other]);
@@ -153,6 +165,23 @@ describe('a change is refused if the next epoch needs a hung disk', () => {
     const { followers, leader } = world;
     hang(world, followers.slice(0, 2));
     expect(world.order({ type: 'level', level: NEWEST_LEVEL })).toMatchObject(REFUSED);
+    expectToLead(world, leader);
+  });
+
+  test('at a level whose replicas do not report their disks', () => {
+    const { heir, leader, other, world } = start('0.1.0');
+    hang(world, [heir, other]);
+    const address = { peerUrl: memberOf(heir).peerUrl, clientUrl: 'http://moved:7600' };
+    expect(world.order({ type: 'move', id: heir, address })).toMatchObject(REFUSED);
+    expectToLead(world, leader);
+  });
+
+  test('that is idle, so that its replica has not noticed', () => {
+    const world = new CalmWorld(3).start();
+    const { followers, leader } = world;
+    const [hung = 0, healthy = 0] = followers;
+    world.replica(hung).hangDisk(Infinity);
+    expect(world.order({ type: 'remove', id: healthy })).toMatchObject(REFUSED);
     expectToLead(world, leader);
   });
 
