@@ -170,6 +170,8 @@ export class Watcher {
     probes.reached(this.#isBelowCompaction ? 'watchBelowCompaction' : 'watchCompacted');
     this.#upTo = undefined;
     this.#host = undefined;
+    // The bound for the last changes has room for one pause between two checks, and not for two.
+    if (this.#isPatient) this.#begin();
   }
 
   #take(watch: Watch, { changes }: Changes): void {
