@@ -20,6 +20,18 @@ import type { OpeningOptions } from './storage/state/state-recovery.ts';
 const DRAIN_SHARE = 0.5;
 const STOP_SHARE = 0.25;
 
+/** Flushes age the history, so a short one needs them sooner. */
+const FLUSHES_PER_HISTORY = 10;
+
+function flushTimes({
+  historyMs,
+  stateFlushMs,
+}: Config['timing']): Pick<ReplicaLimits, 'flushMs' | 'quietFlushMs'> {
+  if (stateFlushMs !== undefined) return { flushMs: stateFlushMs, quietFlushMs: 0 };
+  const { flushMs, quietFlushMs } = DEFAULT_REPLICA_LIMITS;
+  return { flushMs, quietFlushMs: Math.min(quietFlushMs, historyMs / FLUSHES_PER_HISTORY) };
+}
+
 export function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLimits {
   const { openBytes, unflushedBytes } = bufferSizesOf(limits);
   const leaderTimeoutTicks = Math.ceil(timing.leaderTimeoutMs / timing.tickMs);
@@ -41,7 +53,7 @@ export function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLi
     pendingBytes: limits.pendingBytes,
     unflushedBytes,
     keyMemoryBytes: keyMemoryOf(memoryLimitOf(limits.memoryBytes)),
-    flushMs: timing.stateFlushMs,
+    ...flushTimes(timing),
     logMargins: {
       slots: limits.logSlots,
       bytes: limits.logBytes,

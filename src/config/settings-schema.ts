@@ -205,8 +205,11 @@ const timingSchema = z.strictObject({
     .int()
     .min(1)
     .max(60_000)
-    .default(100)
-    .describe('interval between writes of the state to disk; requests do not wait for them'),
+    .optional()
+    .describe(
+      'interval between writes of the state to disk, for which requests do not wait; unset, it ' +
+        'is 5 s in a quiet cluster and at most 1 s in a busy one',
+    ),
   historyMs: z
     .int()
     .min(1000)

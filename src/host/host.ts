@@ -377,12 +377,12 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   watch(options: WatchOptions): Watch {
-    this.replica?.announcements.subscribe();
+    this.replica?.announcements.subscribe('watcher');
     return this.#watches.open(options);
   }
 
   awaitLock(name: Key, waiter: CommandId, done: (held: HeldLock) => void): () => void {
-    this.replica?.announcements.subscribe();
+    this.replica?.announcements.subscribe('watcher');
     return this.#lockWaits.add(name, waiter, done);
   }
 

@@ -119,3 +119,5 @@ export const TEAM_ISOLATION: Level = 7;
 export const NOTICE_CODES: Level = 7;
 /** From this cluster level on, a membership can have `intendedQuorums`. */
 export const INTENDED_QUORUMS: Level = 7;
+/** From this cluster level on, a follower with watchers asks for the votes of every slot. */
+export const WATCHED_VOTES: Level = 7;

@@ -293,6 +293,8 @@ export interface Status {
   readonly slowDiskMs?: number;
   /** Subscribes to the leader's commit notifications (`announce`). Absent below cluster level 5. */
   readonly subscribed?: true;
+  /** Watches or locks wait at the sender, so it wants the votes too. Absent below level 7. */
+  readonly watched?: true;
   /** From a leader to a distant follower: the round trip between them. Absent below level 6. */
   readonly roundTripMs?: number;
   /** The sender holds the read lease that the membership allows it. For display only. */

@@ -5,8 +5,10 @@
  * Subscriptions are broadcast in status messages, so they survive a leader change. A lost
  * subscription delays clients, but cannot affect safety.
  */
+import { WATCHED_VOTES } from '../levels/gates.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { ANNOUNCEMENTS, levelOf } from '../paxos/cluster-level.ts';
+import { answersLeader } from '../paxos/leadership/election.ts';
 import { hasUnannounced } from '../paxos/leadership/heartbeats.ts';
 import { memberOf, readLeaseMsOf } from '../paxos/membership.ts';
 import type { Status } from '../paxos/messages.ts';
@@ -20,16 +22,19 @@ const LINGER_MS = 2_000;
 export interface AnnouncementsOptions {
   readonly loop: Loop;
   readonly distances: Distances;
-  readonly hasWaiters: () => boolean;
+  readonly hasRequests: () => boolean;
+  /** Whether a watch or a lock waits. */
+  readonly hasWatchers: () => boolean;
   readonly sendStatus: () => void;
 }
 
 export class Announcements {
   readonly #options: AnnouncementsOptions;
-  readonly #subscribers = new Set<ReplicaId>();
+  /** At the leader: each subscriber, and whether it has watchers. */
+  readonly #subscribers = new Map<ReplicaId, boolean>();
   #hasNewSubscriber = false;
-  #isRequested = false;
-  #subscribedUntilMs: number | undefined;
+  readonly #subscribed = new Lingering();
+  readonly #watched = new Lingering();
   /** Until when all distant subscribers learn from votes. */
   #sharesUntilMs = 0;
 
@@ -37,40 +42,53 @@ export class Announcements {
     this.#options = options;
   }
 
-  get isSubscribed(): boolean {
-    return this.#subscribedUntilMs !== undefined;
+  /** What this replica asks of the leader in its status. */
+  get subscription(): Pick<Status, 'subscribed' | 'watched'> {
+    if (!this.#subscribed.isOn) return {};
+    return this.#watched.isOn ? { subscribed: true, watched: true } : { subscribed: true };
   }
 
-  /** Subscribes to commit notifications. Can be called from outside the replica loop. */
-  subscribe(): void {
-    this.#isRequested = true;
-    if (!this.isSubscribed) this.#options.loop.wake();
+  /** Subscribes for something that has begun to wait. Can be called from outside the loop. */
+  subscribe(waiter: 'request' | 'watcher'): void {
+    for (const one of waiter === 'watcher'
+      ? [this.#subscribed, this.#watched]
+      : [this.#subscribed]) {
+      one.isRequested = true;
+      if (!one.isOn) this.#options.loop.wake();
+    }
   }
 
-  hear(from: ReplicaId, { subscribed }: Status): void {
+  hear(from: ReplicaId, { subscribed, watched }: Status): void {
     if (subscribed === undefined) return void this.#subscribers.delete(from);
     this.#hasNewSubscriber ||= !this.#subscribers.has(from);
-    this.#subscribers.add(from);
+    this.#subscribers.set(from, watched === true);
   }
 
   /**
-   * The followers that should learn a slot from its votes. `origins` have forwarded its commands.
-   * Reads wait for a slot whose votes are shared, and a write waits for the slots before its own.
-   * So once a distant follower needs the votes of others, all distant subscribers get all votes.
+   * The followers that should learn a slot from its votes: `origins`, which have forwarded its
+   * commands, and those with watchers. Reads wait for a slot whose votes are shared, and a write
+   * waits for the slots before its own. So once a distant follower needs the votes of others, all
+   * distant subscribers get all votes.
    */
   learnersFor(origins: readonly ReplicaId[], nowMs: number): readonly ReplicaId[] {
     const { distances, loop } = this.#options;
     const { core } = loop;
     const isDistant = (id: ReplicaId): boolean => distances.toFollowerMs(id) !== undefined;
-    const learners = origins.filter((id) => isQuorumWith(core, id) || isDistant(id));
+    const gains = (id: ReplicaId): boolean => isQuorumWith(core, id) || isDistant(id);
+    const learners = origins.filter(gains);
     if (core.limits.leaseGrantMs > 0) return learners;
+    // The reads of a leader with a lease cost nothing, unless they wait for a shared slot.
+    const servesWatchers = readLeaseMsOf(core.membership, core.self) === 0;
+    const others = [...this.#subscribers.keys()].filter(
+      (id) => !learners.includes(id) && memberOf(core.membership, id) !== undefined,
+    );
+    const hasWatchers = (id: ReplicaId): boolean =>
+      servesWatchers && this.#subscribers.get(id) === true && answersLeader(core, id);
+    learners.push(...others.filter((id) => hasWatchers(id) && gains(id)));
     if (learners.some((id) => !isQuorumWith(core, id))) this.#sharesUntilMs = nowMs + LINGER_MS;
-    for (const id of this.#subscribers) {
-      const member = memberOf(core.membership, id);
-      if (member === undefined || learners.includes(id)) continue;
-      const waits = nowMs < this.#sharesUntilMs || member.readLeaseMs !== undefined;
-      if (waits && isDistant(id)) learners.push(id);
-    }
+    const waits = (id: ReplicaId): boolean =>
+      nowMs < this.#sharesUntilMs || readLeaseMsOf(core.membership, id) > 0;
+    learners.push(...others.filter((id) => !learners.includes(id) && waits(id) && isDistant(id)));
     return learners;
   }
 
@@ -80,21 +98,38 @@ export class Announcements {
     if (levelOf(loop.core.membership) < ANNOUNCEMENTS) return;
     this.#renew(nowMs);
     if (this.#hasNewSubscriber || (this.#subscribers.size > 0 && hasUnannounced(loop.core))) {
-      loop.input({ type: 'announce', to: [...this.#subscribers] });
+      loop.input({ type: 'announce', to: [...this.#subscribers.keys()] });
     }
     this.#hasNewSubscriber = false;
   }
 
   #renew(nowMs: number): void {
-    const { hasWaiters, loop, sendStatus } = this.#options;
+    const { hasRequests, hasWatchers, loop, sendStatus } = this.#options;
     const { membership, self } = loop.core;
-    const untilMs = this.#subscribedUntilMs;
-    if (this.#isRequested || hasWaiters() || readLeaseMsOf(membership, self) > 0) {
-      this.#isRequested = false;
-      this.#subscribedUntilMs = nowMs + LINGER_MS;
-      if (untilMs === undefined) sendStatus();
-    } else if (untilMs !== undefined && untilMs <= nowMs) {
-      this.#subscribedUntilMs = undefined;
-    }
+    const isWatched = hasWatchers();
+    const isWaiting = isWatched || hasRequests() || readLeaseMsOf(membership, self) > 0;
+    const hasSubscribed = this.#subscribed.renew(isWaiting, nowMs);
+    const wantsVotes =
+      levelOf(membership) >= WATCHED_VOTES && this.#watched.renew(isWatched, nowMs);
+    if (hasSubscribed || wantsVotes) sendStatus();
+  }
+}
+
+/** A wish that stays on for `LINGER_MS` after its last reason. */
+class Lingering {
+  isRequested = false;
+  #untilMs: number | undefined;
+
+  get isOn(): boolean {
+    return this.#untilMs !== undefined;
+  }
+
+  /** Returns whether this has turned it on. */
+  renew(isNeeded: boolean, nowMs: number): boolean {
+    const wasOn = this.isOn;
+    if (isNeeded || this.isRequested) this.#untilMs = nowMs + LINGER_MS;
+    else if (nowMs >= (this.#untilMs ?? Infinity)) this.#untilMs = undefined;
+    this.isRequested = false;
+    return this.isOn && !wasOn;
   }
 }

@@ -55,6 +55,8 @@ export interface ReplicaLimits {
   /** The state is written when `flushBytes` are pending, or `flushMs` after the last write. */
   readonly flushBytes: number;
   readonly flushMs: number;
+  /** How long a few slots may wait for a flush if nothing else needs one. 0 leaves it to `flushMs`. */
+  readonly quietFlushMs: number;
   /** Backpressure: no more slots are applied while this many bytes of state are unflushed. */
   readonly unflushedBytes: number;
   /** Memory limit for the keys of the state (memory-pressure.ts). */
@@ -103,6 +105,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   distantMs: 5,
   flushBytes: 384 * 1024,
   flushMs: 100,
+  quietFlushMs: 5_000,
   unflushedBytes: 32 * 1024 * 1024,
   keyMemoryBytes: 1024 * 1024 * 1024,
   applyCommands: 256,

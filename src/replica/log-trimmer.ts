@@ -60,6 +60,11 @@ export class LogTrimmer {
     this.#options.observe({ type: 'cutDamaged', slot });
   }
 
+  /** Whether a damaged record can be trimmed only after the next flush. */
+  get awaitsFlush(): boolean {
+    return this.#damagedUpTo > this.#options.store.durablyApplied;
+  }
+
   /** Retains the log above `slot` for a peer that is fetching a snapshot at that slot. */
   hold(to: ReplicaId, slot: Slot, nowMs: number): void {
     this.#holds.sent(this.#options.loop.core, to, slot, nowMs);

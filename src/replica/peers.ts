@@ -54,7 +54,7 @@ export interface PeersOptions {
   readonly divergence: Divergence;
   readonly distances: Pick<Distances, 'toFollowerMs'>;
   readonly forks: { readonly rivals: readonly ReplicaId[] };
-  readonly announcements: { readonly isSubscribed: boolean };
+  readonly announcements: { readonly subscription: Pick<Status, 'subscribed' | 'watched'> };
   readonly adaptiveTimeout: { readonly extraMs: number };
 }
 
@@ -173,7 +173,7 @@ export class Peers {
       ...(tellsMemory ? { memory: memory.level } : {}),
       ...(memory.responseLevel === 'ok' ? {} : { responseMemory: memory.responseLevel }),
       ...(tellsSpeed ? { slowDiskMs } : {}),
-      ...(this.#options.announcements.isSubscribed ? { subscribed: true } : {}),
+      ...this.#options.announcements.subscription,
       ...(this.#holdsLease(core, self) ? { holdsLease: true } : {}),
       known: log.known,
     };

@@ -249,6 +249,7 @@ export class Replica {
       isUrgent: () =>
         memoryPressure.isCuttingHistory ||
         spaceRecovery.isDiskShort ||
+        this.trimmer.awaitsFlush ||
         store.reclaimer?.isDefragmenting === true ||
         (store.migration !== undefined && store.hasPendingWork),
       onFlushed: () => this.divergence.flushed(store),
@@ -337,7 +338,7 @@ export class Replica {
     const nowMs = this.#options.clock.nowMs();
     const deadlineAtMs = nowMs + options.deadlineMs;
     if (consistency === 'local') {
-      if (minRevision > this.store.revision) this.announcements.subscribe();
+      if (minRevision > this.store.revision) this.announcements.subscribe('request');
       const settle = this.peers.withStaleness(this.#loop, done);
       return this.#reads.addLocal({
         consistency,

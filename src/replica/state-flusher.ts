@@ -1,17 +1,21 @@
 /**
  * Writes the state to the disk, in large batches, one at a time. Reads and writes never wait for
- * this, and whatever does is not held up by the flush interval.
+ * this, and whatever does is not held up by the flush interval. Votes are durable in the log, so an
+ * early flush gives clients nothing, and its syncs wear the disk: a few slots wait for more.
  *
  * The state on disk must not get ahead of the durable log. Otherwise a replica could restart with
  * applied slots that are missing in its own log, and could not serve them to its peers.
  */
 import type { Slot } from '../paxos/command.ts';
 import type { Applier } from './applier.ts';
+import type { ReplicaLimits } from './limits.ts';
 import type { Loop } from './loop.ts';
 import type { Clock } from './ports.ts';
 
 /** The longest pause between the flushes of urgent work, which takes one step with each. */
 const URGENT_MS = 100;
+/** This many slots pay for a flush. They also bound the log that waits for one to be trimmed. */
+const QUIET_SLOTS = 64;
 
 /** The part of the state store that the flusher uses. */
 export interface FlushedStore {
@@ -29,7 +33,7 @@ export interface StateFlusherOptions {
   readonly loop: Loop;
   readonly store: FlushedStore;
   readonly applier: Applier;
-  readonly limits: { readonly flushBytes: number; readonly flushMs: number };
+  readonly limits: Pick<ReplicaLimits, 'flushBytes' | 'flushMs' | 'quietFlushMs'>;
   readonly clock: Clock;
   /** Whether something waits for work that only flushes do, such as freeing space. */
   readonly isUrgent?: () => boolean;
@@ -42,6 +46,8 @@ export class StateFlusher {
   /** The latest applied slot seen by the flusher, and when it was first seen. */
   #seen: Slot = 0;
   #seenAtMs = 0;
+  /** When the flusher first saw the oldest slot that no flush has taken. */
+  #unflushedSinceMs: number | undefined;
   /** The highest slot that something needs on the disk. */
   #awaitedUpTo: Slot = 0;
   readonly #onIdle: ((error: Error | undefined) => void)[] = [];
@@ -84,6 +90,7 @@ export class StateFlusher {
     applier.hold(false);
     loop.post(() => applier.run());
     this.#flushedAtMs = this.#options.clock.nowMs();
+    this.#unflushedSinceMs = undefined;
     store.flush((error) => this.#finish(error));
   }
 
@@ -116,6 +123,9 @@ export class StateFlusher {
     if (store.durablyApplied === 0 || this.#options.isUrgent?.() === true) {
       return nowMs - this.#flushedAtMs >= Math.min(limits.flushMs, URGENT_MS);
     }
+    this.#unflushedSinceMs ??= nowMs;
+    const isQuiet = !store.hasPendingWork && store.appliedUpTo - store.durablyApplied < QUIET_SLOTS;
+    if (isQuiet && nowMs - this.#unflushedSinceMs < limits.quietFlushMs) return false;
     // While writes keep arriving, flush less often.
     const isBusy =
       nowMs - this.#seenAtMs < limits.flushMs && store.appliedUpTo !== store.durablyApplied;

@@ -88,8 +88,13 @@ export function wireRequests(
     firstNonce: options.firstNonce,
     maxReads: limits.pendingReads,
   });
-  const hasWaiters = (): boolean => writes.size > 0 || reads.size > 0 || options.hasWatchers();
-  const announcements = new Announcements({ loop, distances, hasWaiters, sendStatus });
+  const announcements = new Announcements({
+    loop,
+    distances,
+    hasRequests: () => writes.size > 0 || reads.size > 0,
+    hasWatchers: options.hasWatchers,
+    sendStatus,
+  });
   const proposer = new Proposer({
     loop,
     writes,

@@ -128,6 +128,27 @@ it(
   },
 );
 
+it('saves the last write of a quiet cluster, which only the log has', async () => {
+  const cluster = await startCluster();
+  const clients = clientsOf(cluster);
+  const leader = await cluster.leader();
+  const client = clientOf(clients, leader);
+  for (const value of ['first', 'last']) await client.put('key', value);
+  await cluster.kill();
+  const fresh = inDirectory(cluster, leader.id, join(folder(), 'new'));
+  const made = await recover(
+    '--dir',
+    leader.plan.directory,
+    '--write',
+    '--config',
+    fresh.plan.configFile,
+  );
+  expect([made.code, made.said]).toEqual([0, expect.stringContaining('possibly chosen')]);
+  fresh.start();
+  await fresh.becomeReady(LIMIT_MS);
+  expect(await (await fetch(`${fresh.clientUrl}/v1/kv/key`)).text()).toBe('last');
+});
+
 it('refuses wrong arguments and directories with the reason', async () => {
   const place = folder();
   const refusals: readonly (readonly [readonly string[], number, string])[] = [

@@ -65,7 +65,8 @@ export class CalmWorld {
       tornCrashes: false,
       framed: false,
       keepsOldState: false,
-      limits: { ...DEFAULT_REPLICA_LIMITS, ...limits },
+      // As with the setting, an interval that is given holds for a quiet cluster too.
+      limits: { ...DEFAULT_REPLICA_LIMITS, ...(limits.flushMs && { quietFlushMs: 0 }), ...limits },
       ...special,
     };
     const { time } = this;

@@ -8,11 +8,13 @@ import { CalmWorld, Pending, put } from './calm-world.ts';
 const DELAY_MS = 10;
 /** By then the leader has noticed the distance, and told its followers. */
 const MEASURING_MS = 2_000;
+const READS = 21;
 const LOCK: Operation = { type: 'lockAcquire', name: 'a', ttlMs: 60_000, waitMs: 0 };
 const TRANSACTION: Operation = { type: 'transaction', guards: [], whenMet: [] };
 
-function start(replicas = 3, leaseGrantMs = 0) {
-  const world = new CalmWorld(replicas, { core: { ...DEFAULT_CORE_LIMITS, leaseGrantMs } }).start();
+function start(replicas = 3, leaseGrantMs = 0, version?: string) {
+  const limits = { core: { ...DEFAULT_CORE_LIMITS, leaseGrantMs } };
+  const world = new CalmWorld(replicas, limits, 0, version).start();
   const ids = world.replicas.map(({ id }) => id);
   world.network.calm(ids);
   world.network.lengthen(ids, DELAY_MS);
@@ -54,36 +56,121 @@ describe('with three replicas', () => {
   });
 });
 
-test.each([3, 5])(
-  'of %i replicas, a follower has an event three delays after the put',
-  (replicas) => {
-    const { follower, leader, world } = start(replicas);
-    const watched = { type: 'key', key: 'a' } as const;
-    const watch = world.host(follower).watch({ watched, after: 0, withBefore: false });
-    const nextEvent = (): Pending<unknown> => {
-      const event = new Pending();
-      watch.pull((_, result) => event.settle(result));
-      world.write(leader, put('a'));
-      return event;
+/** Keeps a watch open at a replica. The function returns what gets the next event. */
+function watchAt(world: CalmWorld, id: number): () => Pending<unknown> {
+  const watched = { type: 'key', key: 'a' } as const;
+  const watch = world.host(id).watch({ watched, after: 0, withBefore: false });
+  let next = new Pending();
+  const pull = (): void =>
+    watch.pull((_, result) => {
+      next.settle(result);
+      next = new Pending();
+      pull();
+    });
+  pull();
+  world.runMs(MEASURING_MS);
+  return () => next;
+}
+
+function eventDelays({ follower, leader, world }: ReturnType<typeof start>): number[] {
+  const next = watchAt(world, follower);
+  const putAndWait = (): Pending<unknown> => (world.write(leader, put('a')), next());
+  return [1, 2, 3].map(() => delaysOf(world, putAndWait));
+}
+
+describe('a follower with watchers learns from the votes', () => {
+  test.each([
+    [3, 1],
+    [5, 2],
+  ])('of %i replicas, its event comes %i delays after the put', (replicas, delays) => {
+    expect(eventDelays(start(replicas))).toEqual([delays, delays, delays]);
+  });
+
+  test('so does one where a lock waits', () => {
+    const { follower, leader, world } = start();
+    world.host(follower).awaitLock('a', 'waiter', () => undefined);
+    world.runMs(100);
+    world.write(leader, put('a'));
+    world.runMs(1.5 * DELAY_MS);
+    expect([leader, follower].map((id) => world.host(id).store.revision)).toEqual([0, 1]);
+  });
+
+  test('but not below level 7, whose leaders would not understand its wish', () => {
+    expect(eventDelays(start(3, 0, '0.6.0'))).toEqual([3, 3, 3]);
+  });
+
+  test.each(['leaseReads', 'a lease of its own'])('not if the leader reads by %s', (kind) => {
+    const cluster = start(3, kind === 'leaseReads' ? 300 : 0);
+    const { leader, world } = cluster;
+    if (kind !== 'leaseReads')
+      world.changeMembers((id) => (id === leader ? { readLeaseMs: 1_000 } : {}));
+    expect(eventDelays(cluster)).toEqual([3, 3, 3]);
+    world.write(leader, put('a'));
+    world.runMs(DELAY_MS);
+    expect(world.read(leader, { consistency: 'lease' }).answers).toHaveLength(1);
+  });
+
+  test.each([3, 5])('each of %i replicas then reads the revision of its event', (replicas) => {
+    const { follower, ids, leader, world } = start(replicas);
+    const next = watchAt(world, follower);
+    world.network.cut(world.followers.map((id) => [id, leader]));
+    world.write(leader, put('a'));
+    world.answered(next());
+    expect(world.host(leader).store.revision).toBe(0);
+    world.network.cut([]);
+    const reads = world.answered(...ids.map((id) => world.read(id)));
+    expect(reads).toMatchObject(ids.map(() => ({ type: 'granted', revision: 1 })));
+  });
+
+  /** What a watcher adds to the mean read at each replica, beside a writer that never pauses. */
+  function readLosses(replicas: number, near: number): number[] {
+    const means = (isWatched: boolean): number[] => {
+      const { ids, leader, world } = start(replicas);
+      world.network.lengthen([leader, ...world.followers.slice(0, near)], 1);
+      world.runMs(MEASURING_MS);
+      if (isWatched) watchAt(world, world.followers.at(-1) ?? 0);
+      const write = (): void => world.host(leader).write(put('a'), { deadlineMs: 2_000 }, write);
+      write();
+      return ids.map((id) => {
+        let sumMs = 0;
+        for (let count = 0; count < READS; count += 1) {
+          world.runMs(1 + ((7 * count) % (2 * DELAY_MS)));
+          const startMs = world.time.nowMs();
+          world.answered(world.read(id));
+          // The first read subscribes its replica.
+          if (count > 0) sumMs += world.time.nowMs() - startMs;
+        }
+        return sumMs / (READS - 1) / DELAY_MS;
+      });
     };
-    expect([1, 2, 3, 4].map(() => delaysOf(world, nextEvent))).toEqual([3, 3, 3, 3]);
-  },
-);
+    const without = means(false);
+    return means(true).map((mean, at) => mean - (without[at] ?? 0));
+  }
+
+  test.each([
+    [3, 1],
+    [5, 0],
+    [5, 1],
+  ])('of %i replicas, %i near the leader, no read loses a third of a delay', (replicas, near) => {
+    expect(Math.max(...readLosses(replicas, near))).toBeLessThan(0.3);
+  });
+});
 
 test('a follower subscribes to announcements only while something waits there', () => {
   const { follower, other, world } = start();
-  const subscribers = (): number[] => {
+  const subscriptions = (): unknown[] => {
     world.runMs(5_000);
-    return [follower, other].filter((id) => world.host(id).replica?.announcements.isSubscribed);
+    return [follower, other].map((id) => world.host(id).replica?.announcements.subscription);
   };
   const watched = { type: 'key', key: 'a' } as const;
   const watch = world.host(follower).watch({ watched, after: 0, withBefore: false });
   watch.pull(() => undefined);
   const stopWaiting = world.host(other).awaitLock('a', 'waiter', () => undefined);
-  expect(subscribers()).toEqual([follower, other]);
+  const both = { subscribed: true, watched: true };
+  expect(subscriptions()).toEqual([both, both]);
   watch.close();
   stopWaiting();
-  expect(subscribers()).toEqual([]);
+  expect(subscriptions()).toEqual([{}, {}]);
 });
 
 test('a local read needs no heartbeat for a slot that was announced only to others', () => {

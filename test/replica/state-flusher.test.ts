@@ -8,7 +8,7 @@ import { Applier } from '../../src/replica/applier.ts';
 import { StateFlusher } from '../../src/replica/state-flusher.ts';
 import { LoopBench } from './loop-bench.ts';
 
-const LIMITS = { flushBytes: 1_000, flushMs: 100 };
+const LIMITS = { flushBytes: 1_000, flushMs: 100, quietFlushMs: 0 };
 const BALLOT = { round: 1, leader: 1 };
 const CHOSEN = {
   epoch: 1,
@@ -40,7 +40,7 @@ class Bench extends LoopBench {
   endFlush: (error?: Error) => void = () => undefined;
   readonly flusher: StateFlusher;
 
-  constructor() {
+  constructor(quietFlushMs = 0) {
     super();
     const applier = new Applier({
       firstLevel: 1,
@@ -77,7 +77,13 @@ class Bench extends LoopBench {
     });
     const clock = { nowMs: (): number => this.nowMs };
     const { loop, store } = this;
-    this.flusher = new StateFlusher({ loop, store, applier, limits: LIMITS, clock });
+    this.flusher = new StateFlusher({
+      loop,
+      store,
+      applier,
+      limits: { ...LIMITS, quietFlushMs },
+      clock,
+    });
   }
 
   /** Slot 1 is applied, but its record is not durable yet. */
@@ -157,6 +163,39 @@ test('once the writes have stopped, the factor no longer delays the flush', () =
   Object.assign(bench.store, { flushFactor: 10, durablyApplied: 1, appliedUpTo: 2 });
   bench.flusher.run();
   bench.nowMs = 100;
+  bench.flusher.run();
+  expect(bench.flushes).toBe(1);
+});
+
+function quietBench(): Bench {
+  const bench = new Bench(5_000);
+  Object.assign(bench.store, { durablyApplied: 1, appliedUpTo: 2 });
+  bench.nowMs = 60_000;
+  bench.flusher.run();
+  return bench;
+}
+
+test('a few slots wait until the oldest is five seconds old', () => {
+  const bench = quietBench();
+  const flushesAt = (afterMs: number): number => {
+    bench.nowMs = 60_000 + afterMs;
+    bench.store.appliedUpTo += 1;
+    bench.flusher.run();
+    if (bench.store.flushing) bench.endFlush();
+    return bench.flushes;
+  };
+  expect([250, 4_999, 5_000, 6_000, 10_999, 11_000].map(flushesAt)).toEqual([0, 0, 1, 1, 1, 2]);
+});
+
+test.each<[string, (bench: Bench) => unknown]>([
+  ['enough bytes', ({ store }) => (store.pendingBytes = 1_000)],
+  ['many slots', ({ store }) => (store.appliedUpTo = 65)],
+  ['background work', ({ store }) => (store.hasPendingWork = true)],
+  ['a backup', ({ flusher }) => flusher.expedite(2)],
+])('%s end that wait', (_, cause) => {
+  const bench = quietBench();
+  expect(bench.flushes).toBe(0);
+  cause(bench);
   bench.flusher.run();
   expect(bench.flushes).toBe(1);
 });

@@ -82,6 +82,7 @@ export const MESSAGE = z.discriminatedUnion('type', [
     responseMemory: CAPACITY_LEVEL.exactOptional(),
     slowDiskMs: POSITIVE.exactOptional(),
     subscribed: z.literal(true).exactOptional(),
+    watched: z.literal(true).exactOptional(),
     roundTripMs: COUNT.exactOptional(),
     holdsLease: z.literal(true).exactOptional(),
     known: listOf(KNOWN_LOG, MAX_MEMBERS),

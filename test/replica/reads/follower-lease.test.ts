@@ -23,7 +23,7 @@ test('every replica reports who holds a lease, and holders stay subscribed', () 
   world.replica(other).crash();
   world.runMs(3_000);
   expect(holders()).toBe(2);
-  expect(world.host(follower).replica?.announcements.isSubscribed).toBe(true);
+  expect(world.host(follower).replica?.announcements.subscription).toEqual({ subscribed: true });
 });
 
 test('a read of any key waits for an open slot, and is still a lease read', () => {

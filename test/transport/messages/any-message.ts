@@ -151,6 +151,7 @@ export const other = variants<
     responseMemory: optional(capacity),
     slowDiskMs: optional(positive),
     subscribed: present,
+    watched: present,
     roundTripMs: optional(count),
     holdsLease: present,
     known: few(fields({ id, incarnation: hex128, sequence: count })),

@@ -50,6 +50,7 @@ export function drawLimits(random: Random, pace: number): ReplicaLimits {
     distantMs: UNBOUNDED,
     flushBytes: random.pick([1, 500, 1024 * 1024]),
     flushMs: random.pick([10, 100, 1_000]) * pace,
+    quietFlushMs: 0,
     applyCommands: random.pick([1, 256]),
     changedKeys: random.pick([2, 100_000]),
     catchUpBytes: random.pick([1, 500, 1024 * 1024]),

@@ -90,6 +90,7 @@ function drawSettings(random: Random, drawn: ReplicaLimits, asked: Partial<Plan>
   const { openBytes, openSlots } = real.core;
   const leaseGrantMs = has(asked, 'leaderLease') ? drawn.core.leaseGrantMs : 0;
   const shortLog = { ...real.logMargins, slots: random.pick([1, 3, 10]), chainBytes: 0 };
+  const flushMs = random.pick([10, 100, 1_000, 1_000, 30_000]);
   return {
     ...real,
     core: { ...drawn.core, openBytes, openSlots, leaseGrantMs },
@@ -98,7 +99,8 @@ function drawSettings(random: Random, drawn: ReplicaLimits, asked: Partial<Plan>
     slotBytes: drawn.slotBytes,
     maxTimeoutFactor: drawn.maxTimeoutFactor,
     noLeaderMs: Math.max(real.noLeaderMs, 2 * drawn.core.leaderTimeoutTicks * drawn.tickMs),
-    flushMs: random.pick([10, 100, 1_000, 1_000, 30_000]),
+    flushMs,
+    quietFlushMs: flushMs <= real.flushMs ? real.quietFlushMs : 0,
     distantMs: has(asked, 'followerQuorums') ? 0 : UNBOUNDED,
     logMargins: has(asked, 'snapshots') ? shortLog : real.logMargins,
     snapshots: { ...real.snapshots, chunkBytes: random.pick([1_000, real.snapshots.chunkBytes]) },
