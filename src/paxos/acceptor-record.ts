@@ -4,7 +4,8 @@
  * memory, and request the write to disk.
  *
  * `promised` never decreases, and is at least the ballot of every accepted proposal (I4, I5). So
- * accepting a proposal raises `promised` in the same atomic write.
+ * accepting a proposal raises `promised` first. The driver stores records in order, and so a crash
+ * never leaves the proposal without that promise.
  */
 import { assert, assertAgreed } from './assert.ts';
 import { type Ballot, isHigher, isSame } from './ballot.ts';

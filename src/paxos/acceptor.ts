@@ -15,9 +15,10 @@ import { assert } from './assert.ts';
 import type { Ballot, ReplicaId } from './ballot.ts';
 import { commandBytes, type Proposal, type Slot } from './command.ts';
 import type { CoreState } from './core-state.ts';
-import { hearCandidate, hearLeader, yieldTo } from './leadership/election.ts';
+import { hearCandidate, hearLeader } from './leadership/election.ts';
 import { learnAnnounced } from './learner.ts';
 import type { Accept, Accepted, Prepare, PromiseMessage } from './messages.ts';
+import { yieldTo } from './preemption.ts';
 import { sendAfter, type StepContext } from './step-context.ts';
 
 /** Phase 1b: promises to accept no lower ballot, and reports the votes cast so far. */

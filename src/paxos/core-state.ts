@@ -68,7 +68,7 @@ export interface LearnerState {
   chosenUpTo: Slot;
   /** The state machine has executed all slots up to this one. */
   appliedUpTo: Slot;
-  /** The highest `chosenUpTo` that a leader has announced, and the ballot of that leader. */
+  /** The last slot that a leader says it has delivered, and the ballot of that leader. */
   announced: { readonly ballot: Ballot; readonly upTo: Slot };
 }
 

@@ -74,7 +74,7 @@ export interface PromiseMessage {
   readonly type: 'promise';
   readonly epoch: Epoch;
   readonly ballot: Ballot;
-  /** This acceptor knows all slots up to this one to be chosen, and can send them. */
+  /** This acceptor has delivered all slots up to this one. They are chosen, and it can send them. */
   readonly chosenUpTo: Slot;
   readonly part: number;
   readonly parts: number;
@@ -217,7 +217,7 @@ export interface ReadIndexed {
   readonly nonce: number;
   readonly readIndex?: Slot;
   /**
-   * The leader's highest chosen slot, sent only if it is below `readIndex`. The leader has durably
+   * The leader's last delivered slot, sent only if it is below `readIndex`. The leader has durably
    * accepted the slots in between.
    */
   readonly chosenUpTo?: Slot;

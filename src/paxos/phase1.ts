@@ -98,7 +98,8 @@ export function leadIfReady(context: StepContext): void {
   if (role.name !== 'candidate' || core.ended !== undefined) return;
   const complete = [...role.reports].filter(([, report]) => isComplete(report));
   if (!isPhase1Quorum(core.membership, new Set(complete.map(([id]) => id)))) return;
-  // Promises leave out the slots that their senders know to be chosen, so those are fetched.
+  // Promises leave out the slots that their senders know to be chosen. Without fetching those, the
+  // new leader would take them for gaps, and propose a `NOOP` where a command is chosen.
   const horizon = Math.max(...complete.map(([, report]) => report.chosenUpTo));
   if (learner.chosenUpTo < horizon) {
     fetchIfBehind(context, 0);

@@ -11,10 +11,11 @@ import { isAtLeast, type ReplicaId } from '../ballot.ts';
 import { commandBytes, isSameCommand, type Proposal, type Slot } from '../command.ts';
 import type { CoreState } from '../core-state.ts';
 import type { Input } from '../effects.ts';
-import { isRoundTooHigh, stepDown, yieldTo } from '../leadership/election.ts';
+import { isRoundTooHigh, stepDown } from '../leadership/election.ts';
 import { roleCause } from '../leadership/role-causes.ts';
 import { leaderTimeoutTicksOf } from '../leadership/timeouts.ts';
 import { deliverAnnounced, deliverNext } from '../learner.ts';
+import { yieldTo } from '../preemption.ts';
 import { peersOf, type StepContext } from '../step-context.ts';
 import type { CatchUpState, Fetching } from './state.ts';
 

@@ -2,10 +2,9 @@
  * Which leader a replica follows, when it may campaign, and how it steps down (PMS 2.4).
  *
  * The timers only serve progress: Paxos is safe with any number of leaders. But safety needs
- * `yieldTo`. A leader votes for its own proposals without asking `mayAccept`, so it must stop
- * proposing when its own acceptor promises a higher ballot (P1a).
+ * `stepDown`, with which a leader gives way to a higher ballot (P1a, preemption.ts).
  */
-import { type Ballot, isAtLeast, isHigher, isSame, type ReplicaId } from '../ballot.ts';
+import { type Ballot, isAtLeast, isSame, type ReplicaId } from '../ballot.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';
 import { votersOf } from '../membership.ts';
 import type { Heartbeat } from '../messages.ts';
@@ -92,14 +91,6 @@ export function isSticky(core: CoreState, candidate: ReplicaId, succeeds?: Ballo
   if (candidate === election.heard.leader) return false;
   if (succeeds !== undefined && isSame(succeeds, election.heard)) return false;
   return election.ticksSinceLeader < limits.leaderTimeoutTicks + graceTicksOf(core);
-}
-
-/** Steps down if this replica leads or campaigns in a lower ballot. P1a depends on this. */
-export function yieldTo(context: StepContext, ballot: Ballot): void {
-  const { role } = context.core;
-  if (role.name !== 'leader' && role.name !== 'candidate') return;
-  if (isHigher(ballot, role.ballot))
-    stepDown(context, roleCause('overtaken', { ballot: `${ballot.round}.${ballot.leader}` }));
 }
 
 /**

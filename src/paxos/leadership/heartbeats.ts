@@ -19,9 +19,10 @@ import {
 } from '../member-leases/holding.ts';
 import type { Announce, Heard, Heartbeat } from '../messages.ts';
 import { answerNonce, freshnessFor, nextBeat, noteFreshness } from '../reads/freshness.ts';
+import { yieldTo } from '../preemption.ts';
 import { peersOf, sendNow, type StepContext } from '../step-context.ts';
 import { clusterTimeMs, noteStamp } from './cluster-time.ts';
-import { hearFollower, hearHeartbeat, isRoundTooHigh, yieldTo } from './election.ts';
+import { hearFollower, hearHeartbeat, isRoundTooHigh } from './election.ts';
 
 /** Tells all peers that this leader is alive and which slots are chosen. */
 export function sendHeartbeats(context: StepContext, role: Leader): void {

@@ -23,7 +23,7 @@ import { type Ballot, isHigher, isSame, type ReplicaId } from '../ballot.ts';
 import { CONFIRMING_READS, levelOf } from '../cluster-level.ts';
 import type { Slot } from '../command.ts';
 import type { CoreState, Leader } from '../core-state.ts';
-import { hearFollower, hearLeader, isRoundTooHigh, yieldTo } from '../leadership/election.ts';
+import { hearFollower, hearLeader, isRoundTooHigh } from '../leadership/election.ts';
 import { retransmitTicksOf } from '../leadership/timeouts.ts';
 import { learnAnnounced } from '../learner.ts';
 import { mayVote } from '../lost-votes/suspect.ts';
@@ -32,6 +32,7 @@ import type { ConfirmLeader, LeaderConfirmed, ReadIndex, ReadIndexed } from '../
 import { hasOpenStop } from '../reconfiguration/stop-rules.ts';
 import { isQuorumWith } from '../shared-votes/sharing.ts';
 import { countSharedVote } from '../shared-votes/tally.ts';
+import { yieldTo } from '../preemption.ts';
 import { peersOf, sendAfter, sendNow, type StepContext } from '../step-context.ts';
 import { mayServeReads, readBound } from './read-bound.ts';
 import type { ReadRound, ReadWaiter } from './state.ts';
