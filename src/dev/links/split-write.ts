@@ -1,6 +1,7 @@
 /** Writes a message byte by byte, to test that the receiver handles a split at any offset. */
 import { Buffer } from 'node:buffer';
 import type { ClientRequest, OutgoingMessage } from 'node:http';
+import { keepChunksApart } from '../../runtime/http-chunks.ts';
 
 /** Only this many leading bytes of a message are sent one by one, because doing so is slow. */
 const MAX_SPLIT_BYTES = 1_024;
@@ -33,6 +34,7 @@ export function endSplit(out: OutgoingMessage, bytes: Buffer): void {
 
 function writeSlowly(out: ClientRequest, bytes: Buffer): boolean {
   let takesMore = true;
+  keepChunksApart(out);
   for (const piece of piecesOf(bytes)) takesMore = out.write(piece);
   return takesMore;
 }

@@ -4,6 +4,7 @@
  */
 import { Buffer } from 'node:buffer';
 import type { ClientRequest, IncomingMessage } from 'node:http';
+import { keepChunksApart } from '../../runtime/http-chunks.ts';
 import { HEARTBEATS_PATH } from '../../transport/routes.ts';
 import { DelayQueue, QueueSpace } from './delay-queue.ts';
 import { LineCutter, senderOf } from './frame-lines.ts';
@@ -189,6 +190,8 @@ export class StreamRelay implements Relay, Outlet {
     const [first] = batch;
     if (this.#upstream === undefined || first === undefined) return;
     this.#lastWriteMs = performance.now();
+    // A split message goes straight to the socket, and would overtake a write that Node holds back.
+    keepChunksApart(this.#upstream);
     const takesMore = this.#upstream.write(batch.length === 1 ? first : Buffer.concat(batch));
     if (!takesMore) this.#options.request.pause();
   }

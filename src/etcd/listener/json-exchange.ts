@@ -1,6 +1,7 @@
 /** A JSON call, as in etcd's gateway: a POST that returns one object, or one object per line. */
 import { STATUS_CODES } from 'node:http';
 import type { Steps } from '../../api/turns.ts';
+import { keepChunksApart } from '../../runtime/http-chunks.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { fromJson } from '../protocol/json-reader.ts';
 import { toJson } from '../protocol/json.ts';
@@ -70,6 +71,7 @@ export class JsonExchange extends Exchange {
   protected override writePiece(piece: Uint8Array | string, done: () => void): void {
     this.#beginStream(200);
     this.callerLoad.sentBytes += piece.length;
+    keepChunksApart(this.#response);
     this.#response.write(piece, done);
   }
 

@@ -50,6 +50,7 @@ export class FakeReplica {
     return response.flushHeaders();
   };
   readonly #server: Server;
+  #wire = '';
 
   private constructor() {
     this.#server = createServer({ requestTimeout: 0 }, (incoming, response) => {
@@ -68,6 +69,9 @@ export class FakeReplica {
       response.on('close', () => {
         one.isClosed = true;
       });
+    });
+    this.#server.on('connection', (socket) => {
+      socket.on('data', (bytes: Buffer) => (this.#wire += bytes.toString('latin1')));
     });
   }
 
@@ -95,6 +99,12 @@ export class FakeReplica {
   /** The lines of all requests, without empty ones. */
   get lines(): readonly string[] {
     return this.got.flatMap(({ pieces }) => linesOf(pieces));
+  }
+
+  /** The HTTP chunks of the only request. In `pieces`, Node 26 joins those that arrive together. */
+  get chunks(): readonly string[] {
+    const body = this.#wire.slice(this.#wire.indexOf('\r\n\r\n') + 4);
+    return body.split('\r\n').filter((_, at) => at % 2 === 1);
   }
 
   gotOf(at: number): Got {

@@ -147,8 +147,7 @@ it('splits a message between all its bytes', async () => {
   const { links, replica, peer, numbers } = await speak({ byteByByte: true });
   say(peer, 2);
   await soon(() => numbers().length === 2);
-  const { pieces } = replica.gotOf(0);
-  expect(new Set(pieces.slice(1).map((piece) => piece.length))).toEqual(new Set([1]));
+  expect(new Set(replica.chunks.slice(1).map((chunk) => chunk.length))).toEqual(new Set([1]));
 
   const long = frame(1, 2, 'accept', '7'.repeat(10_000));
   peer.say(long);
@@ -164,7 +163,16 @@ it('splits the first message of a stream, too', async () => {
   await FakePeer.linked(port, 1, 2);
   const hello = `${frame(1, 2, 'hello')}\n`;
   await soon(() => replica.gotOf(0).pieces.join('') === hello);
-  expect(replica.gotOf(0).pieces).toHaveLength(hello.length);
+  expect(replica.chunks).toEqual(hello.split(''));
+});
+
+it('a split message does not overtake a whole one', async () => {
+  const { links, numbers } = await speak({});
+  links.inject(1, 2, Buffer.from(frame(1, 2, 'accept', '1')));
+  links.setRules(1, 2, { byteByByte: true });
+  links.inject(1, 2, Buffer.from(frame(1, 2, 'accept', '2')));
+  await soon(() => numbers().length === 2);
+  expect(numbers()).toEqual([1, 2]);
 });
 
 it('loses delayed messages that are due while the link is cut', async () => {
