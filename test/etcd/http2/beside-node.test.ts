@@ -35,13 +35,8 @@ server.on('stream', (stream, headers) => {
 server.listen(0, '127.0.0.1', () => console.log(server.address().port));
 process.stdin.resume().on('end', () => process.exit());`;
 
-/** Newer versions of Node's nghttp2 end the connection at a malformed request, and ignore PRIORITY. */
-const NGHTTP2_MINOR = Number(process.versions['nghttp2']?.split('.')[1]);
-const ENDS_CONNECTION = NGHTTP2_MINOR >= 67;
-const IGNORES_PRIORITY = NGHTTP2_MINOR >= 65;
-
-/** The cases in which Node does something else. */
-const IN_NODE: Readonly<Record<string, string>> = {
+/** The cases in which Node does something else. A list has what its versions do. */
+const IN_NODE: Readonly<Record<string, string | readonly string[]>> = {
   'a URL as :authority': '1 protocol',
   // It ignores these requests, fields and limits.
   'a stream below an earlier one': '3 ok',
@@ -52,8 +47,10 @@ const IN_NODE: Readonly<Record<string, string>> = {
   // Here RFC 9113 names the other kind of error (6.9, 6.9.2).
   'an empty update of a stream': 'goAway',
   'an overflow of a stream': 'goAway',
-  'a setting that overflows a window': ENDS_CONNECTION ? 'goAway' : '1 flowControl',
-  ...(IGNORES_PRIORITY ? { 'PRIORITY without a stream': '' } : {}),
+  'a setting that overflows a window': ['goAway', '1 flowControl'],
+  // Newer versions end the connection here, and ignore PRIORITY.
+  'a body that is too long': ['1 protocol, 3 ok', 'goAway'],
+  'PRIORITY without a stream': ['goAway', ''],
 };
 
 /** Each takes a turn of Node's event loop, and it needs two to answer a request. */
@@ -65,11 +62,15 @@ const CONTROL = /[\0-\b\v-\x1f\x7f]/;
 
 let child: ReturnType<typeof spawn> | undefined;
 let port = 0;
+/** Whether this Node ends the connection at a malformed request. Versions differ, in no order. */
+let endsConnection = false;
 
 beforeAll(async () => {
   const started = spawn(process.execPath, ['-e', SERVER], { stdio: ['pipe', 'pipe', 'inherit'] });
   child = started;
   port = Number(await once(started.stdout, 'data'));
+  const malformed = await askNode(CASES['no method']?.frames ?? []);
+  endsConnection = outcomeOf(malformed).startsWith('goAway');
 });
 
 afterAll(() => void child?.kill());
@@ -158,7 +159,7 @@ function differenceOf(ours: readonly Frame[], theirs: readonly Frame[]): string 
   const isOdd = (id: number): boolean =>
     linesOf(id).some((line) => line.startsWith(':') && !SOUND.has(line)) ||
     !linesOf(id).includes(':authority=localhost');
-  const isEnded = ENDS_CONNECTION && their === 'goAway protocol';
+  const isEnded = endsConnection && their === 'goAway protocol';
   return (isEnded ? [...ourBodies.keys()].some(isOdd) : more.length > 0 && more.every(isOdd))
     ? 'Node checks the form of pseudo-headers, and needs :authority'
     : undefined;
@@ -166,9 +167,10 @@ function differenceOf(ours: readonly Frame[], theirs: readonly Frame[]): string 
 
 test.each(Object.entries(CASES))('%s', async (name, { frames, outcome }) => {
   const theirs = await askNode(frames);
-  const expected = IN_NODE[name] ?? withoutCode(outcome);
-  const isEnded = ENDS_CONNECTION && expected.startsWith('1 protocol');
-  expect(withoutCode(outcomeOf(theirs))).toBe(isEnded ? 'goAway' : expected);
+  const expected = [IN_NODE[name] ?? withoutCode(outcome)]
+    .flat()
+    .map((one) => (endsConnection && one.startsWith('1 protocol') ? 'goAway' : one));
+  expect(expected).toContain(withoutCode(outcomeOf(theirs)));
   const ours = bodiesOf(askOurs(frames));
   for (const [id, body] of bodiesOf(theirs)) expect(ours.get(id) ?? body).toBe(body);
 });
