@@ -17,6 +17,7 @@ import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { leaderOf } from '../paxos/core-state.ts';
 import type { Membership } from '../paxos/membership.ts';
+import { lineageFor } from '../storage/state/lineage.ts';
 import {
   type BootstrapMessage,
   isBootstrap,
@@ -436,7 +437,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
         : known;
     }
     const lineage = this.#lifecycle.offeredLineage;
-    return { ...NO_KNOWN_WRITES, history: lineage && { lineage, hasMajority: false } };
+    const history = lineage && { lineage: lineageFor(lineage, 0), hasMajority: false };
+    return { ...NO_KNOWN_WRITES, history };
   }
 
   onLink(): void {

@@ -6,13 +6,15 @@ import type { InitialMember } from './bootstrap.ts';
 
 /**
  * Warns if the configured members differ from the stored ones, but only after a long time without a
- * leader, because a difference is normal after any membership change.
+ * leader, because a difference is normal after any membership change. If a fork or a removal explains
+ * the missing leader, the advice to recover at new addresses would be wrong.
  */
 export function ignoredMembersWarning(
   configured: readonly InitialMember[],
   replica: Replica | undefined,
 ): Notice | undefined {
   if (replica?.isLongLeaderless !== true || leaderOf(replica.core) !== undefined) return undefined;
+  if (replica.forks.rivals.length > 0 || !replica.core.isNamed) return undefined;
   const { members } = replica.core.membership;
   const stored = addressesOf(members);
   if (stored === addressesOf(configured)) return undefined;

@@ -41,6 +41,9 @@ export type Comparison =
 const SAME: Comparison = { type: 'same' };
 const UNKNOWN: Comparison = { type: 'unknown' };
 
+/** Stands for the slots before cluster level 6, so that a hash of any of them is a contradiction. */
+const UNHASHED: ChainedHash = { slot: 1, hash: 0 };
+
 const WORDS = new Int32Array(2);
 const LINK = Buffer.alloc(25);
 
@@ -76,7 +79,21 @@ function originOf(command: Command): string {
 /** The part of a lineage that a peer needs for a comparison, if it has chosen at least `upTo`. */
 export function lineageFor({ hash, runs, slot }: Lineage, upTo: Slot): Lineage {
   const first = runs.findLastIndex((run) => run.slot <= upTo);
-  return { slot, hash, runs: runs.slice(Math.max(0, first)) };
+  return { slot, hash, runs: first < 0 ? sinceFirstSlot(runs) : runs.slice(first) };
+}
+
+/** Extends the runs of a whole lineage back to slot 1, unless it may have forgotten some. */
+function sinceFirstSlot(runs: Lineage['runs']): Lineage['runs'] {
+  const beginsLater = runs.length < MAX_RUNS && (runs[0]?.slot ?? 0) > UNHASHED.slot;
+  return beginsLater ? [UNHASHED, ...runs] : runs;
+}
+
+/** Only a stored lineage is known to be whole. One from a message may be cut. */
+function runWith(lineage: Lineage, slot: Slot): ChainedHash | undefined {
+  const { runs } = lineage;
+  const run = runs.findLast((one) => one.slot <= slot);
+  if (run !== undefined || !('origin' in lineage)) return run;
+  return sinceFirstSlot(runs).findLast((one) => one.slot <= slot);
 }
 
 /** Whether `lineageFor` has left out the run of this slot, which the whole lineage may still have. */
@@ -98,8 +115,8 @@ export function areOtherRuns(one: number | undefined, other: number | undefined)
 export function compareLineages(a: Lineage | undefined, b: Lineage | undefined): Comparison {
   if (a === undefined || b === undefined) return UNKNOWN;
   const slot = Math.min(a.slot, b.slot);
-  const one = a.runs.findLast((run) => run.slot <= slot);
-  const other = b.runs.findLast((run) => run.slot <= slot);
+  const one = runWith(a, slot);
+  const other = runWith(b, slot);
   if (one === undefined || other === undefined) return UNKNOWN;
   if (one.hash !== other.hash) return { type: 'forked', slot: Math.max(one.slot, other.slot) };
   return a.slot === b.slot && a.hash !== b.hash ? { type: 'forked', slot } : SAME;

@@ -74,3 +74,13 @@ test.each([[[]], [[1]], [[0, 1]], [[2, 1, 1, 1]], [[1, -1]], [['1', 1]], [{}]])(
   'the lineage %j is refused',
   (value) => expect(() => parseLineage(value)).toThrow(Malformed),
 );
+
+test('histories that reached level 6 at different slots differ', () => {
+  const early = lineageAfter(undefined, 10, noop(1));
+  const late = lineageAfter(lineageAfter(undefined, 20, noop(2)), 21, noop(3));
+  const sent = (upTo: number) =>
+    parseLineage(JSON.parse(`{"to":1${lineageField(lineageFor(late, upTo))}}`).lineage);
+  expect(compareLineages(early, sent(early.slot))).toEqual({ type: 'forked', slot: 10 });
+  // A lineage that was cut for a later slot proves nothing.
+  expect(compareLineages(early, sent(20)).type).toBe('unknown');
+});

@@ -84,8 +84,8 @@ export const FORKS: readonly Mutant[] = [
     mutations: [
       {
         file: 'host/host.ts',
-        find: 'history: lineage && { lineage, hasMajority: false }',
-        replace: 'history: undefined',
+        find: 'return { ...NO_KNOWN_WRITES, history };',
+        replace: 'return { ...NO_KNOWN_WRITES, history: undefined };',
       },
     ],
     hints: [1],
