@@ -55,8 +55,8 @@ export function readSurvivingFiles(root: string): SurvivingFiles {
     }
   };
   const identity = read('identity.json', parseIdentity);
-  if (identity === undefined)
-    problems.push('identity.json cannot be used, so the identity is read from the state');
+  if (identity === undefined && !damaged.has('identity.json'))
+    problems.push('identity.json is missing');
   const genesis = read('genesis.json', parseGenesis);
   const suspicion = read('suspect.json', parseSuspicion);
   const number = read('state.json', parseStateNumber);

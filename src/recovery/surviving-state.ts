@@ -116,7 +116,7 @@ export async function checkSurvivingState(
     });
   });
   if (error !== undefined) {
-    problems.push(`its state cannot be used: ${error.message}`);
+    problems.push(`its state fails its check: ${error.message}`);
     return undefined;
   }
   // Reopen the state lazily, so that only the one selected for recovery has its key index in

@@ -224,7 +224,9 @@ describe('a state', () => {
         await withDirectory(root, 1, ({ state }) => write(state, [{ key: currentKey('key 1') }]));
       const { best, evidence, survivors } = await readAll([root]);
       expect([best, survivors[0]?.directory.summary?.appliedUpTo]).toEqual([undefined, 2]);
-      expect(survivors[0]?.problems).toEqual([expect.stringContaining('its state cannot be used')]);
+      expect(survivors[0]?.problems).toEqual([
+        expect.stringContaining('its state fails its check'),
+      ]);
       const verdicts = [...judge(evidence)];
       expect(verdicts.map(({ reason }) => reason)).toEqual(['known', 'known', 'known', 'mayBe']);
     },

@@ -4,6 +4,7 @@ import type { Slot } from '../../paxos/command.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Held } from '../../recovery/evidence.ts';
 import type { Plan } from '../../recovery/plan.ts';
+import type { SurvivingDirectory } from '../../recovery/surviving-directory.ts';
 import type { ReadSurvivor, SurvivorsRead } from '../../recovery/survivors.ts';
 import type { Reason, SlotVerdict, Verdict } from '../../recovery/verdicts.ts';
 
@@ -31,13 +32,7 @@ const MAX_LISTED = 100;
 
 export function survivorLines(survivor: ReadSurvivor, read: SurvivorsRead): readonly string[] {
   const { directory, epoch, id, incarnation, problems, promised, votes } = survivor;
-  const { fence, log, root, state, summary, copiedBytes } = directory;
-  const applied = state?.meta.appliedUpTo ?? summary?.appliedUpTo;
-  const reached = applied === undefined ? 'it cannot be read' : `it had reached slot ${applied}`;
-  const stateLine =
-    state === undefined
-      ? `not usable; ${reached}`
-      : `intact, applied up to slot ${applied}, revision ${state.meta.revision}`;
+  const { fence, log, root, copiedBytes } = directory;
   const { floor = 0, sequence = 0 } = log?.whole?.recovered ?? {};
   const intact = `intact up to write ${sequence}, trimmed up to slot ${floor}`;
   const logLine = log === undefined ? 'none' : log.whole === undefined ? 'damaged' : intact;
@@ -49,9 +44,9 @@ export function survivorLines(survivor: ReadSurvivor, read: SurvivorsRead): read
   return [
     `replica ${id} in ${root}`,
     `  cluster ${directory.identity.clusterId}, incarnation ${incarnation}`,
-    `  state: ${stateLine}`,
+    `  state: ${describeState(directory, read)}`,
     `  log: ${logLine}; ${chosen}; ${ballot}; ${above}`,
-    ...problems.map((problem) => `  note: ${problem}`),
+    ...[...new Set(problems)].map((problem) => `  note: ${problem}`),
     ...(survivor.mayHaveForgotten
       ? [
           '  note: it may have forgotten votes, so it counts as missing for slots that it does not have',
@@ -62,21 +57,32 @@ export function survivorLines(survivor: ReadSurvivor, read: SurvivorsRead): read
   ];
 }
 
+function describeState(directory: SurvivingDirectory, { salvage }: SurvivorsRead): string {
+  const { state, summary } = directory;
+  if (salvage?.directory === directory) {
+    const reached = salvage.state.meta.appliedUpTo;
+    return `damaged; it had reached slot ${reached}, and its intact records are used`;
+  }
+  if (state !== undefined)
+    return `intact, applied up to slot ${state.meta.appliedUpTo}, revision ${state.meta.revision}`;
+  return summary === undefined
+    ? 'missing or unreadable'
+    : `damaged; it had reached slot ${summary.appliedUpTo}, and is not used`;
+}
+
+/** Joins slots with the same verdict. One with competing commands is always listed on its own. */
 export function slotLines(plan: Plan, listsSlots: boolean): readonly string[] {
+  const isListed = ({ others }: SlotVerdict): boolean => listsSlots || others.length > 0;
   const runs: SlotVerdict[] = [];
   for (const verdict of plan.verdicts) {
     const before = runs.at(-1);
-    if (before !== undefined && !listsSlots && isAlike(before, verdict)) {
+    if (before && !isListed(before) && !isListed(verdict) && isAlike(before, verdict)) {
       runs[runs.length - 1] = { ...before, upTo: verdict.upTo };
     } else {
       runs.push(verdict);
     }
   }
-  const others = listsSlots ? [] : plan.verdicts.filter((one) => one.others.length > 0);
-  return [
-    ...runs.flatMap((run) => (listsSlots ? describeSlot(run) : [describeRun(run)])),
-    ...others.flatMap((one) => describeSlot(one)),
-  ];
+  return runs.flatMap((run) => (isListed(run) ? describeSlot(run) : [describeRun(run)]));
 }
 
 function isAlike(a: SlotVerdict, b: SlotVerdict): boolean {
@@ -130,8 +136,10 @@ function certaintyOf(leftOut: SurvivorsRead['leftOut']): string {
 }
 
 function damageLines(leftOut: readonly string[]): readonly string[] {
-  const named = leftOut.slice(0, MAX_LISTED).map((text) => `  left out: ${printable(text)}`);
-  const more = leftOut.length - named.length;
+  // Several revisions of one key have the same description.
+  const distinct = [...new Set(leftOut)];
+  const named = distinct.slice(0, MAX_LISTED).map((text) => `  left out: ${printable(text)}`);
+  const more = distinct.length - named.length;
   return more > 0 ? [...named, `  and ${more} more`] : named;
 }
 
