@@ -142,7 +142,7 @@ async function synodCluster(
   const settings = { limits: { logBytes, logChainBytes: Math.min(logBytes, 64 * MIB) } };
   const system = await startSynod({ replicas: REPLICAS, directory, settings }, delays);
   const hasReceivedSnapshot = async ({ id }: SystemReplica): Promise<boolean> =>
-    /snapshot[^"]* of replica/.test(readFileSync(system.cluster.replica(id).plan.logFile, 'utf8'));
+    readFileSync(system.cluster.replica(id).plan.logFile, 'utf8').includes('"fact":"installed"');
   return { hasReceivedSnapshot, ...system };
 }
 

@@ -12,7 +12,7 @@ import {
   transportOf,
 } from '../client/transport.ts';
 import { hasCode } from '../notices/notice.ts';
-import { reasonIn } from '../notices/older-replicas.ts';
+import { reasonIn, withAccessCommand } from '../notices/older-replicas.ts';
 import { messageOf } from '../runtime/errors.ts';
 import type { Context } from './contexts.ts';
 import type { Credentials, Opened } from './credentials.ts';
@@ -407,9 +407,7 @@ function isRefused(error: unknown): boolean {
 export function failureOf(error: SynodError, undone: string): CommandError {
   const { code, outcome, retryable, status } = error;
   const reason = reasonIn(error);
-  const detail = hasCode(reason, 'right_missing')
-    ? error.detail.replace('GET /v1/access/self', '"synod access self"')
-    : error.detail;
+  const detail = hasCode(reason, 'right_missing') ? withAccessCommand(error.detail) : error.detail;
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);

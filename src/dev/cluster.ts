@@ -96,7 +96,10 @@ export async function runCluster(
   }
   report(`${shape.replicas} ${shape.replicas === 1 ? 'replica' : 'replicas'}, data in ${folder}`);
   launcher.start();
-  if (!(await launcher.becomeReady(READY_MS))) return report('not all replicas are ready yet');
+  const isReady = await launcher.becomeReady(READY_MS);
+  // For the demo, which starts this with an IPC channel. If it has ended, nobody needs to know.
+  process.send?.({ isReady }, () => undefined);
+  if (!isReady) return report('not all replicas are ready yet');
   const hasToken = (credentials.token ?? tokenFile) !== undefined;
   const isGuarded = (await needsToken(launcher.addresses[0]?.clientUrl ?? '')) ?? hasToken;
   if (hasToken && !isGuarded) {

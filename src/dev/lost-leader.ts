@@ -4,16 +4,15 @@
  * demo ends with an error.
  */
 import { spawn } from 'node:child_process';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { KEYS } from '../client/routes/kv.ts';
+import { isObject } from '../runtime/json-object.ts';
 import type { CalledAs } from './called-as.ts';
 import { findMembers } from './faults/members.ts';
 import { untilReady } from './faults/readiness.ts';
 import { activeFaults } from './faults/status.ts';
 import { type ClusterChoice, findCluster } from './local-cluster/cluster-choice.ts';
 import { dataFolder } from './local-cluster/data-folder.ts';
-import { READY } from './local-cluster/greeting.ts';
 import { launcherCluster, type RunningCluster } from './local-cluster/running-cluster.ts';
 import { askReplica } from './processes/replica-requests.ts';
 import { clusterStatus, findLeader, isReady } from './processes/replica-status.ts';
@@ -173,7 +172,7 @@ async function showCaughtUp(id: number, url: string, keyUrl: string, revision: n
 /** Starts a cluster. Once all replicas are ready, resolves to a function that stops it. */
 function startCluster(folder: string): Promise<() => Promise<void>> {
   const launcher = spawn(process.execPath, [LAUNCHER, '--data', folder], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });
   const ended = new Promise<void>((resolve) => launcher.once('close', () => resolve()));
   const stop = async () => {
@@ -184,8 +183,10 @@ function startCluster(folder: string): Promise<() => Promise<void>> {
   return new Promise((resolve, reject) => {
     launcher.once('error', reject);
     launcher.once('close', (code) => reject(new Error(`the launcher ended with status ${code}`)));
-    createInterface({ input: launcher.stdout }).on('line', (line) => {
-      if (line.trimStart().startsWith(READY)) resolve(stop);
+    launcher.once('message', (message) => {
+      if (isObject(message) && message['isReady'] === true) return resolve(stop);
+      reject(new Error(`not all replicas became ready; their logs are in ${folder}`));
+      void stop();
     });
   });
 }

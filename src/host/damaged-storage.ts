@@ -62,7 +62,7 @@ export class DamagedStorage {
 
   /** Recovers from log or state damage; other errors are fatal. `state` is the store, if open. */
   repair(error: Error, state: State | undefined): void {
-    if (error instanceof DamagedStateError) this.replaceState(error.message);
+    if (error instanceof DamagedStateError) this.replaceState(error);
     else if (isLogDamage(error))
       this.abandonLog(notice('log_damaged', { detail: error.message }), state);
     else this.#options.onFatal(error);
@@ -88,7 +88,7 @@ export class DamagedStorage {
     if (run.replica !== undefined) return this.replicaFailed(run.replica, error);
     if (this.offeredIn !== undefined) return run.defer(() => this.#offered?.end(error));
     if (!(error instanceof DamagedStateError)) return onFatal(error);
-    run.defer(() => this.replaceState(error.message));
+    run.defer(() => this.replaceState(error));
   }
 
   /**
@@ -132,7 +132,7 @@ export class DamagedStorage {
   }
 
   /** Stops serving the state, moves it aside, and fetches a new copy from a peer. */
-  replaceState(damage: string): void {
+  replaceState(damage: DamagedStateError): void {
     const { directory, restart, run, staging } = this.#options;
     const { genesis } = directory;
     this.#report(damageReport(damage));
@@ -186,9 +186,9 @@ export class DamagedStorage {
       ...this.#options,
       store,
       membership,
-      onEnded: (reason) => {
+      onEnded: (error) => {
         run.cancelDeferred();
-        const cause = damageReport(reason).reasonCode;
+        const cause = damageReport(error).reasonCode;
         run.waitsFor = withNote(run.waitsFor, notice('state_not_offered', { cause }));
       },
     });
@@ -218,7 +218,7 @@ export interface OfferedStateOptions extends HostOptions {
   readonly snapshots: Snapshots;
   readonly run: Pick<ReplicaRun, 'watchDisk'>;
   /** Called when the state is no longer offered to peers. */
-  readonly onEnded: (reason: string) => void;
+  readonly onEnded: (error: Error) => void;
 }
 
 /**
@@ -262,11 +262,11 @@ export class OfferedState {
   }
 
   /** Stops offering the state to peers, because it cannot be read. */
-  end({ message }: Error): void {
+  end(error: Error): void {
     this.#isOffered = false;
     this.close();
     this.#options.snapshots.stop();
-    this.#options.onEnded(message);
+    this.#options.onEnded(error);
   }
 
   close(): void {

@@ -153,7 +153,7 @@ export class Lifecycle {
     this.#run.scrub = startScrub(options, storage.store, {
       watchDisk: () => this.#run.watchDisk(),
       onServable: () => this.#startReplica(genesis, storage),
-      onDamaged: ({ message }) => this.#damage.replaceState(message),
+      onDamaged: (error) => this.#damage.replaceState(error),
       onFatal: options.onFatal,
     });
   }

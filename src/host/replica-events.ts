@@ -10,6 +10,7 @@ import type { Epoch } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
 import type { RoleCause } from '../paxos/leadership/role-causes.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
+import { DamagedItemError } from '../storage/database/storage-error.ts';
 
 export type RoleEvent = Extract<ReplicaEvent, { type: 'role' }>;
 
@@ -84,7 +85,7 @@ export function electionOf(event: RoleEvent, before: RoleName): Election {
 }
 
 /** Reports damage to the state. Only `reason`, which is for the process log, may name the key. */
-export function damageReport(damage: string): Reasoned {
-  const detail = damage.replace(/ of key "(?:[^"\\]|\\.)*"/, ' of a key');
-  return { reason: damage, reasonCode: notice('state_unreadable', { detail }) };
+export function damageReport(damage: Error): Reasoned {
+  const detail = damage instanceof DamagedItemError ? damage.withoutKey : damage.message;
+  return { reason: damage.message, reasonCode: notice('state_unreadable', { detail }) };
 }

@@ -277,5 +277,11 @@ export const CATALOGUE = {
   state_not_offered: 'peers cannot fetch its state either: {cause}',
   other: '{detail}',
 
+  // Alarms about a peer.
+  other_history: 'has another history at slot {slot}; was a disk reset to an old copy?',
+  foreign_ballot: 'used the ballot of another replica',
+  ballot_too_high: 'ballot round {round} is too far ahead',
+  invalid_accept: 'sent an invalid accept: {detail}',
+
   ...ROLE_CAUSES,
 } as const;

@@ -3,7 +3,8 @@
  * from the text of a notice.
  *
  * A text comes without its code from such a version, and from whatever one might read: messages and
- * `suspect.json` below cluster level 7, the refusal of a stranger, and a recorded run.
+ * `suspect.json` below cluster level 7, the refusal of a stranger, and a recorded run. So does an
+ * alarm of the core, whose effects `synod/paxos` has released.
  */
 import type { Level } from '../paxos/cluster-level.ts';
 import { NOTICE_CODES } from '../levels/gates.ts';
@@ -67,6 +68,11 @@ const WORDING: readonly (readonly [NoticeCode, RegExp])[] = [
   ['old_secret_expired', /^(?:this|an old) secret of the token "(?<name>.+?)" has expired/],
   ['right_missing', /GET \/v1\/access\/self/],
 
+  ['other_history', /^has another history at slot (?<slot>\d+)/],
+  ['foreign_ballot', /^used the ballot of another replica$/],
+  ['ballot_too_high', /^ballot round (?<round>\d+) is too far ahead$/],
+  ['invalid_accept', /^sent an invalid accept: (?<detail>.*)/s],
+
   ['leader_heard', /^heard a leader$/],
   ['leader_silent', /^the leader is silent$/],
   ['leader_disconnected', /^the leader closed its connection$/],
@@ -118,6 +124,11 @@ export function reasonIn(from: {
   readonly reasonCode?: Notice | undefined;
 }): Notice {
   return from.reasonCode ?? noticeOfText(from.reason ?? from.detail ?? '');
+}
+
+/** The text of `right_missing` for the CLI. Every version names a route in it, not the command. */
+export function withAccessCommand(text: string): string {
+  return text.replace('GET /v1/access/self', '"synod access self"');
 }
 
 const CODE_FIELDS = new Set(['reasonCode', 'reasonCodes', 'warningCodes']);

@@ -10,7 +10,7 @@
  *   A suspect counts: it has forgotten votes, but it still holds a history.
  * - A replica without such a majority serves no clients, and gives way to a peer that has one.
  */
-import { type Notice, notice } from '../notices/notice.ts';
+import { because, type Notice, notice } from '../notices/notice.ts';
 import { isAtLeast, isSame, type ReplicaId } from '../paxos/ballot.ts';
 import { HISTORY_HASHES } from '../levels/gates.ts';
 import { type Level, levelOf } from '../paxos/cluster-level.ts';
@@ -229,8 +229,7 @@ export class Forks {
   }
 
   #raiseAlarm(from: ReplicaId, slot: Slot): void {
-    const reason = `has another history at slot ${slot}; was a disk reset to an old copy?`;
-    this.#options.observe({ type: 'alarm', from, reason });
+    this.#options.observe({ type: 'alarm', from, ...because(notice('other_history', { slot })) });
   }
 
   #giveWay(difference: Notice, slot: Slot, epoch: Epoch): void {

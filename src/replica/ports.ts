@@ -85,7 +85,7 @@ export type ReplicaEvent =
       readonly from: number;
       readonly isRemoved: boolean;
     }
-  | { readonly type: 'alarm'; readonly from: ReplicaId; readonly reason: string }
+  | ({ readonly type: 'alarm'; readonly from: ReplicaId } & Reasoned)
   | { readonly type: 'caughtUp'; readonly chosenUpTo: number }
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
   | ({ readonly type: 'refused' } & Reasoned)

@@ -11,6 +11,7 @@ import { grows, type Operation } from '../kv/operation.ts';
 import { isQuotaOperation, type Quotas } from '../kv/quotas/quota.ts';
 import { isTeamOperation } from '../kv/team-operations.ts';
 import type { Notice } from '../notices/notice.ts';
+import { noticeOfText } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { peekClusterTimeMs } from '../paxos/leadership/cluster-time.ts';
@@ -204,7 +205,8 @@ export class Replica {
         onReadRefused: (nonce) => this.#reads.refused(nonce),
         onEpochEnded: (slot, membership) => this.#onEpochEnded(slot, membership),
         onStop: (membership) => options.directory.noteLevel(levelOf(membership)),
-        onAlarm: (from, reason) => options.observe({ type: 'alarm', from, reason }),
+        onAlarm: (from, reason) =>
+          options.observe({ type: 'alarm', from, reason, reasonCode: noticeOfText(reason) }),
         onEventsEnd: () => this.#apply(),
         onTurnEnd: () => this.#onTurnEnd(),
         onWriteFailed: (error) => this.lostWrites.writeFailed(error),

@@ -10,6 +10,7 @@ import { because, notice } from '../../src/notices/notice.ts';
 import { roleCause } from '../../src/paxos/leadership/role-causes.ts';
 import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';
 import type { ReplicaEvent } from '../../src/replica/ports.ts';
+import { DamagedItemError } from '../../src/storage/database/storage-error.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 
 const ballot = { round: 3, leader: 1 };
@@ -76,8 +77,8 @@ describe('a reader', () => {
   test('is not told the key of a damaged item', () => {
     const room = new Room();
     const told = read(room.feed.open());
-    const reason = 'damaged record: the item of key "a \\"secret\\"": its checksum is wrong';
-    room.feed.observe({ type: 'damagedState', ...damageReport(reason) });
+    const damage = new DamagedItemError('a "secret"', 'its checksum is wrong');
+    room.feed.observe({ type: 'damagedState', ...damageReport(damage) });
     room.turn();
     expect(told.at(-1)).toEqual({
       type: 'damagedState',

@@ -5,6 +5,7 @@ import type { z } from 'zod';
 import type { StreamedEvent } from '../../src/host/replica-events.ts';
 import type { happeningSchema as Documented } from '../../src/http/status/events.ts';
 import { roleCause } from '../../src/paxos/leadership/role-causes.ts';
+import { because, notice } from '../../src/notices/notice.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { until } from '../support/until.ts';
 import { hastenHeartbeats } from './quick-heartbeats.ts';
@@ -107,7 +108,7 @@ test('sends only the selected kinds', async () => {
   const reading = await open(LINES, '?kinds=epoch,disk');
   http.replica.feed.observe({ type: 'epoch', epoch: 2, from: 9, isRemoved: false });
   await until(() => reading.lines.length === 1);
-  http.replica.feed.observe({ type: 'alarm', from: 2, reason: 'r' });
+  http.replica.feed.observe({ type: 'alarm', from: 2, ...because(notice('foreign_ballot')) });
   http.replica.feed.observe({ type: 'disk', level: 'low' });
   await until(() => reading.lines.length === 2);
   expect(reading.lines).toMatchObject([{ event: 'epoch' }, { event: 'disk', level: 'low' }]);
@@ -157,7 +158,12 @@ test('disconnects a client that reads too slowly', async () => {
   const reason = 'x'.repeat(50_000);
   const flood = setInterval(() => {
     for (let left = 20; left > 0; left -= 1) {
-      http.replica.feed.observe({ type: 'alarm', from: 2, reason });
+      http.replica.feed.observe({
+        type: 'alarm',
+        from: 2,
+        reason,
+        reasonCode: notice('foreign_ballot'),
+      });
     }
   }, 1);
   try {

@@ -103,7 +103,7 @@ export class ClusterReports {
 
 function withCodes(report: Report): Report {
   const events = report.events.map((one) =>
-    one.reason === undefined || one.event === 'alarm' ? one : { ...one, reasonCode: reasonIn(one) },
+    one.reason === undefined ? one : { ...one, reasonCode: reasonIn(one) },
   );
   return { ...report, events, ...(report.reasons && reasonFields(reasonsIn(report))) };
 }

@@ -91,7 +91,7 @@ function factsOf(happened: Exclude<ReplicaEvent, RoleEvent>): Facts | undefined 
     case 'snapshot':
       return { event, member: happened.from, state: happened.fact };
     case 'alarm':
-      return { event, member: happened.from, reason: happened.reason };
+      return { event, member: happened.from, ...because(happened.reasonCode) };
     case 'refused':
     case 'diverged':
     case 'suspect':

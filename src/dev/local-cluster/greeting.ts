@@ -3,9 +3,6 @@ import { shellWord } from '../../client/shell-words.ts';
 import { type CalledAs, SYNOD } from '../called-as.ts';
 import type { ReplicaAddress } from './data-folder.ts';
 
-/** Begins a line of the greeting, which a program that starts the cluster waits for. */
-export const READY = 'Ready.';
-
 export function greetingOf(
   addresses: readonly ReplicaAddress[],
   needsToken: boolean,
@@ -32,7 +29,7 @@ export function greetingOf(
   return `
 ${lines.join('\n')}
 
-  ${READY}${needsToken ? ' Requests need a token.' : ''} Try this in another terminal:
+  Ready.${needsToken ? ' Requests need a token.' : ''} Try this in another terminal:
 
     ${commands.join('\n    ')}
 

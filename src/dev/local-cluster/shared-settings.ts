@@ -73,7 +73,7 @@ export function checkSettings(
   if (tls.length > 0) {
     const command = [REPLICA_MAIN, ...argv, '--check'];
     const { status, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' });
-    if (status !== 0) throw new UsageError(stderr.trim().replaceAll(/^configuration: /gm, ''));
+    if (status !== 0) throw new UsageError(stderr.trim());
   }
   const { adminToken: token, config } = loaded;
   if (config.tls.client === undefined) return { token };

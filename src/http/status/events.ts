@@ -52,7 +52,7 @@ const EVENTS = [
   event(['snapshot'], { fact: z.string(), from: replicaId, slot }),
   event(['epoch'], { epoch, from: slot, isRemoved: z.boolean() }),
   event(['letIn'], { epoch }),
-  event(['alarm'], { from: replicaId, reason: why }),
+  event(['alarm'], { from: replicaId, reason: why, reasonCode: NOTICE }),
   event(['refused', 'diverged', 'suspect', 'notLetIn', 'damagedState'], {
     reason: why,
     reasonCode: NOTICE,

@@ -78,6 +78,18 @@ export class DamagedRecordError extends StorageError {
  */
 export class DamagedStateError extends DamagedRecordError {}
 
+/** A damaged item. Its message names the key, so only the process log may show that. */
+export class DamagedItemError extends DamagedStateError {
+  /** What clients may be told instead of the message. */
+  readonly withoutKey: string;
+
+  constructor(key: string, problem: string, revision?: number) {
+    const when = revision === undefined ? '' : ` of revision ${revision}`;
+    super(`the item of key ${JSON.stringify(key)}${when}`, problem);
+    this.withoutKey = `damaged record: the item of a key${when}: ${problem}`;
+  }
+}
+
 /** Thrown when the state belongs to another replica. Neither it nor the log is damaged. */
 export class ForeignStateError extends StorageError {
   override readonly name = 'ForeignStateError';

@@ -25,7 +25,7 @@ import type { ChangedItem, ChangesDone, ChangesQuery } from '../state/state.ts';
 import { revisionOf } from './long-items.ts';
 import { readWhole } from './whole-items.ts';
 import { inTurns } from '../state/event-loop-turns.ts';
-import { caught, DamagedStateError, StorageError } from '../database/storage-error.ts';
+import { caught, DamagedItemError, StorageError } from '../database/storage-error.ts';
 
 const LISTS = 16;
 const LIST_BYTES = 512 * 1024;
@@ -264,7 +264,6 @@ function itemOf([, value]: Entry, key: Key): Item {
   return decodeValue(value);
 }
 
-function missing({ key, revision }: Change): DamagedStateError {
-  const name = `the item of key ${JSON.stringify(key)} of revision ${revision}`;
-  return new DamagedStateError(name, 'it is missing');
+function missing({ key, revision }: Change): DamagedItemError {
+  return new DamagedItemError(key, 'it is missing', revision);
 }

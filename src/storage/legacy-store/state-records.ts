@@ -33,7 +33,7 @@ import {
   writeUint64,
 } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
-import { caught, DamagedStateError } from '../database/storage-error.ts';
+import { caught, DamagedItemError, DamagedStateError } from '../database/storage-error.ts';
 import { openRecord } from '../state/state-meta.ts';
 import { isHead } from './long-items.ts';
 
@@ -130,7 +130,7 @@ export function itemPlaceOf(recordKey: Uint8Array): ItemPlace {
   if (isWhole && crc32(bytes.subarray(0, checkAt)) === bytes.readUInt32BE(checkAt)) {
     return { key, supersededAt: readUint64(bytes, at) };
   }
-  throw new DamagedStateError(`an item of key ${JSON.stringify(key)}`, 'its key is damaged');
+  throw new DamagedItemError(key, 'its key is damaged');
 }
 
 /** Whether a record is known to be superseded as of `revision`. Does not verify its checksum. */
@@ -158,18 +158,14 @@ export function decodeValue(value: Uint8Array): Item {
  */
 export function checkItem(current: Buffer, key: Key, value: Uint8Array): void {
   checkStored(current, key, value);
-  if (isHead(value)) throw new DamagedStateError(nameOfItem(key), 'its value is missing');
+  if (isHead(value)) throw new DamagedItemError(key, 'its value is missing');
 }
 
 /** Like `checkItem`, but also accepts the header of a large item. */
 export function checkStored(current: Buffer, key: Key, stored: Uint8Array): void {
   if (!isSealed(current, asBuffer(stored))) {
-    throw new DamagedStateError(nameOfItem(key), 'its checksum is wrong');
+    throw new DamagedItemError(key, 'its checksum is wrong');
   }
-}
-
-function nameOfItem(key: Key): string {
-  return `the item of key ${JSON.stringify(key)}`;
 }
 
 /**

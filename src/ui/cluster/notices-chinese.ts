@@ -248,6 +248,12 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   state_not_offered: '其他副本也无法获取其状态数据：{cause}',
   other: '{detail}',
 
+  // Alarms about a peer.
+  other_history: '该副本在槽位 {slot} 的历史与本副本不同；是否有磁盘被回退到了旧的备份？',
+  foreign_ballot: '该副本使用了其他副本的提案编号',
+  ballot_too_high: '提案编号的轮次 {round} 超前过多',
+  invalid_accept: '该副本发送了无效的 accept 消息：{detail}',
+
   // Why a replica's role changed.
   leader_heard: '收到了领导者的消息',
   leader_silent: '领导者无响应',

@@ -3,6 +3,7 @@ import { KEPT_EVENTS, PastEvents } from '../../../src/api/reports/past-events.ts
 import type { RoleEvent } from '../../../src/host/replica-events.ts';
 import { damageReport } from '../../../src/host/replica-events.ts';
 import { roleCause } from '../../../src/paxos/leadership/role-causes.ts';
+import { DamagedItemError } from '../../../src/storage/database/storage-error.ts';
 
 function role(name: RoleEvent['role'], round: number, leader?: number): RoleEvent {
   return {
@@ -47,8 +48,11 @@ test('campaigns that fail again and again are one event', () => {
 test('keeps only the latest events, and never the name of a key', () => {
   const events = new PastEvents(() => 0);
   for (let epoch = 1; epoch <= KEPT_EVENTS; epoch += 1) events.observe({ type: 'letIn', epoch });
-  events.observe({ type: 'damagedState', ...damageReport('the value of key "secret" is damaged') });
+  const damage = new DamagedItemError('secret', 'it is missing', 7);
+  events.observe({ type: 'damagedState', ...damageReport(damage) });
   expect([events.all.length, events.all[0]?.epoch]).toEqual([KEPT_EVENTS, 2]);
-  expect(events.all.at(-1)?.reason).toBe('the value of a key is damaged');
+  expect(events.all.at(-1)?.reason).toBe(
+    'damaged record: the item of a key of revision 7: it is missing',
+  );
   expect(JSON.stringify(events.all)).not.toContain('secret');
 });

@@ -1,7 +1,7 @@
 /** Finds the item that each change wrote, whether it is still current or has been superseded. */
 import type { Entry } from '../../database/database.ts';
 import { bytesAfter, type ReadableDatabase } from '../../database/scans.ts';
-import { caught, DamagedStateError } from '../../database/storage-error.ts';
+import { caught, DamagedItemError } from '../../database/storage-error.ts';
 import type { Change } from '../change-list.ts';
 import { isHead, revisionOf } from '../long-items.ts';
 import { checkItem, currentKey, itemPlaceOf, scanKey } from '../state-records.ts';
@@ -67,7 +67,6 @@ function recordIn(entry: Entry | undefined, { key, revision }: Change): WrittenR
   return { value, supersededAt: itemPlaceOf(recordKey).supersededAt };
 }
 
-function missing({ key, revision }: Change): DamagedStateError {
-  const name = `the item of key ${JSON.stringify(key)} of revision ${revision}`;
-  return new DamagedStateError(name, 'it is missing');
+function missing({ key, revision }: Change): DamagedItemError {
+  return new DamagedItemError(key, 'it is missing', revision);
 }

@@ -8,6 +8,7 @@ import { startCore, step } from '../../../../../src/paxos/core.ts';
 import { NOTHING_RECOVERED } from '../../../../../src/paxos/core-state.ts';
 import { DEFAULT_CORE_LIMITS } from '../../../../../src/paxos/core-limits.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../../../../src/replica/limits.ts';
+import { because, notice } from '../../../../../src/notices/notice.ts';
 import { Ghost } from '../../ghost/ghost.ts';
 import { InvariantViolation, Unfinished, violationOf } from '../../ghost/invariant.ts';
 import { Resources } from '../../ghost/resources.ts';
@@ -91,7 +92,11 @@ describe('the ghost', () => {
     ghost.membership(membershipOf(3));
     const other = { ...membershipOf(3), clusterId: 'd' };
     expect(violated(() => ghost.membership(other))).toBe('I22');
-    expect(violated(() => ghost.event(1, { type: 'alarm', from: 2, reason: '' }))).toBe('I22');
+    expect(
+      violated(() =>
+        ghost.event(1, { type: 'alarm', from: 2, ...because(notice('foreign_ballot')) }),
+      ),
+    ).toBe('I22');
   });
 });
 
