@@ -54,11 +54,12 @@ test('names a damaged file once', async () => {
   expect((await reportOn(root)).match(/identity\.json/g)).toHaveLength(1);
 });
 
+function voted(id: number): Promise<string> {
+  const batches = [[accepted(1, put('key', `by ${id}`), id)]];
+  return directory({ id, batches, chosenUpTo: 0, appliedUpTo: 0 });
+}
+
 test('names a slot with several commands once', async () => {
-  const voted = (id: number) => {
-    const batches = [[accepted(1, put('key', `by ${id}`), id)]];
-    return directory({ id, batches, chosenUpTo: 0, appliedUpTo: 0 });
-  };
   const report = await reportOn(await voted(1), await voted(2));
   expect(report.match(/slot 1, epoch 1/g)).toHaveLength(1);
   expect(report).toMatch(/slot 1, epoch 1.*\n {2}recovered: .*\n {2}not recovered: /);
