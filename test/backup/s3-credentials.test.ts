@@ -172,6 +172,20 @@ test.for([
   expect(await signer(store)).toBe('new');
 });
 
+test.for(['AccessDenied', 'SignatureDoesNotMatch'])(
+  'after %s, temporary credentials are replaced at once, and then once a minute',
+  async (code) => {
+    freezeClock();
+    const { container, issuer } = await machine({ s3: () => refusal(403, code) });
+    const store = await openS3(container);
+    for (const fetched of [2, 3]) {
+      for (const name of 'abc') await expect(store.has(name)).rejects.toThrow(code);
+      expect(issuer.requests).toHaveLength(fetched);
+      vi.setSystemTime(Date.now() + 60_000);
+    }
+  },
+);
+
 test.for([
   ['S3 needs credentials', '', {}],
   ['no profile "typo"', `[default]\n${keys('a')}`, { AWS_PROFILE: 'typo' }],

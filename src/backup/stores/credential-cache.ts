@@ -12,6 +12,8 @@ import { StoreError } from './object-store.ts';
 const RENEW_BEFORE_MS = 300_000;
 /** This close to the expiry, requests wait for the renewal. */
 const URGENT_MS = 30_000;
+/** A missing right gets every request refused, and issuers of credentials limit their callers. */
+const REPLACE_EVERY_MS = 60_000;
 /** The SDK sets no limit for a `credential_process`. */
 const FETCH_MS = 120_000;
 /** The providers wrap most errors, so only the text tells an outage from a refusal. */
@@ -22,6 +24,7 @@ export class CredentialCache {
   readonly #source: CredentialSource;
   #held: Credentials | undefined;
   #renewAtMs = 0;
+  #replacedAtMs = -Infinity;
   #renewal: Promise<Credentials> | undefined;
 
   constructor(source: CredentialSource) {
@@ -30,9 +33,9 @@ export class CredentialCache {
 
   async current(): Promise<Credentials> {
     const held = this.#held;
-    if (held === undefined) return this.renew();
+    if (held === undefined) return this.#renew();
     if (Date.now() < this.#renewAtMs) return held;
-    const renewal = this.renew();
+    const renewal = this.#renew();
     if (remainingMs(held) > URGENT_MS) {
       renewal.catch(() => undefined);
       return held;
@@ -43,8 +46,17 @@ export class CredentialCache {
     });
   }
 
+  /** Credentials to try after a refusal. Temporary ones are fetched at a limited rate. */
+  async afterRefusal(): Promise<Credentials> {
+    const held = this.#held;
+    const isTooSoon = Math.abs(Date.now() - this.#replacedAtMs) < REPLACE_EVERY_MS;
+    if (held?.expiration !== undefined && isTooSoon) return this.#renewal ?? held;
+    this.#replacedAtMs = Date.now();
+    return this.#renew();
+  }
+
   /** Concurrent callers share one request. */
-  renew(): Promise<Credentials> {
+  #renew(): Promise<Credentials> {
     return (this.#renewal ??= this.#fetch().finally(() => {
       const leftMs = this.#held === undefined ? 0 : remainingMs(this.#held);
       this.#renewAtMs = Date.now() + Math.max(leftMs - RENEW_BEFORE_MS, leftMs / 2);

@@ -109,10 +109,10 @@ export class S3Client {
 
   /** Many servers answer a revoked key like a missing right, or without any code. */
   async #credentialsAfter({ code, httpStatus }: S3Error, used: Credentials): Promise<Credentials> {
-    if (BAD_CREDENTIALS.test(code)) return this.#credentials.renew();
+    if (BAD_CREDENTIALS.test(code)) return this.#credentials.afterRefusal();
     if (httpStatus !== 401 && httpStatus !== 403) return used;
     // If the keys are not the cause, a failure to read them must not hide it.
-    return this.#credentials.renew().catch(() => used);
+    return this.#credentials.afterRefusal().catch(() => used);
   }
 
   async #sendSigned(wanted: S3Request, credentials: Credentials): Promise<S3Response> {
