@@ -19,10 +19,13 @@ interface Watched extends Pick<ClusterStatus, 'clusterId' | 'level'> {
 export interface WatchOptions {
   readonly client: {
     readonly cluster: { status(call: CallOptions): Promise<Watched> };
-    readonly maintenance: Pick<Client['maintenance'], 'expectBackups'>;
+    readonly maintenance: Pick<Client['maintenance'], 'expectBackups' | 'retireDestination'>;
   };
   readonly name: string;
-  readonly everyMs: number;
+  /** The name of earlier attempts at the same destination. It is retired. */
+  readonly formerName?: string | undefined;
+  /** `undefined` if the schedule's options were refused. A known destination then keeps its own. */
+  readonly everyMs: number | undefined;
   /** An archive ends with its cluster, so a restored one must not come to expect it. */
   readonly isArchive: boolean;
   readonly machine: Pick<Machine, 'sleep'>;
@@ -32,6 +35,8 @@ export interface WatchOptions {
 /** Time for an archive's writer to find out that the archive is another cluster's. */
 const OPENING_MS = 5_000;
 const AGAIN_MS = 30_000;
+/** The interval of a refused schedule. It is short, because no backup is under way. */
+const REFUSED_MS = 30_000;
 /** Short, because a command that has failed waits for it. */
 const CALL_MS = 3_000;
 
@@ -76,15 +81,18 @@ class DestinationWatch {
 
   /** Resolves to whether the cluster is known to watch the destination. Never rejects. */
   async announce(signal?: AbortSignal): Promise<boolean> {
-    const { client, everyMs, isArchive, name, reporter } = this.#options;
+    const { client, everyMs, formerName, isArchive, name, reporter } = this.#options;
     const call = { timeoutMs: CALL_MS, signal };
     try {
       const { backupDestinations = [], clusterId, level } = await client.cluster.status(call);
       this.#clusterId ??= clusterId;
       const canWatch = level >= BACKUP_DESTINATIONS;
       if (!canWatch || (isArchive && clusterId !== this.#clusterId)) return false;
-      if (!this.#hasAnnounced || !backupDestinations.some((one) => one.name === name))
-        await client.maintenance.expectBackups(name, { everyMs, ...call });
+      const names = new Set(backupDestinations.map((one) => one.name));
+      if (!this.#hasAnnounced && formerName !== undefined && names.has(formerName))
+        await client.maintenance.retireDestination(formerName, call);
+      if (!names.has(name) || (!this.#hasAnnounced && everyMs !== undefined))
+        await client.maintenance.expectBackups(name, { everyMs: everyMs ?? REFUSED_MS, ...call });
       this.#hasAnnounced = true;
       return true;
     } catch (error) {

@@ -22,6 +22,7 @@ function start(isArchive: boolean, work: () => Promise<void>, level = 7) {
       expectBackups: async (name: string) => ({
         revision: cluster.backupDestinations.push({ name }),
       }),
+      retireDestination: () => expect.unreachable(),
     },
   };
   const surroundings = { client, machine: { sleep }, reporter: { note: () => undefined } };

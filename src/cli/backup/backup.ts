@@ -18,7 +18,7 @@ import { refuseBeside } from '../option-pairs.ts';
 import { reporterOf } from '../progress.ts';
 import { runReported, type Session } from '../session.ts';
 import { type Target, targetOf, writeBackup } from './backup-target.ts';
-import { watched } from './destinations.ts';
+import { type Schedule, watched } from './destinations.ts';
 import { follow } from './follow.ts';
 import { reportBackup } from './verify.ts';
 
@@ -44,23 +44,10 @@ const DEFAULT_KEPT = '24';
 
 export async function backup(call: Call<BackupOptions>): Promise<void> {
   const { options } = call;
-  refuseBeside(options, 'force', ['follow']);
-  if (options.keep !== undefined && options.follow === true)
-    throw new UsageError('an archive is kept for a time: use --retain instead of --keep');
-  if (options.retain !== undefined && options.follow !== true)
-    throw new UsageError('--retain requires --follow');
-  const run =
-    options.follow === true ? follow : options.every === undefined ? backupOnce : backupBySchedule;
-  if (run !== backupOnce && process.env['AWS_SESSION_TOKEN'] && isInS3(call.args[0] ?? '')) {
-    call.session.out.note(
-      'Warning: AWS_SESSION_TOKEN is not renewed, so backups stop when it expires.',
-    );
-  }
   try {
-    const encryption = await encryptionTo(options.encryptTo);
-    if (run !== follow && encryption.problem)
-      call.session.out.note(`Warning: ${encryption.problem}`);
-    await run(call, encryption);
+    if (options.follow === true) await watched(call, async () => follow(call, await prepare(call)));
+    else if (options.every === undefined) await backupOnce(call, await prepare(call));
+    else await watched(call, async () => backupBySchedule(call, await prepare(call)));
   } catch (error) {
     if (!(error instanceof NewerFormatError)) throw error;
     throw new CommandError(
@@ -69,6 +56,22 @@ export async function backup(call: Call<BackupOptions>): Promise<void> {
       ['then start it again; install.sh does both'],
     );
   }
+}
+
+/** Checks the options that all kinds of backup share. */
+async function prepare({ args, options, session }: Call<BackupOptions>): Promise<Encryption> {
+  refuseBeside(options, 'force', ['follow']);
+  if (options.keep !== undefined && options.follow === true)
+    throw new UsageError('an archive is kept for a time: use --retain instead of --keep');
+  if (options.retain !== undefined && options.follow !== true)
+    throw new UsageError('--retain requires --follow');
+  const isScheduled = options.follow === true || options.every !== undefined;
+  if (isScheduled && process.env['AWS_SESSION_TOKEN'] && isInS3(args[0] ?? ''))
+    session.out.note('Warning: AWS_SESSION_TOKEN is not renewed, so backups stop when it expires.');
+  const encryption = await encryptionTo(options.encryptTo);
+  if (options.follow !== true && encryption.problem)
+    session.out.note(`Warning: ${encryption.problem}`);
+  return encryption;
 }
 
 async function backupOnce(
@@ -96,19 +99,16 @@ async function backupOnce(
 }
 
 /** Takes backups until a signal arrives. A failure is reported, and the schedule continues. */
-async function backupBySchedule(call: Call<BackupOptions>, encryption: Encryption): Promise<void> {
+function backupBySchedule(call: Call<BackupOptions>, encryption: Encryption): Schedule {
   const { args, options, session } = call;
   const everyMs = parseDuration('--every', options.every ?? '');
   const keep = parseWhole('--keep', options.keep ?? DEFAULT_KEPT, 1);
   const [folder = ''] = args;
-  if (folder === '' || folder === '-') {
-    throw new UsageError('name the folder: synod backup --every 1h DIR');
-  }
-  if (session.isCurl) return void (await openSnapshot(session));
+  if (session.isCurl) return { everyMs, run: async () => void (await openSnapshot(session)) };
   if (options.force === true) {
     session.out.note('Warning: --force has no effect with --every: each backup has a new name.');
   }
-  await watched(call, everyMs, async (destination) => {
+  const run = async (destination: string): Promise<void> => {
     const store = await openFolder(folder, '--every');
     await keepTakingBackups({
       ...inFolder({ session, encryption, everyMs, destination }, store),
@@ -121,7 +121,8 @@ async function backupBySchedule(call: Call<BackupOptions>, encryption: Encryptio
         else session.out.note(`no backup was taken; the next one is due in ${options.every}`);
       },
     });
-  });
+  };
+  return { everyMs, run };
 }
 
 /** Opens the backup folder. Throws on wrong credentials or a wrong path, but not on an outage. */

@@ -1,5 +1,5 @@
 /** The destinations that the cluster watches: `--name` of a schedule, and `synod backup retire`. */
-import { destinationName } from '../../backup/destination-name.ts';
+import { claimName, destinationName } from '../../backup/destination-name.ts';
 import { whileWatched } from '../../backup/destination-watch.ts';
 import { THIS_MACHINE } from '../../backup/machine.ts';
 import { shellCommand } from '../../client/shell-words.ts';
@@ -8,19 +8,39 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { reporterOf } from '../progress.ts';
 
-/** Runs a schedule or an archive's writer, which gets the name of its destination. */
-export function watched(
+const NO_ARCHIVE = 'name a folder or s3://BUCKET/PATH: synod backup --follow DEST';
+const NO_FOLDER = 'name the folder: synod backup --every 1h DIR';
+
+export interface Schedule {
+  /** How often it reports a good backup. */
+  readonly everyMs: number;
+  run(destination: string): Promise<void>;
+}
+
+/**
+ * Runs a schedule or an archive's writer. If `plan` refuses the options, the cluster watches the
+ * destination all the same, because a service that exits may go unnoticed.
+ */
+export async function watched(
   { args, options, session }: Call<{ readonly name?: string; readonly follow?: boolean }>,
-  everyMs: number,
-  work: (name: string) => Promise<void>,
+  plan: () => Promise<Schedule>,
 ): Promise<void> {
-  const isArchive = options.follow === true;
-  const name = options.name ?? destinationName(args[0] ?? '', isArchive ? 'archive' : 'backups');
+  const [place = '', isArchive] = [args[0], options.follow === true];
+  if (place === '' || place === '-') throw new UsageError(isArchive ? NO_ARCHIVE : NO_FOLDER);
+  if (session.isCurl) return (await plan()).run(place);
+  const { name, formerName } =
+    options.name === undefined
+      ? await claimName(place, isArchive ? 'archive' : 'backups')
+      : { name: options.name };
   const problem = destinationProblem(name);
   if (problem !== undefined) throw new UsageError(`--name ${problem}`);
+  const schedule = await plan().catch((error: unknown) => ({
+    everyMs: undefined,
+    run: () => Promise.reject(error),
+  }));
   const [client, reporter] = [session.client, reporterOf(session.out)];
-  const watch = { client, name, everyMs, isArchive, reporter, machine: THIS_MACHINE };
-  return whileWatched(watch, () => work(name));
+  const watch = { client, name, formerName, isArchive, reporter, machine: THIS_MACHINE };
+  return whileWatched({ everyMs: schedule.everyMs, ...watch }, () => schedule.run(name));
 }
 
 export async function retire({ args: [given = ''], session }: Call<object>): Promise<void> {

@@ -5,26 +5,23 @@ import { ClusterFeed } from '../../backup/cluster-feed.ts';
 import type { Encryption } from '../../backup/encryption.ts';
 import { THIS_MACHINE } from '../../backup/machine.ts';
 import { openStore } from '../../backup/stores/locations.ts';
-import { EXIT, UsageError } from '../../process/exit-status.ts';
+import { EXIT } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { reporterOf } from '../progress.ts';
-import { watched } from './destinations.ts';
+import type { Schedule } from './destinations.ts';
 
 interface FollowOptions {
   readonly every?: string;
   readonly retain?: string;
-  readonly name?: string;
 }
 
 /** How long to keep archiving the remaining writes after a termination signal. */
 const STOP_MS = 5_000;
 
-export async function follow(call: Call<FollowOptions>, encryption: Encryption): Promise<void> {
+export function follow(call: Call<FollowOptions>, encryption: Encryption): Schedule {
   const { args, options, session } = call;
   const [place = ''] = args;
-  if (place === '' || place === '-')
-    throw new UsageError('name a folder or s3://BUCKET/PATH: synod backup --follow DEST');
   const baseEveryMs = parseDuration('--every', options.every ?? '1d');
   const retainMs = parseDuration('--retain', options.retain ?? '7d');
   const feed = new ClusterFeed(session.endpoints, (endpoints) => session.connectTo(endpoints));
@@ -40,7 +37,7 @@ export async function follow(call: Call<FollowOptions>, encryption: Encryption):
     });
   }
   const writer = { feed, encryption, baseEveryMs, retainMs, reporter, machine: THIS_MACHINE };
-  await watched(call, REPORT_MS, async (destination) =>
-    keepWriting({ ...writer, destination, store: await openStore(place) }, stopping.signal),
-  );
+  const run = async (destination: string): Promise<void> =>
+    keepWriting({ ...writer, destination, store: await openStore(place) }, stopping.signal);
+  return { everyMs: REPORT_MS, run };
 }
