@@ -73,3 +73,13 @@ test('set warns that * is not a wildcard', async () => {
   expect(await run(user, setQuota, 'shop/*', { keys: '1' })).toContain('* is not a wildcard');
   expect(await run(user, setQuota, 'shop/', { keys: '1' })).not.toContain('Warning');
 });
+
+test('lifting a limit makes no quota, and says when none is left', async () => {
+  const { store, url } = await startStore();
+  const user = { endpoints: url };
+  expect(await run(user, setQuota, 'a', { keys: 'none' })).toMatch(/^1: .*no quota has/);
+  expect((await store.quotas.list()).quotas).toEqual([]);
+  await run(user, setQuota, 'a', { keys: '1' });
+  expect(await run(user, setQuota, 'a', { keys: 'none' })).toMatch(/^0: .*only measures/s);
+  expect(await run(user, setQuota, 'b', { keys: 'none', bytes: 'none' })).toMatch(/^0: /);
+});

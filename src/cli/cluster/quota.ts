@@ -2,7 +2,7 @@
 import { bytesOf, fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
 import type { Quota, QuotaChanged, QuotaLimits } from '../../client/routes/quotas.ts';
-import { UsageError } from '../../process/exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { keyArgument, type KeyOptions, shownKey } from '../keys/key-argument.ts';
@@ -22,6 +22,8 @@ const CHECK = ['quota'];
 const NONE = 'none';
 const NOT_ATOMIC =
   'Warning: below cluster level 7, the other limit is read and written back, which undoes a change of it at the same moment.';
+const ONLY_MEASURES =
+  'Without a limit, the quota only measures the usage; "synod quota delete" removes it.';
 const NO_WILDCARD =
   'Warning: * is not a wildcard, so this quota counts only keys that contain it. If you meant a pattern, delete the quota, and set one on the text before the *.';
 
@@ -35,12 +37,21 @@ export async function listQuotas({ session }: Call<object>): Promise<void> {
 export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   const { session } = command;
   const prefix = prefixOf(command);
-  const changed = await setLimits(session, prefix, limitsOf(command.options));
+  const limits = limitsOf(command.options);
+  const liftsOne = Object.values(limits).length === 1 && Object.values(limits).includes(null);
+  if (liftsOne && !session.isCurl && (await quotaOn(session, prefix)) === undefined) {
+    throw new CommandError(EXIT.failed, 'not set: no quota has this prefix, so it has no limit', [
+      '"synod quota" lists the quotas',
+      'for one that only measures the usage, give --keys none --bytes none',
+    ]);
+  }
+  const changed = await setLimits(session, prefix, limits);
   // The quota is set, so a failure to read its usage must not fail the command.
   const quota = await quotaOn(session, prefix).catch(() => undefined);
   if (session.isJson) session.out.json(changed);
   else if (quota === undefined) session.out.line('the quota is set; "synod quota" shows its usage');
   else showQuotas(session, [quota]);
+  if (quota?.maxKeys === null && quota.maxBytes === null) session.out.note(ONLY_MEASURES);
   if (quota !== undefined && isExceeded(quota))
     session.out.note('Warning: the usage is above the quota, so writes that add to it fail.');
   if (command.args[0]?.includes('*') === true) session.out.note(NO_WILDCARD);

@@ -4,15 +4,21 @@ import type { JSX } from 'preact';
 import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
 import type { Call } from '../../client/routes/call.ts';
-import { type Quota, type QuotaChanged, QUOTAS } from '../../client/routes/quotas.ts';
+import {
+  type Quota,
+  type QuotaChanged,
+  type QuotaLimits,
+  QUOTAS,
+} from '../../client/routes/quotas.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { useAction } from '../cluster/action.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
-import { send } from '../cluster/connection.ts';
+import { client, send } from '../cluster/connection.ts';
 import { SIZE_UNITS } from '../cluster/size.ts';
+import { byteString } from '../keys/key-name.ts';
 import { prefixOf, quotaName } from './quota-name.ts';
 import { limitOf, sizeFields } from './usage.ts';
 
@@ -77,7 +83,7 @@ interface QuotaDialogProps {
   readonly change: QuotaChange;
   /** The quotas that exist. A new one must not replace their limits unseen. */
   readonly quotas: readonly Quota[];
-  readonly onDone: (prefix: Key) => void;
+  readonly onDone: (prefix: Key, wasAtomic: boolean) => void;
   readonly onClose: () => void;
 }
 
@@ -100,24 +106,20 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
   const isBelow =
     type === 'edit' && (quota.keys > (maxKeys ?? Infinity) || quota.bytes > (maxBytes ?? Infinity));
 
-  function callOf(): Call<QuotaChanged> | undefined {
-    if (type === 'delete') return QUOTAS.delete(prefix);
-    if (!isNamed || isTaken || maxKeys === undefined || maxBytes === undefined) return undefined;
-    // An untouched limit is left out, because somebody else may have changed it meanwhile.
-    const keepsKeys = maxKeys === (quota?.maxKeys ?? null);
-    const keepsBytes = maxBytes === (quota?.maxBytes ?? null);
-    if (keepsKeys === keepsBytes) return QUOTAS.set(prefix, { maxKeys, maxBytes });
-    return QUOTAS.set(prefix, keepsKeys ? { maxBytes } : { maxKeys });
-  }
+  const isComplete = isNamed && !isTaken && maxKeys !== undefined && maxBytes !== undefined;
+  const limits = isComplete ? touched({ maxKeys, maxBytes }, quota) : undefined;
+  const request = type === 'delete' ? QUOTAS.delete(prefix) : limits && QUOTAS.set(prefix, limits);
 
   async function submit(call: Call<QuotaChanged>): Promise<void> {
-    const changed = await send(call).catch((error: unknown) => {
+    try {
+      onDone(prefixOf(await send(call)), true);
+    } catch (error) {
       // Below cluster level 7, both limits are required.
       const needsBoth = error instanceof SynodError && error.code === 'level_too_low';
       if (!needsBoth || type === 'delete') throw error;
-      return send(QUOTAS.set(prefix, { maxKeys: maxKeys ?? null, maxBytes: maxBytes ?? null }));
-    });
-    onDone(prefixOf(changed));
+      await send(QUOTAS.set(prefix, { ...(await presentLimits(prefix)), ...limits }));
+      onDone(prefix, false);
+    }
   }
 
   return (
@@ -127,7 +129,7 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
       onClose={onClose}
     >
       <ChangeForm
-        request={callOf()}
+        request={request}
         action={action}
         button={text.button[type]}
         isDangerous={type === 'delete' || isBelow}
@@ -151,6 +153,20 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
       </ChangeForm>
     </Dialog>
   );
+}
+
+/** An untouched limit is left out, because somebody else may have changed it meanwhile. */
+function touched({ maxBytes, maxKeys }: QuotaLimits, before?: Quota): Partial<QuotaLimits> {
+  const keepsKeys = maxKeys === (before?.maxKeys ?? null);
+  const keepsBytes = maxBytes === (before?.maxBytes ?? null);
+  if (keepsKeys === keepsBytes) return { maxKeys, maxBytes };
+  return keepsKeys ? { maxBytes } : { maxKeys };
+}
+
+async function presentLimits(prefix: Key): Promise<QuotaLimits> {
+  const { quotas } = await client.quotas.list();
+  const quota = quotas.find((one) => byteString(prefixOf(one)) === byteString(prefix));
+  return { maxKeys: quota?.maxKeys ?? null, maxBytes: quota?.maxBytes ?? null };
 }
 
 interface PrefixFieldsProps {

@@ -37,6 +37,8 @@ const TEXT = texts(
     create: 'New quota',
     edit: 'Edit',
     delete: 'Delete',
+    notAtomic:
+      ' Below cluster level 7, the other limit is read and written back, which undoes a change of it at the same moment.',
     done: {
       create: (name: string) => `The quota on ${name} was set.`,
       edit: (name: string) => `The quota on ${name} was changed.`,
@@ -58,6 +60,7 @@ const TEXT = texts(
     create: '新建配额',
     edit: '编辑',
     delete: '删除',
+    notAtomic: '集群级别低于 7 时，另一项上限会先读取再写回，因此他人同时对它所做的修改会被覆盖。',
     done: {
       create: (name) => `已为${name}设置配额。`,
       edit: (name) => `已更新${name}的配额。`,
@@ -73,6 +76,12 @@ const ACTIONS = ['edit', 'delete'] as const;
 
 /** `undefined` if the user may not change quotas. */
 type OnChange = ((change: QuotaChange) => void) | undefined;
+
+interface Done {
+  readonly type: QuotaChange['type'];
+  readonly prefix: Key;
+  readonly wasAtomic: boolean;
+}
 
 export function Quotas(): JSX.Element {
   return (
@@ -90,7 +99,7 @@ function QuotaList(): JSX.Element {
   const list = useReading('quotas', (signal) => client.quotas.list({ signal }), EVERY_MS);
   const search = useSignal('');
   const open = useSignal<QuotaChange>();
-  const done = useSignal<{ readonly type: QuotaChange['type']; readonly prefix: Key }>();
+  const done = useSignal<Done>();
   const { quotas = [] } = list.value ?? {};
   const found = quotas.filter((quota) => keyText(prefixOf(quota)).includes(search.value));
   const change = open.value;
@@ -103,8 +112,9 @@ function QuotaList(): JSX.Element {
   return (
     <>
       {done.value !== undefined && (
-        <Outcome key={done.value}>
+        <Outcome key={done.value} tone={done.value.wasAtomic ? 'good' : 'warn'}>
           {text.done[done.value.type](quotaName(done.value.prefix))}
+          {!done.value.wasAtomic && text.notAtomic}
         </Outcome>
       )}
       <p>{text.about}</p>
@@ -130,9 +140,9 @@ function QuotaList(): JSX.Element {
           change={change}
           quotas={quotas}
           onClose={close}
-          onDone={(prefix) => {
+          onDone={(prefix, wasAtomic) => {
             close();
-            done.value = { type: change.type, prefix };
+            done.value = { type: change.type, prefix, wasAtomic };
           }}
         />
       )}
