@@ -29,6 +29,8 @@ export interface Wire<Response> {
   readonly heldBytes?: number;
   /** The consistency that a lease read got, for the response header `synod-consistency`. */
   consistency?: ReadOptions['consistency'] | undefined;
+  /** More headers for the response of a stream, unless they have been sent. */
+  metadata?: Failure['metadata'] | undefined;
   /** Returns false on backpressure. The transport calls `drained` once the client catches up. */
   send(response: Response): boolean;
   /** Sends the response of a unary call and ends the call. */
@@ -158,6 +160,11 @@ export class Call<Response = never> implements Requester {
   send(response: Response): boolean {
     this.#isFull = this.#isOver || !this.#wire.send(response);
     return !this.#isFull;
+  }
+
+  /** Adds headers to a stream. It has no effect after the first message. */
+  setMetadata(metadata: Failure['metadata']): void {
+    this.#wire.metadata = metadata;
   }
 
   /** Calls `resume` once backpressure clears, unless the call ends. Do not mix with `onDrain`. */

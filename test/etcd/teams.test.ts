@@ -1,6 +1,11 @@
 /** Own leases, rates and missing rights on the etcd port. */
-import { expect, test } from 'vitest';
+import { once } from 'node:events';
+import { Client, credentials, Metadata } from '@grpc/grpc-js';
+import { expect, onTestFinished, test } from 'vitest';
 import { hashOfToken } from '../../src/api/access/access-control.ts';
+import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
+import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
+import { grpcPathOf } from '../../src/etcd/protocol/methods.ts';
 import type { UsersChange } from '../../src/kv/access/users.ts';
 import { bytes, servePort } from './served-port.ts';
 
@@ -51,6 +56,31 @@ test('a refusal names the missing right in its metadata', async () => {
     const { headers, status } = await post(`/v3/${path}`, JSON.stringify(body), MAIL);
     expect([path, status, headers.get('synod-missing-right')]).toEqual([path, 403, right]);
   }
+});
+
+test('a refused watch names the missing right in the headers of its stream', async () => {
+  const { createToken, number, post } = await servePort({ isGuarded: true });
+  await createToken({ name: 'mail', rules });
+  const json = await post('/v3/watch', `{"create_request":{"key":"${btoa('b')}"}}`, MAIL);
+  await json.body?.cancel();
+  expect(json.headers.get('synod-missing-right')).toBe('read keys:b');
+
+  const client = new Client(`127.0.0.1:${number}`, credentials.createInsecure());
+  onTestFinished(() => closeSoon(client));
+  const stream = client.makeServerStreamRequest(
+    grpcPathOf('Watch'),
+    (request) => Buffer.from(binaryCodecOf('WatchRequest').encode(request)),
+    binaryCodecOf('WatchResponse').decode,
+    { create_request: { key: bytes('b') } },
+    Metadata.fromHttp2Headers(MAIL),
+  );
+  const [[headers], [response]] = await Promise.all([
+    once(stream, 'metadata'),
+    once(stream, 'data'),
+  ]);
+  stream.on('error', () => undefined).cancel();
+  expect(headers.get('synod-missing-right')).toEqual(['read keys:b']);
+  expect(response.cancel_reason).toMatch(/ = etcdserver: permission denied$/);
 });
 
 test('a user has both rates, which other changes neither drop nor refill', async () => {

@@ -63,6 +63,7 @@ export class Unfinished {
 export abstract class Exchange implements Wire<Message>, BodyReader {
   readonly share: Share;
   consistency: Wire<Message>['consistency'];
+  metadata: Wire<Message>['metadata'];
   protected readonly port: PortContext;
   protected readonly route: Route;
   protected readonly arrived = new ArrivedBytes();

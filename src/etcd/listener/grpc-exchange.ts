@@ -124,9 +124,14 @@ export class GrpcExchange extends Exchange {
 
   protected override writePiece(piece: Uint8Array | string, done: () => void): void {
     const stream = this.#stream;
-    if (!stream.hasResponded) stream.respond(READ_HEAD_BLOCKS.get(this.consistency) ?? HEAD_BLOCK);
+    if (!stream.hasResponded) stream.respond(this.#head);
     this.callerLoad.sentBytes += piece.length;
     stream.write(typeof piece === 'string' ? Buffer.from(piece) : piece, done);
+  }
+
+  get #head(): Uint8Array {
+    if (this.metadata !== undefined) return encodeHeaders({ ...HEAD, ...this.metadata });
+    return READ_HEAD_BLOCKS.get(this.consistency) ?? HEAD_BLOCK;
   }
 
   protected override writeEnd(failure: Failure | undefined): void {

@@ -68,7 +68,7 @@ export class JsonExchange extends Exchange {
   }
 
   protected override writePiece(piece: Uint8Array | string, done: () => void): void {
-    this.#beginStream(200);
+    this.#beginStream(200, this.metadata);
     this.callerLoad.sentBytes += piece.length;
     this.#response.write(piece, done);
   }

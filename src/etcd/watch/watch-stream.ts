@@ -170,8 +170,10 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     const range = rangeOfWatched(watched);
     this.#call.asksFor(() => [auditedRange(range)]);
     const refusal = this.#call.refusalOf(mayWatch(watched));
-    if (refusal !== undefined) return DENIED;
-    return id !== undefined && this.#watches.has(id) ? DUPLICATE_ID : undefined;
+    if (refusal === undefined)
+      return id !== undefined && this.#watches.has(id) ? DUPLICATE_ID : undefined;
+    this.#call.setMetadata(refusal.metadata);
+    return DENIED;
   }
 
   #freeId(): number {
