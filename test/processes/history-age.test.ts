@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
+import { READY_LIMIT_MS } from '../harness/processes/replica-cluster.ts';
 import { startCluster } from '../support/cluster.ts';
 import { eventually } from '../support/until.ts';
 
 test('a writer that fills the history raises a warning, which a compaction does not', async () => {
   const settings = { timing: { historyMs: 86_400_000 }, limits: { historyBytes: 2 ** 20 } };
-  const client = connect((await startCluster({ replicas: 1, settings })).replica(1).clientUrl);
+  const replica = (await startCluster({ replicas: 1, settings })).replica(1);
+  const client = connect(replica.clientUrl);
   const metric = async (name: string) =>
     Number(
       new RegExp(`^synod_history_${name} (.*)`, 'm').exec(await client.maintenance.metrics())?.[1],
@@ -21,6 +23,9 @@ test('a writer that fills the history raises a warning, which a compaction does 
     return (await warning()) !== undefined;
   });
   expect(await warning()).toMatchObject({ values: { setting: 'limits.historyBytes' } });
+  await replica.stop();
+  replica.start();
+  await replica.becomeReady(READY_LIMIT_MS);
   expect(await metric('cut_short')).toBe(1);
   await client.kv.compact(revision);
   expect([await warning(), await metric('cut_short')]).toEqual([undefined, 0]);

@@ -10,7 +10,7 @@ import type { ScrubPass } from '../state/state.ts';
 import { readFrame } from './checkpoint.ts';
 import type { Flusher } from './flusher.ts';
 import { MANIFEST_NAME, readManifest } from './manifest.ts';
-import { readRevisionSpans } from './history.ts';
+import { readEarlyCut, readRevisionSpans } from './history.ts';
 import { readDeletionsRecord } from './old-deletions.ts';
 import type { Readers } from './readers.ts';
 import { type Segment, segmentName, type Segments } from './segments.ts';
@@ -80,6 +80,7 @@ export class EngineScrub implements ScrubPass {
       return { bytes: this.#position - position, isLast: false };
     }
     yield* readRevisionSpans(database);
+    readEarlyCut(database);
     readDeletionsRecord(database);
     // Check the directory listing too, because a deleted file stays readable while it is open.
     checkFiles(manifest.segments, yield* resultOf((done) => database.files.list(done)));

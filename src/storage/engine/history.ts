@@ -4,7 +4,10 @@
  *
  *   'f' offset (8)    length  revision  cluster time  size of what was superseded  [wall clock]
  *
- * Each field has 8 bytes. The wall clock is there from cluster level 5.
+ * Each field has 8 bytes. The wall clock is there from cluster level 5. One more record has the last
+ * change that a limit has discarded early. Versions up to 0.6.0 ignore it.
+ *
+ *   'c'               cause  revision  wall clock
  */
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import type { Database, DatabaseWrite, Entry } from '../database/database.ts';
@@ -52,6 +55,13 @@ const DRIFT_SHARE = 0.001;
 const SPAN_TAG = 0x66;
 export const SPAN_KEYS = { gte: Buffer.of(SPAN_TAG), lt: Buffer.of(SPAN_TAG + 1) } as const;
 
+export const CUT_KEY: Buffer = Buffer.from('c');
+const CUT_CAUSES = ['historyBytes', 'historyRevisions', 'disk', 'memory'] as const;
+
+interface StoredCut extends Pick<EarlyCut, 'cause' | 'revision'> {
+  readonly wallMs: number;
+}
+
 export class History implements Timeline {
   readonly #limits: SpanLimits;
   readonly #ages: HistoryAges;
@@ -72,10 +82,11 @@ export class History implements Timeline {
   /** History up to this revision is to be discarded, regardless of the retention limits. */
   #discarded = 0;
   #discardedFor: HistoryCutCause = 'defragment';
-  earlyCut: EarlyCut | undefined;
+  #cut: StoredCut | undefined;
 
-  constructor(limits: SpanLimits, spans: RevisionSpan[], oldestRevision: number) {
+  constructor(limits: SpanLimits, spans: RevisionSpan[], oldestRevision: number, cut?: StoredCut) {
     this.#limits = limits;
+    this.#cut = cut;
     this.#ages = new HistoryAges(limits);
     this.#spans = spans;
     this.#stored = spans.length;
@@ -85,6 +96,12 @@ export class History implements Timeline {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get earlyCut(): EarlyCut | undefined {
+    if (this.#cut === undefined) return undefined;
+    const { cause, revision, wallMs } = this.#cut;
+    return { cause, revision, untilWallMs: wallMs + this.#limits.historyMs / 2 };
   }
 
   get storedSpans(): number {
@@ -234,10 +251,11 @@ export class History implements Timeline {
     this.#ages.add(timeMs, revision, superseded);
   }
 
-  /** Discards history that exceeds the retention limits, and returns the database deletes. */
+  /** Discards history that exceeds the retention limits, and returns the database writes. */
   age(now: Now): readonly DatabaseWrite[] {
     const due = Math.min(this.#dueUpTo(now), now.flushedRevision, this.pinnedRevision);
-    if (due > this.oldestRevision) this.#noteCut(due, now);
+    const cut = due > this.oldestRevision ? this.#earlyCutAt(due, now) : undefined;
+    this.#cut = cut ?? this.#cut;
     this.oldestRevision = Math.max(this.oldestRevision, due);
     const young = this.#spans.findIndex(({ revision }) => revision > this.oldestRevision);
     const gone = this.#spans.splice(0, young < 0 ? this.#stored : Math.min(young, this.#stored));
@@ -245,17 +263,18 @@ export class History implements Timeline {
     this.#merging = Math.max(0, this.#merging - gone.length);
     this.#expired = gone.at(-1) ?? this.#expired;
     for (const { superseded } of gone) this.#bytes -= superseded;
-    return gone.map(({ offset }) => ({ key: spanKey(offset) }));
+    const deletes = gone.map(({ offset }) => ({ key: spanKey(offset) }));
+    return cut === undefined ? deletes : [...deletes, cutWrite(cut)];
   }
 
-  #noteCut(revision: number, now: Now): void {
+  #earlyCutAt(revision: number, now: Now): StoredCut | undefined {
     const { historyMs, historyRevisions } = this.#limits;
     const span = this.spanAfter(revision - 1, 0);
-    if (span === undefined || now.timeMs - span.timeMs >= historyMs / 2) return;
+    if (span === undefined || now.timeMs - span.timeMs >= historyMs / 2) return undefined;
     const limit = revision <= now.revision - historyRevisions ? 'historyRevisions' : 'historyBytes';
     const cause = revision <= this.#discarded ? this.#discardedFor : limit;
-    if (cause !== 'defragment' && revision > now.compactedRevision)
-      this.earlyCut = { cause, revision, untilWallMs: span.wallMs + historyMs / 2 };
+    if (cause === 'defragment' || revision <= now.compactedRevision) return undefined;
+    return { cause, revision, wallMs: span.wallMs };
   }
 
   #dueUpTo({ compactedRevision, revision, timeMs }: Now): number {
@@ -299,13 +318,30 @@ function spanKey(offset: number): Buffer {
 
 function spanWrite(span: RevisionSpan): DatabaseWrite {
   const { length, offset, revision, superseded, timeMs, wallMs } = span;
-  const key = spanKey(offset);
   const fields = [length, revision, timeMs, superseded, ...(wallMs > 0 ? [wallMs] : [])];
+  return numbersWrite(spanKey(offset), fields);
+}
+
+function cutWrite({ cause, revision, wallMs }: StoredCut): DatabaseWrite {
+  return numbersWrite(CUT_KEY, [CUT_CAUSES.indexOf(cause), revision, wallMs]);
+}
+
+function numbersWrite(key: Buffer, fields: readonly number[]): DatabaseWrite {
   const content = Buffer.allocUnsafe(fields.length * UINT64_BYTES);
   for (const [at, number] of fields.entries()) {
     content.writeDoubleBE(number, at * UINT64_BYTES);
   }
   return { key, value: sealRecord(key, content) };
+}
+
+/** Throws a `StorageError`. */
+export function readEarlyCut(database: Database): StoredCut | undefined {
+  const stored = database.get(CUT_KEY);
+  if (stored === undefined) return undefined;
+  const content = openRecord(CUT_KEY, stored, "the last early cut of the state's history");
+  const field = (at: number): number => content.readDoubleBE(at * UINT64_BYTES);
+  const cause = CUT_CAUSES[field(0)];
+  return cause && { cause, revision: field(1), wallMs: field(2) };
 }
 
 export function* readRevisionSpans(database: Database): Task<RevisionSpan[]> {

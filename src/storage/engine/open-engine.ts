@@ -17,7 +17,7 @@ import {
   readManifest,
   saltOf,
 } from './manifest.ts';
-import { History, SPAN_KEYS, readRevisionSpans } from './history.ts';
+import { CUT_KEY, History, SPAN_KEYS, readEarlyCut, readRevisionSpans } from './history.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { OldDeletions } from './old-deletions.ts';
 import { entryOf, type StoredRecord } from './record.ts';
@@ -105,7 +105,7 @@ function* opening(database: Database, identity: StateIdentity, options: OpenOpti
   deletions.load(database, manifest.checkpoint.number, manifest.meta);
   yield* rebuildIndex({ index, segments, deletions }, manifest);
   yield* cutTornEnds(database, manifest, files);
-  const history = new History(limits, spans, manifest.meta.oldestRevision);
+  const history = new History(limits, spans, manifest.meta.oldestRevision, readEarlyCut(database));
   const parts = { index, segments, history, deletions, cache: new RecordCache(limits.cacheBytes) };
   const contents = new Contents(parts, {
     size: manifest.size,
@@ -163,7 +163,7 @@ function* discarding(database: Database): Task<void> {
   for (const name of (yield* listFiles(database)).keys()) {
     yield (done) => database.files.remove(name, done);
   }
-  const keys = [MANIFEST_KEY, ...(yield* spanKeys(database))];
+  const keys = [MANIFEST_KEY, CUT_KEY, ...(yield* spanKeys(database))];
   yield (done) =>
     database.write(
       keys.map((key) => ({ key })),

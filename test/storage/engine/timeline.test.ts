@@ -139,3 +139,15 @@ test('a long history has one span a second, serves a watch, and is cleaned when 
   expect(readManifest(database)?.segments).toHaveLength(1);
   expect(matches(engine.timeline, DAY_MS)).toEqual([1_000]);
 });
+
+test('an early cut survives a restart, and ends by the new historyMs', async () => {
+  const database = new MemoryDatabase();
+  const engine = await open(database, { historyMs: DAY_MS, historyRevisions: 2 });
+  for (let count = 0; count < 5; count += 1) writeAt(engine, NOON);
+  await settle(engine);
+  const cut = { cause: 'historyRevisions', revision: 3, untilWallMs: NOON + DAY_MS / 2 };
+  expect(engine.timeline?.earlyCut).toEqual(cut);
+  expect((await open(database, { historyMs: DAY_MS })).timeline?.earlyCut).toEqual(cut);
+  const modest = await open(database, { historyMs: 2_000 });
+  expect(modest.timeline?.earlyCut?.untilWallMs).toBe(NOON + 1_000);
+});
