@@ -13,6 +13,7 @@ import { SynodCommand } from './synod-command.ts';
 /** It has tokens and etcd users. */
 const BACKUP = path.resolve('test/released/ed42f289/release.backup');
 const REVOKED = 'revoked since then are valid again';
+const VOID = 'that were made after this data do not work';
 
 /** Sends the signal once a new data directory has its first files, or a new backup its content. */
 function signalledMidway(signal: NodeJS.Signals): NodeJS.ProcessEnv {
@@ -74,7 +75,8 @@ test.each([
   const { status, stderr } = await synod.run(args, { cwd });
   expect({ status, stderr }).toMatchObject({ status: 0 });
   // Of a backup, it is the restore that warns.
-  expect(stderr.includes(REVOKED)).toBe(!args.includes('--backup'));
+  for (const warning of [REVOKED, VOID])
+    expect(stderr.includes(warning)).toBe(!args.includes('--backup'));
 });
 
 test('dev --restore can be interrupted, and serves a cluster with tokens, also after a restart', async () => {
@@ -95,6 +97,6 @@ test('dev --restore can be interrupted, and serves a cluster with tokens, also a
     dev.signal('SIGTERM');
     const { stderr, stdout } = await dev.ended;
     expect(stdout).toContain(`export SYNOD_TOKEN_FILE=${tokenFile}`);
-    expect(stderr.includes(REVOKED)).toBe(args === restore);
+    for (const warning of [REVOKED, VOID]) expect(stderr.includes(warning)).toBe(args === restore);
   }
 });
