@@ -12,12 +12,17 @@ export function textOf(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
 }
 
-export function toBase64(bytes: Uint8Array): string {
+/** One character for each byte. */
+export function toLatin1(bytes: Uint8Array): string {
   let text = '';
   for (let at = 0; at < bytes.length; at += PIECE) {
     text += String.fromCharCode(...bytes.subarray(at, at + PIECE));
   }
-  return btoa(text);
+  return text;
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(toLatin1(bytes));
 }
 
 export function toBase64Url(bytes: Uint8Array): string {

@@ -4,7 +4,7 @@
  */
 // oxlint-disable no-thenable -- `then` is a field of the transaction API
 import { check, checkOptions, FUNCTION, isRecord, jsonOf, KEY, TEXT } from './arguments.ts';
-import { withExactNumbers } from './exact-numbers.ts';
+import { ExactNumbers } from './exact-numbers.ts';
 import { Item } from './item.ts';
 import type { KeySpace } from './key-space.ts';
 import { type LimitedSelection, Listing, type Range } from './listing.ts';
@@ -180,10 +180,11 @@ export class JsonStore<Input = unknown, Output = Input> {
     const changeItem: Change = async (item) => {
       const { error } = item === undefined ? {} : await decode(this.#schema, item);
       if (error !== undefined) throw error;
-      const value = await change(item?.json<Input>());
+      const numbers = item && new ExactNumbers(item.key, item.text);
+      const value = await change(numbers?.parse<Input>());
       if (value === null) return null;
       const text = await this.#encode('update', key, value);
-      return item === undefined ? text : withExactNumbers(item.key, item.text, text);
+      return numbers?.restore(text) ?? text;
     };
     const written = await this.#keys.update(key, changeItem, asJson(options));
     return (await this.#withValues(written))?.value;

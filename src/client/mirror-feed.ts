@@ -14,6 +14,7 @@ import { Item } from './item.ts';
 import { objectOf } from './json.ts';
 import type { KeySpace } from './key-space.ts';
 import { pagesOf, type Range } from './listing.ts';
+import type { Keyed } from './names.ts';
 import { READABLE, ReadablePart } from './readable-part.ts';
 import type { CallOptions, Requests } from './requests.ts';
 import type { StreamedResponse } from './responses.ts';
@@ -80,6 +81,14 @@ export class MirrorFeed {
       if (performance.now() >= untilMs) throw neverWhole();
       await pause(AGAIN_MS, call.signal);
     }
+  }
+
+  /** Those of `keys` that the token may not read. After a failure, a new snapshot is needed. */
+  async unreadable(keys: readonly Keyed[], call: CallOptions): Promise<readonly Keyed[]> {
+    this.#needsSnapshot = true;
+    const isReadable = await this.#readable.membership(call);
+    this.#needsSnapshot = false;
+    return keys.filter(({ keyBytes }) => !isReadable(this.#space.key(keyBytes)));
   }
 
   /** Returns `undefined` if the pages may have been read with different rights. */

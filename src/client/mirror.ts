@@ -278,7 +278,19 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     }
     for (const { item } of gone.values()) writes.push([item, undefined]);
     await this.#apply(snapshot.revision, writes, onChange);
+    if (this.#hasState && this.#invalid.size > 0) await this.#dropUnreadable(onChange);
     this.#confirm(snapshot.atMs);
+  }
+
+  /** A key that a snapshot lacks was deleted, which waits, or became unreadable, which must not. */
+  async #dropUnreadable(onChange: MirrorOptions<Value>['onChange']): Promise<void> {
+    const { signal } = this.#life;
+    const absent = [...this.#unshown.values()].flatMap(([keyed, entry]) => (entry ? [] : [keyed]));
+    const lost = absent.length === 0 ? [] : await this.#feed.unreadable(absent, { signal });
+    if (lost.length === 0 || signal.aborted) return;
+    for (const keyed of lost) this.#unshown.delete(idOf(keyed));
+    const changes = lost.map((keyed) => this.#set(keyed, undefined));
+    notify(onChange, { revision: this.#revision, changes });
   }
 
   async #apply(

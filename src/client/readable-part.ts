@@ -5,9 +5,11 @@
  * A replica names the part in a header, and ends a mirror's stream when it changes. Replicas up to
  * 0.6.0 are asked for the token's rules instead, and end a stream only if the part shrinks.
  */
+import { bytesOf, fromBase64, toLatin1 } from './bytes.ts';
 import { SynodError } from './errors.ts';
+import type { Key } from './names.ts';
 import type { CallOptions, Requests } from './requests.ts';
-import { AUTH } from './routes/auth.ts';
+import { AUTH, type OwnRule } from './routes/auth.ts';
 import { send } from './routes/call.ts';
 
 export const READABLE = 'synod-readable';
@@ -39,16 +41,42 @@ export class ReadablePart {
     return true;
   }
 
+  /** Tells which keys the part that was noted last includes: none, if that cannot be found out. */
+  async membership(call: CallOptions): Promise<(key: Key) => boolean> {
+    if (Object.values(this.#known).every((part) => part === ALL)) return () => true;
+    const rules = (await this.#rules(call)) ?? [];
+    return (key) => rules.some((rule) => letsRead(rule, toLatin1(bytesOf(key))));
+  }
+
   async #fromRules(call: CallOptions): Promise<string> {
-    if (!this.#requests.hasCredentials) return ALL;
+    const rules = this.#requests.hasCredentials ? await this.#rules(call) : undefined;
+    const isWhole = rules?.some(({ keys }) => keys !== undefined && this.#prefix.startsWith(keys));
+    return isWhole === false ? JSON.stringify(rules) : ALL;
+  }
+
+  async #rules(call: CallOptions): Promise<readonly OwnRule[] | undefined> {
     try {
-      const { rules } = await send(this.#requests, AUTH.self(call));
-      const isWhole = rules.some(({ keys }) => keys !== undefined && this.#prefix.startsWith(keys));
-      return isWhole ? ALL : JSON.stringify(rules);
+      return (await send(this.#requests, AUTH.self(call))).rules;
     } catch (error) {
       // The oldest replicas lack the route, and a proxy may hide it.
-      if (error instanceof SynodError && (error.status === 404 || error.status === 403)) return ALL;
+      const isHidden =
+        error instanceof SynodError && (error.status === 404 || error.status === 403);
+      if (isHidden) return undefined;
       throw error;
     }
   }
+}
+
+/** `key` has one character for each byte, so that it compares as in the store. */
+function letsRead({ keys, keys64, range, withoutRead }: OwnRule, key: string): boolean {
+  if (withoutRead === true) return false;
+  const prefix = boundOf(keys, keys64);
+  if (range === undefined) return prefix !== undefined && key.startsWith(prefix);
+  const [start = '', end] = [boundOf(range.start, range.start64), boundOf(range.end, range.end64)];
+  return key >= start && (end === undefined || key < end);
+}
+
+function boundOf(text: string | undefined, base64: string | undefined): string | undefined {
+  const bound = base64 === undefined ? text : fromBase64(base64);
+  return bound === undefined ? undefined : toLatin1(bytesOf(bound));
 }

@@ -58,6 +58,26 @@ test.each([
   await Promise.all([store.close(), watching]);
 });
 
+test('a mirror that waits for a valid value drops what it may no longer read, and no more', async () => {
+  const { admin, store } = await start('');
+  await admin.put('pay/b', '1');
+  const told: string[] = [];
+  const mirror = await store.json().mirror('', {
+    keepLastValid: true,
+    onInvalid: () => undefined,
+    onChange: ({ changes }) => told.push(changes.map(({ key }) => key).join()),
+  });
+  const { revision } = mirror;
+  await admin.put('web/typo', '{');
+  for (const key of ['pay/b', 'web/a']) await admin.delete(key);
+  await eventually(() => !mirror.isCurrent);
+  await admin.auth.tokenUpdate('app', { rules: rulesFor('web/') });
+  await eventually(() => !mirror.has('pay/a'));
+  expect([mirror.keys(), mirror.revision, mirror.isCurrent]).toEqual([['web/a'], revision, false]);
+  await mirror.waitFor((await admin.put('web/typo', '1')).revision);
+  expect([mirror.keys(), told]).toEqual([['web/typo'], ['pay/b,pay/a', 'web/typo,web/a']]);
+});
+
 test('an idle watch moves to a new secret, but not to half of one', async () => {
   const { admin, file, replica, sent, store } = await start('');
   const expiring = async () =>
