@@ -35,19 +35,21 @@ const BY_DESTINATION = { type: 'gauge', label: 'destination' } as const;
 
 export class BackupAge {
   readonly #replica: Pick<ReplicaApi, 'store'>;
+  readonly #wallMs: () => number;
   #last: LastBackup | undefined;
   #destinations: readonly Destination[] = [];
   #isLoading = false;
 
-  constructor(replica: Pick<ReplicaApi, 'store'>) {
+  constructor(replica: Pick<ReplicaApi, 'store'>, wallMs = (): number => Date.now()) {
     this.#replica = replica;
+    this.#wallMs = wallMs;
   }
 
   /** The time and age of the last backup; `undefined` until one has been taken. */
   get status(): BackupStatus | undefined {
     this.#refresh();
     if (this.#last === undefined || this.#last.wallMs === 0) return undefined;
-    return statusOf(this.#destinationOfLast ?? this.#last);
+    return statusOf(this.#destinationOfLast ?? this.#last, this.#wallMs());
   }
 
   get destinations(): readonly DestinationStatus[] {
@@ -57,7 +59,7 @@ export class BackupAge {
       .map((one) => ({
         name: Buffer.from(one.name, 'latin1').toString(),
         hasBackup: one.isGood,
-        ...statusOf(one, one.isGood ? Infinity : FIRST_BACKUP_MS),
+        ...statusOf(one, this.#wallMs(), one.isGood ? Infinity : FIRST_BACKUP_MS),
       }));
   }
 
@@ -135,8 +137,12 @@ export class BackupAge {
   }
 }
 
-function statusOf({ everyMs, wallMs }: LastBackup, atMostMs = Infinity): BackupStatus {
-  const sinceMs = Date.now() - wallMs;
+function statusOf(
+  { everyMs, wallMs }: LastBackup,
+  nowMs: number,
+  atMostMs = Infinity,
+): BackupStatus {
+  const sinceMs = nowMs - wallMs;
   const ageMs = Math.max(0, sinceMs);
   const isLate = everyMs > 0 && ageMs > Math.min(2 * everyMs, atMostMs) + GRACE_MS;
   const overdue = isLate || -sinceMs > MAX_AHEAD_MS;

@@ -186,4 +186,18 @@ export const BACKUPS: readonly Mutant[] = [
     ],
     hints: [2],
   },
+  {
+    ...COMMON,
+    id: 'O843',
+    title: 'a schedule does not announce its destination to a restored cluster',
+    expected: ['B6'],
+    mutations: [
+      {
+        file: 'backup/destination-watch.ts',
+        find: '!names.has(name)',
+        replace: '!this.#hasAnnounced',
+      },
+    ],
+    hints: [9],
+  },
 ];

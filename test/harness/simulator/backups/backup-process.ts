@@ -1,10 +1,13 @@
 /** One `synod backup` process: its machine, and its connections to the cluster and the destination. */
 import { readBackupLog } from '../../../../src/api/backup-log.ts';
+import { BackupAge } from '../../../../src/api/reports/backup-age.ts';
 import { BackupError } from '../../../../src/backup/backup-error.ts';
 import type { Feed, GoodBackup } from '../../../../src/backup/cluster-feed.ts';
+import type { WatchOptions } from '../../../../src/backup/destination-watch.ts';
 import type { Machine } from '../../../../src/backup/machine.ts';
 import { StoreError } from '../../../../src/backup/stores/object-store.ts';
 import type { Host } from '../../../../src/host/host.ts';
+import type { RecordBackup } from '../../../../src/kv/last-backup.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import { decodeLogFile } from '../../../../src/storage/log/log-file.ts';
 import type { ByteStream } from '../../../../src/storage/state/backup-streams.ts';
@@ -19,6 +22,15 @@ import type { Carrier } from './destination.ts';
 export const SPEED = 20;
 const DEADLINE_MS = 500;
 const ATTEMPTS = 6;
+
+const AGES = new WeakMap<Host, BackupAge>();
+
+/** What a replica says of its destinations. Their dates are by the fast clock of the processes. */
+export function destinationsAt(host: Host, time: AsyncTime): BackupAge['destinations'] {
+  const age = AGES.get(host) ?? new BackupAge(host, () => SPEED * time.nowMs());
+  AGES.set(host, age);
+  return age.destinations;
+}
 
 /** What is wrong at the moment on the machine of a process, or on its connections. */
 export class Troubles {
@@ -81,10 +93,41 @@ export class BackupProcess {
       learnMembers: async () => undefined,
       record: async (backup) => {
         onReport(backup);
-        const record = { type: 'recordBackup', wallMs: 1, everyMs: backup.everyMs } as const;
-        await this.#call((host, done) => host.write(record, { deadlineMs: DEADLINE_MS }, done));
+        await this.recordGood(backup);
       },
     };
+  }
+
+  async recordGood({ ageMs, destination: name, everyMs }: Omit<GoodBackup, 'clusterId'>) {
+    const wallMs = this.machine.nowMs() - ageMs;
+    if (name === undefined) await this.#record({ wallMs: 1, everyMs });
+    else await this.#record({ wallMs, everyMs, destination: { name, event: 'good' } });
+  }
+
+  readonly client: WatchOptions['client'] = {
+    cluster: {
+      status: () =>
+        this.#call((host, done) => {
+          const { clusterId = null, level } = host.status();
+          done({ clusterId, level, backupDestinations: destinationsAt(host, this.#world.time) });
+        }),
+    },
+    maintenance: {
+      expectBackups: (name, { everyMs }) => {
+        const wallMs = this.machine.nowMs();
+        return this.#record({ wallMs, everyMs, destination: { name, event: 'expected' } });
+      },
+      retireDestination: () => violate('a destination without a former name retires none', ''),
+    },
+  };
+
+  /** The report of an unnamed destination may be lost, since no check reads it. */
+  #record(fields: Omit<RecordBackup, 'type'>): Promise<{ revision: number }> {
+    return this.#call((host, done) =>
+      host.write({ type: 'recordBackup', ...fields }, { deadlineMs: DEADLINE_MS }, ({ type }) =>
+        done(type === 'applied' || !fields.destination ? { revision: 0 } : undefined),
+      ),
+    );
   }
 
   async *snapshot(): ByteStream {

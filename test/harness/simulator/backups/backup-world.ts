@@ -2,8 +2,10 @@
  * A world in which one or two `synod backup` processes look after a simulated cluster. They run the
  * product's writer, schedule and retention, and restores run its replay. B1 to B4 are the promises
  * of docs/guide/backup.md. B5 is liveness: after the faults, backups are good again, and are pruned.
+ * B6: a destination that fails raises its alarm, and one that works clears it.
  */
 import { BackupError } from '../../../../src/backup/backup-error.ts';
+import { whileWatched } from '../../../../src/backup/destination-watch.ts';
 import type { Reporter } from '../../../../src/backup/reporter.ts';
 import { check, violationOf } from '../ghost/invariant.ts';
 import { type Random, RandomStreams } from '../random.ts';
@@ -11,7 +13,7 @@ import { VirtualTime } from '../time/virtual-time.ts';
 import { Trace } from '../trace/trace.ts';
 import { AsyncTime } from './async-time.ts';
 import { BackedUpCluster } from './backed-up-cluster.ts';
-import { BackupProcess, Troubles } from './backup-process.ts';
+import { BackupProcess, destinationsAt, SPEED, Troubles } from './backup-process.ts';
 import { ArchiveService, ScheduleService, type Service, type ServiceWorld } from './services.ts';
 
 const DAY_MS = 86_400_000;
@@ -19,6 +21,9 @@ const SKEWS_MS = [0, 0, 300, -300, 20_000, -20_000, -2 * DAY_MS, 365 * DAY_MS];
 const STEPS = 16;
 /** Longer than the writer's longest backoff. */
 const RECOVERY_MS = 30_000;
+/** Two intervals of an archive and two minutes, plus a minute to announce the destination. */
+const ALARM_MS = 240_000 / SPEED;
+const WATCHED = 'watched';
 
 interface Machine {
   readonly name: string;
@@ -36,6 +41,7 @@ export class BackupWorld {
   /** How many histories the cluster had had when the service was set up. */
   #serviceEra = 1;
   #isRefused = false;
+  #isWatched = false;
   #rollBack: (() => void) | undefined;
 
   constructor(seed: number) {
@@ -62,6 +68,7 @@ export class BackupWorld {
     try {
       await this.#runFaults();
       await this.#recover();
+      await this.#checkAlarm();
     } catch (error) {
       throw violationOf(error);
     }
@@ -170,6 +177,34 @@ export class BackupWorld {
     check(isPruned, 'B5: a full destination is pruned', '');
   }
 
+  /** A new destination fails, from the start or later, while the cluster may miss or forget it. */
+  async #checkAlarm(): Promise<void> {
+    const [{ cluster, reporter, time }, random] = [this.#world, this.#random];
+    const all = (isOverdue: boolean) => (): boolean =>
+      cluster.replicas.every(
+        ({ host }) => host && destinationsAt(host, time)[0]?.overdue === isOverdue,
+      );
+    const isArchive = random.chance(0.5);
+    reporter.note('a new destination is watched');
+    this.#service = new (isArchive ? ArchiveService : ScheduleService)(this.#world);
+    [this.#serviceEra, this.#isWatched, cluster.isIdle] = [cluster.histories.length, true, false];
+    for (const machine of this.#machines) this.#restart(machine);
+    if (random.chance(0.3)) await time.runFor(1_000);
+    this.#service.destination.isFull = true;
+    // An archive ends with its cluster.
+    const faults = ['replica crashes', isArchive ? 'writer crashes' : 'cluster may be lost'];
+    for (let step = 0; step < 4; step += 1) {
+      await this.#faults[random.pick(faults)]?.(random.pick(this.#machines));
+      await time.runFor(random.between(1, 900));
+    }
+    await time.runFor(ALARM_MS, all(true));
+    check(all(true)(), 'B6: a destination that fails raises its alarm', '');
+    reporter.note('the alarm is raised, and the destination works');
+    this.#service.destination.isFull = false;
+    await time.runFor(RECOVERY_MS, all(false));
+    check(all(false)(), 'B6: a destination that works clears its alarm', '');
+  }
+
   /** What the operator does when the writer has refused a new, restored or rolled-back cluster. */
   #beginAnotherArchive(): void {
     this.#world.reporter.note('the operator names another path');
@@ -183,7 +218,7 @@ export class BackupWorld {
     const reporter = this.#reporter(machine.name);
     if (machine.process) machine.process.isAlive = false;
     machine.process = new BackupProcess({ ...this.#world, troubles: machine.troubles });
-    this.#service.run(machine.process, reporter).catch((error: unknown) => {
+    this.#runService(machine.process, reporter).catch((error: unknown) => {
       time.guard(() => {
         if (!(error instanceof BackupError)) throw error;
         reporter.note(`ends: ${error.message}`);
@@ -195,6 +230,15 @@ export class BackupWorld {
         this.#isRefused = true;
       });
     });
+  }
+
+  #runService(process: BackupProcess, reporter: Reporter): Promise<void> {
+    const [service, { client, machine }] = [this.#service, process];
+    if (!this.#isWatched) return service.run(process, reporter);
+    const [isArchive, { everyMs }] = [service instanceof ArchiveService, service];
+    return whileWatched({ client, machine, reporter, isArchive, everyMs, name: WATCHED }, () =>
+      service.run(process, reporter, WATCHED),
+    );
   }
 
   #reporter(who: string): Reporter {

@@ -1,5 +1,6 @@
 /** The two ways to run `synod backup` as a service, each with the checks of its promises. */
 import { keepWriting } from '../../../../src/backup/archive-loop.ts';
+import { REPORT_MS } from '../../../../src/backup/archive-writer.ts';
 import { BackupError } from '../../../../src/backup/backup-error.ts';
 import { keepTakingBackups } from '../../../../src/backup/backup-schedule.ts';
 import { encryptionTo } from '../../../../src/backup/encryption.ts';
@@ -30,7 +31,10 @@ export interface Service {
   /** How long it may take until retention has nothing left to do. */
   readonly retainMs: number;
   readonly isPruned: boolean;
-  run(process: BackupProcess, reporter: Reporter): Promise<void>;
+  /** How often it reports a good backup, by the clock of its process. */
+  readonly everyMs: number;
+  /** `destination` is the name under which the cluster watches it. */
+  run(process: BackupProcess, reporter: Reporter, destination?: string): Promise<void>;
   /** Truncates or deletes a file. */
   harm(): void;
   restore(kind: 'latest' | 'revision' | 'time'): Promise<Restored | undefined>;
@@ -40,6 +44,7 @@ export interface Service {
 export class ArchiveService implements Service {
   readonly destination: Destination;
   readonly retainMs: number;
+  readonly everyMs = REPORT_MS;
   goodUntilMs = 0;
   readonly #world: ServiceWorld;
   readonly #ledger: ArchiveLedger;
@@ -64,7 +69,7 @@ export class ArchiveService implements Service {
     );
   }
 
-  async run(process: BackupProcess, reporter: Reporter): Promise<void> {
+  async run(process: BackupProcess, reporter: Reporter, destination?: string): Promise<void> {
     const [{ time }, ledger, { retainMs }] = [this.#world, this.#ledger, this];
     const startMs = time.nowMs();
     let reportedMs = startMs;
@@ -91,6 +96,7 @@ export class ArchiveService implements Service {
       retainMs,
       machine: process.machine,
       baseEveryMs: this.#baseEveryMs,
+      ...(destination !== undefined && { destination }),
     };
     await keepWriting(
       { ...options, encryption: await encryptionTo() },
@@ -120,6 +126,7 @@ export class ArchiveService implements Service {
 export class ScheduleService implements Service {
   readonly destination = new Destination(false);
   readonly retainMs = 0;
+  readonly everyMs = 500 * SPEED;
   goodUntilMs = 0;
   readonly #world: ServiceWorld;
   readonly #keep: number;
@@ -141,7 +148,7 @@ export class ScheduleService implements Service {
     return own.filter(({ revision }) => revision <= lowest).length <= this.#keep;
   }
 
-  async run(process: BackupProcess, reporter: Reporter): Promise<void> {
+  async run(process: BackupProcess, reporter: Reporter, destination?: string): Promise<void> {
     const { time } = this.#world;
     let beganMs = time.nowMs();
     const store = this.destination.open(process.carry, {
@@ -161,11 +168,14 @@ export class ScheduleService implements Service {
       reporter,
       machine: process.machine,
       suffix: '',
-      everyMs: 500 * SPEED,
+      everyMs: this.everyMs,
       keep: this.#keep,
       snapshot: () => process.snapshot(),
-      save: async (name, bytes) =>
-        void (await checkWhileStoring(bytes, (checked) => store.write(name, checked))),
+      save: async (name, bytes, startMs) => {
+        await checkWhileStoring(bytes, (checked) => store.write(name, checked));
+        const ageMs = process.machine.nowMs() - startMs;
+        if (destination) await process.recordGood({ ageMs, destination, everyMs: this.everyMs });
+      },
       onFailure: async (error) => {
         if (!(error instanceof StoreError || error instanceof BackupError)) throw error;
         reporter.note(error.message);
