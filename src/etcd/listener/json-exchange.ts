@@ -69,7 +69,7 @@ export class JsonExchange extends Exchange {
   }
 
   protected override writePiece(piece: Uint8Array | string, done: () => void): void {
-    this.#beginStream(200);
+    this.#beginStream(200, this.metadata);
     this.callerLoad.sentBytes += piece.length;
     keepChunksApart(this.#response);
     this.#response.write(piece, done);
