@@ -6,7 +6,16 @@
  * ready, and they need the cluster for that.
  */
 import { UsageError } from '../process/exit-status.ts';
-import { commandText, mayRun, ordersCluster, sourceText, SUCCEEDED } from './cluster-record.ts';
+import {
+  commandText,
+  interrupt,
+  mayRun,
+  ordersCluster,
+  sourceText,
+  SUCCEEDED,
+  withdraw,
+  withdrawalAdvice,
+} from './cluster-record.ts';
 import type { Hook } from './hook.ts';
 import { rolloutSteps } from './rollout.ts';
 import { DONE, failureText, type Progress, repeat } from './steps.ts';
@@ -62,6 +71,8 @@ async function carryOut(hook: Hook): Promise<void> {
   await stopReplicas(hook);
   await repeat(pace, () => awaitCluster(hook, revision));
   await repeat(pace, rolloutSteps(hook, revision));
+  // After a refused upgrade, a rollback compares the wrong manifests, and may leave the archiver.
+  if (plan.archive.name === '') await repeat(pace, () => objects.deleteArchiver().then(() => DONE));
   await repeat(pace, () => retireDestinations(hook));
   pace.say(`all ${plan.replicas} pods are members, up to date and ready`);
 }
@@ -70,8 +81,7 @@ async function carryOut(hook: Hook): Promise<void> {
 async function recordOrder({ objects, plan }: Hook, revision: string): Promise<Progress> {
   const record = await objects.record();
   if (!ordersCluster(plan, record)) {
-    if (!mayRun(record))
-      await objects.writeRecord({ ...record, phase: 'running', from: '', to: '', failure: '' });
+    if (!mayRun(record)) await objects.writeRecord(withdraw(record));
     return DONE;
   }
   if (record.phase === 'ordered' && sourceText(record) === sourceText(plan.restore)) {
@@ -81,7 +91,7 @@ async function recordOrder({ objects, plan }: Hook, revision: string): Promise<P
   const { from, to } = plan.restore;
   const phase = record.phase === 'stopped' ? 'stopped' : 'stopping';
   const archive = record.cluster === '' ? plan.archive.to : '';
-  await objects.writeRecord({ ...record, phase, from, to, archive, failure: '' });
+  await objects.writeRecord({ ...interrupt(record, phase), from, to, archive, failure: '' });
   return DONE;
 }
 
@@ -105,7 +115,7 @@ async function awaitCluster({ objects, plan }: Hook, revision: string): Promise<
   const record = await objects.record();
   if (mayRun(record)) return DONE;
   if (record.failure !== '') {
-    const advice = record.cluster === '' ? [] : ['or roll back, which starts the former cluster'];
+    const advice = record.cluster === '' ? [] : [withdrawalAdvice(record)];
     throw new UsageError(record.failure, 'correct the values and upgrade the release', ...advice);
   }
   const pods = (await objects.pods()).filter(({ state }) => state !== 'terminating');

@@ -1,6 +1,7 @@
 /** The hook that runs before Helm applies the manifests. If it fails, Helm applies nothing. */
 import { UsageError } from '../process/exit-status.ts';
-import { commandText, homeOf, mayRun, ordersCluster } from './cluster-record.ts';
+import { commandText, homeOf, interrupt, mayRun, ordersCluster } from './cluster-record.ts';
+import { noteRevokedTokens } from './declared-access.ts';
 import type { Hook } from './hook.ts';
 import {
   checkCredentials,
@@ -9,6 +10,7 @@ import {
   checkName,
   checkRecord,
   checkTokenSecrets,
+  tooFewPods,
 } from './plan-checks.ts';
 import { GUIDE } from './release.ts';
 import { generateSecrets } from './secrets.ts';
@@ -29,6 +31,7 @@ const STEPS = [
   // They may have changed the record until now.
   checkRecord,
   recordCommand,
+  noteRevokedTokens,
   removeMembers,
 ];
 
@@ -69,8 +72,11 @@ async function recordCommand({ objects, plan }: Hook): Promise<Progress> {
   // The pods of a reinstall must not start on data that is about to be replaced, such as snapshots.
   const isUninstalled =
     (await objects.statefulSet()) === undefined && (await objects.pods()).length === 0;
-  const phase = isUninstalled && ordersCluster(plan, record) ? 'stopped' : record.phase;
-  await objects.writeRecord({ ...record, phase, home, command: commandText(plan), outcome: '' });
+  const next =
+    isUninstalled && ordersCluster(plan, record)
+      ? { ...interrupt(record, 'stopped'), reinstalled: 'true' }
+      : record;
+  await objects.writeRecord({ ...next, home, command: commandText(plan), outcome: '' });
   return DONE;
 }
 
@@ -84,9 +90,10 @@ async function removeMembers({ connect, objects, pace, plan }: Hook): Promise<Pr
   const pods = await objects.pods();
   const views = await Promise.all(pods.map(({ id }) => replicas.viewOf(id)));
   const members = views.flatMap((view) => (view.ready ? view.members : []));
-  // A cluster that is still growing has no clients, and may need this upgrade to start at all.
   if (members.length === 0 && record.phase === 'running')
     return `no replica is ready, so none can be removed: repair the release with replicas=${set.replicas} first`;
+  // A cluster that is still growing may need this upgrade to start at all, so it is not awaited.
+  if (members.length === 0 && plan.replicas < Number(record.size)) throw tooFewPods(record);
   if (members.every(({ id }) => id <= plan.replicas)) return DONE;
   const leaving = pods.filter(({ id }) => id > plan.replicas);
   await objects.setServing(leaving, false);

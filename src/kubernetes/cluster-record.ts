@@ -27,9 +27,16 @@ export const recordSchema = z
     replaced: text,
     /** The source of `cluster`, as `sourceText` gives it. */
     restored: text,
+    /** The cluster and the revision whose data that source held. */
+    sourceCluster: text,
+    sourceRevision: text,
     /** The source of the ordered cluster. Without one, it starts empty. */
     from: text,
     to: text,
+    /** The phase that the order has interrupted. Withdrawing the order returns to it. */
+    interrupted: text,
+    /** `true` if an install gave the order, so that the volumes may be made from snapshots. */
+    reinstalled: text,
     /** How often pod 1 has begun to build a cluster. */
     attempts: text,
     /** Why pod 1 could not build it. */
@@ -48,6 +55,10 @@ export const recordSchema = z
     /** JSON lists of the quotas and the members' settings that came from the values. */
     quotas: text,
     members: text,
+    /** A JSON list of the declared tokens that the cluster refused when a restore was ordered. */
+    revoked: text,
+    /** JSON pairs: the prefix of a quota that has left the values, and a revision without it. */
+    dropped: text,
   })
   // An operator who recreates a lost record names only the cluster.
   .transform(({ phase, ...rest }) => ({
@@ -77,6 +88,33 @@ export function mayRun({ phase }: ClusterRecord): boolean {
   return phase === 'growing' || phase === 'running';
 }
 
+/** The record with an order that stops `cluster`. */
+export function interrupt(record: ClusterRecord, phase: 'stopped' | 'stopping'): ClusterRecord {
+  if (!mayRun(record)) return { ...record, phase };
+  return { ...record, phase, interrupted: record.phase, reinstalled: '' };
+}
+
+export function withdraw(record: ClusterRecord): ClusterRecord {
+  const phase = record.interrupted === 'growing' ? 'growing' : 'running';
+  return { ...record, phase, from: '', to: '', failure: '' };
+}
+
+/** How to get the former cluster back, which an order has stopped. */
+export function withdrawalAdvice({ reinstalled }: ClusterRecord): string {
+  return reinstalled === ''
+    ? 'or roll back, which starts the former cluster'
+    : 'clearing the values of restore starts the volumes as they are, so never do that with snapshots';
+}
+
+/**
+ * The revision of the release's own past to which `cluster` was restored, if it was. The revisions
+ * of all its clusters can be compared, because each restore continues above the earlier ones.
+ */
+export function restoredRevision(record: ClusterRecord): number | undefined {
+  const isOwn = record.sourceCluster !== '' && wasReplaced(record, record.sourceCluster);
+  return isOwn ? Number(record.sourceRevision) : undefined;
+}
+
 export function wasReplaced({ replaced }: ClusterRecord, cluster: string): boolean {
   return replaced.split(' ').includes(cluster);
 }
@@ -95,6 +133,13 @@ export function ordersCluster({ isRollback, restore }: Plan, record: ClusterReco
     throw new UsageError(
       `restore.replaces names the cluster ${restore.replaces}, but this release has none, so these values may be left from an old restore`,
       'point restore.from at the newest archive, and clear restore.to and restore.replaces',
+    );
+  }
+  if (isRollback && !mayRun(record) && record.reinstalled !== '') {
+    throw new UsageError(
+      'a rollback would start the volumes that the install was to replace, which may be snapshots',
+      'correct the values and upgrade the release',
+      withdrawalAdvice(record),
     );
   }
   if (isRollback || restore.from === '') return false;

@@ -3,13 +3,21 @@
  * cluster marks declared tokens itself. Declared quotas are listed in the record before they are set.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
 import { drawTokenText, isTokenText } from '../api/access/token-text.ts';
 import type { ListedToken, Permissions } from '../client/routes/auth.ts';
 import { UsageError } from '../process/exit-status.ts';
+import { type ClusterRecord, mayRun, ordersCluster, restoredRevision } from './cluster-record.ts';
 import type { DeclaredToken } from './declarations.ts';
 import type { Hook } from './hook.ts';
+import { askIfReachable } from './optional-question.ts';
 import type { Plan } from './release.ts';
 import type { Replicas } from './replicas.ts';
+import { DONE, type Progress } from './steps.ts';
+
+/** The record remembers this many quotas that have left the values. A ConfigMap holds 1 MiB. */
+const MAX_DROPPED_QUOTAS = 1_000;
+const droppedSchema = z.array(z.tuple([z.string(), z.number()]));
 
 export async function applyAccess(hook: Hook, replicas: Replicas): Promise<void> {
   const { pace, plan } = hook;
@@ -28,6 +36,25 @@ export async function applyAccess(hook: Hook, replicas: Replicas): Promise<void>
       token,
       tokens.find(({ name }) => name === token.name),
     );
+  await hook.objects.keepClaims('revoked', []);
+}
+
+/** Only the cluster that a restore replaces knows which secrets were revoked after the backup. */
+export async function noteRevokedTokens(hook: Hook): Promise<Progress> {
+  const { objects, plan } = hook;
+  const record = await objects.record();
+  const tokens = Object.values(plan.tokens);
+  if (tokens.length === 0 || !mayRun(record) || !ordersCluster(plan, record)) return DONE;
+  const revoked = new Set<string>();
+  await askIfReachable(hook, 'which tokens were revoked by hand', async (replicas) => {
+    for (const { name, secretName } of tokens) {
+      const kept = await objects.tokenSecret(secretName);
+      if (kept?.cluster !== record.cluster || !isTokenText(name, kept.token)) continue;
+      if ((await replicas.tryToken(kept.token)) === 'refused') revoked.add(name);
+    }
+  });
+  await objects.claim('revoked', [...revoked]);
+  return DONE;
 }
 
 export function refuseTakenNames(plan: Plan, tokens: readonly ListedToken[]): void {
@@ -47,22 +74,30 @@ async function provideToken(
   { secretName, ...token }: DeclaredToken,
   listed: ListedToken | undefined,
 ): Promise<void> {
-  const { cluster } = await objects.record();
+  const record = await objects.record();
+  const { cluster } = record;
   const kept = await objects.tokenSecret(secretName);
   const former = kept !== undefined && isTokenText(token.name, kept.token) ? kept.token : undefined;
   const verdict =
     former === undefined || listed === undefined ? 'refused' : await replicas.tryToken(former);
-  // A secret that this cluster once accepted was revoked by hand, maybe after a leak. One that is
-  // unknown to a restored cluster is kept, so that its pods continue.
-  const isRevoked = verdict === 'refused' && kept?.cluster === cluster;
+  // A secret that this cluster or its source once accepted was revoked by hand, maybe after a leak.
+  // One that is newer than the source is kept, so that its pods continue.
+  const wasAccepted =
+    kept !== undefined &&
+    (kept.cluster === cluster || kept.since <= (restoredRevision(record) ?? -1));
+  const isRevoked =
+    (verdict === 'refused' && wasAccepted) ||
+    (await objects.claim('revoked', [])).includes(token.name);
   const text = former === undefined || isRevoked ? drawTokenText(token.name) : former;
-  if (verdict !== 'accepted' || !isDeepStrictEqual(rightsOf(token), listed && rightsOf(listed))) {
+  const hasRights = isDeepStrictEqual(rightsOf(token), listed && rightsOf(listed));
+  if (text !== former || verdict !== 'accepted' || !hasRights) {
     await replicas.declareToken({ ...token, declaredSecret: text });
     pace.say(`declared the token ${token.name}, for the Secret ${secretName}`);
   }
   // Without the namespace, so that a copy of it cannot reach this cluster.
   const files = { token: text, 'ca.crt': replicas.ca, endpoint: `https://${plan.name}:7600` };
-  await objects.applyTokenSecret(secretName, files, cluster, plan.labels);
+  const since = text === kept?.token ? kept.since : await replicas.revision();
+  await objects.applyTokenSecret(secretName, files, { cluster, since }, plan.labels);
 }
 
 function rightsOf({ bytesPerSecond, ratePerSecond, rules }: Permissions): Permissions {
@@ -72,9 +107,10 @@ function rightsOf({ bytesPerSecond, ratePerSecond, rules }: Permissions): Permis
 async function applyQuotas({ objects, pace, plan }: Hook, replicas: Replicas): Promise<void> {
   const wanted = plan.quotas.map(({ prefix }) => prefix);
   const owned = await objects.claim('quotas', wanted);
-  if (owned.length === 0) return;
+  const returned = returnedQuotas(await objects.record());
+  if (owned.length + returned.length === 0) return;
   const present = new Map((await replicas.quotas()).map((one) => [one.prefix, one]));
-  for (const prefix of owned) {
+  for (const prefix of new Set([...owned, ...returned])) {
     if (wanted.includes(prefix) || !present.has(prefix)) continue;
     await replicas.deleteQuota(prefix);
     pace.say(`removed the quota of "${prefix}"`);
@@ -85,5 +121,28 @@ async function applyQuotas({ objects, pace, plan }: Hook, replicas: Replicas): P
     await replicas.setQuota(prefix, limits);
     pace.say(`set the quota of "${prefix}"`);
   }
-  await objects.keepClaims('quotas', wanted);
+  const left = owned.filter((prefix) => !wanted.includes(prefix));
+  if (left.length === 0) return;
+  const revision = await replicas.revision();
+  const record = await objects.record();
+  const dropped = [
+    ...droppedQuotas(record).filter(([prefix]) => !left.includes(prefix)),
+    ...left.map((prefix) => [prefix, revision]),
+  ].slice(-MAX_DROPPED_QUOTAS);
+  await objects.writeRecord({
+    ...record,
+    quotas: JSON.stringify(wanted),
+    dropped: JSON.stringify(dropped),
+  });
+}
+
+function droppedQuotas({ dropped }: ClusterRecord): z.infer<typeof droppedSchema> {
+  return droppedSchema.parse(JSON.parse(dropped || '[]'));
+}
+
+/** Those that left the values after the backup. Once the Service is open, they may be made by hand. */
+function returnedQuotas(record: ClusterRecord): readonly string[] {
+  const restored = restoredRevision(record);
+  if (record.phase !== 'growing' || restored === undefined) return [];
+  return droppedQuotas(record).flatMap(([prefix, revision]) => (revision > restored ? prefix : []));
 }

@@ -1,9 +1,10 @@
 /** Refuses a plan that would fail halfway, or do harm. None of these steps changes anything. */
 import { PRIORITIES, TEAM_ISOLATION, TEAMS } from '../levels/gates.ts';
 import { UsageError } from '../process/exit-status.ts';
-import { homeOf, mayRun, NO_RECORD, ordersCluster } from './cluster-record.ts';
+import { type ClusterRecord, homeOf, mayRun, NO_RECORD, ordersCluster } from './cluster-record.ts';
 import { refuseTakenNames } from './declared-access.ts';
 import type { Hook } from './hook.ts';
+import { askIfReachable } from './optional-question.ts';
 import { GUIDE } from './release.ts';
 import { DONE, type Progress } from './steps.ts';
 
@@ -44,7 +45,8 @@ function bytesIn(quantity: string): number {
 }
 
 export async function checkRecord({ objects, plan }: Hook): Promise<Progress> {
-  const isUsed = (await objects.statefulSet()) !== undefined || (await objects.hasVolumes());
+  const isInstalled = (await objects.statefulSet()) !== undefined;
+  const isUsed = isInstalled || (await objects.hasVolumes());
   const hasRecord = await objects.hasRecord();
   if (isUsed && !hasRecord) {
     throw new UsageError(
@@ -60,16 +62,19 @@ export async function checkRecord({ objects, plan }: Hook): Promise<Progress> {
       `to make it a cluster of its own, see "Volume snapshots and copies" in ${GUIDE}`,
     );
   }
-  if (isUsed && !mayRun(record) && plan.replicas < Number(record.size)) {
-    throw new UsageError(
-      `the cluster is stopped for a restore, so it cannot lose members: start it with replicas=${record.size} first`,
-    );
-  }
+  const isStopped = !isInstalled || !mayRun(record);
+  if (isUsed && isStopped && plan.replicas < Number(record.size)) throw tooFewPods(record);
   if (isUsed) return DONE;
   throw new UsageError(
     `all volumes of the cluster ${record.cluster} are gone`,
     `to restore it, set restore.from and restore.replaces=${record.cluster}`,
     `to start without its data: kubectl delete configmap ${objects.recordName}`,
+  );
+}
+
+export function tooFewPods({ size }: ClusterRecord): UsageError {
+  return new UsageError(
+    `the cluster is not running, so it cannot lose members: start it with replicas=${size} first`,
   );
 }
 
@@ -103,34 +108,29 @@ export async function checkCredentials(hook: Hook): Promise<Progress> {
   return DONE;
 }
 
-/** A cluster that is down cannot be asked, and may need this upgrade to start. */
 export async function checkDeclarations(hook: Hook): Promise<Progress> {
-  const { connect, objects, plan } = hook;
+  const { plan } = hook;
   const levels = [
     ['tokens', TEAM_ISOLATION],
     ['quotas', TEAMS],
     ['members', PRIORITIES],
   ] as const;
   const used = levels.filter(([value]) => Object.keys(plan[value]).length > 0);
-  const ready = (await objects.pods()).filter(({ state }) => state === 'ready');
-  if (used.length === 0 || ready.length === 0 || !(await keepsCluster(hook))) return DONE;
-  const replicas = await connect();
-  const views = await Promise.all(ready.map(({ id }) => replicas.viewOf(id)));
-  if (!views.some((view) => view.ready))
-    return `waiting for a replica: ${views[0]?.reasons.join()}`;
-  const level = Math.max(...views.map((view) => view.level));
-  for (const [value, needed] of used) {
-    if (level >= needed) continue;
-    throw new UsageError(
-      `the value "${value}" needs cluster level ${needed}, and the cluster has level ${level}`,
-      `upgrade without it, run "kubectl exec ${plan.name}-1 -- synod upgrade finish --yes", and then add it`,
-    );
-  }
-  refuseTakenNames(plan, await replicas.tokens());
-  const members = Math.max(...views.map((view) => view.members.length));
-  if (used.some(([value]) => value === 'members'))
-    await replicas.checkMembers(Math.min(members, plan.replicas), plan.members);
-  return DONE;
+  if (used.length === 0 || !(await keepsCluster(hook))) return DONE;
+  return askIfReachable(hook, 'whether it accepts the declared values', async (replicas, views) => {
+    const level = Math.max(...views.map((view) => view.level));
+    for (const [value, needed] of used) {
+      if (level >= needed) continue;
+      throw new UsageError(
+        `the value "${value}" needs cluster level ${needed}, and the cluster has level ${level}`,
+        `upgrade without it, run "kubectl exec ${plan.name}-1 -- synod upgrade finish --yes", and then add it`,
+      );
+    }
+    refuseTakenNames(plan, await replicas.tokens());
+    const members = Math.max(...views.map((view) => view.members.length));
+    if (used.some(([value]) => value === 'members'))
+      await replicas.checkMembers(Math.min(members, plan.replicas), plan.members);
+  });
 }
 
 async function keepsCluster({ objects, plan }: Hook): Promise<boolean> {

@@ -20,11 +20,21 @@ import { GUIDE, idsUpTo, MAX_REPLICAS, type Plan, type Release } from './release
 
 export type SecretFiles = Readonly<Record<string, string>>;
 
-type Labels = Plan['labels'];
-type Claimed = 'members' | 'quotas';
+/** Where the secret of a token has been valid. */
+interface TokenOrigin {
+  /** The cluster in which the token was last declared. */
+  readonly cluster: string;
+  /** The revision at which a cluster first had this secret. */
+  readonly since: number;
+}
 
-/** An annotation of a token's Secret: the cluster in which the token was last declared. */
+type Labels = Plan['labels'];
+type Claimed = 'members' | 'quotas' | 'revoked';
+
+/** The annotations of a token's Secret that hold its `TokenOrigin`. */
 const DECLARED_IN = 'synod/declared-in';
+const DECLARED_SINCE = 'synod/declared-since';
+const DESTINATION = 'synod/destination';
 const GROUPS = {
   configmaps: 'api',
   persistentvolumeclaims: 'api',
@@ -105,11 +115,12 @@ export class ReleaseObjects {
   }
 
   /** Throws if the name is that of a Secret which the chart has not made for a token. */
-  async tokenSecret(name: string): Promise<{ token: string; cluster: string } | undefined> {
+  async tokenSecret(name: string): Promise<(TokenOrigin & { token: string }) | undefined> {
     const found = await this.#get('secrets', name, withData);
     if (found === undefined) return undefined;
-    const cluster = found.metadata.annotations[DECLARED_IN];
-    if (cluster !== undefined) return { token: atob(found.data['token'] ?? ''), cluster };
+    const { [DECLARED_IN]: cluster, [DECLARED_SINCE]: since = 0 } = found.metadata.annotations;
+    if (cluster !== undefined)
+      return { token: atob(found.data['token'] ?? ''), cluster, since: Number(since) };
     throw new UsageError(
       `the Secret ${name} exists, and is not from this chart: give the token another secretName`,
     );
@@ -122,7 +133,7 @@ export class ReleaseObjects {
   async applyTokenSecret(
     name: string,
     files: SecretFiles,
-    cluster: string,
+    { cluster, since }: TokenOrigin,
     labels: Labels,
   ): Promise<void> {
     const owner = await this.#get('configmaps', name, withData);
@@ -130,10 +141,11 @@ export class ReleaseObjects {
     const ownerReferences = [
       { apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.metadata.uid },
     ];
+    const annotations = { [DECLARED_IN]: cluster, [DECLARED_SINCE]: String(since) };
     await this.#change('PATCH', this.#path('secrets', name) + APPLY, {
       apiVersion: 'v1',
       kind: 'Secret',
-      metadata: { name, labels, annotations: { [DECLARED_IN]: cluster }, ownerReferences },
+      metadata: { name, labels, annotations, ownerReferences },
       data: Object.fromEntries(
         Object.entries(files).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
       ),
@@ -171,7 +183,16 @@ export class ReleaseObjects {
     const isSettled =
       status.observedGeneration === metadata.generation &&
       status.replicas === status.updatedReplicas;
-    return isSettled ? metadata.annotations['synod/destination'] : undefined;
+    return isSettled ? metadata.annotations[DESTINATION] : undefined;
+  }
+
+  /** Leaves a Deployment of that name alone if it is not from this chart. */
+  async deleteArchiver(): Promise<void> {
+    const name = `${this.#release.name}-archive`;
+    const found = await this.#get('deployments', name, deploymentSchema);
+    if (found === undefined || !(DESTINATION in found.metadata.annotations)) return;
+    const preconditions = { uid: found.metadata.uid };
+    await this.#request('DELETE', this.#path('deployments', name), { preconditions });
   }
 
   async hasVolumes(): Promise<boolean> {

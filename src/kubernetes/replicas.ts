@@ -65,6 +65,11 @@ export class PodReplicas {
     });
   }
 
+  /** At least the revision of every change that has been acknowledged. */
+  async revision(): Promise<number> {
+    return (await this.#call(({ cluster }) => cluster.status({ linearizable: true }))).revision;
+  }
+
   tokens(): Promise<readonly ListedToken[]> {
     return this.#call(async ({ auth }) => {
       const all: ListedToken[] = [];

@@ -49,16 +49,19 @@ async function rollOut(
   const outdated = all.filter((one) => one.revision !== revision);
   const idle = outdated.find((one) => isGrowing || isDispensable(one, all));
   if (idle !== undefined) {
-    await objects.deletePod(idle);
+    await (idle.state === 'ready' && !isGrowing ? objects.evict(idle) : objects.deletePod(idle));
     return `replacing ${idle.name}, which is out of service`;
   }
   const cluster = all.find(({ view }) => view.ready)?.view;
   if (cluster === undefined) {
+    const needed = Math.max(...all.map(({ view }) => lastPodOf(view)));
+    if (needed > plan.replicas)
+      return `${problemOf(all)}. If the cluster lacks its majority, start it with replicas=${needed} first`;
     const mayBeLost = !isGrowing && all.length > 1 && all.every(({ state }) => state !== 'ready');
     return `${problemOf(all)}${mayBeLost ? `. No replica is ready; if volumes are lost, see ${GUIDE}` : ''}`;
   }
-  const podIds = cluster.members.map(({ id }) => id).filter((id) => id <= MAX_REPLICAS);
-  const size = String(Math.max(plan.replicas, ...podIds));
+  // Members are added only while all pods run, and only after this write.
+  const size = String(Math.max(lastPodOf(cluster), all.every(runs) ? plan.replicas : 0));
   if (record.size !== size) await objects.writeRecord({ ...record, size });
   // Revoking a token must not wait for a pod that is down.
   if (!isGrowing) await once(applyAccess);
@@ -93,6 +96,11 @@ function notRunning({ name }: Pod): View {
   return unready(`it is not running: kubectl logs ${name} --all-containers`);
 }
 
+/** The highest number of a pod that is a member. */
+function lastPodOf({ members }: View): number {
+  return Math.max(0, ...members.map(({ id }) => id).filter((id) => id <= MAX_REPLICAS));
+}
+
 function hasMembers({ members }: View, count: number): boolean {
   const wanted = members.filter(({ id, role }) => id <= count && role !== 'nonVoting');
   return members.length === count && wanted.length === count;
@@ -101,15 +109,17 @@ function hasMembers({ members }: View, count: number): boolean {
 /**
  * Whether the cluster loses nothing with this pod. The disruption budget cannot tell, because it
  * counts pods that are no members. That a pod is not ready is not enough: in an election, none is.
+ * One that only the kubelet finds ready, as after a wrong setting, goes once all others are well.
  */
 function isDispensable(pod: Replica, all: readonly Replica[]): boolean {
   if (!runs(pod)) return true;
-  if (pod.state === 'ready' || pod.view.ready) return false;
+  if (pod.view.ready) return false;
   const members = all.flatMap(({ view }) => (view.ready ? view.members : []));
   if (members.length === 0) return all.length === 1;
   const isMember = ({ id }: Pod): boolean => members.some((member) => member.id === id);
   const isHeard = members.some(({ id, reachable }) => id === pod.id && reachable);
-  return !isHeard || problemOf(all.filter((one) => one !== pod && isMember(one))) === undefined;
+  if (!isHeard && pod.state !== 'ready') return true;
+  return problemOf(all.filter((one) => one !== pod && isMember(one))) === undefined;
 }
 
 /**

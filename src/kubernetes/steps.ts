@@ -13,7 +13,7 @@ export interface Pace {
   readonly isOverdue: () => boolean;
 }
 
-const PAUSE_MS = 1_000;
+export const PAUSE_MS = 1_000;
 
 /** A `UsageError` needs an operator, and ends the work. After any other, the step is retried. */
 export async function repeat(pace: Pace, step: () => Promise<Progress>): Promise<void> {

@@ -53,6 +53,7 @@ async function buildCluster(
         ...staged,
         phase: 'growing',
         home: objects.home,
+        size: String(FOUNDER),
         replaced: `${record.replaced} ${record.cluster}`.trim(),
         restored: sourceText(record),
         from: '',

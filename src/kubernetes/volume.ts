@@ -95,19 +95,21 @@ export class PodVolume {
     from,
     to,
   }: Pick<ClusterRecord, 'archive' | 'from' | 'to'>): Promise<
-    Pick<ClusterRecord, 'cluster' | 'warning'>
+    Pick<ClusterRecord, 'cluster' | 'sourceCluster' | 'sourceRevision' | 'warning'>
   > {
     const { address, identity, replicaId, root, say } = this.#options;
     const replica = { dataDir: join(root, 'staged'), replicaId, address };
     rmSync(replica.dataDir, { recursive: true, force: true });
-    if (from === '') return { cluster: await found(replica), warning: '' };
+    if (from === '')
+      return { cluster: await found(replica), sourceCluster: '', sourceRevision: '', warning: '' };
     // Loaded on demand, to keep every other start of a pod short.
     const { restoreReplicas } = await import('../cli/backup/restore.ts');
     const made = await restoreReplicas(from, { identity, to: to || undefined }, replica);
     say(`restored ${made.keys} keys of ${made.moment} from ${from}`);
     for (const warning of dataWarnings(made)) say(`warning: ${warning}`);
     const cluster = made.membership.clusterId;
-    if (archive === '') return { cluster, warning: '' };
+    const source = { sourceCluster: made.head.clusterId, sourceRevision: `${made.head.revision}` };
+    if (archive === '') return { cluster, ...source, warning: '' };
     const { newerArchive } = await import('./archives.ts');
     const warning = await newerArchive(archive, { ...made.head, wallMs: made.wallMs }).then(
       (newer) =>
@@ -118,7 +120,7 @@ export class PodVolume {
         `${archive} may hold a newer archive than was restored: ${messageOf(error)}`,
     );
     if (warning !== '') say(`warning: ${warning}`);
-    return { cluster, warning };
+    return { cluster, ...source, warning };
   }
 
   #move(from: string, to: string): string {

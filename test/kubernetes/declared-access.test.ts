@@ -78,6 +78,48 @@ test('a secret that was revoked by hand does not come back', () =>
     expect(secretOf(release, 'web')).not.toBe(leaked);
   }));
 
+test.each([
+  { backup: 'after', isDead: true },
+  { backup: 'before', isDead: false },
+])('nor does it with a backup from $backup that (cluster dead: $isDead)', ({ backup, isDead }) =>
+  forEachSeed(async (release) => {
+    const { cluster } = release;
+    const values = { tokens: ['shop', 'web'] };
+    await succeed(release, values);
+    const [shop, leaked] = values.tokens.map((name) => secretOf(release, name));
+    if (backup === 'before') cluster.archived = structuredClone(cluster.access);
+    cluster.access.tokens.delete('web');
+    if (isDead) release.loseVolumes(1, 2, 3);
+    await succeed(release, { ...values, from: 'archive', replaces: cluster.id });
+    await release.pass(100);
+    const web = secretOf(release, 'web');
+    expect(web).not.toBe(leaked);
+    expect(release.tokensAtOpening.get(cluster.id)).toEqual([shop, web]);
+    await succeed(release, values);
+    expect(secretOf(release, 'web')).toBe(web);
+  }),
+);
+
+test('a restore brings back no quota that has left the values, but one made by hand since', () =>
+  forEachSeed(async (release) => {
+    const { cluster } = release;
+    const restore = () => succeed(release, { from: 'archive', replaces: cluster.id });
+    await succeed(release, { quotas: ['web/'] });
+    const whileDeclared = structuredClone(cluster.access);
+    await succeed(release);
+    cluster.access.quotas.set('web/', LIMITS);
+    const byHand = structuredClone(cluster.access);
+    cluster.archived = whileDeclared;
+    await restore();
+    expect([...cluster.access.quotas]).toEqual([]);
+    cluster.access.quotas.set('web/', LIMITS);
+    await succeed(release);
+    expect([...cluster.access.quotas]).toEqual([['web/', LIMITS]]);
+    cluster.archived = byHand;
+    await restore();
+    expect([...cluster.access.quotas]).toEqual([['web/', LIMITS]]);
+  }));
+
 test.each<[string, Command, (release: ModelRelease) => unknown]>([
   [
     'made by hand',

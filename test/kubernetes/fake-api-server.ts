@@ -24,7 +24,6 @@ const ANY = { uid: '', resourceVersion: '' };
 
 export class FakeApiServer {
   set: { readonly replicas: number; readonly image: string; readonly checksum: string } | undefined;
-  record: Record<string, string> | undefined;
   readonly secrets = new Map<string, Record<string, string>>();
   /** The destination of the archiver's Deployment, and that of its pod, which follows later. */
   readonly archiver = { wanted: '', running: '' };
@@ -32,10 +31,21 @@ export class FakeApiServer {
   readonly jobs = new Map<string, () => void>();
   readonly #cluster: ModelCluster;
   readonly #annotations = new Map<string, object>();
+  #recordData: Record<string, string> | undefined;
   #recordVersion = 0;
 
   constructor(cluster: ModelCluster) {
     this.#cluster = cluster;
+  }
+
+  get record(): Record<string, string> | undefined {
+    return this.#recordData;
+  }
+
+  set record(next: Record<string, string> | undefined) {
+    // As in Kubernetes, a write that changes nothing makes no new version.
+    if (JSON.stringify(next) !== JSON.stringify(this.#recordData)) this.#recordVersion += 1;
+    this.#recordData = next;
   }
 
   respond(method: string, path: string, body: object = {}): ApiResponse {
@@ -52,6 +62,7 @@ export class FakeApiServer {
         return name === 'name' ? 404 : this.#record(method, body);
       case 'deployments': {
         const { running, wanted } = this.archiver;
+        if (method === 'DELETE') this.archiver.wanted = '';
         return {
           metadata: { ...ANY, annotations: { 'synod/destination': wanted } },
           status: { replicas: running === wanted ? 1 : 2, updatedReplicas: 1 },
@@ -86,8 +97,6 @@ export class FakeApiServer {
     if (Number(metadata?.resourceVersion ?? this.#recordVersion) !== this.#recordVersion)
       return 409;
     const next = { ...this.record, ...data };
-    // As in Kubernetes, a write that changes nothing makes no new version.
-    if (JSON.stringify(next) !== JSON.stringify(this.record)) this.#recordVersion += 1;
     this.record = next;
     return { metadata: { ...ANY, resourceVersion: `${this.#recordVersion}` }, data: next };
   }

@@ -103,6 +103,31 @@ test.each([
     }),
 );
 
+test.each([1, 3])('a rollback replaces a ready pod that the Jobs cannot reach, of %i', (replicas) =>
+  forEachSeed(async (release) => {
+    const values = { replicas, tokens: ['web'] };
+    await succeed(release, values);
+    const bad = { ...values, image: 'hidden', timeoutSteps: LONG_STEPS };
+    expect(await release.helm(bad)).toBe('timed out');
+    const pods = [...release.cluster.pods.values()];
+    expect(pods.filter(({ image, isReady }) => image === 'hidden' && isReady)).toHaveLength(1);
+    await succeed(release, { ...values, isRollback: true, timeoutSteps: 10 * LONG_STEPS });
+  }),
+);
+
+test('a rollback ends an archiver that Helm has lost track of', () =>
+  forEachSeed(async (release) => {
+    await succeed(release, { archive: 'a' });
+    await release.pass(LONG_STEPS);
+    await succeed(release, {
+      isRollback: true,
+      leavesArchiver: true,
+      timeoutSteps: 10 * LONG_STEPS,
+    });
+    expect(release.api.archiver).toEqual({ wanted: '', running: '' });
+    expect(release.cluster.access.destinations).toEqual(new Set());
+  }));
+
 test('an upgrade repairs an install whose image was bad', () =>
   forEachSeed(async (release) => {
     await cutShort(release, { image: 'deaf', replicas: 5 });
@@ -147,6 +172,76 @@ test('a restore is not withdrawn with fewer pods than the former cluster has mem
   expect(await release.helm()).toContain('start it with replicas=5 first');
   await succeed(release, { replicas: 5, isRollback: true });
 });
+
+test('a reinstall with fewer pods than the cluster has members is refused', () =>
+  forEachSeed(async (release) => {
+    await succeed(release, { replicas: 5 });
+    release.uninstall();
+    expect(await release.helm()).toContain('start it with replicas=5 first');
+    await succeed(release, { replicas: 5 });
+    await succeed(release);
+    release.uninstall();
+    await succeed(release);
+  }));
+
+test('if the record has no size, the Job names the pods that a reinstall lacks', async () => {
+  const release = new ModelRelease(1);
+  const { api, cluster, log } = release;
+  await succeed(release);
+  release.uninstall();
+  api.record = { cluster: cluster.id };
+  expect(await release.helm({ replicas: 1, timeoutSteps: LONG_STEPS })).toBe('timed out');
+  expect(log.join()).toContain('start it with replicas=3 first');
+  await succeed(release);
+});
+
+test('a growing cluster that is down does not lose the pods of its members', () =>
+  forEachSeed(async (release) => {
+    const { api, cluster } = release;
+    await release.helm({ endsAt: () => cluster.members.size === 3 && cluster.votes(2) });
+    api.jobs.get('synod-apply')?.();
+    for (const pod of cluster.pods.values()) pod.stage = 'crashing';
+    expect(await release.helm({ replicas: 1, image: 'b', timeoutSteps: LONG_STEPS })).toContain(
+      'start it with replicas=3 first',
+    );
+    await succeed(release, { image: 'b' });
+  }));
+
+test.each([false, true])(
+  'a cluster that a withdrawn restore has interrupted goes on growing (reinstalled: %s)',
+  (isReinstalled) =>
+    forEachSeed(async (release) => {
+      const { api, cluster } = release;
+      await release.helm({ endsAt: () => cluster.votes(1) });
+      api.jobs.get('synod-apply')?.();
+      if (isReinstalled) release.uninstall();
+      expect(await release.helm({ from: 'missing', replaces: cluster.id })).toContain(
+        'not restored',
+      );
+      await succeed(release, { tokens: ['web'] });
+      await release.pass(LONG_STEPS);
+      expect([...release.tokensAtOpening.values()]).toEqual([[expect.stringContaining('web')]]);
+    }),
+);
+
+test('a rollback does not start volumes that an install was to replace, such as snapshots', () =>
+  forEachSeed(async (release) => {
+    await succeed(release);
+    const order = { from: 'missing', replaces: release.cluster.id };
+    release.uninstall();
+    release.tokensAtOpening.clear();
+    for (let round = 0; round < 2; round += 1) {
+      const failure = await release.helm(order);
+      expect(failure).toMatch(/^not restored.*snapshots/);
+      expect(failure).not.toContain('roll back');
+    }
+    expect(await release.helm({ ...order, isRollback: true })).toContain('snapshots');
+    await succeed(release, { ...order, from: 'archive' });
+    await release.pass(LONG_STEPS);
+    expect([...release.tokensAtOpening.keys()]).toEqual([release.cluster.id]);
+    await release.helm({ ...order, replaces: release.cluster.id });
+    await succeed(release, { isRollback: true });
+  }));
 
 test('a rollback at any moment of a restore ends with the recorded cluster on all pods', () =>
   forEachSeed(async (release) => {

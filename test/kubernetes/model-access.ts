@@ -9,6 +9,7 @@ export interface ModelAccess {
   readonly quotas: Map<string, QuotaLimits>;
   readonly members: MemberSettings;
   readonly destinations: Set<string>;
+  /** Stands for the revision too. */
   writes: number;
 }
 
@@ -30,6 +31,7 @@ export function accessCalls(
   return {
     ca: 'the CA',
     checkMembers: () => call(() => undefined),
+    revision: () => call(({ writes }) => writes),
     tokens: () =>
       call(({ tokens }) =>
         [...tokens.values()].map(({ declaredSecret, name, rules }) => ({

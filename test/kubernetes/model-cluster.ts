@@ -6,7 +6,10 @@ import { emptyAccess, type ModelAccess } from './model-access.ts';
 export interface ModelPod {
   readonly id: number;
   readonly uid: string;
-  /** With the image `deaf`, a replica runs and reaches no peer. With `crashing`, it does not run. */
+  /**
+   * With the image `deaf`, a replica runs and reaches no peer. With `hidden`, it is ready, but no Job
+   * reaches it. With `crashing`, it does not run.
+   */
   readonly image: string;
   stage: 'pending' | 'preparing' | 'running' | 'crashing';
   isTerminating: boolean;
@@ -55,7 +58,10 @@ export class ModelCluster {
       );
       if (isOldRunning) this.violations.push('two clusters run');
       this.started.push(replica);
-      this.access = this.archived ?? this.access;
+      this.access = {
+        ...structuredClone(this.archived ?? this.access),
+        writes: this.access.writes,
+      };
       this.members = new Map([[pod.id, 'voter']]);
     }
     pod.stage = pod.image === 'crashing' ? 'crashing' : 'running';

@@ -10,7 +10,7 @@ import { runBeforeHook } from '../../src/kubernetes/before-hook.ts';
 import type { Hook } from '../../src/kubernetes/hook.ts';
 import { ReleaseObjects } from '../../src/kubernetes/release-objects.ts';
 import type { Plan } from '../../src/kubernetes/release.ts';
-import type { Replicas } from '../../src/kubernetes/replicas.ts';
+import { type Replicas, unready } from '../../src/kubernetes/replicas.ts';
 import { type Pace, repeat } from '../../src/kubernetes/steps.ts';
 import { prepareVolume } from '../../src/kubernetes/volume-preparation.ts';
 import type { Volume } from '../../src/kubernetes/volume.ts';
@@ -29,6 +29,8 @@ export interface Command extends Partial<Plan['restore']> {
   readonly endsAt?: () => boolean;
   /** `--wait`, with an application that needs the Service and its tokens. */
   readonly waits?: boolean;
+  /** After a refused upgrade, Helm does not know of the archiver, and leaves it running. */
+  readonly leavesArchiver?: boolean;
   readonly tokens?: readonly string[];
   readonly quotas?: readonly string[];
   readonly members?: Plan['members'];
@@ -103,6 +105,8 @@ export class ModelRelease {
   readonly log: string[] = [];
   /** For each cluster, the secrets that were valid when the Service first had a ready pod. */
   readonly tokensAtOpening = new Map<string, readonly unknown[]>();
+  /** The clusters that have had a voter for each pod. */
+  readonly #complete = new Set<string>();
   readonly #jobs = new Set<Job>();
   readonly #lateWrites: (() => void)[] = [];
   #serial = 0;
@@ -131,7 +135,7 @@ export class ModelRelease {
       cluster.violations.push('the pod of a member is stopped');
     if (api.jobs.has('synod-apply')) cluster.violations.push('Helm cannot change a Job');
     api.set = { checksum, image, replicas };
-    api.archiver.wanted = plan.archive.name;
+    if (!command.leavesArchiver) api.archiver.wanted = plan.archive.name;
     this.#startJob('synod-apply', runApplyJob, plan);
     const isUp = (): boolean =>
       this.#isOpen && tokens.every((name) => api.secrets.has(`token-${name}`));
@@ -169,9 +173,12 @@ export class ModelRelease {
   }
 
   #watchService(): void {
-    const { access, id, violations } = this.cluster;
+    const { access, id, members, violations } = this.cluster;
+    const voters = [...members.values()].filter((role) => role === 'voter');
+    if (voters.length === this.api.set?.replicas) this.#complete.add(id);
     if (!this.#isOpen || this.tokensAtOpening.has(id)) return;
     if (this.api.record?.['phase'] === 'growing') violations.push('a growing cluster has clients');
+    if (!this.#complete.has(id)) violations.push('the Service opens before all voters have joined');
     this.tokensAtOpening.set(
       id,
       [...access.tokens.values()].map((one) => one.declaredSecret),
@@ -261,16 +268,17 @@ export class ModelRelease {
 
   #replicas(owner: object): Replicas {
     const { cluster, scheduler } = this;
+    const viewOf = (id: number) =>
+      cluster.pods.get(id)?.image === 'hidden' ? unready('no response') : cluster.viewOf(id);
     return {
       ...accessCalls(async (use) => {
         await scheduler.turnOf(owner);
-        if (![...cluster.pods.keys()].some((id) => cluster.viewOf(id).ready))
-          throw new Error('no leader');
+        if (![...cluster.pods.keys()].some((id) => viewOf(id).ready)) throw new Error('no leader');
         const result = use(cluster.access);
         if (scheduler.oneIn(20)) throw new Error('no response');
         return result;
       }),
-      viewOf: (id) => Promise.resolve(cluster.viewOf(id)),
+      viewOf: (id) => Promise.resolve(viewOf(id)),
       tryCredentials: () => Promise.resolve(cluster.objection),
       applyMembers: async (count, settings) => {
         while (cluster.changeMember(count)) await scheduler.turnOf(owner);
@@ -300,7 +308,9 @@ export class ModelRelease {
         await this.scheduler.turnOf(pod);
         if (from === 'missing') throw new Error('not restored');
         folders.staged = `${from || 'empty'}-${this.#serial++}`;
-        return { cluster: folders.staged, warning: '' };
+        const { access, archived = access, id } = this.cluster;
+        const source = { sourceCluster: id, sourceRevision: `${archived.writes}` };
+        return { cluster: folders.staged, warning: '', ...source };
       },
     };
   }

@@ -54,7 +54,7 @@ rules:
   {{- else }}
   - { apiGroups: [''], resources: [pods], verbs: [delete], resourceNames: {{ toJson $pods }} }
   - { apiGroups: [''], resources: [pods/eviction], verbs: [create], resourceNames: {{ toJson $pods }} }
-  - { apiGroups: [apps], resources: [deployments], verbs: [get], resourceNames: [{{ $name }}-archive] }
+  - { apiGroups: [apps], resources: [deployments], verbs: [get, delete], resourceNames: [{{ $name }}-archive] }
   - { apiGroups: [batch], resources: [jobs], verbs: [get], resourceNames: [{{ $name }}-apply] }
   {{- with $ofTokens }}
   - { apiGroups: [''], resources: [configmaps], verbs: [get], resourceNames: {{ toJson . }} }

@@ -16,12 +16,27 @@
 {{- $_ := set $.Release (print "synod: " .) true }}
 {{- end }}
 {{- /*
-The hook checks this too, because Argo CD cannot look anything up. But after a refusal by the hook,
-Helm keeps the renamed manifests as its last revision, and would uninstall those.
+The hook checks the name and the storage too, because Argo CD cannot look anything up. But after a
+refusal by the hook, Helm keeps the refused manifests as its last revision, and would uninstall
+those. An upgrade that has forgotten all its values is often refused for one of the two.
 */}}
 {{- with (lookup "v1" "ConfigMap" .Release.Namespace (include "synod.nameRecord" .)).data }}
 {{- if ne .name $name }}
 {{- fail (printf "the cluster %s cannot be renamed to %s, which would start without its data: set nameOverride and fullnameOverride back" .name $name) }}
+{{- end }}
+{{- end }}
+{{- with (lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec }}
+{{- $claim := (first .volumeClaimTemplates).spec }}
+{{- $size := $claim.resources.requests.storage }}
+{{- $class := $claim.storageClassName | default "" }}
+{{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $bytes := list }}
+{{- /* Kubernetes rewrites a quantity. If it chose another unit than these, the hook decides. */}}
+{{- range $quantity := list $size $.Values.storage.size }}
+{{- with get $units (regexFind "[A-Za-z]*$" $quantity) }}{{ $bytes = append $bytes (mulf . (regexFind "^[0-9.]+" $quantity)) }}{{ end }}
+{{- end }}
+{{- if or (gt (len (uniq $bytes)) 1) (ne $class $.Values.storage.className) }}
+{{- fail (printf "Kubernetes does not let an upgrade change storage: keep storage.size=%s and storage.className=%q. To enlarge a volume: kubectl edit pvc data-%s-1" $size $class $name) }}
 {{- end }}
 {{- end }}
 {{- range list .Values.commonLabels .Values.podLabels .Values.archive.podLabels .Values.hooks.podLabels }}

@@ -131,11 +131,11 @@ export function chartSteps(operator: Operator): Steps {
       await run(guide('recover', { '--timeout 1h': '--timeout 1h --set replicas=3' }));
       return underLoad(3, () => Promise.resolve());
     },
-    async 'chart: a reinstall needs the record, and then continues with the same data'() {
+    async 'chart: a reinstall needs all pods and the record, and then continues with the same data'() {
       const cluster = await clusterId();
-      await run(
-        'helm uninstall synod --cascade foreground --wait; kubectl delete configmap synod-cluster',
-      );
+      await run('helm uninstall synod --cascade foreground --wait');
+      await assert.rejects(install('--set replicas=1'), /start it with replicas=3 first/);
+      await run('helm uninstall synod; kubectl delete configmap synod-cluster');
       await assert.rejects(install(''), /pre-install/);
       assert.match(await run(HOOK_LOG), /no ConfigMap synod-cluster/);
       await run(`helm uninstall synod; ${guide('record', { CLUSTER_ID: cluster })}`);

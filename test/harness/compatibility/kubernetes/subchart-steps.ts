@@ -35,6 +35,9 @@ export function subchartSteps(operator: Operator): Steps {
     (await operator.status('shop-synod')).epoch,
   ];
 
+  const revision = async (): Promise<number> =>
+    JSON.parse(await run('helm get metadata shop -o json')).revision;
+
   let firstCluster = '';
 
   return {
@@ -48,7 +51,7 @@ export function subchartSteps(operator: Operator): Steps {
     async 'subchart: an upgrade with --wait adds a token, settings of members and the archive'() {
       await run(`${SYNOD} access add own --read keys:own/; ${SYNOD} quota set own/ --keys 5
         kubectl create secret generic s3 --from-env-file=s3.env
-        ${UPGRADE} --wait --set 'synod.tokens.report.read={keys:app/$$}' \
+        ${UPGRADE} --wait --set 'synod.tokens.report.read={keys:app/$$},synod.tokens.leaked.read={keys:}' \
           --set synod.members.2.priority=3,synod.members.3.readLeaseMs=2000 \
           --set synod.archive.to=s3://backups/shop,synod.s3.existingSecret=s3,synod.networkPolicy.enabled=true`);
       assert.match(await rightsOf(await tokenOf('report')), /read keys:app\/\$\$/);
@@ -67,12 +70,13 @@ export function subchartSteps(operator: Operator): Steps {
         /made by hand/,
       );
       await assert.rejects(run(`${UPGRADE} --set synod.nameOverride=kv`), /cannot be renamed/);
-      await operator.expectRefusal(
-        `${UPGRADE} --set synod.replicas=1,synod.members=null,synod.storage.size=10Gi`,
+      await assert.rejects(
+        run(`${UPGRADE} --set synod.replicas=1,synod.members=null,synod.storage.size=10Gi`),
         /keep storage.size=20Gi/,
       );
+      assert.equal(await revision(), 4, 'only a refusal by the hook makes a revision');
       await run('helm rollback shop 3 --wait');
-      assert.match(await run('kubectl logs job/shop-synod-before'), /keep storage.size/);
+      assert.match(await run('kubectl logs job/shop-synod-before'), /made by hand/);
       assert.equal((await operator.status('shop-synod')).members.length, 3);
     },
     async 'subchart: --wait fails if S3 is unreachable'() {
@@ -84,18 +88,21 @@ export function subchartSteps(operator: Operator): Steps {
     },
     async 'subchart: an upgrade with --wait restores a dead cluster, with the tokens of the values'() {
       const [report, shop] = [await tokenOf('report'), await tokenOf('shop')];
-      await untilArchived('off');
+      const leaked = await tokenOf('leaked');
+      await run(`${SYNOD} access remove leaked --yes; ${SYNOD} put flags/sale over`);
+      await untilArchived('over');
       await run(`kubectl delete pvc,pods -l app.kubernetes.io/component=replica
         kubectl delete pods -l app=shop-web; kubectl delete pods -l app.kubernetes.io/component=archive
         ${UPGRADE} --wait --timeout 9m --set synod.tokens.report=null \
           --set synod.restore.from=s3://backups/shop/${firstCluster},synod.restore.replaces=${firstCluster}`);
       assert.notEqual(await clusterId(), firstCluster);
       assert.equal(await tokenOf('shop'), shop);
-      await assert.rejects(rightsOf(report), /exit code 7/);
+      for (const token of [report, leaked]) await assert.rejects(rightsOf(token), /exit code 7/);
+      assert.match(await rightsOf(await tokenOf('leaked')), /read keys:/);
       await assert.rejects(tokenOf('report'), /NotFound/);
       assert.match(
         await run(`${SYNOD} access; ${SYNOD} quota; ${SYNOD} get flags/sale`),
-        /^own\s.*^own\/.*^off/ms,
+        /^own\s.*^own\/.*^over/ms,
       );
       assert.equal((await operator.status('shop-synod')).members[1]?.priority, 3);
       await run(`${SYNOD} put flags/sale on`);
@@ -131,6 +138,17 @@ export function subchartSteps(operator: Operator): Steps {
     async 'subchart: a dropped destination is retired'() {
       assert.deepEqual(await destinations(), ['chart:s3://backups/shop']);
       await run(`${UPGRADE} --wait --set synod.archive.to=`);
+      assert.deepEqual(await destinations(), []);
+    },
+    async 'subchart: a rollback after a refused upgrade leaves no archiver'() {
+      const without = await revision();
+      await run(`${UPGRADE} --wait --set synod.archive.to=s3://backups/shop`);
+      await operator.expectRefusal(
+        `${UPGRADE} --set 'synod.archive.to=,synod.tokens.own.read={keys:}'`,
+        /made by hand/,
+      );
+      await run(`helm rollback shop ${without} --wait`);
+      await assert.rejects(run('kubectl get deployment shop-synod-archive'), /NotFound/);
       assert.deepEqual(await destinations(), []);
     },
     async 'subchart: two aliases start side by side, with a Secret of their own release'() {
