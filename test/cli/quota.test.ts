@@ -74,12 +74,9 @@ test('set warns that * is not a wildcard', async () => {
   expect(await run(user, setQuota, 'shop/', { keys: '1' })).not.toContain('Warning');
 });
 
-test('lifting a limit makes no quota, and says when none is left', async () => {
-  const { store, url } = await startStore();
-  const user = { endpoints: url };
-  expect(await run(user, setQuota, 'a', { keys: 'none' })).toMatch(/^1: .*no quota has/);
-  expect((await store.quotas.list()).quotas).toEqual([]);
-  await run(user, setQuota, 'a', { keys: '1' });
+test('set says when a quota has no limit', async () => {
+  const user = { endpoints: (await startStore()).url };
+  expect(await run(user, setQuota, 'a', { keys: '1' })).not.toContain('only measures');
   expect(await run(user, setQuota, 'a', { keys: 'none' })).toMatch(/^0: .*only measures/s);
-  expect(await run(user, setQuota, 'b', { keys: 'none', bytes: 'none' })).toMatch(/^0: /);
+  expect(await run(user, setQuota, 'b', { keys: 'none' })).toMatch(/^0: .*only measures/s);
 });

@@ -2,7 +2,7 @@
 import { bytesOf, fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
 import type { Quota, QuotaChanged, QuotaLimits } from '../../client/routes/quotas.ts';
-import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { keyArgument, type KeyOptions, shownKey } from '../keys/key-argument.ts';
@@ -37,15 +37,7 @@ export async function listQuotas({ session }: Call<object>): Promise<void> {
 export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   const { session } = command;
   const prefix = prefixOf(command);
-  const limits = limitsOf(command.options);
-  const liftsOne = Object.values(limits).length === 1 && Object.values(limits).includes(null);
-  if (liftsOne && !session.isCurl && (await quotaOn(session, prefix)) === undefined) {
-    throw new CommandError(EXIT.failed, 'not set: no quota has this prefix, so it has no limit', [
-      '"synod quota" lists the quotas',
-      'for one that only measures the usage, give --keys none --bytes none',
-    ]);
-  }
-  const changed = await setLimits(session, prefix, limits);
+  const changed = await setLimits(session, prefix, limitsOf(command.options));
   // The quota is set, so a failure to read its usage must not fail the command.
   const quota = await quotaOn(session, prefix).catch(() => undefined);
   if (session.isJson) session.out.json(changed);
