@@ -12,7 +12,11 @@ describe.skipIf(!hasBrowser).each([LOOKS[0], LOOKS[2]])('$language, $theme, $wid
   test('a student switches off the read bound, and gets a stale read', async () => {
     const view = await page().open('learn?at=clients', look);
     const { tab } = view;
+    const figure = tab.getByRole('figure', { name: say('The long way', '绕远路') });
+    expect(await figure.locator('.course-delays td').allTextContents()).toEqual(['4', '2']);
+    await view.shoot('long-way');
     await tab.getByRole('link', { name: say('take over', '接手') }).click();
+    expect(await textOf(tab, 'count')).toBe('4 / 8');
     await view.press(say('Rules', '规则'));
     expect(await textOf(tab, 'verdict')).toContain(say("'cat' is written", "'cat' 已写入"));
     await tab.getByRole('checkbox', { name: say('No read bound', '关掉读屏障') }).check();
@@ -24,9 +28,17 @@ describe.skipIf(!hasBrowser).each([LOOKS[0], LOOKS[2]])('$language, $theme, $wid
     }
     expect(await textOf(tab, 'verdict')).toContain(say('Stale read at R3', 'R3 读到旧数据'));
     await view.press(say('Clients', '客户端'));
+    await view.press(say('Read at R1', '在 R1 读取'));
+    await view.press(say('Messages', '消息'));
+    for (const name of ['confirmLeader', 'leaderConfirmed']) {
+      await button(tab.getByRole('group', { name }).last(), say('Deliver', '送达')).click();
+    }
+    expect(await textOf(tab, 'verdict')).toContain(say('Stale read at R1', 'R1 读到旧数据'));
+    expect(await textOf(tab, 'exercise')).toContain(say('Go to step 4', '走到第 4 步'));
+    await view.press(say('Clients', '客户端'));
     await view.shoot('stale-read');
     await view.press(say('Write it', '写入'));
-    await view.sees(say("R1: write 'fish'", "R1: 写入 'fish'"));
+    expect(await tab.locator('.machines-caption').textContent()).toBe("C → R1: write('fish')");
     await tab.evaluate('scrollTo(0, 0)');
     expect(await view.faults()).toEqual([]);
   });

@@ -23,6 +23,8 @@ const DRAWN = [
   'livelock',
   'blackbox',
   'multi',
+  'ordinary-read',
+  'long-way',
   'saved-trip',
   'forgetful',
   'late-accept',

@@ -5,7 +5,8 @@ import { explain, type Reason } from './why.ts';
 import type { Language } from './words.ts';
 
 type Drawn = Pick<Moment, 'from' | 'kind' | 'sentAt' | 'text' | 'to'>;
-type Told = Pick<Reaction<Typed>, 'chosen' | 'facts' | 'learned' | 'refusal' | 'response' | 'why'>;
+type Told = Pick<Reaction<Typed>, 'chosen' | 'facts' | 'learned' | 'refusal' | 'why'> &
+  Pick<Moment, 'response'>;
 
 const STATE_AFTER: Readonly<Partial<Record<Reason['name'], Moment['becomes']>>> = {
   crashes: 'down',

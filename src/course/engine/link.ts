@@ -72,6 +72,7 @@ const SETTING_LETTERS = {
   backOff: 'B',
   hasFullBallots: 'F',
   hasClients: 'C',
+  keepsVotes: 'K',
 } as const;
 
 const MAX_ACTORS = 12;
@@ -91,6 +92,7 @@ export function encodeSetting(setting: Setting): readonly string[] {
       .map(([letter, words]) => partOf(letter, words)),
     ...(hasFullBallots === true ? [SETTING_LETTERS.hasFullBallots] : []),
     ...(setting.hasClients === true ? [SETTING_LETTERS.hasClients] : []),
+    ...(setting.keepsVotes === true ? [SETTING_LETTERS.keepsVotes] : []),
   ];
 }
 
@@ -115,6 +117,7 @@ function decodeSetting(parts: readonly string[]): Setting | undefined {
     ...(backOff && { backOff }),
     ...(parts.includes(SETTING_LETTERS.hasFullBallots) && { hasFullBallots: true }),
     ...(parts.includes(SETTING_LETTERS.hasClients) && { hasClients: true }),
+    ...(parts.includes(SETTING_LETTERS.keepsVotes) && { keepsVotes: true }),
   };
 }
 

@@ -37,6 +37,8 @@ export function showMessage(message: LogMessage, show: (ballot: Ballot) => strin
       return `rejected(${show(message.ballot)}, promised ${show(message.promised)})`;
     case 'heartbeat':
       return `heartbeat(${show(message.ballot)}, chosen up to ${message.chosenUpTo})`;
+    case 'announce':
+      return `announce(${show(message.ballot)}, chosen up to ${message.chosenUpTo})`;
     case 'checkCampaign':
       return `checkCampaign(${show(message.ballot)})`;
     case 'campaignChecked':

@@ -3,10 +3,12 @@
  * and records the resulting events. Message handling is delegated to the processes.
  */
 import { AssertionFailed, unreachable } from '../../paxos/assert.ts';
+import { DelayCounter } from './delay-counter.ts';
 import { Faults, isLink, type Link } from './faults.ts';
 import { Journal } from './journal.ts';
 import {
   type Action,
+  CLIENT,
   type Moment,
   type Rule,
   RULES,
@@ -38,6 +40,7 @@ interface InFlight<Message> extends Link {
   readonly message: Message;
   /** Number of events recorded when the message was sent. */
   readonly sentInLine: number;
+  readonly sentAtDelay: number;
   readonly sentAtTick: number;
   readonly dueAtTick: number;
 }
@@ -58,6 +61,7 @@ export class Network<Message extends Typed> {
   readonly #faults = new Faults();
   readonly #journal: Journal;
   readonly #retries = new Retries();
+  readonly #delays = new DelayCounter();
   readonly #hidden: Set<string>;
   readonly #contacts = new Map<string, readonly string[]>();
   readonly #lastReceived = new Map<string, number>();
@@ -97,6 +101,11 @@ export class Network<Message extends Typed> {
       const isIt = slot === undefined || Reflect.get(message, 'slot') === slot;
       return isIt && message.type === type && each.from === from && each.to === to;
     })?.id;
+  }
+
+  /** Drops the events so far from the drawing, unless a message in flight refers to one. */
+  forgetEvents(): void {
+    if (this.#inFlight.length === 0) this.#journal.moments.length = 0;
   }
 
   /** Applies an action to the simulation. Returns false, with no effect, if it is not possible. */
@@ -170,6 +179,7 @@ export class Network<Message extends Typed> {
     }));
     return {
       actors: this.#processes.actors,
+      ...(this.#setting.hasClients === true && { hasClient: true }),
       moments: this.moments,
       inFlight,
       tables: markNews(this.tables(), before),
@@ -203,6 +213,7 @@ export class Network<Message extends Typed> {
     if ((order.verb === 'propose' || order.verb === 'write') && order.value === undefined)
       return false;
     if (order.to.length > 0) this.#contacts.set(who, order.to);
+    if (order.verb === 'write' || order.verb === 'read') return this.#request(who, order);
     const value = order.value === undefined ? '' : ` '${order.value}'`;
     const reaction = this.#try(who, () => this.#processes.action(who, order));
     // Record a clock tick as an event only if it changed the process's state.
@@ -212,6 +223,15 @@ export class Network<Message extends Typed> {
         reaction,
       );
     }
+    this.#follow(who, reaction);
+    return true;
+  }
+
+  #request(who: string, order: Order): boolean {
+    const atDelay = this.#delays.begin(who);
+    const reaction = this.#try(who, () => this.#processes.action(who, { ...order, atDelay }));
+    const text = order.value === undefined ? order.verb : `${order.verb}('${order.value}')`;
+    this.#journal.note({ kind: 'arrives', from: CLIENT, to: who, text }, reaction);
     this.#follow(who, reaction);
     return true;
   }
@@ -240,6 +260,7 @@ export class Network<Message extends Typed> {
     if (this.#faults.down.has(to)) {
       return this.#lose(arriving, { name: 'isDown', who: to }, [this.#words.isDown(to)]);
     }
+    this.#delays.arrive(to, arriving.sentAtDelay);
     const reaction = this.#try(to, () => this.#processes.receive(to, from, message));
     const newest = this.#lastReceived.get(to) ?? 0;
     this.#lastReceived.set(to, Math.max(id, newest));
@@ -384,7 +405,8 @@ export class Network<Message extends Typed> {
     }
   }
 
-  #follow(name: string, { isPreempted, sends }: Reaction<Message>): void {
+  #follow(name: string, reaction: Reaction<Message>): void {
+    const { isPreempted, sends } = reaction;
     const sent = sends
       .filter(({ message }) => !this.#hidden.has(message.type))
       .map(({ message, to }, index) => ({
@@ -393,12 +415,25 @@ export class Network<Message extends Typed> {
         to,
         message,
         sentInLine: this.#journal.moments.length,
+        sentAtDelay: this.#delays.of(name),
         sentAtTick: this.#now,
         dueAtTick: this.#now + (this.#setting.travelTicks?.[message.type] ?? 1),
       }));
     this.#sent += sent.length;
     this.#inFlight = [...this.#inFlight, ...sent];
     if (isPreempted === true) this.#retries.plan(name, this.#now);
+    this.#respond(name, reaction);
+  }
+
+  #respond(from: string, { answers = [], why }: Reaction<Message>): void {
+    for (const { label, since, ...answer } of answers) {
+      const response = { delays: this.#delays.of(from) - since, ...answer };
+      const facts = [response.text, this.#words.delays(response.delays)];
+      this.#journal.note(
+        { kind: 'arrives', from, to: CLIENT, text: label },
+        { why, facts, response },
+      );
+    }
   }
 }
 

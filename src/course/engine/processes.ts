@@ -1,5 +1,6 @@
 /** The interface between a run's network and its processes, single-decree or Multi-Paxos. */
-import type { Actor, ClientResponse, Office, Row, Rule, Scene } from './run.ts';
+import type { Answer } from './clients.ts';
+import type { Actor, Office, Row, Rule, Scene } from './run.ts';
 import type { Reason } from './why.ts';
 
 export interface Typed {
@@ -43,6 +44,8 @@ export interface Order {
   readonly value: string | undefined;
   /** The processes to contact; all if empty. */
   readonly to: readonly string[];
+  /** For a client's request: the message delays that have passed so far. */
+  readonly atDelay?: number;
 }
 
 /** The result of one step of one process. */
@@ -55,7 +58,7 @@ export interface Reaction<Message extends Typed> {
   readonly chosen?: Choice | undefined;
   /** The value that the process now knows to be chosen. */
   readonly learned?: string | undefined;
-  readonly response?: ClientResponse | undefined;
+  readonly answers?: readonly Answer[];
   /** Why the process refused the message, if it did. */
   readonly refusal?: string | undefined;
   /** True if a higher ballot preempted this attempt. The backoff policy schedules any retry. */

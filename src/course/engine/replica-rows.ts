@@ -2,6 +2,7 @@
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
+import { readBound } from '../../paxos/reads/read-bound.ts';
 import { plainCommand } from './log-messages.ts';
 import type { Cell, Row, Scene } from './run.ts';
 import type { Votes } from './votes.ts';
@@ -39,6 +40,17 @@ export function replicaRows(
     { name: rows.chosenUpTo, value: String(core.learner.chosenUpTo), isDurable: isLogDurable },
     { name: rows.executed, value: executed.join(' ') || NONE, isDurable: isLogDurable },
   ];
+}
+
+/** The last slot that a read must wait for. Only a leader has one. */
+export function readBoundRow(
+  { core }: Replica,
+  { rows }: Words,
+  isIgnored: boolean,
+): Omit<Row, 'isNew'> {
+  const bound = isIgnored ? core.learner.chosenUpTo : readBound(core);
+  const value = core.role.name === 'leader' ? String(bound) : NONE;
+  return { name: rows.readBound, value, isDurable: false };
 }
 
 function ballotOf({ role }: CoreState, show: ShowBallot): string {

@@ -7,6 +7,7 @@ import { DEFAULT_CORE_LIMITS } from '../../paxos/core-limits.ts';
 import { NOTHING_RECOVERED } from '../../paxos/core-state.ts';
 import { startCore } from '../../paxos/core.ts';
 import type { Effect, Input, LogRecord } from '../../paxos/effects.ts';
+import { hasUnannounced } from '../../paxos/leadership/heartbeats.ts';
 import { canPropose } from '../../paxos/phase2.ts';
 import { majorities, type Membership } from '../../paxos/membership.ts';
 import { tellReplica, whyBroken } from './broken-rules.ts';
@@ -14,7 +15,7 @@ import { Clients } from './clients.ts';
 import { type LogMessage, plainCommand, showCommand, showMessage } from './log-messages.ts';
 import type { Actor, Office, Row, Rule, Scene, Setting } from './run.ts';
 import type { Choice, Order, Processes, Reaction, Verb } from './processes.ts';
-import { type Disk, logOf, type Replica, replicaRows } from './replica-rows.ts';
+import { type Disk, logOf, readBoundRow, type Replica, replicaRows } from './replica-rows.ts';
 import { whyServing } from './why-clients.ts';
 import { whyReplica } from './why-log.ts';
 import { Votes } from './votes.ts';
@@ -72,12 +73,14 @@ export class Replicas implements Processes<LogMessage> {
     return canWrite ? ['write', 'read', 'campaign', 'tick'] : ['read', 'campaign', 'tick'];
   }
 
-  action(name: string, { value, verb }: Order): Reaction<LogMessage> {
+  action(name: string, { atDelay = 0, value, verb }: Order): Reaction<LogMessage> {
+    const request = { at: name, since: atDelay };
     if (verb === 'campaign') return this.#step(name, { type: 'campaign' });
     if (verb === 'tick') return this.#step(name, { type: 'tick', diskStalled: false });
-    if (verb === 'read') return this.#step(name, { type: 'read', nonce: this.#clients.read(name) });
+    if (verb === 'read')
+      return this.#step(name, { type: 'read', nonce: this.#clients.read(request) });
     const bytes = new TextEncoder().encode(value);
-    if (verb === 'write') this.#clients.write(name, bytes);
+    if (verb === 'write') this.#clients.write(request, bytes);
     const { core } = this.#of(name);
     if (canPropose(core)) return this.#step(name, { type: 'propose', bytes });
     const sends = [
@@ -121,7 +124,10 @@ export class Replicas implements Processes<LogMessage> {
   }
 
   rowsOf(name: string): readonly Omit<Row, 'isNew'>[] {
-    return replicaRows(this.#of(name), this.#words, this.#showBallot);
+    const replica = this.#of(name);
+    const rows = replicaRows(replica, this.#words, this.#showBallot);
+    if (this.#setting.hasClients !== true) return rows;
+    return rows.toSpliced(-1, 0, readBoundRow(replica, this.#words, this.#broken.has('bound')));
   }
 
   officeOf(name: string): Office {
@@ -175,7 +181,8 @@ export class Replicas implements Processes<LogMessage> {
       return { ...nothing, why: { name: 'forwardFails', who }, refusal: this.#words.cannotPropose };
     }
     this.#forwarded.add(bytes);
-    return this.#step(who, { type: 'propose', bytes, awaitedBy: [follower] });
+    const awaitedBy = this.#setting.keepsVotes === true ? [] : [follower];
+    return this.#step(who, { type: 'propose', bytes, awaitedBy });
   }
 
   #answerFetch(name: string, to: string, from: Slot): Reaction<LogMessage> {
@@ -200,6 +207,8 @@ export class Replicas implements Processes<LogMessage> {
         disk: this.#broken.has('remember') ? disk : written(disk, told.effects),
         executed: [...executed, ...commandsIn(told.effects)],
       });
+      if (this.#setting.keepsVotes === true && hasUnannounced(told.core) && inputs.length === 0)
+        inputs.push({ type: 'announce', to: this.actors.map((one) => idOf(one.name)) });
       for (const effect of told.effects) {
         effects.push(effect);
         if (effect.type !== 'send' || effect.to !== core.self) continue;
@@ -227,8 +236,8 @@ export class Replicas implements Processes<LogMessage> {
     const executed = commandsIn(effects).join(' ');
     if (executed !== '') facts.push(this.#words.executes(name, executed));
     const progress = this.#clients.advance(name, effects, this.#of(name).executed);
-    facts.push(...progress.map(({ text }) => text));
-    const main = progress.find(({ isStale }) => isStale) ?? progress.at(-1);
+    facts.push(...progress.flatMap(({ fact }) => fact ?? []));
+    const main = progress.find(({ answer }) => answer?.isStale === true) ?? progress.at(-1);
     const sends = effects.flatMap((effect) => this.#sent(name, effect));
     const rejected = sends
       .map(({ message }) => message)
@@ -237,7 +246,7 @@ export class Replicas implements Processes<LogMessage> {
       sends,
       facts,
       why: main?.why ?? whyBroken(this.#broken, why),
-      response: main?.isResponse === true ? { text: main.text, isStale: main.isStale } : undefined,
+      answers: progress.flatMap(({ answer }) => answer ?? []),
       chosen: choices.find(({ isSecond }) => isSecond) ?? choices[0],
       learned: executed === '' ? undefined : executed,
       refusal: rejected && this.#refusal(rejected.ballot, rejected.promised),

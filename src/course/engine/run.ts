@@ -32,6 +32,10 @@ export interface Setting {
   readonly hasFullBallots?: boolean;
   /** Clients can write and read at every replica, and the leader shares its votes. */
   readonly hasClients?: boolean;
+  /** Turns that shortcut off: the leader keeps its votes, and announces what is chosen. */
+  readonly keepsVotes?: boolean;
+  /** The number of first actions that only set the stage. They are not shown, nor is this saved. */
+  readonly startsAt?: number;
   /** Overrides the server's timeouts. Not saved in URLs, nor are `seed` and `areCrashesSilent`. */
   readonly limits?: Partial<CoreLimits>;
   /** Seeds the jitter of each replica's election timeout. */
@@ -134,7 +138,13 @@ export interface ClientResponse {
   readonly text: string;
   /** True for a read that lacks a write which was complete before the read began. */
   readonly isStale: boolean;
+  readonly request: 'write' | 'read';
+  /** The longest chain of messages between replicas that the response had to wait for. */
+  readonly delays: number;
 }
+
+/** The name of the client in the drawings. It is beside each replica, so its messages take no time. */
+export const CLIENT = 'C';
 
 export interface Why {
   /** The explanation's key in `why.ts`. */
@@ -197,6 +207,8 @@ export interface Cell {
 
 export interface Scene {
   readonly actors: readonly Actor[];
+  /** Whether `CLIENT` takes part. It is no actor, since it has no state and never fails. */
+  readonly hasClient?: boolean;
   readonly moments: readonly Moment[];
   /** Messages in flight, oldest first. Stepping forward delivers the first one. */
   readonly inFlight: readonly MessageInFlight[];

@@ -17,6 +17,8 @@ export interface Story {
   readonly name: string;
   readonly title: Bilingual;
   readonly sentence: Bilingual;
+  /** A task for the reader. It stays beside the player, wherever the reader takes the story. */
+  readonly exercise?: Bilingual;
   readonly script: string;
 }
 
@@ -36,6 +38,7 @@ export function readStory({ script, ...story }: Story): Scenario {
   /** Counts ticks without events, which are merged into a single `wait` step. */
   let silentTicks = 0;
   for (const [index, line] of lines.entries()) {
+    if (line === 'start') setting = { ...setting, startsAt: actions.length };
     const text = textAt(lines, index);
     if (text !== undefined) notes.push({ before: actions.length, text });
     for (const action of actionsOf(line, opened)) {

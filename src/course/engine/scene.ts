@@ -19,6 +19,7 @@ export function sceneAfter(
   for (const [index, action] of actions.entries()) {
     if (index === actions.length - 1) before = network.tables();
     if (!network.apply(action, index)) ignored.push(index);
+    if (index + 1 === setting.startsAt) network.forgetEvents();
   }
   // Two proposers used the same round, so replay with ballots shown as `round.proposer`.
   if (network.sharesRound && setting.hasFullBallots !== true) {

@@ -6,6 +6,8 @@
  *   round P2 1                      the highest round that P2 has seen at the start
  *   ballots full                    show ballots as round.proposer, if two proposers share a round
  *   clients                         replicas have clients, and the leader shares its votes
+ *   clients without-shortcut        the leader keeps its votes, and announces what is chosen
+ *   start                           the steps so far only set the stage, and are not shown
  *   hide heartbeat heard            messages of these types are neither delivered nor shown
  *   show heartbeat                  these are delivered and shown again
  *   say TEXT                        narration for the next step
@@ -72,7 +74,8 @@ export function settingOf(lines: readonly string[]): Setting {
     rounds: pairs('round'),
     travelTicks: pairs('delay'),
     hasFullBallots: lines.includes('ballots full'),
-    hasClients: lines.includes('clients'),
+    hasClients: words.some(([verb]) => verb === 'clients'),
+    ...(lines.includes('clients without-shortcut') && { keepsVotes: true }),
   };
 }
 
@@ -88,6 +91,7 @@ export function* actionsOf(line: string, opened: Opened): Generator<Action> {
     case 'round':
     case 'ballots':
     case 'clients':
+    case 'start':
     case 'delay':
     case 'say':
     case 'zh':

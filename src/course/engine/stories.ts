@@ -10,9 +10,11 @@ import { LEFT_BEHIND } from './scenarios/left-behind.ts';
 import { LIVELOCK } from './scenarios/livelock.ts';
 import { LIVELOCK_BACK_OFF } from './scenarios/livelock-back-off.ts';
 import { LIVELOCK_LEADER } from './scenarios/livelock-leader.ts';
+import { LONG_WAY } from './scenarios/long-way.ts';
 import { MANY } from './scenarios/many.ts';
 import { MULTI } from './scenarios/multi.ts';
 import { ONE_IS_ENOUGH } from './scenarios/one-is-enough.ts';
+import { ORDINARY_READ } from './scenarios/ordinary-read.ts';
 import { OWN_VALUE } from './scenarios/own-value.ts';
 import { SAVED_TRIP } from './scenarios/saved-trip.ts';
 import { SINGLE } from './scenarios/single.ts';
@@ -36,6 +38,8 @@ export const STORIES: readonly Story[] = [
   MULTI,
   GAP,
   TWO_LEADERS,
+  ORDINARY_READ,
+  LONG_WAY,
   SAVED_TRIP,
   STALE_READ,
 ];

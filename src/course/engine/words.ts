@@ -34,6 +34,7 @@ type RowName =
   | 'learned'
   | 'role'
   | 'chosenUpTo'
+  | 'readBound'
   | 'executed';
 
 export interface Words {
@@ -58,6 +59,7 @@ export interface Words {
   readonly staleRead: (replica: string, list: string, missing: string) => string;
   readonly readWaits: (replica: string, slot: number) => string;
   readonly readFails: (replica: string) => string;
+  readonly delays: (count: number) => string;
   readonly cannotPropose: string;
   readonly late: (line: number) => string;
   readonly delayed: string;
@@ -103,6 +105,7 @@ const ENGLISH: Words = {
   staleRead: (replica, list, missing) => `Stale read at ${replica}: ${list} lacks ${missing}`,
   readWaits: (replica, slot) => `the read at ${replica} waits for slot ${slot}`,
   readFails: (replica) => `${replica} responds: no leader`,
+  delays: (count) => `${count} message ${count === 1 ? 'delay' : 'delays'}`,
   cannotPropose: 'cannot propose now',
   late: (line) => `late (sent in line ${line})`,
   delayed: 'delayed',
@@ -122,6 +125,7 @@ const ENGLISH: Words = {
     learned: 'learned',
     role: 'role',
     chosenUpTo: 'chosen up to',
+    readBound: 'read bound',
     executed: 'executed',
   },
   phases: {
@@ -171,6 +175,7 @@ const CHINESE: Words = {
   staleRead: (replica, list, missing) => `${replica} 读到旧数据：${list} 里没有 ${missing}`,
   readWaits: (replica, slot) => `${replica} 上的读请求等待槽位 ${slot}`,
   readFails: (replica) => `${replica} 回复：没有领导者`,
+  delays: (count) => `${count} 个消息延迟`,
   cannotPropose: '现在无法提议',
   late: (line) => `迟到（第 ${line} 行发出）`,
   delayed: '耽搁了',
@@ -190,6 +195,7 @@ const CHINESE: Words = {
     learned: '已获知',
     role: '角色',
     chosenUpTo: '已知选定到',
+    readBound: '读屏障',
     executed: '已执行',
   },
   phases: {

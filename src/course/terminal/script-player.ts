@@ -14,11 +14,14 @@ export function playScript(script: string, language: Language): Played {
   const lines = linesOf(script);
   const setting = settingOf(lines);
   const opened = networkAtStart(setting, language);
-  const transcript = new Transcript(setting.actors, language);
+  let transcript = new Transcript(setting, language);
   const paragraph = language === 'en' ? 'say ' : 'zh ';
   for (const line of lines) {
     try {
-      if (line.startsWith(paragraph)) transcript.say(line.slice(paragraph.length));
+      if (line === 'start') {
+        opened.forgetEvents();
+        transcript = new Transcript(setting, language);
+      } else if (line.startsWith(paragraph)) transcript.say(line.slice(paragraph.length));
       else if (!draws(transcript, line, opened)) carryOut(line, opened);
       if (opened.sharesRound && setting.hasFullBallots !== true) {
         throw new Error('two proposers use the same round: say "ballots full"');

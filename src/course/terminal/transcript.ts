@@ -1,6 +1,6 @@
 /** Renders a run as a text sequence diagram, with one lane per process and one line per event. */
 import { LaneRows } from './lane-rows.ts';
-import type { Moment } from '../engine/run.ts';
+import { CLIENT, type Moment, type Setting } from '../engine/run.ts';
 import type { Opened } from '../engine/script.ts';
 import type { Language } from '../engine/words.ts';
 
@@ -18,8 +18,8 @@ export class Transcript {
   readonly #lines: string[] = [];
   #events = 0;
 
-  constructor(names: readonly string[], language: Language) {
-    this.#rows = new LaneRows(names);
+  constructor({ actors, hasClients }: Setting, language: Language) {
+    this.#rows = new LaneRows(hasClients === true ? [...actors, CLIENT] : actors);
     this.#language = language;
   }
 

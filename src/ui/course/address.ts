@@ -38,7 +38,8 @@ export function openAddress(name: string, query: URLSearchParams): Opening {
       `链接指向第“${step}”步，但这段演示只有第 0 至 ${length} 步。`,
     );
   }
-  return { type: 'story', scenario, timeline: movedTo(timeline, Number(step ?? 1)) };
+  const first = (scenario.setting.startsAt ?? 0) + 1;
+  return { type: 'story', scenario, timeline: movedTo(timeline, Number(step ?? first)) };
 }
 
 function runOf({ name, setting }: Scenario, text: string): Decoded {

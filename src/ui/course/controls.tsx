@@ -32,8 +32,9 @@ const SPEEDS = [0.5, 1, 2, 4, 8];
 /** Playback buttons use `aria-disabled`, because a `disabled` button would lose the focus. */
 export function Controls({ player }: { readonly player: Player }): JSX.Element {
   const words = TEXT.value;
-  const step = player.step.value;
-  const { length } = player.actions.value;
+  const { firstStep } = player;
+  const step = Math.max(0, player.step.value - firstStep);
+  const length = Math.max(0, player.actions.value.length - firstStep);
   const start = player.hasNext.value || length === 0 ? words.play : words.replay;
   return (
     <div class="course-controls">
@@ -61,7 +62,7 @@ export function Controls({ player }: { readonly player: Player }): JSX.Element {
           class="small quiet"
           aria-label={words.rewind}
           title={words.rewind}
-          onClick={() => player.goTo(1)}
+          onClick={() => player.rewind()}
         >
           <svg viewBox="0 0 12 12" aria-hidden="true">
             <path d="M0 0h2v12H0zM12 0v12L3 6z" />
@@ -73,7 +74,7 @@ export function Controls({ player }: { readonly player: Player }): JSX.Element {
           min={0}
           max={length}
           value={step}
-          onInput={({ currentTarget }) => player.goTo(currentTarget.valueAsNumber)}
+          onInput={({ currentTarget }) => player.goTo(firstStep + currentTarget.valueAsNumber)}
         />
         <span class="course-count">{`${step} / ${length}`}</span>
         <Speed speed={player.speed} speeds={SPEEDS} />

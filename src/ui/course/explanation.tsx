@@ -41,7 +41,7 @@ export function Explanation(props: {
         {why?.rule !== undefined && (
           <span class="course-rule">{`${TEXT.value.rule} ${why.rule}`}</span>
         )}{' '}
-        {why?.sentence ?? silentStep(player.past.value.at(-1))}
+        {why?.sentence ?? silentStep(player.past.value.slice(player.firstStep).at(-1))}
         {chosen !== undefined && TEXT.value.chosen}
       </p>
       {hasSources && why !== undefined && <Sources why={why} />}

@@ -3,9 +3,14 @@ import { PAPERS } from './papers.ts';
 
 export const ENGLISH = {
   title: 'Paxos, step by step',
-  lead: 'How can computers agree when messages get lost and machines crash? The answer rests on one odd rule: sometimes you must give up your own value and propose somebody else’s. In ten minutes you will know why, and you need no background.',
+  lead: 'How can computers agree when messages get lost and machines crash? The answer rests on one odd rule: sometimes you must give up your own value and propose somebody else’s. After the first part, which takes ten minutes, you will know why. You need no background.',
   live: 'These five machines run Synod’s own protocol code, here in your browser, and so does every drawing below. The [sandbox](#/learn/sandbox) has more to break.',
   contents: 'Contents',
+  parts: {
+    idea: 'Part 1: the idea, in ten minutes',
+    database: 'Part 2: from one value to a database',
+    further: 'Part 3: going further',
+  },
   consensus: {
     title: 'What consensus is for',
     before: [
@@ -93,6 +98,7 @@ export const ENGLISH = {
         "'dog'. If 'cat' had been chosen in ballot 3, ballot 5 would have had to propose 'cat' too. So of these two, only 'dog' may be chosen.",
       ],
     ],
+    after: ['That is the whole idea of Paxos, and a good place for a break.'],
   },
   broken: {
     title: 'Break a rule',
@@ -130,15 +136,24 @@ export const ENGLISH = {
       'Replace the words with “put this key” and “take this lock”, and you have Synod. All replicas agree on which customer came first, so the lamp is sold once.',
     ],
   },
-  clients: {
-    title: 'Writing and reading at a follower',
+  reads: {
+    title: 'Reading',
     before: [
-      'A client may ask any replica. A **follower** passes a write on to the leader, and waiting for the leader to count the votes would take two round trips. But a command is chosen as soon as a majority has it on disk, whoever knows that. So the leader sends its own vote too, and the follower counts: two of three, after one round trip.',
-      'Now a follower can know more than the leader. So a read must also wait for every slot whose vote the leader has sent. The last slot to wait for is the **read bound**.',
+      'A read changes nothing, so it needs no slot. But it must not be **stale**: it has to see every write that was complete before it began. A replica’s own list does not guarantee that. A follower may be behind, and a leader may have been replaced without knowing it.',
+      'So the leader notes the last slot that it knows to be chosen, its **read bound**, and has a majority confirm that it still leads. Any replica that has executed the log up to the bound may then respond.',
+      'We measure time in **message delays**: how many messages between replicas must travel one after the other. A round trip is two.',
+    ],
+  },
+  clients: {
+    title: 'Writing at a follower',
+    before: [
+      'A client may write at any replica. A **follower** passes the write on to the leader. If it then waits for the leader to count the votes, that makes four message delays.',
+      'There is a shortcut. A command is chosen as soon as a majority has it on disk, whoever knows that. So the leader sends its own vote too, and the follower counts: two votes of three, after two delays.',
+      'Now a follower can know more than the leader. So the read bound must also cover every slot whose vote the leader has sent.',
     ],
     after: [
-      'Break it yourself: [take over just after R2 has responded](#/learn/saved-trip?step=13). Switch off the read bound under “Rules”, read under “Clients”, and choose which messages arrive. Can you get a stale read at R3 too? And at R2?',
-      '**With five replicas**, two votes are no majority. The other acceptors then send their votes to a distant follower too, and its write takes one and a half round trips. For a read, it asks the leader for the bound and, at the same time, the others whether they have promised a higher ballot: one round trip.',
+      'Break it yourself: [take over just after R2 has responded](#/learn/saved-trip?step=13), and try to get a stale read.',
+      '**With five replicas**, two votes are no majority. The other acceptors then send their votes to a distant follower too, and its write takes three delays. For a read, it asks the leader for the bound and, at the same time, the others whether they have promised a higher ballot: one round trip.',
       '**With a read lease**, a follower reads without asking anybody. While the lease lasts, no write completes without that follower, so it misses none. The price: writes wait for the slowest holder, they stall until the lease ends if a holder fails, and these reads are only correct if all clocks run at nearly the same rate. That is why leases are off by default.',
     ],
   },

@@ -1,14 +1,16 @@
-/** The ten-minute lesson: its chapters in order, each with its figure. */
-import type { ComponentType, JSX } from 'preact';
+/** The lesson: its chapters in order, each with its figure. */
+import { type ComponentType, Fragment, type JSX } from 'preact';
 import { language, texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
 import { BlackBox } from './figures/black-box.tsx';
 import { Dilemma } from './figures/dilemma.tsx';
+import { MessageDelays } from './figures/message-delays.tsx';
 import { Overlap } from './figures/overlap.tsx';
 import { RoundTrips } from './figures/round-trips.tsx';
 import { ScenarioFigure } from './figures/scenario-figure.tsx';
 import { CHINESE } from './lesson-chinese.ts';
 import { ENGLISH } from './lesson-english.ts';
+import { PARTS } from './lesson-parts.ts';
 import { useLivePlayer } from './live/live-player.ts';
 import { LivingCluster } from './live/living-cluster.tsx';
 import { PAPERS } from './papers.ts';
@@ -18,23 +20,7 @@ import { StateMachines } from './state-machines.tsx';
 
 const TEXT = texts(ENGLISH, CHINESE);
 
-const CHAPTERS = [
-  'consensus',
-  'faults',
-  'roles',
-  'phases',
-  'why',
-  'broken',
-  'livelock',
-  'log',
-  'machine',
-  'clients',
-  'relatives',
-  'scenarios',
-  'papers',
-  'labs',
-] as const;
-type ChapterName = (typeof CHAPTERS)[number];
+type ChapterName = (typeof PARTS)[number]['chapters'][number];
 
 /** The component shown between each chapter's opening and closing paragraphs. */
 const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
@@ -62,7 +48,22 @@ const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
     <ScenarioFigure of={[{ name: 'multi', Beside: RoundTrips }, { name: 'two-leaders' }]} />
   ),
   machine: () => <ScenarioFigure of={[{ name: 'gap', Beside: StateMachines }]} />,
-  clients: () => <ScenarioFigure of={[{ name: 'saved-trip' }, { name: 'stale-read' }]} />,
+  reads: () => (
+    <ScenarioFigure
+      of={[
+        { name: 'ordinary-read', Beside: (props) => <MessageDelays {...props} compares={false} /> },
+      ]}
+    />
+  ),
+  clients: () => (
+    <ScenarioFigure
+      of={[
+        { name: 'long-way', Beside: MessageDelays },
+        { name: 'saved-trip', Beside: MessageDelays },
+        { name: 'stale-read', Beside: MessageDelays },
+      ]}
+    />
+  ),
   relatives: Relatives,
   scenarios: ScenarioList,
   papers: Papers,
@@ -80,27 +81,45 @@ export function Lesson(): JSX.Element {
         <p class="dim">{marked(words.live)}</p>
         <p class="course-lead">{words.lead}</p>
       </header>
-      <nav aria-label={words.contents}>
-        <ol>
-          {CHAPTERS.map((at) => (
-            <li key={at}>
-              {/* Scroll on click too: the link does nothing if the URL already matches. */}
-              <a
-                href={linkTo(['learn'], { at })}
-                onClick={() => document.getElementById(`course-${at}`)?.scrollIntoView()}
-              >
-                {words[at].title}
-              </a>
-            </li>
-          ))}
-        </ol>
-      </nav>
+      <Contents />
       <article>
-        {CHAPTERS.map((name) => (
-          <Chapter key={name} name={name} />
+        {PARTS.map(({ chapters, name }) => (
+          <Fragment key={name}>
+            <p class="course-part">{words.parts[name]}</p>
+            {chapters.map((chapter) => (
+              <Chapter key={chapter} name={chapter} />
+            ))}
+          </Fragment>
         ))}
       </article>
     </div>
+  );
+}
+
+function Contents(): JSX.Element {
+  const words = TEXT.value;
+  const all: readonly ChapterName[] = PARTS.flatMap(({ chapters }) => chapters);
+  return (
+    <nav aria-label={words.contents}>
+      {PARTS.map(({ chapters, name }) => (
+        <Fragment key={name}>
+          <p>{words.parts[name]}</p>
+          <ol start={all.indexOf(chapters[0]) + 1}>
+            {chapters.map((at) => (
+              <li key={at}>
+                {/* Scroll on click too: the link does nothing if the URL already matches. */}
+                <a
+                  href={linkTo(['learn'], { at })}
+                  onClick={() => document.getElementById(`course-${at}`)?.scrollIntoView()}
+                >
+                  {words[at].title}
+                </a>
+              </li>
+            ))}
+          </ol>
+        </Fragment>
+      ))}
+    </nav>
   );
 }
 

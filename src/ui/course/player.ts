@@ -24,6 +24,8 @@ const VIEW_MARGIN_PERCENT = 40;
 
 export class Player {
   readonly scenario: Scenario;
+  /** The lowest step. The actions before it only set the stage. */
+  readonly firstStep: number;
   readonly timeline = signal<Timeline>({ branches: [], branch: 0, step: 0 });
   readonly isPlaying = signal(false);
   readonly speed = signal(1);
@@ -59,7 +61,7 @@ export class Player {
     const { actions, notes } = this.scenario;
     const step = this.step.value;
     if (sharedSteps(actions, this.actions.value) < step) return undefined;
-    const latest = notes.findLast(({ before }) => before < Math.max(1, step));
+    const latest = notes.findLast(({ before }) => before < Math.max(this.firstStep + 1, step));
     return notes
       .filter(({ before }) => before === latest?.before)
       .map(({ text }) => text[language.value])
@@ -68,11 +70,16 @@ export class Player {
 
   constructor(scenario: Scenario, timeline: Timeline) {
     this.scenario = scenario;
-    this.timeline.value = timeline;
+    this.firstStep = scenario.setting.startsAt ?? 0;
+    this.timeline.value = movedTo(timeline, Math.max(this.firstStep, timeline.step));
   }
 
   goTo(step: number): void {
-    this.#show(movedTo(this.timeline.value, step));
+    this.#show(movedTo(this.timeline.value, Math.max(this.firstStep, step)));
+  }
+
+  rewind(): void {
+    this.goTo(this.firstStep + 1);
   }
 
   goToRow(row: number): void {
@@ -99,7 +106,7 @@ export class Player {
 
   playOrPause(): void {
     const wasPlaying = this.isPlaying.value;
-    if (!this.hasNext.value) this.goTo(1);
+    if (!this.hasNext.value) this.rewind();
     this.isPlaying.value = !wasPlaying && this.hasNext.value;
   }
 
@@ -161,7 +168,8 @@ export function useFigurePlayer(scenario: Scenario): {
   readonly player: Player;
   readonly box: RefObject<HTMLDivElement | null>;
 } {
-  const player = usePlayer(scenario, { branches: [scenario.actions], branch: 0, step: 1 });
+  const step = (scenario.setting.startsAt ?? 0) + 1;
+  const player = usePlayer(scenario, { branches: [scenario.actions], branch: 0, step });
   const waitsAt = useRef<Timeline | undefined>(player.timeline.peek());
   const box = useInView<HTMLDivElement>(VIEW_MARGIN_PERCENT, (isInView) => {
     const timeline = player.timeline.value;

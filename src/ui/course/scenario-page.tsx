@@ -10,6 +10,7 @@ import { ActionPanel } from './actions/action-panel.tsx';
 import { CATALOGUE } from '../../course/catalogue.ts';
 import { Controls, stepByKey } from './controls.tsx';
 import { Explanation } from './explanation.tsx';
+import { MessageDelays } from './figures/message-delays.tsx';
 import { LogGrid } from './log-grid.tsx';
 import { type Player, usePlayer } from './player.ts';
 import { drawingOf, isLog, markOf } from './scene-drawing.ts';
@@ -29,6 +30,7 @@ const TEXT = texts(
     events: 'Events',
     state: 'What each process knows',
     jump: 'Jump to',
+    exercise: 'Exercise.',
     own: 'This is your own branch. At its end, "Next" delivers the oldest message that is under way.',
     empty: 'Begin under "Your turn".',
     legend:
@@ -41,6 +43,7 @@ const TEXT = texts(
     events: '事件',
     state: '各进程知道什么',
     jump: '跳到',
+    exercise: '练习',
     own: '这是你自己的分支。走到末尾后，“下一步”会送达最早的在途消息。',
     empty: '请从“你来操作”开始。',
     legend:
@@ -63,6 +66,7 @@ export function ScenarioPage(props: {
     return () => removeEventListener('keydown', listener);
   }, [player]);
   const scene = player.scene.value;
+  const { exercise } = props.scenario;
   return (
     <>
       <Heading player={player} />
@@ -70,7 +74,13 @@ export function ScenarioPage(props: {
         <Stage player={player} />
         <div class="stack course-side">
           <Verdict scene={scene} />
+          {exercise !== undefined && (
+            <p class="course-exercise">
+              <strong>{TEXT.value.exercise}</strong> {exercise[language.value]}
+            </p>
+          )}
           <ActionPanel player={player} />
+          {scene.hasClient === true && <MessageDelays scene={scene} />}
           {isLog(scene) && <LogGrid scene={scene} />}
           {isLog(scene) && <StateMachines scene={scene} />}
           <h2 class="hidden-text">{TEXT.value.state}</h2>

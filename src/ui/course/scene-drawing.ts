@@ -1,7 +1,7 @@
 /** Converts a simulated run's state into the lanes and events of a sequence diagram. */
 import { language, texts } from '../app/language.ts';
 import type { Drawing, DrawnEvent, Mark } from '../diagram/drawing.ts';
-import type { Moment, Scene } from '../../course/engine/run.ts';
+import { CLIENT, type Moment, type Scene } from '../../course/engine/run.ts';
 import { WORDS } from '../../course/engine/words.ts';
 
 export const ROLE_NAMES = texts(
@@ -16,6 +16,7 @@ const TEXT = texts(
     inSlot: (slot: number) => `Slot ${slot}: `,
     learns: (who: string, value: string) => `${who} learns '${value}'`,
     lost: 'lost',
+    client: 'Client',
   },
   {
     chosen: (value) => `'${value}' 被选定`,
@@ -23,6 +24,7 @@ const TEXT = texts(
     inSlot: (slot) => `槽位 ${slot}：`,
     learns: (who, value) => `${who} 已获知 '${value}'`,
     lost: '丢失',
+    client: '客户端',
   },
 );
 
@@ -32,8 +34,6 @@ const CHINESE_VERBS: Readonly<Record<string, string>> = {
   campaign: '发起新一轮',
   retransmit: '重发',
   ask: '询问',
-  write: '写入',
-  read: '读取',
   tick: '计时',
   crash: '崩溃',
   restart: '重启',
@@ -47,11 +47,14 @@ const CHINESE_VERBS: Readonly<Record<string, string>> = {
 type Cast = Pick<Scene, 'actors'>;
 
 export function drawingOf(
-  scene: Pick<Scene, 'actors' | 'inFlight' | 'moments'>,
+  scene: Pick<Scene, 'actors' | 'hasClient' | 'inFlight' | 'moments'>,
   timeOf = (_moment: Moment, row: number): string => String(row + 1),
 ): Drawing {
   return {
-    lanes: scene.actors.map(({ name, role }) => ({ name, group: ROLE_NAMES.value[role] })),
+    lanes: [
+      ...scene.actors.map(({ name, role }) => ({ name, group: ROLE_NAMES.value[role] })),
+      ...(scene.hasClient === true ? [{ name: CLIENT, group: TEXT.value.client }] : []),
+    ],
     events: [
       ...scene.moments.map((moment, row) => ({
         ...eventOf(moment, scene),
@@ -69,7 +72,7 @@ export function isLog({ actors }: Cast): boolean {
 }
 
 function eventOf(moment: Moment, scene: Cast): DrawnEvent {
-  const { becomes, from = '', kind, learned = '', refusal, sentAt = 0, text, to } = moment;
+  const { becomes, from = '', kind, learned = '', refusal, sentAt, text, to } = moment;
   const on = to ?? from;
   const mark = markOf(moment, scene);
   // Omit notes that repeat the event's highlighted label, such as who learned which value.
@@ -77,7 +80,13 @@ function eventOf(moment: Moment, scene: Cast): DrawnEvent {
   const facts = moment.facts.filter((fact) => !marked.includes(fact));
   const event = { on, facts, ...(mark && { mark }), ...(becomes && { becomes }) };
   if (kind === 'action') return { ...event, text: actionText(text) };
-  const message = { ...event, text, from, sentAt, ...phaseOf(text) };
+  const message = {
+    ...event,
+    text,
+    from,
+    ...(sentAt !== undefined && { sentAt }),
+    ...phaseOf(text),
+  };
   return kind === 'arrives'
     ? message
     : { ...message, end: kind, reason: refusal ?? TEXT.value.lost };

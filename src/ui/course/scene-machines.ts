@@ -1,10 +1,10 @@
 /** Converts a run's current state into the machines and messages to draw. */
 import { isLink } from '../../course/engine/faults.ts';
-import type { Scene, Table } from '../../course/engine/run.ts';
+import { CLIENT, type Scene, type Table } from '../../course/engine/run.ts';
 import { WORDS } from '../../course/engine/words.ts';
 import { SHOWN_SLOTS } from '../../course/live/live-run.ts';
 import { language, texts } from '../app/language.ts';
-import { ringOf, rowsOf } from '../diagram/machine-places.ts';
+import { ringOf, rowsOf, withCorner } from '../diagram/machine-places.ts';
 import type { Machine, Packet, Picture } from '../diagram/machines.tsx';
 import { isLog } from './scene-drawing.ts';
 
@@ -20,6 +20,7 @@ const TEXT = texts(
     knows: 'knows',
     voted: 'voted',
     promised: 'promised',
+    client: 'client',
   },
   {
     leader: '领导者',
@@ -32,10 +33,11 @@ const TEXT = texts(
     knows: '获知',
     voted: '投给',
     promised: '承诺',
+    client: '客户端',
   },
 );
 
-type Shown = Pick<Scene, 'actors' | 'cuts' | 'log' | 'tables'>;
+type Shown = Pick<Scene, 'actors' | 'cuts' | 'hasClient' | 'log' | 'tables'>;
 
 const ROWS = ['proposer', 'acceptor', 'learner'] as const;
 const NONE = '–';
@@ -60,7 +62,7 @@ export function pictureOf(scene: Shown, isPlain = false): Picture {
         return { from: one.name, to: other.name, isCut };
       }),
   );
-  return {
+  const picture = {
     places: isLog(scene)
       ? ringOf(actors.map(({ name }) => name))
       : rowsOf(rows.filter((names) => names.length > 0)),
@@ -69,6 +71,12 @@ export function pictureOf(scene: Shown, isPlain = false): Picture {
     ),
     wires,
   };
+  return scene.hasClient === true ? withClient(picture) : picture;
+}
+
+function withClient({ machines, places, wires }: Picture): Picture {
+  const client: Machine = { name: CLIENT, lines: [TEXT.value.client], look: 'plain' };
+  return { places: withCorner(places, CLIENT), machines: [...machines, client], wires };
 }
 
 function replicaOf({ isPaused, isUp, office, who }: Table, { log }: Shown): Machine {
@@ -109,13 +117,15 @@ export function lookOf(text: string): Pick<Packet, 'isAnswer' | 'kind' | 'letter
   const type = typeOf(text);
   const isAnswer =
     /^(promise|accepted|heard|campaignChecked|fetched|leaderConfirmed|readIndexed)$/.test(type);
-  if (type === 'rejected') return { kind: 'refusal', isAnswer };
+  if (type === 'ok') return { kind: 'phase2', isAnswer: true };
+  if (/^(read$|\[)/.test(type)) return { kind: 'beat', isAnswer: type !== 'read' };
+  if (type === 'rejected' || type === 'error') return { kind: 'refusal', isAnswer };
   if (/^(hear|confirmLeader|leaderConfirmed|readIndex)/.test(type))
     return { kind: 'beat', isAnswer };
-  if (type === 'accept' || type === 'forward') {
+  if (/^(accept|forward|write)$/.test(type)) {
     return { kind: 'phase2', isAnswer, letter: letterOf(valueIn(text) ?? 'NOOP') };
   }
-  return { kind: /^(accepted|fetch)/.test(type) ? 'phase2' : 'phase1', isAnswer };
+  return { kind: /^(accepted|announce|fetch)/.test(type) ? 'phase2' : 'phase1', isAnswer };
 }
 
 export function typeOf(message: string): string {

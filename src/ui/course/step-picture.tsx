@@ -64,17 +64,22 @@ function MovingPackets(props: StepProps & Pick<Picture, 'places'>): JSX.Element 
   );
   const arriving = Math.min(1, 2 * progress.value);
   const leaving = arrivals.length === 0 ? arriving : 2 * progress.value - 1;
-  const arrived = arrivals.map(({ at, from = '', kind, text, to = '' }): Packet => {
+  const arrived = arrivals.flatMap(({ at, from = '', kind, response, text, to = '' }): Packet[] => {
+    // A response leaves only when the message that completes it has arrived.
+    const moved = response === undefined ? arriving : leaving;
+    if (moved < 0) return [];
     const goal = kind === 'lost' ? LOST_SHARE : ARRIVED_SHARE;
-    return {
-      id: `moment-${at}`,
-      from,
-      to,
-      ...lookOf(text),
-      share: WAITING_SHARE + eased(arriving) * (goal - WAITING_SHARE),
-      isLost: kind !== 'arrives' && arriving === 1,
-      isMain: at === row,
-    };
+    return [
+      {
+        id: `moment-${at}`,
+        from,
+        to,
+        ...lookOf(text),
+        share: WAITING_SHARE + eased(moved) * (goal - WAITING_SHARE),
+        isLost: kind !== 'arrives' && arriving === 1,
+        isMain: at === row,
+      },
+    ];
   });
   const waiting = scene.inFlight.flatMap(({ from, id, sentAt, text, to }, index): Packet[] => {
     const ahead = scene.inFlight

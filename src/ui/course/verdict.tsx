@@ -42,7 +42,7 @@ function verdictOf(scene: Scene): {
   const { log, moments } = scene;
   const words = TEXT.value;
   const choices = moments.filter(({ chosen }) => chosen !== undefined);
-  const value = choices[0]?.chosen;
+  const value = choices[0]?.chosen ?? log.find(({ chosen }) => chosen !== undefined)?.chosen;
   if (value === undefined) return { kind: 'open', text: words.nothing };
   const second = choices.find(({ isSecondValue }) => isSecondValue === true);
   if (second?.chosen !== undefined) {
@@ -52,7 +52,7 @@ function verdictOf(scene: Scene): {
   }
   if (isLog(scene)) {
     const slots = log.filter(({ chosen }) => chosen !== undefined).map(({ slot }) => slot);
-    const stale = moments.find(({ response }) => response?.isStale === true);
+    const stale = moments.findLast(({ response }) => response?.isStale === true);
     const { response } = stale ?? moments.at(-1) ?? {};
     const told = response === undefined ? '' : words.response(response.text);
     return { kind: stale === undefined ? 'chosen' : 'alarm', text: words.slots(slots) + told };

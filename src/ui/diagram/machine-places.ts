@@ -16,6 +16,7 @@ export const BOX_HEIGHT = 54;
 const RING_RADIUS = 138;
 /** Vertical margin that leaves space for the logs of the top and bottom machines. */
 const RING_MARGIN = 66;
+const CORNER_MARGIN = 62;
 const ROW_DISTANCE = 150;
 const LAST_ROW_DISTANCE = 108;
 /** Messages keep to the right of their link, so that requests and replies do not overlap. */
@@ -29,6 +30,11 @@ export function ringOf(names: readonly string[]): Places {
     return [name, { x: WIDTH / 2 + RING_RADIUS * Math.sin(angle), y }] as const;
   });
   return { of: new Map(points), height: Math.max(...points.map(([, { y }]) => y)) + RING_MARGIN };
+}
+
+/** Adds a box in the top right corner, which a ring of three leaves free. */
+export function withCorner({ height, of }: Places, name: string): Places {
+  return { height, of: new Map(of).set(name, { x: WIDTH - CORNER_MARGIN, y: RING_MARGIN }) };
 }
 
 export function rowsOf(rows: readonly (readonly string[])[]): Places {

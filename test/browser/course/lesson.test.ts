@@ -97,7 +97,7 @@ describe.skipIf(!hasBrowser)('the course', () => {
   test('has machines and a message in every figure, each at its first step', async () => {
     const { tab } = await page().open('learn');
     const figures = await tab.locator('article figure').all();
-    expect(figures).toHaveLength(10);
+    expect(figures).toHaveLength(11);
     for (const figure of figures) {
       expect(await figure.locator('.course-count').innerText()).toMatch(/^1 \//);
       expect(await figure.locator('.machines-machine').count()).toBeGreaterThan(2);

@@ -40,7 +40,8 @@ describe.skipIf(!hasBrowser)('a scenario in the browser', () => {
     const golden = readFileSync(`test/scenarios/transcripts/${name}.txt`, 'utf8');
     expect(eventLines(whole)).toEqual(expect.arrayContaining([...eventLines(golden)]));
     const lines = eventLines(script.includes('quiet') ? whole : golden);
-    const names = /processes (.*)/.exec(script)?.[1]?.split(' ') ?? [];
+    const processes = /processes (.*)/.exec(script)?.[1]?.split(' ') ?? [];
+    const names = /^ *clients/m.test(script) ? [...processes, 'C'] : processes;
 
     const { complaints, tab } = await page().open(`learn/${name}`);
     await stepToEnd(tab);

@@ -1,6 +1,7 @@
 /** Clients in the course: the saved round trip, and the stale read without the read bound. */
 import { expect, test } from 'vitest';
 import { scenarioNamed } from '../../../src/course/catalogue.ts';
+import type { Action } from '../../../src/course/engine/run.ts';
 import { networkAtStart, sceneAfter } from '../../../src/course/engine/scene.ts';
 import { playScript } from '../../../src/course/terminal/script-player.ts';
 import { RandomStreams } from '../../harness/simulator/random.ts';
@@ -25,6 +26,28 @@ test('at the step that the course links, R2 has responded and the leader does no
   const { log, moments } = sceneAfter(setting, actions.slice(0, 13));
   expect(moments.at(-1)?.response?.text).toBe(WRITTEN);
   expect(log[1]?.cells.map(({ isLearned }) => isLearned)).toEqual([false, true, false]);
+});
+
+test.each([
+  ['ordinary-read', ['write 2', 'read 2', 'read 2']],
+  ['long-way', ['write 4']],
+  ['saved-trip', ['write 2', 'read 2']],
+])('%s begins with a request, and counts the delays %j', (name, expected) => {
+  const { actions, setting } = scenarioNamed(name);
+  const { moments } = sceneAfter(setting, actions);
+  expect(moments[0]).toMatchObject({ from: 'C', text: "write('cat')" });
+  const responses = moments.flatMap(({ response, to }) => (to === 'C' ? (response ?? []) : []));
+  expect(responses.map(({ delays, request }) => `${request} ${delays}`)).toEqual(expected);
+});
+
+test('the table shows the read bound ahead of what the leader knows, unless the rule is broken', () => {
+  const { actions, setting } = scenarioNamed('saved-trip');
+  const shown = (...more: readonly Action[]): unknown[] =>
+    sceneAfter(setting, [...actions.slice(0, 13), ...more]).tables.map(
+      ({ rows }) => rows.find(({ name }) => name === 'read bound')?.value,
+    );
+  expect(shown()).toEqual(['2', '–', '–']);
+  expect(shown({ type: 'break', rule: 'bound' })).toEqual(['1', '–', '–']);
 });
 
 test.each(Object.entries(READS))('a read at %s is stale only without the bound', (who, read) => {

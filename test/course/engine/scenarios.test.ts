@@ -15,15 +15,13 @@ describe('a scenario of the web UI', () => {
   it.each(SCENARIOS)('$name tells what its transcript tells', ({ actions, name, setting }) => {
     const scene = sceneAfter(setting, actions);
     expect(scene.ignored).toEqual([]);
-    const transcript = new Transcript(setting.actors, 'en');
+    const transcript = new Transcript(setting, 'en');
     transcript.take(scene.moments);
     const played = eventsOf(transcript.text());
     const written = eventsOf(readFileSync(`test/scenarios/transcripts/${name}.txt`, 'utf8'));
     for (const [number, line] of written) expect(played.get(number)).toBe(line);
     // These leave out what a reader would not read.
-    expect(played.size > written.size).toBe(
-      ['multi', 'blackbox', 'saved-trip', 'stale-read'].includes(name),
-    );
+    expect(played.size > written.size).toBe(['multi', 'blackbox'].includes(name));
   });
 
   it.each(SCENARIOS)(
@@ -32,7 +30,9 @@ describe('a scenario of the web UI', () => {
       const withMoment = new Set(
         sceneAfter(setting, actions).moments.map((moment) => moment.action),
       );
-      const silent = actions.filter((_, index) => !withMoment.has(index));
+      const silent = actions.filter(
+        (_, index) => index >= (setting.startsAt ?? 0) && !withMoment.has(index),
+      );
       for (const { type } of silent) expect(['show', 'tick', 'wait']).toContain(type);
     },
   );

@@ -11,16 +11,12 @@ export const STALE_READ: Story = {
   processes R1 R2 R3
   clients
   hide heartbeat heard
-
-  say First R1 becomes the leader, and its NOOP is chosen (lines 1 to 9).
-  zh R1 先成为领导者，它的 NOOP 被选定（第 1 至 9 行）。
-  quiet
   campaign R1
   deliver rest
-  loud
+  start
 
-  say R2 counts the votes itself, and tells its client that 'cat' is written. Its vote is slow on its way to R1.
-  zh R2 自己计票，告诉客户端 'cat' 已写入。它发给 R1 的票却在路上耽搁了。
+  say R1 leads. R2 counts the votes itself, and tells the client C that 'cat' is written. Its vote is slow on its way to R1.
+  zh R1 是领导者。R2 自己计票，告诉客户端 C：'cat' 已写入。它发给 R1 的票却在路上耽搁了。
   lanes
   write R2 cat
   deliver forward R2 > R1

@@ -118,7 +118,9 @@ function Branches({ player }: { readonly player: Player }): JSX.Element | null {
         const shared = branches.slice(0, index).map((older) => sharedSteps(older, actions));
         return (
           <option key={index} value={index}>
-            {index === 0 ? words.original : words.own(index, Math.max(...shared))}
+            {index === 0
+              ? words.original
+              : words.own(index, Math.max(0, Math.max(...shared) - player.firstStep))}
           </option>
         );
       })}

@@ -11,6 +11,7 @@ import { Explanation } from '../explanation.tsx';
 import { LogGrid } from '../log-grid.tsx';
 import { useFigurePlayer } from '../player.ts';
 import { drawingOf, isLog } from '../scene-drawing.ts';
+import { StateTables } from '../state-tables.tsx';
 import { StepPicture } from '../step-picture.tsx';
 import { storyLink } from '../story-link.ts';
 import { Verdict } from '../verdict.tsx';
@@ -87,6 +88,7 @@ function SmallPlayer({ Beside, name }: Shown): JSX.Element {
           </div>
         )}
       </div>
+      {scene.hasClient === true && <StateTables scene={scene} />}
       <div class="course-foot">
         <Verdict scene={scene} />
         <Choices
