@@ -11,6 +11,8 @@ import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
 import { isFailed } from './bench/daily/costs.ts';
 import { measureDaily } from './bench/daily/daily-work.ts';
 import { measureDistance } from './bench/daily/distance.ts';
+import { measureWear } from './bench/daily/wear.ts';
+import { measureZones } from './bench/daily/zones.ts';
 import { describeEnvironment } from './bench/environment.ts';
 import { startEtcd } from './bench/etcd.ts';
 import { type Check, runCheck } from './bench/etcdctl-checks.ts';
@@ -91,6 +93,9 @@ class Bench {
     const directory = join(this.#directory, 'costs');
     const plan = { ...this.#options, programs: this.#programs, directory };
     if (this.#wants('daily')) this.#report.daily = await measureDaily(plan);
+    if (this.#wants('zones'))
+      this.#report.zones = await measureZones({ ...plan, replicas: REPLICAS });
+    if (this.#wants('wear')) this.#report.wear = await measureWear({ ...plan, rows: undefined });
     if (this.#wants('distance'))
       this.#report.distance = await measureDistance(plan, plan.roundTripMs);
     if (this.#report.distance?.some(isFailed) === true) process.exitCode = 1;

@@ -4,9 +4,18 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { freePorts } from '../../src/dev/processes/ports.ts';
+import { median } from './latency.ts';
 
 /** Bytes in flight in one direction. At 50 ms, one connection carries at most 160 MiB/s. */
 const IN_FLIGHT_BYTES = 4 * 1024 * 1024;
+
+const PINGS = 500;
+
+export interface LinkCost {
+  readonly roundTripMs: number;
+  /** For one message in one direction. It includes the sender and the receiver of the test. */
+  readonly cpuMs: number;
+}
 
 export class DelayedLinks {
   /** A change also applies to the connections that are open. */
@@ -28,6 +37,25 @@ export class DelayedLinks {
     const [port = 0] = await freePorts(1);
     await once(server.listen(port, '127.0.0.1'), 'listening');
     return port;
+  }
+
+  /** Timers are coarse, so the real round trip is longer than `roundTripMs`. */
+  async measure(): Promise<LinkCost> {
+    const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
+    this.#servers.push(echo);
+    const [port = 0] = await freePorts(1);
+    await once(echo.listen(port, '127.0.0.1'), 'listening');
+    const socket = connect({ host: '127.0.0.1', port: await this.open(port), noDelay: true });
+    const [timesMs, before]: [number[], NodeJS.CpuUsage] = [[], process.cpuUsage()];
+    while (timesMs.length < PINGS) {
+      const startMs = performance.now();
+      socket.write('ping');
+      await once(socket, 'data');
+      timesMs.push(performance.now() - startMs);
+    }
+    const { system, user } = process.cpuUsage(before);
+    socket.end();
+    return { roundTripMs: median(timesMs), cpuMs: (system + user) / 1_000 / (2 * PINGS) };
   }
 
   close(): void {

@@ -11,7 +11,7 @@ import { type Child, startChild } from '../../src/dev/processes/child.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import type { DelayedLinks } from './delayed-links.ts';
 import { EtcdLinks } from './etcd-links.ts';
-import { stopAll, type System, type SystemReplica } from './system.ts';
+import { stopAll, type System, type SystemReplica, type TlsFiles } from './system.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 
 const STATUS_LIMIT_MS = 1_000;
@@ -26,11 +26,8 @@ const STATUS = z.object({
 });
 const RESPONSE = z.object({ header: z.object({ revision: z.coerce.number() }) });
 
-interface Member {
-  readonly id: number;
+interface Member extends SystemReplica {
   readonly args: readonly string[];
-  readonly clientUrl: string;
-  readonly etcdUrl: string;
   readonly logFile: string;
   child: Child;
 }
@@ -40,6 +37,7 @@ export interface EtcdOptions {
   readonly hasLinks?: boolean;
   /** In place of `hasLinks`. */
   readonly delays?: DelayedLinks | undefined;
+  readonly tls?: TlsFiles | undefined;
   readonly hasDefaultQuota?: boolean;
   readonly flags?: readonly string[];
 }
@@ -47,10 +45,11 @@ export interface EtcdOptions {
 export async function startEtcd(
   replicas: number,
   directory: string,
-  { delays, flags = [], hasDefaultQuota = false, hasLinks = false }: EtcdOptions = {},
+  { delays, flags = [], hasDefaultQuota = false, hasLinks = false, tls }: EtcdOptions = {},
 ): Promise<System> {
   mkdirSync(directory, { recursive: true });
-  const ports = await freePorts(replicas * 3);
+  const ports = await freePorts(replicas * 4);
+  const peers = `${tls === undefined ? 'http' : 'https'}://127.0.0.1`;
   const delayed =
     delays && (await Promise.all(ports.slice(0, replicas).map((port) => delays.open(port))));
   const reachedAt = (id: number): number =>
@@ -58,19 +57,22 @@ export async function startEtcd(
   const links = new EtcdLinks();
   for (const id of hasLinks ? range(replicas) : [])
     await links.open(id, reachedAt(id), ports[id - 1] ?? 0);
-  const initial = range(replicas).map((n) => `m${n}=http://127.0.0.1:${reachedAt(n)}`);
+  const initial = range(replicas).map((n) => `m${n}=${peers}:${reachedAt(n)}`);
   const members = range(replicas).map((id): Member => {
     const clientUrl = `http://127.0.0.1:${ports[replicas + id - 1]}`;
-    const peerUrl = `http://127.0.0.1:${ports[id - 1]}`;
+    const peerUrl = `${peers}:${ports[id - 1]}`;
     const args = ['--name', `m${id}`, '--data-dir', join(directory, `m${id}`)];
     args.push('--listen-peer-urls', peerUrl);
-    args.push('--initial-advertise-peer-urls', `http://127.0.0.1:${reachedAt(id)}`);
-    args.push('--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl);
+    args.push('--initial-advertise-peer-urls', `${peers}:${reachedAt(id)}`);
+    const tlsUrl = `https://127.0.0.1:${ports[3 * replicas + id - 1]}`;
+    const urls = tls === undefined ? clientUrl : `${clientUrl},${tlsUrl}`;
+    args.push('--listen-client-urls', urls, '--advertise-client-urls', clientUrl);
+    if (tls !== undefined) args.push(...tlsFlags(tls));
     args.push('--initial-cluster', initial.join(','), '--log-level', 'error', ...flags);
     if (!hasDefaultQuota) args.push('--quota-backend-bytes', String(HISTORY_BYTES));
     const logFile = join(directory, `m${id}.log`);
     const child = startChild('etcd', args, { output: logFile });
-    return { id, args, clientUrl, etcdUrl: clientUrl, logFile, child };
+    return { id, args, clientUrl, etcdUrl: clientUrl, ...(tls && { tlsUrl }), logFile, child };
   });
   const memberIds = new Map<number, string>();
   const system = systemOf(members, links, (id) => memberIds.get(id) ?? '0');
@@ -83,6 +85,16 @@ export async function startEtcd(
     memberIds.set(member.id, status.header.member_id);
   }
   return system;
+}
+
+function tlsFlags({ caFile, certFile, keyFile }: TlsFiles): readonly string[] {
+  const files = (prefix: string) => [
+    `--${prefix}cert-file=${certFile}`,
+    `--${prefix}key-file=${keyFile}`,
+  ];
+  const peers = [`--peer-trusted-ca-file=${caFile}`, '--peer-client-cert-auth'];
+  // By default, a member forgets a token that it has not seen for five minutes.
+  return [...files(''), ...files('peer-'), ...peers, '--auth-token-ttl=86400'];
 }
 
 function systemOf(

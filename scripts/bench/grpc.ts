@@ -36,12 +36,20 @@ interface Call {
   isAnswered: boolean;
 }
 
+interface Target {
+  readonly host: string;
+  readonly method: string;
+  /** The token of a user, which is sent only over TLS. */
+  readonly token?: string | undefined;
+}
+
 export class GrpcConnection {
   readonly #socket: Socket;
   readonly #calls = new Map<number, Call>();
   /** Those whose message waits for a window. */
   readonly #blocked = new Map<number, Call>();
   #headers: Buffer;
+  readonly #repeatedHeaders: Buffer;
   #nextId = 1;
   #window = WINDOW_BYTES;
   #callWindow = WINDOW_BYTES;
@@ -51,9 +59,10 @@ export class GrpcConnection {
   #kept: Buffer | undefined;
 
   /** All calls use one method, such as `/etcdserverpb.KV/Put`. */
-  constructor(socket: Socket, { host, method }: { host: string; method: string }) {
+  constructor(socket: Socket, target: Target) {
     this.#socket = socket;
-    this.#headers = firstHeaders(host, method);
+    this.#headers = firstHeaders(target);
+    this.#repeatedHeaders = target.token === undefined ? REPEATED_HEADERS : REPEATED_WITH_TOKEN;
     const settings = Buffer.alloc(6);
     settings.writeUInt16BE(INITIAL_WINDOW);
     settings.writeUInt32BE(MAX_WINDOW_BYTES, 2);
@@ -73,7 +82,7 @@ export class GrpcConnection {
     const call: Call = { onEnd, onData, unsent, credit: 0, isAnswered: false };
     this.#calls.set(id, call);
     this.#write(frame(HEADERS, END_HEADERS, id, this.#headers));
-    this.#headers = REPEATED_HEADERS;
+    this.#headers = this.#repeatedHeaders;
     this.#sendMessage(id, call);
   }
 
@@ -194,12 +203,12 @@ function uint32(value: number): Buffer {
 }
 
 /**
- * `:method: POST` and `:scheme: http` have a number in HPACK's static table (RFC 7541). The other
+ * `:method: POST` and the scheme have a number in HPACK's static table (RFC 7541). The other
  * headers are sent in full once, and the server gives them numbers from 62, the last one first.
  */
-function firstHeaders(host: string, method: string): Buffer {
+function firstHeaders({ host, method, token }: Target): Buffer {
   return Buffer.concat([
-    Buffer.from([0x83, 0x86]),
+    Buffer.from([0x83, token === undefined ? 0x86 : 0x87]),
     Buffer.from([0x44]),
     text(method),
     Buffer.from([0x41]),
@@ -209,10 +218,12 @@ function firstHeaders(host: string, method: string): Buffer {
     Buffer.from([0x40]),
     text('te'),
     text('trailers'),
+    ...(token === undefined ? [] : [Buffer.from([0x40]), text('token'), text(token)]),
   ]);
 }
 
 const REPEATED_HEADERS = Buffer.from([0x83, 0x86, 0xc1, 0xc0, 0xbf, 0xbe]);
+const REPEATED_WITH_TOKEN = Buffer.from([0x83, 0x87, 0xc2, 0xc1, 0xc0, 0xbf, 0xbe]);
 
 /** Up to 126 characters, so that the length is one byte. */
 function text(value: string): Buffer {

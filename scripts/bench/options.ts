@@ -14,7 +14,9 @@ import { SYSTEM_NAMES, type SystemName } from './system.ts';
 
 const MEASURES = [
   'daily',
+  'zones',
   'distance',
+  'wear',
   'load',
   'idle',
   'restart',
@@ -38,6 +40,7 @@ const MEASURES = [
 /** The others need `--only`. */
 const USUAL_MEASURES = [
   'daily',
+  'zones',
   'distance',
   'load',
   'idle',
@@ -68,7 +71,7 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   'missed-changes': ['resumed'],
   watchers: ['watchers'],
   'stream-keys': ['stream'],
-  rows: ['turns', 'daily', 'distance'],
+  rows: ['turns', 'daily', 'zones', 'distance'],
 };
 
 const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy'] as const;
@@ -99,7 +102,7 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   /** For the measures `watchers` and `stream`. */
   readonly watchers: number;
   readonly streamKeys: number;
-  /** For `daily`, `distance` and `turns`: only the rows in which this is found. */
+  /** For `daily`, `zones`, `distance` and `turns`: only the rows in which this is found. */
   readonly rows: RegExp | undefined;
   readonly directory: string | undefined;
   readonly json: string | undefined;
@@ -127,7 +130,9 @@ const ABOUT =
   'installed.';
 const EPILOGUE = `Measures:
   daily         a few clients at all replicas that watch, lock and update
+  zones         the same with TLS and access control, and 2 ms between the replicas
   distance      latency with delayed links between three and five replicas, and with read leases
+  wear          what a quiet replica writes to the block device of --directory
   load          peak throughput, and the leader's memory
   idle          CPU time and wake-ups of three replicas without clients
   restart       a follower, restarted after SIGKILL
@@ -231,7 +236,7 @@ function benchCommand(): StrictCommand {
     .option('--stream-keys <N>', 'number of keys for "stream"', count, 1_000_000)
     .option(
       '--rows <pattern>',
-      `only the rows of "daily", "distance" or "turns" that match, such as 'lease.*gRPC'`,
+      `only the rows of "daily", "zones", "distance" or "turns" that match, such as 'lease.*gRPC'`,
       patternOf,
     )
     .option(
@@ -283,7 +288,9 @@ function selectsNoRow(
   { replicas, rows }: Pick<Flags, 'replicas' | 'rows'>,
 ): boolean {
   if (rows === undefined || measures.includes('turns')) return false;
-  const daily = measures.includes('daily') ? Object.keys(dailyRows(replicas)) : [];
+  const daily = measures.some((one) => one === 'daily' || one === 'zones')
+    ? Object.keys(dailyRows(replicas))
+    : [];
   const distance = measures.includes('distance') ? DISTANCE_ROWS : [];
   return ![...daily, ...distance].some((row) => rows.test(row));
 }

@@ -6,6 +6,8 @@ import { compactionText, type Rewrites, type SnapshotCost } from './compaction.t
 import type { Costs } from './daily/costs.ts';
 import { dailyText } from './daily/daily-work.ts';
 import { distanceText } from './daily/distance.ts';
+import { wearText } from './daily/wear.ts';
+import { type Zones, zonesText } from './daily/zones.ts';
 import type { Environment } from './environment.ts';
 import { checksText } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
@@ -27,6 +29,8 @@ export interface Report extends Measured {
   readonly environment: Environment;
   readonly options: BenchOptions;
   daily?: readonly Costs[];
+  zones?: Zones;
+  wear?: readonly Costs[];
   calm?: readonly CalmResult[];
   rewrites?: readonly Rewrites[];
   snapshot?: SnapshotCost;
@@ -63,6 +67,8 @@ export function reportParts(report: Report): Readonly<Record<string, string>> {
   return {
     environment: environmentText(report),
     daily: ifMeasured(report.daily, (all) => dailyText(all, rival)),
+    zones: ifMeasured(report.zones, (zones) => zonesText(zones, rival)),
+    wear: ifMeasured(report.wear, (all) => wearText(all, rival)),
     distance: ifMeasured(report.distance, (all) => distanceText(all, report.options.roundTripMs)),
     load: ifMeasured(report.samples, (samples) => loadText(samples, own, rival)),
     memory: ifMeasured(report.memory, memoryTable),

@@ -13,7 +13,16 @@ interface Update extends Pick<Report, 'environment' | 'options'> {
   readonly rows: readonly string[];
 }
 
-const REPLACEABLE: readonly Measure[] = ['daily', 'distance', 'load', 'idle', 'calm', 'catch-up'];
+const REPLACEABLE: readonly Measure[] = [
+  'daily',
+  'zones',
+  'distance',
+  'wear',
+  'load',
+  'idle',
+  'calm',
+  'catch-up',
+];
 
 export function readRun(file: string): SavedRun {
   // JSON stores NaN as null.
@@ -43,6 +52,10 @@ export function withRowsOf(saved: SavedRun, later: Report): SavedRun {
       ({ distance }) => distance,
       ({ row }) => `distance: ${row}`,
     ),
+    wear: merge(
+      ({ wear }) => wear,
+      ({ row }) => `wear: ${row}`,
+    ),
     samples: merge(
       ({ samples }) => samples,
       ({ row }) => `load: ${row}`,
@@ -60,9 +73,19 @@ export function withRowsOf(saved: SavedRun, later: Report): SavedRun {
       ({ part }) => `catch-up: ${part}`,
     ),
   };
+  const costs = merge(
+    ({ zones }) => zones?.costs,
+    ({ row }) => `zones: ${row}`,
+  );
+  const link = (later.zones ?? saved.zones)?.link;
   if (rows.size === 0) throw new UsageError('--publish: a report has no rows. Measure it again.');
   const update = { environment: later.environment, options: later.options, rows: [...rows] };
-  return { ...saved, ...merged, updates: [...(saved.updates ?? []), update] };
+  return {
+    ...saved,
+    ...merged,
+    ...(link && { zones: { costs, link } }),
+    updates: [...(saved.updates ?? []), update],
+  };
 }
 
 function refuseUnlike(saved: Report, later: Report): void {

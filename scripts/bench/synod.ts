@@ -4,27 +4,34 @@ import { writeConfig } from '../../src/dev/processes/cluster-layout.ts';
 import {
   type ClusterOptions,
   ReplicaCluster,
+  toHttps,
 } from '../../test/harness/processes/replica-cluster.ts';
 import type { DelayedLinks } from './delayed-links.ts';
-import { STOP_LIMIT_MS, type System, type SystemReplica } from './system.ts';
+import { STOP_LIMIT_MS, type System, type SystemReplica, type TlsFiles } from './system.ts';
 
 export interface SynodSystem extends System {
   readonly cluster: ReplicaCluster;
 }
 
-/** Each replica opens both ports. */
+/** Each replica opens both ports. `tls` applies only together with `delays`. */
 export async function startSynod(
   options: ClusterOptions,
   delays?: DelayedLinks,
+  tls?: TlsFiles,
 ): Promise<SynodSystem> {
   const cluster = await ReplicaCluster.create({ ...options, etcd: true });
-  if (delays !== undefined) await connectThrough(delays, cluster, options);
+  if (delays !== undefined) await connectThrough(delays, cluster, options, tls);
   await cluster.start();
   await cluster.leader();
   return {
     name: 'synod',
     cluster,
-    replicas: () => cluster.replicas,
+    replicas: () =>
+      tls === undefined
+        ? cluster.replicas
+        : cluster.replicas.map(({ child, clientUrl, etcdUrl, id }) => {
+            return { id, child, clientUrl, etcdUrl, tlsUrl: toHttps(etcdUrl) };
+          }),
     leader: () => cluster.leader(),
     restart: async (id) => {
       const replica = cluster.replica(id);
@@ -59,13 +66,27 @@ async function connectThrough(
   delays: DelayedLinks,
   { replicas }: ReplicaCluster,
   { directory, settings }: ClusterOptions,
+  tls: TlsFiles | undefined,
 ): Promise<void> {
   const members = [];
   for (const { plan } of replicas) {
-    members.push({ ...plan, peerUrl: `http://127.0.0.1:${await delays.open(plan.peerPort)}` });
+    const peerUrl = `http://127.0.0.1:${await delays.open(plan.peerPort)}`;
+    members.push(
+      tls === undefined
+        ? { ...plan, peerUrl }
+        : { ...plan, peerUrl: toHttps(peerUrl), clientUrl: toHttps(plan.clientUrl) },
+    );
   }
   const secretFile = join(directory, 'secret');
-  for (const plan of members) writeConfig(plan, members, { secretFile, settings });
+  const all = { ...settings, ...(tls && { tls: tlsSettings(tls) }) };
+  for (const plan of members) writeConfig(plan, members, { secretFile, settings: all });
+}
+
+function tlsSettings({ caFile, ...own }: TlsFiles): object {
+  return {
+    client: { allowPlainText: true, ...own },
+    peer: { requireCertificate: true, caFile, ...own },
+  };
 }
 
 async function put(replica: SystemReplica, key: string, limitMs: number): Promise<boolean> {

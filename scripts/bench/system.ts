@@ -7,7 +7,16 @@ export interface SystemReplica {
   readonly clientUrl: string;
   /** Speaks etcd's API. */
   readonly etcdUrl: string;
+  /** The same over TLS, if the cluster has certificates. */
+  readonly tlsUrl?: string;
   readonly child: Child;
+}
+
+/** One certificate for all ports. Replicas use only TLS; `etcdUrl` stays plain, for the set-up. */
+export interface TlsFiles {
+  readonly caFile: string;
+  readonly certFile: string;
+  readonly keyFile: string;
 }
 
 export const SYSTEM_NAMES = ['synod', 'etcd'] as const;
@@ -15,6 +24,8 @@ export type SystemName = (typeof SYSTEM_NAMES)[number];
 
 export interface System {
   readonly name: SystemName;
+  /** What clients need, if the cluster has TLS and access control. */
+  readonly access?: { readonly ca: string; readonly token: string };
   replicas(): readonly SystemReplica[];
   leader(): Promise<SystemReplica>;
   /** Waits for the replica's process to end, and starts it again with its data. */

@@ -57,6 +57,8 @@ const MB_PER_MIB = 1.048_576;
 const TARGETS: readonly Target[] = [
   roundTrips('3 replicas: put at a follower', 1.22),
   roundTrips('3 replicas: get at a follower', 1.15),
+  roundTrips('3 replicas: event at a follower', 0.75),
+  roundTrips('5 replicas: event at a follower', 1.35),
   roundTrips('5 replicas: put at a follower', 1.9),
   roundTrips('5 replicas: get at a follower', 1.3),
   roundTrips('1 read lease: put at a holder', 1.4),

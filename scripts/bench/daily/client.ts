@@ -1,5 +1,6 @@
 /** A client of etcd's API at one replica. Any failed call rejects, and so ends the benchmark. */
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { binaryCodecOf, PREFIX_BYTES } from '../../../src/etcd/protocol/binary.ts';
 import type { MessageName } from '../../../src/etcd/protocol/messages.ts';
 import { grpcPathOf, type MethodName, METHODS } from '../../../src/etcd/protocol/methods.ts';
@@ -10,13 +11,17 @@ import { at, expectAt, type Request } from '../turns/turn-clients.ts';
 
 export const VALUE_BYTES = 3_000;
 
+export type Access = NonNullable<System['access']>;
+
 export class Client {
   readonly #url: URL;
+  readonly #access: Access | undefined;
   readonly #sockets: Socket[] = [];
   readonly #connections = new Map<MethodName, GrpcConnection>();
   readonly #onBroken = new Set<(error: Error) => void>();
 
-  constructor(url: string) {
+  constructor(url: string, access?: Access) {
+    this.#access = access;
     this.#url = new URL(url);
   }
 
@@ -69,12 +74,16 @@ export class Client {
     const known = this.#connections.get(name);
     if (known !== undefined) return known;
     const { host, hostname, port } = this.#url;
-    const socket = connect({ host: hostname, port: Number(port), noDelay: true });
+    const { ca, token } = this.#access ?? {};
+    const address = { host: hostname, port: Number(port) };
+    const socket =
+      ca === undefined ? connect(address) : connectTls({ ca, ALPNProtocols: ['h2'], ...address });
+    socket.setNoDelay();
     const fail = (): void => {
       for (const reject of this.#onBroken) reject(new Error(`lost the connection to ${host}`));
     };
     this.#sockets.push(socket.on('error', fail).on('end', fail));
-    const connection = new GrpcConnection(socket, { host, method: grpcPathOf(name) });
+    const connection = new GrpcConnection(socket, { host, method: grpcPathOf(name), token });
     this.#connections.set(name, connection);
     return connection;
   }
@@ -109,9 +118,9 @@ export interface Clients {
 
 export async function connectToAll(system: System): Promise<Clients> {
   const { etcdUrl, id } = await system.leader();
-  const leader = new Client(etcdUrl);
+  const leader = new Client(etcdUrl, system.access);
   const followers = system.replicas().filter((one) => one.id !== id);
-  const all = [leader, ...followers.map((one) => new Client(one.etcdUrl))];
+  const all = [leader, ...followers.map((one) => new Client(one.etcdUrl, system.access))];
   const nth = (n: number): Client => all[n % all.length] ?? leader;
   return { leader, follower: nth(1), all, nth };
 }

@@ -8,7 +8,7 @@ import { spreadText } from '../load-table.ts';
 import { fill } from '../load.ts';
 import { comeToRest } from '../rounds.ts';
 import { startSynod } from '../synod.ts';
-import type { System, SystemName } from '../system.ts';
+import type { System, SystemName, TlsFiles } from '../system.ts';
 import { connectToAll, VALUE_BYTES } from './client.ts';
 import type { Workload } from './workloads.ts';
 
@@ -35,8 +35,17 @@ export interface CostPlan {
 
 export type Rows = Readonly<Record<string, Workload>>;
 
-export interface Setup {
+/** How the clusters differ from plain ones on loopback. */
+export interface Deployment {
   readonly delays?: DelayedLinks;
+  readonly tls?: TlsFiles;
+  /** Runs once a cluster is filled. The workloads use the system that it returns. */
+  readonly guard?: (system: System) => Promise<System>;
+}
+
+export interface Setup extends Deployment {
+  /** The unit of the costs, if it is not `ms`. */
+  readonly unit?: string;
   /** Those of Synod. */
   readonly settings?: object;
   /** Runs once the clusters are filled. */
@@ -55,12 +64,15 @@ export async function measureRows(
     .filter(([row]) => plan.rows?.test(row) !== false)
     .map(([row, workload]): [Costs, Workload] => [{ row, synod: [], rival: [] }, workload]);
   if (wanted.length === 0) return [];
-  const sides = await startSides(plan, setup);
-  const systems = sides.map(([, system]) => system);
-  for (const system of systems) {
+  const plain = await startSides(plan, setup);
+  for (const [, system] of plain) {
     const { etcdUrl } = await system.leader();
     await fill(etcdUrl, { keys: plan.keys, keyShape: 'short', valueBytes: VALUE_BYTES });
   }
+  const sides = await Promise.all(
+    plain.map(async ([side, system]) => [side, (await setup.guard?.(system)) ?? system] as const),
+  );
+  const systems = sides.map(([, system]) => system);
   await setup.prepare(systems);
   for (let round = 0; round <= plan.rounds; round += 1) {
     const seconds = round === 0 ? setup.warmUpSeconds : plan.seconds;
@@ -69,7 +81,9 @@ export async function measureRows(
         const ms = await runOn(system, workload, plan.keys, seconds);
         if (round > 0) costs[side].push(ms);
         const name = side === 'rival' && system.name === 'synod' ? 'other' : system.name;
-        console.log(`round ${round}  ${name.padEnd(5)}  ${costs.row}: ${ms.toFixed(2)} ms`);
+        console.log(
+          `round ${round}  ${name.padEnd(5)}  ${costs.row}: ${ms.toFixed(2)} ${setup.unit ?? 'ms'}`,
+        );
       }
     }
   }
@@ -95,18 +109,18 @@ export async function runOn(
 
 async function startSides(
   { against, directory, programs, replicas }: CostPlan,
-  { delays, settings = {} }: Setup,
+  { delays, settings = {}, tls }: Setup,
 ): Promise<readonly (readonly [Side, System])[]> {
   const sides: [Side, System][] = [];
   const addSynod = async (side: Side, checkout: string): Promise<void> => {
     const main = join(checkout, 'dist/src/main.js');
     const options = { replicas, directory: join(directory, side), main, settings };
-    sides.push([side, await startSynod(options, delays)]);
+    sides.push([side, await startSynod(options, delays, tls)]);
   };
   if (programs.includes('synod')) await addSynod('synod', '.');
   if (against !== undefined) await addSynod('rival', against);
   else if (programs.includes('etcd'))
-    sides.push(['rival', await startEtcd(replicas, join(directory, 'rival'), { delays })]);
+    sides.push(['rival', await startEtcd(replicas, join(directory, 'rival'), { delays, tls })]);
   return sides;
 }
 

@@ -1,4 +1,4 @@
-/** The table of daily work: a few clients at all replicas, on loopback. */
+/** The table of daily work: a few clients at all replicas. */
 import { median } from '../latency.ts';
 import { figureText } from '../load-table.ts';
 import { table } from '../markdown.ts';
@@ -6,6 +6,7 @@ import {
   cellsOf,
   type CostPlan,
   type Costs,
+  type Deployment,
   measureRows,
   ratiosOf,
   type Rows,
@@ -41,13 +42,17 @@ export function dailyRows(replicas: number): Rows {
   };
 }
 
-export function measureDaily(plan: CostPlan): Promise<readonly Costs[]> {
+export function measureDaily(
+  plan: CostPlan,
+  deployment: Deployment = {},
+): Promise<readonly Costs[]> {
   const { replicas, seconds } = plan;
   const keys = Math.ceil(plan.keys / 2);
   return measureRows(
     dailyRows(replicas),
     { ...plan, keys },
     {
+      ...deployment,
       warmUpSeconds: Math.min(WARM_UP_S, seconds),
       prepare: async (systems) => {
         for (const system of systems)
@@ -67,10 +72,10 @@ function isInMean({ row }: Costs): boolean {
   return row !== RENEWALS;
 }
 
-export function dailyText(all: readonly Costs[], rival: string): string {
+export function dailyText(all: readonly Costs[], rival: string, title = 'daily work'): string {
   const rows = all.map((costs) => cellsOf(costs, (ms) => `${figureText(ms)} ms`));
   const mean = dailyMean(all);
   if (!Number.isNaN(mean))
     rows.splice(all.filter(isInMean).length, 0, ['**geometric mean**', '', '', mean.toFixed(2)]);
-  return table(['daily work', 'Synod', rival, 'cost ratio (spread)'], rows);
+  return table([title, 'Synod', rival, 'cost ratio (spread)'], rows);
 }

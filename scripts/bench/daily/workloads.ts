@@ -141,7 +141,7 @@ export async function leaseRenewals(run: Run): Promise<number> {
   });
 }
 
-async function grantLease(client: Client): Promise<number> {
+export async function grantLease(client: Client): Promise<number> {
   const ID = randomInt(1, 2 ** 47);
   await client.ask('LeaseGrant', { ID, TTL: LEASE_TTL_S });
   return ID;
@@ -206,7 +206,7 @@ async function cpuMsPerSecond(run: Run, perSecond: number, operation: Operation)
   return (clusterCpuMs(run.system) - beforeMs) / run.seconds;
 }
 
-async function atRate(run: Run, perSecond: number, operation: Operation): Promise<void> {
+export async function atRate(run: Run, perSecond: number, operation: Operation): Promise<void> {
   const startMs = performance.now();
   await many(Math.ceil(perSecond * run.seconds), 256, async (n) => {
     await sleep(Math.max(0, startMs + (1_000 * n) / perSecond - performance.now()));

@@ -30,6 +30,6 @@ export function events(tab: Page): Promise<string[]> {
   return tab.locator('.lanes-events button').allTextContents();
 }
 
-export function textOf(tab: Page, part: 'verdict' | 'count' | 'why'): Promise<string> {
+export function textOf(tab: Page, part: 'verdict' | 'count' | 'why' | 'exercise'): Promise<string> {
   return tab.locator(`.course-${part}`).innerText();
 }
