@@ -30,7 +30,10 @@ export function subchartSteps(operator: Operator): Steps {
   const destinations = async (): Promise<readonly string[]> =>
     ((await operator.status('shop-synod')).backupDestinations ?? []).map(({ name }) => name);
   const state = async (): Promise<unknown> => [
-    await operator.get('secrets -l app.kubernetes.io/instance=shop', '..resourceVersion'),
+    await operator.get(
+      'secrets -l app.kubernetes.io/instance=shop',
+      '.items[*].metadata.resourceVersion',
+    ),
     await operator.ofPods('.metadata.uid'),
     (await operator.status('shop-synod')).epoch,
   ];
