@@ -101,7 +101,7 @@ export function subchartSteps(operator: Operator): Steps {
       assert.notEqual(await clusterId(), firstCluster);
       assert.equal(await tokenOf('shop'), shop);
       for (const token of [report, leaked]) await assert.rejects(rightsOf(token), /exit code 7/);
-      assert.match(await rightsOf(await tokenOf('leaked')), /read keys:/);
+      assert.match(await rightsOf(await tokenOf('leaked')), /^leaked\sread keys/);
       await assert.rejects(tokenOf('report'), /NotFound/);
       assert.match(
         await run(`${SYNOD} access; ${SYNOD} quota; ${SYNOD} get flags/sale`),
