@@ -30,7 +30,10 @@ export function subchartSteps(operator: Operator): Steps {
   const destinations = async (): Promise<readonly string[]> =>
     ((await operator.status('shop-synod')).backupDestinations ?? []).map(({ name }) => name);
   const state = async (): Promise<unknown> => [
-    await operator.get('secrets -l app.kubernetes.io/instance=shop', '..resourceVersion'),
+    await operator.get(
+      'secrets -l app.kubernetes.io/instance=shop',
+      '.items[*].metadata.resourceVersion',
+    ),
     await operator.ofPods('.metadata.uid'),
     (await operator.status('shop-synod')).epoch,
   ];
@@ -98,7 +101,7 @@ export function subchartSteps(operator: Operator): Steps {
       assert.notEqual(await clusterId(), firstCluster);
       assert.equal(await tokenOf('shop'), shop);
       for (const token of [report, leaked]) await assert.rejects(rightsOf(token), /exit code 7/);
-      assert.match(await rightsOf(await tokenOf('leaked')), /read keys:/);
+      assert.match(await rightsOf(await tokenOf('leaked')), /^leaked\sread keys/);
       await assert.rejects(tokenOf('report'), /NotFound/);
       assert.match(
         await run(`${SYNOD} access; ${SYNOD} quota; ${SYNOD} get flags/sale`),
