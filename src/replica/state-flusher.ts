@@ -14,7 +14,7 @@ import type { Clock } from './ports.ts';
 
 /** The longest pause between the flushes of urgent work, which takes one step with each. */
 const URGENT_MS = 100;
-/** This many slots pay for a flush. They also bound the log that waits for one to be trimmed. */
+/** This many slots pay for a flush. */
 const QUIET_SLOTS = 64;
 
 /** The part of the state store that the flusher uses. */
@@ -33,7 +33,7 @@ export interface StateFlusherOptions {
   readonly loop: Loop;
   readonly store: FlushedStore;
   readonly applier: Applier;
-  readonly limits: Pick<ReplicaLimits, 'flushBytes' | 'flushMs' | 'quietFlushMs'>;
+  readonly limits: Pick<ReplicaLimits, 'flushBytes' | 'flushMs' | 'quietFlushMs' | 'logMargins'>;
   readonly clock: Clock;
   /** Whether something waits for work that only flushes do, such as freeing space. */
   readonly isUrgent?: () => boolean;
@@ -124,7 +124,9 @@ export class StateFlusher {
       return nowMs - this.#flushedAtMs >= Math.min(limits.flushMs, URGENT_MS);
     }
     this.#unflushedSinceMs ??= nowMs;
-    const isQuiet = !store.hasPendingWork && store.appliedUpTo - store.durablyApplied < QUIET_SLOTS;
+    // The log is trimmed only below a flush, so a short one must not wait longer than it may be.
+    const fewSlots = Math.min(QUIET_SLOTS, limits.logMargins.slots);
+    const isQuiet = !store.hasPendingWork && store.appliedUpTo - store.durablyApplied < fewSlots;
     if (isQuiet && nowMs - this.#unflushedSinceMs < limits.quietFlushMs) return false;
     // While writes keep arriving, flush less often.
     const isBusy =

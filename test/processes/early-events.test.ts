@@ -22,7 +22,11 @@ async function follow(url: string, init?: RequestInit): Promise<(text: string) =
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let seen = '';
   return async (text) => {
-    while (!seen.includes(text)) seen += (await reader?.read())?.value ?? expect.fail(seen);
+    while (!seen.includes(text)) {
+      const { value } = (await reader?.read()) ?? {};
+      if (value === undefined) throw new Error(`the stream ended without ${text}: ${seen}`);
+      seen += value;
+    }
   };
 }
 
@@ -63,9 +67,9 @@ test('its revision can be read, watched and compacted at every replica, on both 
       fetch(`${replica.clientUrl}/v1/kv/a?revision=${revision}`).then(async (response) =>
         expect(await response.text()).toBe(`value ${count}.`),
       ),
-      expect(post(etcd(replica, 'kv/range'), { key: KEY, revision })).resolves.toMatchObject({
-        kvs: [{ mod_revision: `${revision}` }],
-      }),
+      post(etcd(replica, 'kv/range'), { key: KEY, revision }).then((range) =>
+        expect(range).toMatchObject({ kvs: [{ mod_revision: `${revision}` }] }),
+      ),
       follow(`${replica.clientUrl}/v1/watch?key=a&since=${revision}`),
       follow(etcd(replica, 'watch'), {
         method: 'POST',

@@ -78,6 +78,31 @@ function eventDelays({ follower, leader, world }: ReturnType<typeof start>): num
   return [1, 2, 3].map(() => delaysOf(world, putAndWait));
 }
 
+/** What a watcher adds to the mean read at each replica, beside a writer that never pauses. */
+function readLosses(replicas: number, near: number): number[] {
+  const means = (isWatched: boolean): number[] => {
+    const { ids, leader, world } = start(replicas);
+    world.network.lengthen([leader, ...world.followers.slice(0, near)], 1);
+    world.runMs(MEASURING_MS);
+    if (isWatched) watchAt(world, world.followers.at(-1) ?? 0);
+    const write = (): void => world.host(leader).write(put('a'), { deadlineMs: 2_000 }, write);
+    write();
+    return ids.map((id) => {
+      let sumMs = 0;
+      for (let count = 0; count < READS; count += 1) {
+        world.runMs(1 + ((7 * count) % (2 * DELAY_MS)));
+        const startMs = world.time.nowMs();
+        world.answered(world.read(id));
+        // The first read subscribes its replica.
+        if (count > 0) sumMs += world.time.nowMs() - startMs;
+      }
+      return sumMs / (READS - 1) / DELAY_MS;
+    });
+  };
+  const without = means(false);
+  return means(true).map((mean, at) => mean - (without[at] ?? 0));
+}
+
 describe('a follower with watchers learns from the votes', () => {
   test.each([
     [3, 1],
@@ -121,31 +146,6 @@ describe('a follower with watchers learns from the votes', () => {
     const reads = world.answered(...ids.map((id) => world.read(id)));
     expect(reads).toMatchObject(ids.map(() => ({ type: 'granted', revision: 1 })));
   });
-
-  /** What a watcher adds to the mean read at each replica, beside a writer that never pauses. */
-  function readLosses(replicas: number, near: number): number[] {
-    const means = (isWatched: boolean): number[] => {
-      const { ids, leader, world } = start(replicas);
-      world.network.lengthen([leader, ...world.followers.slice(0, near)], 1);
-      world.runMs(MEASURING_MS);
-      if (isWatched) watchAt(world, world.followers.at(-1) ?? 0);
-      const write = (): void => world.host(leader).write(put('a'), { deadlineMs: 2_000 }, write);
-      write();
-      return ids.map((id) => {
-        let sumMs = 0;
-        for (let count = 0; count < READS; count += 1) {
-          world.runMs(1 + ((7 * count) % (2 * DELAY_MS)));
-          const startMs = world.time.nowMs();
-          world.answered(world.read(id));
-          // The first read subscribes its replica.
-          if (count > 0) sumMs += world.time.nowMs() - startMs;
-        }
-        return sumMs / (READS - 1) / DELAY_MS;
-      });
-    };
-    const without = means(false);
-    return means(true).map((mean, at) => mean - (without[at] ?? 0));
-  }
 
   test.each([
     [3, 1],

@@ -6,9 +6,10 @@ import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../src/kv/idempotency.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
 import { Applier } from '../../src/replica/applier.ts';
 import { StateFlusher } from '../../src/replica/state-flusher.ts';
+import { DEFAULT_LOG_MARGINS } from '../../src/storage/log/trim-floor-keeper.ts';
 import { LoopBench } from './loop-bench.ts';
 
-const LIMITS = { flushBytes: 1_000, flushMs: 100, quietFlushMs: 0 };
+const LIMITS = { flushBytes: 1_000, flushMs: 100, logMargins: DEFAULT_LOG_MARGINS };
 const BALLOT = { round: 1, leader: 1 };
 const CHOSEN = {
   epoch: 1,

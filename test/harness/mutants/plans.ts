@@ -17,7 +17,7 @@ const core = {
   leaderTimeoutTicks: 10,
   retransmitTicks: 2,
 };
-const limits = { ...DEFAULT_REPLICA_LIMITS, core, maxTimeoutFactor: 1 };
+const limits = { ...DEFAULT_REPLICA_LIMITS, core, maxTimeoutFactor: 1, quietFlushMs: 0 };
 
 /** Three replicas with busy clients, short timeouts and no faults. */
 export const CALM: Partial<Plan> = {

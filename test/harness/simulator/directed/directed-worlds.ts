@@ -101,7 +101,8 @@ export const UNEVENTFUL = {
   replicas: 3,
   strangers: 0,
   quorums: undefined,
-  limits: DEFAULT_REPLICA_LIMITS,
+  // The scripts wait for a flush by `flushMs`.
+  limits: { ...DEFAULT_REPLICA_LIMITS, quietFlushMs: 0 },
   thinkMs: 40,
   deadlineMs: 1_000,
   launcherMs: 100,
