@@ -254,6 +254,7 @@ export class Replica {
         this.trimmer.awaitsFlush ||
         store.reclaimer?.isDefragmenting === true ||
         (store.migration !== undefined && store.hasPendingWork),
+      isMemoryShort: () => memoryPressure.level !== 'ok' || memoryPressure.responseLevel !== 'ok',
       onFlushed: () => this.divergence.flushed(store),
     });
   }

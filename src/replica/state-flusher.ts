@@ -37,6 +37,8 @@ export interface StateFlusherOptions {
   readonly clock: Clock;
   /** Whether something waits for work that only flushes do, such as freeing space. */
   readonly isUrgent?: () => boolean;
+  /** Whether memory is short, which a flush may free. Slots then do not wait for more. */
+  readonly isMemoryShort?: () => boolean;
   readonly onFlushed?: () => void;
 }
 
@@ -127,7 +129,8 @@ export class StateFlusher {
     // The log is trimmed only below a flush, so a short one must not wait longer than it may be.
     const fewSlots = Math.min(QUIET_SLOTS, limits.logMargins.slots);
     const isQuiet = !store.hasPendingWork && store.appliedUpTo - store.durablyApplied < fewSlots;
-    if (isQuiet && nowMs - this.#unflushedSinceMs < limits.quietFlushMs) return false;
+    const mayWait = isQuiet && this.#options.isMemoryShort?.() !== true;
+    if (mayWait && nowMs - this.#unflushedSinceMs < limits.quietFlushMs) return false;
     // While writes keep arriving, flush less often.
     const isBusy =
       nowMs - this.#seenAtMs < limits.flushMs && store.appliedUpTo !== store.durablyApplied;
