@@ -20,15 +20,18 @@ import type { OpeningOptions } from './storage/state/state-recovery.ts';
 const DRAIN_SHARE = 0.5;
 const STOP_SHARE = 0.25;
 
-/** Flushes age the history, so a short one needs them sooner. */
+/** Flushes age the history, so a short one needs them sooner, and a small one without delay. */
 const FLUSHES_PER_HISTORY = 10;
+const SMALL_HISTORY = { revisions: 1_000, bytes: 16 * 1024 * 1024 };
 
-function flushTimes({
-  historyMs,
-  stateFlushMs,
-}: Config['timing']): Pick<ReplicaLimits, 'flushMs' | 'quietFlushMs'> {
-  if (stateFlushMs !== undefined) return { flushMs: stateFlushMs, quietFlushMs: 0 };
+function flushTimes(
+  { historyMs, stateFlushMs }: Config['timing'],
+  { historyBytes, historyRevisions }: Config['limits'],
+): Pick<ReplicaLimits, 'flushMs' | 'quietFlushMs'> {
   const { flushMs, quietFlushMs } = DEFAULT_REPLICA_LIMITS;
+  const isSmall = historyRevisions < SMALL_HISTORY.revisions || historyBytes < SMALL_HISTORY.bytes;
+  if (stateFlushMs !== undefined || isSmall)
+    return { flushMs: stateFlushMs ?? flushMs, quietFlushMs: 0 };
   return { flushMs, quietFlushMs: Math.min(quietFlushMs, historyMs / FLUSHES_PER_HISTORY) };
 }
 
@@ -53,7 +56,7 @@ export function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLi
     pendingBytes: limits.pendingBytes,
     unflushedBytes,
     keyMemoryBytes: keyMemoryOf(memoryLimitOf(limits.memoryBytes)),
-    ...flushTimes(timing),
+    ...flushTimes(timing, limits),
     logMargins: {
       slots: limits.logSlots,
       bytes: limits.logBytes,

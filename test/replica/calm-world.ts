@@ -17,6 +17,7 @@ import { has } from '../harness/simulator/swarm/features.ts';
 import { Ghost } from '../harness/simulator/ghost/ghost.ts';
 import { drawPlan } from '../harness/simulator/plan/draw-plan.ts';
 import type { Plan } from '../harness/simulator/plan/plan.ts';
+import { keepsAllHistory } from '../harness/simulator/plan/replica-limits.ts';
 import { Probes } from '../harness/simulator/probes/probes.ts';
 import { RandomStreams } from '../harness/simulator/random.ts';
 import { SimulatedNetwork } from '../harness/simulator/network/simulated-network.ts';
@@ -53,6 +54,9 @@ export class CalmWorld {
   ) {
     this.#founders = replicas;
     const streams = new RandomStreams(1);
+    // As with the settings, a given interval or a small history holds for a quiet cluster too.
+    const hasSmallHistory = special.history !== undefined && !keepsAllHistory(special.history);
+    const flushesEarly = limits.flushMs !== undefined || hasSmallHistory;
     const plan: Plan = {
       ...drawPlan(streams.of('plan'), { replicas }),
       quorums: undefined,
@@ -65,8 +69,7 @@ export class CalmWorld {
       tornCrashes: false,
       framed: false,
       keepsOldState: false,
-      // As with the setting, an interval that is given holds for a quiet cluster too.
-      limits: { ...DEFAULT_REPLICA_LIMITS, ...(limits.flushMs && { quietFlushMs: 0 }), ...limits },
+      limits: { ...DEFAULT_REPLICA_LIMITS, ...(flushesEarly && { quietFlushMs: 0 }), ...limits },
       ...special,
     };
     const { time } = this;
