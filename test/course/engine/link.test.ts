@@ -68,8 +68,9 @@ describe('a run in a link', () => {
   it.each(SCENARIOS)('holds the scenario $name, in a short text', ({ actions, setting }) => {
     const text = encodeRun({ setting, actions });
     const run = runIn(text);
+    // A link has all actions. Where the drawing starts is up to its scenario.
     expect(sceneAfter(run?.setting ?? setting, run?.actions ?? [])).toEqual(
-      sceneAfter(setting, actions),
+      sceneAfter({ ...setting, startsAt: 0 }, actions),
     );
     expect(text.length).toBeLessThan(500);
   });

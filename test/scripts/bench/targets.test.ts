@@ -51,7 +51,7 @@ describe('the targets', () => {
     const judged = verdicts({
       distance: DISTANCE_ROWS.map((row) => ({ row, synod: [75], rival: [] })),
     });
-    expect(judged).toHaveLength(10);
+    expect(judged).toHaveLength(12);
     expect(judged.filter((line) => line.endsWith('met'))).toEqual([
       '5 replicas: put at a follower: aim met',
       '2 read leases: put at a holder: aim met',
