@@ -93,7 +93,8 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await enter(view, ADMIN);
     await tab.locator('main button.primary').click();
     await tab.locator('dialog .fields input').first().fill(name);
-    await tab.locator('dialog .fields input').last().fill('500');
+    await tab.getByLabel(/Requests a second|每秒请求上限/).fill('500');
+    await tab.getByLabel(/Written bytes a second|每秒写入字节上限/).fill('100000');
     await tab.locator('fieldset > button').click();
     const [first, second] = [
       tab.locator('.tokens-rule').first(),
@@ -114,6 +115,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     expect(await holder.auth.self()).toMatchObject({
       name,
       ratePerSecond: 500,
+      bytesPerSecond: 100_000,
       rules: [
         { allow: 'write', keys: '<b>店/' },
         { allow: 'write', cluster: true },
