@@ -30,7 +30,7 @@ describe.skipIf(!hasBrowser)('the page /docs', () => {
     { theme: 'dark', width: 320 },
   ] as const)('finds a route by its words: $theme, $width px', async (look) => {
     const { tab, view } = await openDocs(page().url, look);
-    await tab.keyboard.type('/REVOKE token');
+    await tab.keyboard.type('/REVOKE tokens');
     await view.sees(/^1 route, \d+ shapes?$/);
     expect(await tab.locator('.route:visible h3').innerText()).toContain('Revoke a token');
     expect(await tab.locator('nav a:visible').count()).toBe(1);

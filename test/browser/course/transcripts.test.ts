@@ -62,7 +62,7 @@ describe.skipIf(!hasBrowser)('a scenario in the browser', () => {
     const arrows = tab.locator('.lanes-row:not(.lanes-under-way) .lanes-text-message');
     expect(await arrows.allTextContents()).toEqual(
       lines.flatMap(
-        (line) => /^\d+, (.*) from \w\d to/.exec(readLine(line, names).start)?.[1] ?? [],
+        (line) => /^\d+, (.*) from \w\d? to/.exec(readLine(line, names).start)?.[1] ?? [],
       ),
     );
     expect(complaints).toEqual([]);
