@@ -57,3 +57,20 @@ test.each([
     LONGEST_BYTES + 1,
   );
 });
+
+test('an encoded message is not changed by later ones, nor by one that failed halfway', () => {
+  const { encode, frame, lengthOf } = binaryCodecOf('RangeResponse');
+  const message = { header, kvs: [kvOf(300)] };
+  const first = encode(message);
+  const expected = Buffer.from(first);
+  const broken = {
+    get key(): Uint8Array {
+      throw new Error('broken');
+    },
+  };
+  expect(() => frame({ header, kvs: [kvOf(1), broken] })).toThrow('broken');
+  expect(Buffer.from(encode(message))).toEqual(expected);
+  encode({ kvs: [kvOf(600)] });
+  expect(Buffer.from(first)).toEqual(expected);
+  expect(lengthOf(message)).toBe(expected.length);
+});

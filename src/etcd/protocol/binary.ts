@@ -17,6 +17,8 @@ export interface BinaryCodec<Name extends MessageName> {
   /** Throws if the bytes are malformed, or nested too deeply. */
   readonly decode: (bytes: Uint8Array) => Incoming<Name>;
   readonly encode: (message: Outgoing<Name>) => Uint8Array;
+  /** The length of what `encode` returns. Allocates no buffer. */
+  readonly lengthOf: (message: Outgoing<Name>) => number;
   /** Encodes a message with the gRPC prefix: a "not compressed" byte and a four-byte length. */
   readonly frame: (message: Outgoing<Name>) => Uint8Array;
 }
@@ -25,6 +27,9 @@ export const PREFIX_BYTES = 5;
 
 /** Number of fields to count between yields. */
 const STEP_FIELDS = 2048;
+
+/** A writer that has held more than this is not kept. Larger responses come in pieces. */
+const SPARE_WRITER_BYTES = 256 * 1024;
 
 /** Protobuf wire types. */
 const VARINT = 0;
@@ -49,22 +54,39 @@ const TYPES = new Map(Object.keys(MESSAGES).map((name) => [name, ROOT.lookupType
 export function binaryCodecOf<Name extends MessageName>(name: Name): BinaryCodec<Name>;
 export function binaryCodecOf(
   name: MessageName,
-): Generated & Pick<BinaryCodec<MessageName>, 'encode' | 'frame'> {
+): Generated & Pick<BinaryCodec<MessageName>, 'encode' | 'lengthOf' | 'frame'> {
   const type = ROOT.lookupType(name);
   const fields: Readonly<Record<string, Field>> = MESSAGES[name];
   const id = fields['ID']?.[1] === 'exactId' ? fields['ID'][0] : undefined;
   return {
     decode: (bytes) =>
       id === undefined ? type.decode(bytes) : withExactId(type.decode(bytes), bytes, id),
-    encode: (message) => type.encode(message).finish(),
+    encode: (message) => withWriter((writer) => type.encode(message, writer).finish()),
+    lengthOf: (message) => withWriter((writer) => type.encode(message, writer).pos),
     frame(message) {
-      const prefix = protobuf.Writer.create().bool(false).fixed32(0);
-      const bytes = type.encode(message, prefix).finish();
+      const bytes = withWriter((writer) =>
+        type.encode(message, writer.bool(false).fixed32(0)).finish(),
+      );
       const length = bytes.length - PREFIX_BYTES;
       for (let at = 1; at < PREFIX_BYTES; at += 1) bytes[at] = length >>> (8 * (4 - at));
       return bytes;
     },
   };
+}
+
+let spareWriter: protobuf.Writer | undefined;
+
+/**
+ * Lends an empty writer. A new one starts with 128 bytes and doubles them as it goes, so that a
+ * large list would spend half of its time on copies and garbage collection. A writer is not used
+ * again after an exception, which can leave it inside a nested message.
+ */
+function withWriter<Result>(use: (writer: protobuf.Writer) => Result): Result {
+  const writer = spareWriter ?? protobuf.Writer.create();
+  spareWriter = undefined;
+  const result = use(writer);
+  if (writer.pos <= SPARE_WRITER_BYTES) spareWriter = writer.reset();
+  return result;
 }
 
 /** Re-reads the `ID` field exactly if it exceeds 2^53, where protobufjs has rounded it. */

@@ -65,13 +65,13 @@ function* measure(
   message: Fields,
   makers: (() => Uint8Array)[],
 ): Generator<undefined, number, void> {
-  const { encode } = binaryCodecOf(name);
+  const { encode, lengthOf } = binaryCodecOf(name);
   let length = 0;
   for (const [fieldName, field] of fieldsOf(name)) {
     for (const part of partsOf(fieldName, field, message[fieldName])) {
       if (part.type === 'whole') {
         makers.push(() => encode(part.fields));
-        length += encode(part.fields).length;
+        length += lengthOf(part.fields);
         yield;
         continue;
       }
