@@ -25,11 +25,20 @@ test.each(Object.entries(filesShowing(run)))('%s shows the saved run', (file, co
 });
 
 test.each([
-  [4, '2.00 (slower)'],
+  [4, '2.00 (worse)'],
   [1, '0.50'],
 ])("the README gives daily work of %d ms against etcd's 2 ms as %s", (ms, cell) => {
   const daily = (run.daily ?? []).map(({ row }) => ({ row, synod: [ms], rival: [2] }));
-  expect(headlineText({ ...run, daily }, 'en')).toContain(`** | ${cell} |`);
+  expect(headlineText({ ...run, daily }, 'en')).toContain(`loopback** | ${cell} |`);
+});
+
+test.each(['en', 'zh-CN'] as const)('the README in %s has one table of eight rows', (language) => {
+  const costs = (run.daily ?? []).map(({ row }) => ({ row, synod: [7], rival: [8] }));
+  const zones = { costs, link: { roundTripMs: 2, cpuMs: 0.1 } };
+  const lines = headlineText({ ...run, zones }, language).split('\n');
+  const rows = lines.filter((line) => line.startsWith('|')).slice(2);
+  expect(rows).toHaveLength(8);
+  expect(rows[1]).toMatch(/TLS\*\* \| 0\.88 \|$/);
 });
 
 test.each(['daily', 'distance', 'samples', 'calm', 'idle', 'memory', 'catchUps'])(

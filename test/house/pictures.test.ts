@@ -1,4 +1,4 @@
-/** The pictures of the READMEs, which `npm run pictures` makes. */
+/** The pictures of the docs. `npm run pictures` makes all but those of the concepts. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
@@ -11,8 +11,11 @@ test('the pictures together stay below 1 MB', () => {
 test.each([
   { language: 'en', suffix: '' },
   { language: 'zh-CN', suffix: '.zh-CN' },
-] as const)('the README in $language shows all three pictures', ({ suffix }) => {
-  const shown = readFileSync(`README${suffix}.md`, 'utf8').match(/(?<=!\[.+\]\()[^)]+/g);
-  const own = [`cluster${suffix}.gif`, `console${suffix}.png`, `benchmark${suffix}.svg`];
-  expect(shown).toEqual(own.map((name) => `docs/pictures/${name}`));
+] as const)('the pages in $language show the pictures in that language', ({ suffix }) => {
+  const pages = ['README', 'docs/guide/comparison', 'docs/guide/concepts'];
+  const text = pages.map((page) => readFileSync(`${page}${suffix}.md`, 'utf8')).join('');
+  const own = ['console.png', 'cluster.gif', 'benchmark.svg', 'concepts.svg'];
+  expect(text.match(/(?<=!\[.+\]\(.*pictures\/)[^)]+/g)).toEqual(
+    own.map((name) => name.replace('.', `${suffix}.`)),
+  );
 });

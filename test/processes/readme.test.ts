@@ -1,6 +1,6 @@
 /**
- * Runs every command of the README, with other ports and another folder. Blocks marked only with
- * `sh` run unchanged. Other words after `sh` name what the block needs.
+ * Runs every command of the README and of the page on installing, with other ports and another
+ * folder. Blocks marked only with `sh` run unchanged. Other words name what the block needs.
  */
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,9 +12,11 @@ import { freeBasePort, makeFolder, runProgram, sharedLauncher, type Ended } from
 
 const LIMIT_MS = 60_000;
 const IDS = [1, 2, 3];
-const readme = readFileSync('README.md', 'utf8');
+const pages = ['README.md', 'docs/guide/installing.md']
+  .map((page) => readFileSync(page, 'utf8'))
+  .join('');
 
-const blocks = [...readme.matchAll(/^```sh ?(.*)\n([^]*?)^```$/gm)].map(
+const blocks = [...pages.matchAll(/^```sh ?(.*)\n([^]*?)^```$/gm)].map(
   ([, needs = '', text = '']) => ({ needs, text }),
 );
 const blocksOf = (needs: string) => blocks.filter((block) => block.needs === needs);
@@ -56,14 +58,9 @@ describe('the README', () => {
 
   test('has no commands that this test does not run', () => {
     const needs = blocks.map((block) => block.needs).toSorted();
-    expect(needs).toEqual(['', '', '', '', 'checks', 'docker', 'install', 'replicas']);
+    expect(needs).toEqual(['', '', 'install', 'replicas']);
     // test/package/package.test.ts installs the package, and embed.test.ts runs the program.
-    expect([...readme.matchAll(/^```/gm)]).toHaveLength(2 * (blocks.length + 1));
-  });
-
-  test('is the same in Chinese, command for command', () => {
-    const chinese = readFileSync('README.zh-CN.md', 'utf8');
-    expect(chinese.match(/^```[^]*?^```$/gm)).toEqual(readme.match(/^```[^]*?^```$/gm));
+    expect([...pages.matchAll(/^```/gm)]).toHaveLength(2 * (blocks.length + 1));
   });
 
   test('the two commands start a cluster, and the curl lines work against every replica', async ({
@@ -112,29 +109,6 @@ describe('the README', () => {
     expect((await sh(onPorts(lines[1] ?? '', port))).output).toMatch(/^hello/);
   });
 
-  test('the lines with `npx synod` work in a checkout', async () => {
-    const { urlOf } = clusterOf();
-    // npx remembers in its cache whether a folder had been built when it was first used there.
-    const cache = { npm_config_cache: path.join(makeFolder(), 'npm') };
-    const env = { ...process.env, ...cache, SYNOD_ENDPOINTS: IDS.map(urlOf).join() };
-    const { output, status } = await sh(blockWith('npx synod put'), env);
-    expect({ output, status }).toMatchObject({ status: 0 });
-    expect(output).toMatch(/^hello again/m);
-    expect(output).toMatch(/^2\s+(leader|follower)\s/m);
-  });
-
-  test('a killed replica does not stop the others, and heal brings it back', async ({ skip }) => {
-    skip(!hasCurl, 'curl is missing');
-    const { folder, port, urlOf } = clusterOf();
-    await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
-    const [kill = '', read = '', heal = ''] = linesOf(blockWith('scripts/fault kill 1'));
-    expect(await sh(`${kill} --data ${folder}`)).toMatchObject({ status: 0 });
-    expect(await isReady(urlOf(1))).toBe(false);
-    expect((await sh(onPorts(read, port))).output).toContain('hello');
-    expect(await sh(`${heal} --data ${folder}`)).toMatchObject({ status: 0 });
-    expect(await isReady(urlOf(1))).toBe(true);
-  });
-
   test('each file in config/ starts a replica', { tags: 'commands' }, async () => {
     const port = await freeBasePort();
     const folder = makeFolder();
@@ -161,7 +135,7 @@ describe('the README', () => {
   });
 
   test(
-    'the commands for Docker, here and in docs/guide/containers.md, work with a fake docker',
+    'the commands for Docker in docs/guide/containers.md work with a fake docker',
     { tags: 'commands' },
     async () => {
       const { folder, port, urlOf } = clusterOf();
@@ -169,8 +143,6 @@ describe('the README', () => {
       await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
       const [, more = ''] =
         /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/containers.md', 'utf8')) ?? [];
-      const own = linesOf(blocksOf('docker')[0]?.text ?? '');
-      expect(linesOf(more).filter((line) => own.includes(line))).toEqual(own);
       for (const line of linesOf(more)) {
         expect({ line, ...(await sh(line, env)) }).toMatchObject({ status: 0 });
       }
@@ -179,13 +151,6 @@ describe('the README', () => {
       expect(calls().at(-1)).toBe('compose down');
     },
   );
-
-  test('the commands for checks exist', () => {
-    const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
-    for (const line of linesOf(blocksOf('checks')[0]?.text ?? '')) {
-      expect(Object.keys(scripts)).toContain(line.replace(/^npm (run )?/, ''));
-    }
-  });
 });
 
 /** Runs the command in a process group that ends with the test. */

@@ -101,20 +101,18 @@ export function installedByNpm(npm: number, node: number): string {
     sh(source, 'npm ci --dry-run --ignore-scripts', variables);
     sh('.', `npm pack --loglevel=error --pack-destination '${folder}'`, variables);
     cpSync(path.join(packedFolder(), NPM_FILE), path.join(source, 'runs/release', NPM_FILE));
-    const fromFile = readmeCommand(/npm install --global \S+/);
+    const fromFile = commandIn('README.md', /npm install --global \S+/);
     sh(source, `${fromFile} --offline --prefix '${folder}/global'`, variables);
-    const fromGit = readmeCommand(/npm install [^`]*git\+URL/).replace('URL', `file://${source}`);
+    const anyUrl = commandIn('docs/guide/installing.md', /npm install [^`]*git\+URL/);
+    const fromGit = anyUrl.replace('URL', `file://${source}`);
     sh(folder, `mkdir project; cd project; echo {} > package.json; ${fromGit}`, variables);
   });
 }
 
-function readmeCommand(pattern: RegExp): string {
-  const [english, chinese] = ['README.md', 'README.zh-CN.md'].map(
-    (page) => pattern.exec(readFileSync(page, 'utf8'))?.[0],
-  );
-  if (english === undefined || english !== chinese)
-    throw new Error(`the READMEs must have the same ${pattern}`);
-  return english;
+function commandIn(page: string, pattern: RegExp): string {
+  const [command] = pattern.exec(readFileSync(page, 'utf8')) ?? [];
+  if (command === undefined) throw new Error(`${page} has no command like ${pattern}`);
+  return command;
 }
 
 /** A temporary repository with the files of this checkout as they are now. */

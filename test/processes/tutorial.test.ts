@@ -1,0 +1,99 @@
+/**
+ * Follows the tutorial as a reader does, with other ports and folders. Its `js` block is the shop,
+ * and each `sh` block is followed by a `text` block with lines that it must print.
+ *
+ *   sh            ends with status 0
+ *   sh refused    ends with the status of a condition that did not hold
+ *   sh live       reads mirrors, which may be a moment behind, so it is repeated until they agree
+ *   sh terminal   keeps running
+ */
+import { spawn } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { freePorts } from '../../src/dev/processes/ports.ts';
+import { freeBasePort, makeFolder, runProgram } from './launcher.ts';
+
+const STEP = /^```sh ?(.*)\n([^`]*)\n```\n\n```text\n([^`]*)\n```$/gm;
+const WAIT = { timeout: 60_000 };
+const REFUSED = 4;
+
+const page = readFileSync('docs/guide/tutorial.md', 'utf8');
+const steps = [...page.matchAll(STEP)].map(([, label = '', script = '', shown = '']) => ({
+  label,
+  script,
+  shown: patternOf(shown),
+}));
+
+/** Matches these whole lines in this order, whatever the width of their columns. */
+function patternOf(shown: string): RegExp {
+  const lines = shown.split('\n').map((line) =>
+    line
+      .replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')
+      .replaceAll(/ +/g, '[ \\t]+')
+      .replaceAll('…', '.+'),
+  );
+  return new RegExp(lines.map((line) => `^ *${line}$`).join('[^]+'), 'm');
+}
+
+/** Returns a function that gives the output so far. The test ends with Ctrl-C. */
+function openTerminal(script: string, env: NodeJS.ProcessEnv): () => string {
+  const child = spawn('sh', ['-euc', script], { detached: true, env });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text: string) => (output += text));
+  const ended = new Promise((resolve) => child.once('close', resolve));
+  onTestFinished(async () => {
+    if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGINT');
+    await ended;
+  });
+  return () => output;
+}
+
+/** Saves the shop, and returns what stands in for the reader's machine. */
+async function prepareMachine() {
+  const data = makeFolder();
+  const folder = path.dirname(data);
+  mkdirSync(path.join(folder, 'node_modules'));
+  symlinkSync(path.resolve('.'), path.join(folder, 'node_modules', 'synod'));
+  writeFileSync(path.join(folder, 'shop.mjs'), /^```js\n([^]*?)^```$/m.exec(page)?.[1] ?? '');
+  const port = await freeBasePort();
+  const shopPorts = await freePorts(2);
+  const env = {
+    ...process.env,
+    NO_COLOR: '1',
+    // npx remembers in its cache whether a folder had been built when it was first used there.
+    npm_config_cache: path.join(folder, 'npm'),
+    SYNOD_ENDPOINTS: [0, 10, 20].map((more) => `http://127.0.0.1:${port + more}`).join(),
+  };
+  const here = (script: string): string =>
+    script
+      .replaceAll(/\b800([12])\b/g, (_, copy) => String(shopPorts[Number(copy) - 1]))
+      .replace('npm ci\nnpm run cluster', `npm run cluster -- --data ${data} --port ${port}`)
+      .replace(/^npx synod fault .*/, `$& --data ${data}`)
+      .replace('shop.mjs', path.join(folder, 'shop.mjs'));
+  return { env, here };
+}
+
+test('every block of the tutorial is the shop, a command or its output', () => {
+  expect(page.match(/^```/gm)).toHaveLength(2 * (1 + 2 * steps.length));
+});
+
+test('each step of the tutorial prints what the page shows', async ({ skip }) => {
+  skip((await runProgram('sh', ['-c', 'curl --version'])).status !== 0, 'curl is missing');
+  const { env, here } = await prepareMachine();
+  let revision = '';
+  for (const { label, script, shown } of steps) {
+    const typed = here(script).replace('REVISION', revision);
+    const run = () => runProgram('sh', ['-euc', typed], env);
+    const status = label === 'refused' ? REFUSED : 0;
+    const expected = { status, output: expect.stringMatching(shown) };
+    if (label === 'terminal') await expect.poll(openTerminal(typed, env), WAIT).toMatch(shown);
+    else if (label === 'live') await expect.poll(run, WAIT).toEqual(expected);
+    else {
+      const ended = await run();
+      expect({ script, ...ended }).toEqual({ script, ...expected });
+      if (script.includes('history')) revision = /^\d+/m.exec(ended.output)?.[0] ?? '';
+    }
+  }
+});
