@@ -92,11 +92,14 @@ describe('packed alone, in an empty folder', () => {
     const page = readFileSync('docs/guide/client.md', 'utf8');
     const blocks = [...page.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, text = '']) => text);
     expect(blocks).toHaveLength(9);
+    // The later examples use the store of the first.
+    const opening = blocks[0]?.replace(/const (store = .*\n)[^]*/, 'await using $1') ?? '';
     const source = path.join(folder, 'source');
     mkdirSync(path.join(source, 'node_modules'), { recursive: true });
     symlinkSync(path.resolve('node_modules', 'zod'), path.join(source, 'node_modules', 'zod'));
     for (const [at, text] of blocks.entries()) {
-      const here = onCluster(text).replaceAll("'synod/client'", "'synod-client'");
+      const whole = text.includes('connect(') ? text : opening + text;
+      const here = onCluster(whole).replaceAll("'synod/client'", "'synod-client'");
       writeFileSync(path.join(source, `example-${at}.ts`), here);
     }
     const types = ['--typeRoots', path.resolve('node_modules', '@types'), '--types', 'node'];

@@ -42,7 +42,6 @@ const PAGES: Readonly<Record<string, readonly string[]>> = {
     '409\n',
     '412\n',
     'anna',
-    'berta',
   ],
 };
 

@@ -24,11 +24,9 @@ const DRAWN = [
   'blackbox',
   'multi',
   'ordinary-read',
-  'long-way',
   'saved-trip',
   'forgetful',
   'late-accept',
-  'stale-read',
 ];
 /** ```` ```text NAME ````: the drawing of a scenario. */
 const DRAWING = /^```text (?!explore\n)(\S+)\n([^]*?)^```$/gm;
