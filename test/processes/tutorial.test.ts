@@ -10,13 +10,18 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../src/dev/processes/ports.ts';
-import { freeBasePort, makeFolder, runProgram } from './launcher.ts';
+import { type Ended, freeBasePort, makeFolder, runProgram } from './launcher.ts';
 
 const STEP = /^```sh ?(.*)\n([^`]*)\n```\n\n```text\n([^`]*)\n```$/gm;
 const WAIT = { timeout: 60_000 };
-const REFUSED = 4;
+const STATUS: Readonly<Record<string, number | null>> = {
+  '': 0,
+  refused: 4,
+  live: 0,
+  terminal: null,
+};
 
 const page = readFileSync('docs/guide/tutorial.md', 'utf8');
 const steps = [...page.matchAll(STEP)].map(([, label = '', script = '', shown = '']) => ({
@@ -37,7 +42,7 @@ function patternOf(shown: string): RegExp {
 }
 
 /** Returns a function that gives the output so far. The test ends with Ctrl-C. */
-function openTerminal(script: string, env: NodeJS.ProcessEnv): () => string {
+function openTerminal(script: string, env: NodeJS.ProcessEnv): () => Promise<Ended> {
   const child = spawn('sh', ['-euc', script], { detached: true, env });
   let output = '';
   for (const stream of [child.stdout, child.stderr])
@@ -47,7 +52,7 @@ function openTerminal(script: string, env: NodeJS.ProcessEnv): () => string {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGINT');
     await ended;
   });
-  return () => output;
+  return async () => ({ output, status: child.exitCode });
 }
 
 /** Saves the shop, and returns what stands in for the reader's machine. */
@@ -85,15 +90,20 @@ test('each step of the tutorial prints what the page shows', async ({ skip }) =>
   let revision = '';
   for (const { label, script, shown } of steps) {
     const typed = here(script).replace('REVISION', revision);
-    const run = () => runProgram('sh', ['-euc', typed], env);
-    const status = label === 'refused' ? REFUSED : 0;
-    const expected = { status, output: expect.stringMatching(shown) };
-    if (label === 'terminal') await expect.poll(openTerminal(typed, env), WAIT).toMatch(shown);
-    else if (label === 'live') await expect.poll(run, WAIT).toEqual(expected);
-    else {
-      const ended = await run();
-      expect({ script, ...ended }).toEqual({ script, ...expected });
-      if (script.includes('history')) revision = /^\d+/m.exec(ended.output)?.[0] ?? '';
-    }
+    const look =
+      label === 'terminal'
+        ? openTerminal(typed, env)
+        : () => runProgram('sh', ['-euc', typed], env);
+    const check = async (): Promise<string> => {
+      const { output, status } = await look();
+      expect({ script, output, status }).toEqual({
+        script,
+        output: expect.stringMatching(shown),
+        status: STATUS[label],
+      });
+      return output;
+    };
+    const output = await (['terminal', 'live'].includes(label) ? vi.waitFor(check, WAIT) : check());
+    if (script.includes('history')) revision = /^\d+/m.exec(output)?.[0] ?? '';
   }
 });
