@@ -205,7 +205,7 @@ const timingSchema = z.strictObject({
     .int()
     .min(1)
     .max(60_000)
-    .optional()
+    .exactOptional()
     .describe(
       'interval between writes of the state to disk, for which requests do not wait; unset, it ' +
         'is 5 s in a quiet cluster and at most 1 s in a busy one',

@@ -2,6 +2,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { z } from 'zod';
 import { describeConfig, loadConfig, type LoadedConfig } from '../../src/config/config.ts';
 import { consistentConfigSchema } from '../../src/config/setting-conflicts.ts';
 import { configSchema } from '../../src/config/settings-schema.ts';
@@ -156,6 +157,25 @@ describe('sources', () => {
     expect(new Set(settings.map(({ flag }) => flag)).size).toBe(settings.length);
     expect(loadConfig({ argv: ['--help'], env: {} })).toEqual({ type: 'help' });
     expect(loadConfig({ argv: ['--version'], env: {} })).toEqual({ type: 'version' });
+  });
+
+  test('the flag and the variable of every numeric setting take a number', () => {
+    const leavesOf = (schema: z.core.JSONSchema._JSONSchema, name: string): string[] => {
+      if (typeof schema === 'boolean') return [];
+      if (schema.type === 'integer' || schema.type === 'number') return [name.slice(1)];
+      return Object.entries(schema.properties ?? {}).flatMap(([key, field]) =>
+        leavesOf(field, `${name}.${key}`),
+      );
+    };
+    const numeric = leavesOf(z.toJSONSchema(configSchema, { io: 'input' }), '');
+    const settings = settingsOf(configSchema).filter(({ kind }) => kind === 'number');
+    expect(settings.map((setting) => setting.path.join('.'))).toEqual(numeric);
+    for (const given of [
+      { argv: ['--timing-state-flush-ms=250'] },
+      { env: { SYNOD_TIMING_STATE_FLUSH_MS: '250' } },
+    ]) {
+      expect(accepted(given).config.timing.stateFlushMs).toBe(250);
+    }
   });
 
   test('docs/guide/configuration.md has every setting, with its default, once', () => {
