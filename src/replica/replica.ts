@@ -218,8 +218,9 @@ export class Replica {
   #createApplier(): Applier {
     const options = this.#options;
     const { clock, limits, store } = options;
+    let { access } = options;
     return new Applier({
-      access: options.access,
+      access,
       quotas: options.quotas,
       firstLevel: levelOf(options.directory.genesis ?? {}),
       watchDisk: () => this.diskWaits.begin(clock.nowMs()),
@@ -230,6 +231,9 @@ export class Replica {
       onApplied: (upTo, system) => {
         assertApplied(upTo, this.core, store);
         this.#appliedAtMs = clock.nowMs();
+        // After a crash, local reads are checked against the rights on disk until a peer is heard.
+        if (this.access !== access) this.flusher.expedite(upTo);
+        access = this.access;
         this.#proposer.onApplied();
         for (const key of system) this.#expiry.wrote(key);
         this.divergence.applied(upTo, store.hash);

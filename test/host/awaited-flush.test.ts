@@ -68,3 +68,25 @@ test('a flush that nobody waits for keeps to the interval', () => {
   const { flushedRevision, revision } = world.host(1).store;
   expect(flushedRevision).toBeLessThan(revision);
 });
+
+test.each([
+  [{ type: 'tokenDelete', name: 'web' }, [undefined, 0]],
+  [{ type: 'accessBegin' }, [true, 1]],
+] as const)('rights withdrawn by %o do not return at a restart without peers', (change, after) => {
+  const world = start();
+  const rules = [{ allow: 'read', keys: 'app/' }] as const;
+  world.answered(world.write(1, { type: 'tokenCreate', name: 'web', hash: 'a'.repeat(64), rules }));
+  world.runMs(31_000);
+  const rightsAt = (id: number): unknown[] => {
+    const access = world.host(id).replica?.access;
+    return [access?.isOn, access?.tokens.size];
+  };
+  expect(rightsAt(2)).toEqual([undefined, 1]);
+  world.answered(world.write(1, change));
+  world.runMs(100);
+  for (const id of [1, 2, 3]) world.replica(id).crash();
+  world.replica(2).start();
+  world.until(() => world.host(2).replica !== undefined, 'a restart');
+  world.runMs(100);
+  expect(rightsAt(2)).toEqual(after);
+});
