@@ -7,7 +7,7 @@ import { AccessControl, type AccessOptions } from './access/access-control.ts';
 import { Audit, type AuditOptions } from './access/audit.ts';
 import { CatchUp } from './access/catch-up.ts';
 import { Capacity } from './capacity.ts';
-import { Intake } from './intake.ts';
+import { FairQueue } from './fair-queue.ts';
 import type { ApiLimits } from './limits.ts';
 import { CallerLoads } from './metrics/caller-load.ts';
 import { CallerMetrics } from './metrics/caller-metrics.ts';
@@ -33,7 +33,8 @@ export interface ApiContext {
   readonly catchUp: CatchUp;
   /** For a client's read of data that names no consistency. Checks and backups ignore it. */
   readonly defaultConsistency: 'linearizable' | 'lease';
-  readonly intake: Intake;
+  /** Time-slices the reading and decoding of requests, of which thousands can arrive at once. */
+  readonly intake: FairQueue;
   readonly metrics: Metrics;
   readonly onLimit: OnLimit;
   readonly outage: Outage;
@@ -65,7 +66,7 @@ export function createApiContext(options: ApiOptions): ApiContext {
   const capacity = new Capacity(limits, clock);
   const { onLimit = () => undefined } = options;
   capacity.memory.onLimit = onLimit;
-  const intake = new Intake();
+  const intake = new FairQueue();
   const callerLoads = new CallerLoads(clock.nowMs());
   const traffic = new Traffic(clock.nowMs());
   const sources = options.reportSources ?? NO_SOURCES;

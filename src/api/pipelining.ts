@@ -1,11 +1,11 @@
 /** Keeps a connection that pipelines many HTTP/1.1 requests from blocking the event loop. */
 import { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Intake } from './intake.ts';
+import type { FairQueue } from './fair-queue.ts';
 
 /** Pause the socket after this many pipelined requests: about one read's worth of small ones. */
 const PIPELINED_IN_TURN = 256;
-const pipelining = new WeakMap<Socket, Intake>();
+const pipelining = new WeakMap<Socket, FairQueue>();
 const paused = new WeakSet<Socket>();
 const closing = new WeakSet<Socket>();
 
@@ -25,7 +25,7 @@ export class PacedRequest extends IncomingMessage {
 }
 
 /** Backpressure, called per pipelined request. Node would otherwise parse 2 MB in one turn. */
-export function pacePipelined(intake: Intake, socket: Socket, count: number): void {
+export function pacePipelined(intake: FairQueue, socket: Socket, count: number): void {
   pipelining.set(socket, intake);
   if (count % PIPELINED_IN_TURN !== 0) return;
   if (paused.has(socket)) return;
@@ -40,7 +40,7 @@ export function pacePipelined(intake: Intake, socket: Socket, count: number): vo
  * Closes a connection that has pipelined too many requests. The close is deferred, because this
  * event loop turn has already parsed hundreds. Callers must drop requests while `isClosing`.
  */
-export function closeFlooded(intake: Intake, socket: Socket): void {
+export function closeFlooded(intake: FairQueue, socket: Socket): void {
   if (closing.has(socket)) return;
   closing.add(socket);
   pipelining.set(socket, intake);
@@ -52,7 +52,7 @@ export function isClosing(socket: Socket): boolean {
 }
 
 /** Pauses the socket. Runs `next` in its own event loop turn, after the requests already read. */
-function pauseBefore(intake: Intake, socket: Socket, next: () => void): void {
+function pauseBefore(intake: FairQueue, socket: Socket, next: () => void): void {
   const pause = (): void => void socket.pause();
   const end = (): void => {
     socket.off('resume', pause);

@@ -25,6 +25,7 @@ export interface Requester {
 export const PLACES = 1024;
 /** A write takes one more place for this many bytes, which limits the writes in flight to 16 MiB. */
 const PLACE_BYTES = 16 * 1024;
+const SLICE_MS = 5;
 
 interface Work {
   readonly places: number;
@@ -54,8 +55,8 @@ export class RequestQueues {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#reads = new FairQueue(PLACES, clock);
-    this.#writes = new FairQueue(PLACES, clock);
+    this.#reads = new FairQueue({ clock, places: PLACES, sliceMs: SLICE_MS });
+    this.#writes = new FairQueue({ clock, places: PLACES, sliceMs: SLICE_MS });
   }
 
   get waiting(): number {

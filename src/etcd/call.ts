@@ -77,7 +77,7 @@ export class Call<Response = never> implements Requester {
     this.needsLeader = head.needsLeader;
     this.#wire = wire;
     this.#untilMs = port.clock.nowMs() + head.timeoutMs;
-    port.requests += 1;
+    port.inFlight.requests += 1;
   }
 
   get replica(): EtcdReplica {
@@ -218,7 +218,7 @@ export class Call<Response = never> implements Requester {
       this.fail(FAILURES.tooManyRequests);
     } else {
       this.#isLongLived = true;
-      port.requests -= 1;
+      port.inFlight.requests -= 1;
       port.longLived.add(this);
       this.#wire.makeLongLived?.();
     }
@@ -368,7 +368,7 @@ export class Call<Response = never> implements Requester {
 
   #release(): void {
     if (this.#isLongLived) this.port.longLived.delete(this);
-    else this.port.requests -= 1;
+    else this.port.inFlight.requests -= 1;
     if (this.#onEnd !== undefined) for (const listener of this.#onEnd) listener();
     this.#onEnd = undefined;
   }

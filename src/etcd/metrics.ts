@@ -7,14 +7,14 @@ import type { PortContext } from './port-context.ts';
 export function metricsOf(port: PortContext, load: Load, listener: Listener): MetricTable {
   return {
     synod_etcd_connections: gauge('Connections to the etcd port.', () => listener.connections),
-    synod_etcd_requests: gauge('Calls in flight on the etcd port.', () => port.requests),
+    synod_etcd_requests: gauge('Calls in flight on the etcd port.', () => port.inFlight.requests),
     synod_etcd_streams: gauge(
       'Open streams on the etcd port, and calls that wait for a lock or an election.',
       () => port.longLived.size,
     ),
     synod_etcd_request_bytes: gauge(
       'Bytes of requests to the etcd port held in memory.',
-      () => load.heldBytes,
+      () => port.inFlight.bodyBytes,
     ),
     synod_etcd_unsent_bytes: gauge(
       'Bytes of responses on the etcd port that clients have not read yet.',

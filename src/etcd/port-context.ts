@@ -4,6 +4,7 @@ import { ETCD_VERSION } from '../config/etcd-defaults.ts';
 import type { ReplicaApi } from '../host/api.ts';
 import type { BriefStatus } from '../host/status.ts';
 import type { Clock } from '../api/deadline.ts';
+import { InFlight } from '../api/in-flight.ts';
 import type { Failure } from './failures.ts';
 import { type EtcdLimits, LEADERLESS_TIMEOUTS } from './limits.ts';
 import type { Outgoing } from './protocol/messages.ts';
@@ -43,8 +44,7 @@ export class PortContext {
   readonly longLived = new Set<LongLivedCall>();
   /** Open streams that can carry nothing more. From half the limit, new streams replace them. */
   readonly spent = new Set<LongLivedCall>();
-  /** Calls in flight that are not long-lived. */
-  requests = 0;
+  readonly inFlight: InFlight;
   isClosing = false;
   /** When a leader was last seen, or when the port was opened if none has been. */
   leaderSeenAtMs: number;
@@ -59,6 +59,7 @@ export class PortContext {
     this.limits = limits;
     this.clock = clock;
     this.api = api;
+    this.inFlight = new InFlight('etcd', limits, api.onLimit);
     this.leaderSeenAtMs = clock.nowMs();
     this.hasSeenLeader = replica.leader() !== undefined;
   }

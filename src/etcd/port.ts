@@ -85,7 +85,7 @@ export class EtcdPort {
       stateBytes,
       traffic: () => this.#listener.traffic,
     });
-    const held = new HeldConnections(port, load);
+    const held = new HeldConnections(port);
     this.#listener = new Listener(
       { port, load, gate: this.#gate, held, routes: routesOf(handlers), metricsText },
       tls,

@@ -145,9 +145,9 @@ function checkHead(
   throw new Problem('http_version', detail);
 }
 
-function checkLoad({ limits, load, onLimit }: HttpContext, { spec }: Route): void {
-  if (!load.isFull || spec.isProbe === true || spec.isServedUnderOverload === true) return;
-  onLimit('inFlightRequests', 'client');
+function checkLoad({ inFlight, limits }: HttpContext, { spec }: Route): void {
+  if (spec.isProbe === true || spec.isServedUnderOverload === true) return;
+  if (inFlight.admitsRequest()) return;
   const detail =
     `this replica already has ${limits.inFlightRequests} requests in flight, its limit ` +
     '(`inFlightRequests`): try again later';

@@ -3,8 +3,9 @@
  * in one turn, and while those are parsed, no peer is heard and no earlier request is completed.
  */
 import type { IncomingMessage } from 'node:http';
-import { Intake } from '../api/intake.ts';
-import type { Load } from './load.ts';
+import type { Clock } from '../api/deadline.ts';
+import { FairQueue } from '../api/fair-queue.ts';
+import type { InFlight } from '../api/in-flight.ts';
 import { SAFE_METHODS } from './request/headers.ts';
 import type { RouteSpec } from './route-spec.ts';
 
@@ -12,14 +13,14 @@ import type { RouteSpec } from './route-spec.ts';
 const BURST_REQUESTS = 512;
 
 export class BurstPacer {
-  readonly #load: Pick<Load, 'requests'>;
-  readonly #reads: Intake;
-  readonly #writes: Intake;
+  readonly #inFlight: Pick<InFlight, 'requests'>;
+  readonly #reads: FairQueue;
+  readonly #writes: FairQueue;
 
-  constructor(load: Pick<Load, 'requests'>, nowMs?: () => number) {
-    this.#load = load;
-    this.#reads = new Intake(nowMs);
-    this.#writes = new Intake(nowMs);
+  constructor(inFlight: Pick<InFlight, 'requests'>, clock?: Clock) {
+    this.#inFlight = inFlight;
+    this.#reads = new FairQueue({ clock });
+    this.#writes = new FairQueue({ clock });
   }
 
   /** Calls `serve` now, or in a later turn unless the client is gone by then. */
@@ -28,7 +29,7 @@ export class BurstPacer {
     { id, isProbe }: Pick<RouteSpec, 'id' | 'isProbe'>,
     serve: () => void,
   ): void {
-    if (this.#load.requests < BURST_REQUESTS) return serve();
+    if (this.#inFlight.requests < BURST_REQUESTS) return serve();
     if (isProbe === true || id === 'renewLease' || id === 'renewLock') return serve();
     (SAFE_METHODS.has(method) ? this.#reads : this.#writes).run(socket, () => {
       if (!socket.destroyed) serve();

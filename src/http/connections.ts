@@ -9,7 +9,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { keepAddress } from '../api/access/audit.ts';
-import type { Intake } from '../api/intake.ts';
+import type { FairQueue } from '../api/fair-queue.ts';
 import type { OnLimit } from '../api/metrics/limit-warnings.ts';
 import { closeFlooded, isClosing, pacePipelined } from '../api/pipelining.ts';
 import { ProbeConnections } from '../api/probe-connections.ts';
@@ -64,7 +64,7 @@ export class Connection {
 
 export class Connections {
   readonly #limits: HttpLimits;
-  readonly #intake: Intake;
+  readonly #intake: FairQueue;
   readonly #onLimit: OnLimit;
   readonly #probes = new ProbeConnections(['/livez', '/readyz', '/metrics', '/v1/cluster']);
   readonly #connections = new WeakMap<Duplex, Connection>();
@@ -74,7 +74,7 @@ export class Connections {
   /** Number of queued pipelined requests, across all connections. */
   #waiting = 0;
 
-  constructor(limits: HttpLimits, intake: Intake, onLimit: OnLimit) {
+  constructor(limits: HttpLimits, intake: FairQueue, onLimit: OnLimit) {
     this.#limits = limits;
     this.#intake = intake;
     this.#onLimit = onLimit;

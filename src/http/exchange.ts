@@ -62,7 +62,7 @@ export class HttpExchange implements Requester {
     this.requestId = context.nextRequestId();
     this.#arrivedAtMs = context.clock.nowMs();
     this.#startMs = this.#arrivedAtMs;
-    context.load.enter();
+    context.inFlight.requests += 1;
   }
 
   get replica(): Requester['replica'] {
@@ -150,10 +150,8 @@ export class HttpExchange implements Requester {
 
   /** Reserves memory for a body chunk until the response is sent. Returns false at the limit. */
   hold(bytes: number): boolean {
-    if (!this.context.load.hold(bytes)) {
-      this.context.onLimit('heldBodyBytes', 'client');
-      return false;
-    }
+    if (!this.context.inFlight.admitsBytes(bytes)) return false;
+    this.context.inFlight.bodyBytes += bytes;
     this.#heldBytes += bytes;
     this.caller.load.receivedBytes += bytes;
     return true;
@@ -314,7 +312,8 @@ export class HttpExchange implements Requester {
   #release(): void {
     if (this.#isDone) throw new Error('a request got two responses');
     this.#isDone = true;
-    this.context.load.leave(this.#heldBytes);
+    this.context.inFlight.requests -= 1;
+    this.context.inFlight.bodyBytes -= this.#heldBytes;
     this.#heldBytes = 0;
     if (this.#startMs === undefined) return;
     const { clock, metrics, traffic } = this.context;

@@ -1,51 +1,8 @@
-/**
- * Tracks the client port's memory use. At the limits, new requests are refused rather than queued,
- * and clients that do not read their responses are disconnected.
- */
+/** Tracks the client port's responses. Clients that do not read theirs are disconnected. */
 import type { ServerResponse } from 'node:http';
 import type { MemoryBudget, Share } from '../api/memory-budget.ts';
 import type { Clock } from '../api/deadline.ts';
 import type { HttpLimits } from './limits.ts';
-
-/** Requests in flight, and the memory for their bodies. */
-export class Load {
-  readonly #limits: HttpLimits;
-  #requests = 0;
-  #bodyBytes = 0;
-
-  constructor(limits: HttpLimits) {
-    this.#limits = limits;
-  }
-
-  get requests(): number {
-    return this.#requests;
-  }
-
-  get bodyBytes(): number {
-    return this.#bodyBytes;
-  }
-
-  get isFull(): boolean {
-    return this.#requests >= this.#limits.inFlightRequests;
-  }
-
-  enter(): void {
-    this.#requests += 1;
-  }
-
-  /** Releases a finished or abandoned request, and the `bodyBytes` of memory that it reserved. */
-  leave(bodyBytes: number): void {
-    this.#requests -= 1;
-    this.#bodyBytes -= bodyBytes;
-  }
-
-  /** Reserves memory for a part of a body. Returns false if there is no room. */
-  hold(bytes: number): boolean {
-    if (this.#bodyBytes + bytes > this.#limits.heldBodyBytes) return false;
-    this.#bodyBytes += bytes;
-    return true;
-  }
-}
 
 /**
  * Charges unsent responses to the memory budget. A client is disconnected if it takes longer than

@@ -120,8 +120,8 @@ export function buildHttpServer({ onTlsFailure, tls, ...options }: ServerOptions
     listen: (address) => listen(app, address),
     close: () => close(app, context.limits),
     load: () => ({
-      requests: context.load.requests,
-      bodyBytes: context.load.bodyBytes,
+      requests: context.inFlight.requests,
+      bodyBytes: context.inFlight.bodyBytes,
       unsentBytes: context.unsent.bytes,
     }),
   };
@@ -162,7 +162,7 @@ function addAdmission(
       crash(error);
     }
   };
-  const pacer = new BurstPacer(context.load);
+  const pacer = new BurstPacer(context.inFlight);
   app.decorateRequest('exchange');
   app.addHook('onRoute', (options) => {
     const route = table.add(options);

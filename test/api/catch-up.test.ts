@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { CatchUp, MAX_WAITING_REQUESTS } from '../../src/api/access/catch-up.ts';
-import { Intake } from '../../src/api/intake.ts';
+import { FairQueue } from '../../src/api/fair-queue.ts';
 import type { ReadGrant } from '../../src/replica/outcomes.ts';
 
 const GRANTED: ReadGrant = {
@@ -14,7 +14,10 @@ const GRANTED: ReadGrant = {
 function setUp() {
   const reads: ((grant: ReadGrant) => void)[] = [];
   const over: string[] = [];
-  const catchUp = new CatchUp({ read: (_, done) => void reads.push(done) }, new Intake(() => 0));
+  const catchUp = new CatchUp(
+    { read: (_, done) => void reads.push(done) },
+    new FairQueue({ clock: { nowMs: () => 0 } }),
+  );
   const wait = (...names: string[]) => names.forEach((name) => catchUp.wait(() => over.push(name)));
   return { over, reads, wait };
 }

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { FairQueue } from '../../src/api/fair-queue.ts';
@@ -18,7 +19,11 @@ interface Job {
 class Model {
   nowMs = 0;
   waited = 0;
-  readonly queue = new FairQueue(PLACES, { nowMs: () => this.nowMs });
+  readonly queue = new FairQueue({
+    places: PLACES,
+    sliceMs: 5,
+    clock: { nowMs: () => this.nowMs },
+  });
   readonly #jobs: Job[] = [];
 
   get isFull(): boolean {
@@ -107,4 +112,32 @@ test('every job starts in its turn or is dropped, within the capacity, and no pl
   });
   fc.assert(property, { numRuns: 200 });
   expect(waited).toBeGreaterThan(1000);
+});
+
+test('steps beyond the share of a turn wait: connections take turns, each in its order', async () => {
+  let nowMs = 0;
+  const intake = new FairQueue({ clock: { nowMs: () => nowMs } });
+  const [flood, other] = [{}, {}];
+  let ran: string[] = [];
+  const run = (connection: object, name: string): void =>
+    intake.run(connection, () => {
+      nowMs += 5;
+      ran.push(name);
+    });
+  for (const n of [1, 2, 3, 4, 5, 6]) run(flood, `flood ${n}`);
+  run(other, 'other');
+  const turns: string[][] = [];
+  for (let turn = 0; turn < 6; turn += 1) {
+    if (ran.length > 0) turns.push(ran);
+    ran = [];
+    await nextTurn();
+  }
+  expect(turns).toEqual([
+    ['flood 1', 'flood 2'],
+    ['flood 3', 'other'],
+    ['flood 4', 'flood 5'],
+    ['flood 6'],
+  ]);
+  run(flood, 'at once');
+  expect(ran).toEqual(['at once']);
 });

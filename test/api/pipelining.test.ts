@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { Intake } from '../../src/api/intake.ts';
+import { FairQueue } from '../../src/api/fair-queue.ts';
 import { closeFlooded, isClosing, PacedRequest, pacePipelined } from '../../src/api/pipelining.ts';
 import { until } from '../support/until.ts';
 
@@ -30,7 +30,7 @@ async function flood(
 }
 
 test('all pipelined requests arrive, at most two reads of them in a turn', async () => {
-  const intake = new Intake();
+  const intake = new FairQueue();
   let [count, inTurn, most] = [0, 0, 0];
   await flood(5_000, (socket) => {
     count += 1;
@@ -45,7 +45,7 @@ test('all pipelined requests arrive, at most two reads of them in a turn', async
 });
 
 test('nothing more is read from a flooded connection, whoever resumes it', async () => {
-  const intake = new Intake();
+  const intake = new FairQueue();
   let count = 0;
   await flood(20_000, (socket) => {
     count += 1;
@@ -58,7 +58,7 @@ test('nothing more is read from a flooded connection, whoever resumes it', async
 
 test('the queued requests of a closed connection are destroyed over several turns', async () => {
   let nowMs = 0;
-  const intake = new Intake(() => (nowMs += 0.1));
+  const intake = new FairQueue({ clock: { nowMs: () => (nowMs += 0.1) } });
   const waiting: IncomingMessage[] = [];
   const errors: string[] = [];
   await flood(1_000, (socket, request) => {

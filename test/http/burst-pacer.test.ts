@@ -5,7 +5,7 @@ import { until } from '../support/until.ts';
 
 test('in a burst, reads and renewals pass the writes, and a client that has left is skipped', async () => {
   const served: string[] = [];
-  const pacer = new BurstPacer({ requests: 1000 }, () => 10 * served.length);
+  const pacer = new BurstPacer({ requests: 1000 }, { nowMs: () => 10 * served.length });
   const send = (method: string, id: string): Socket => {
     const socket = new Socket();
     pacer.run({ method, socket }, { id }, () => served.push(id));

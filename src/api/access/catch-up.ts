@@ -7,7 +7,7 @@
  * their wait are bounded: a replica that cannot reach a leader decides from its own state.
  */
 import type { ReplicaApi } from '../../host/api.ts';
-import type { Intake } from '../intake.ts';
+import type { FairQueue } from '../fair-queue.ts';
 
 /** Timeout for catching up. Enough for two round trips on a link with 400 ms each way. */
 const DEADLINE_MS = 2000;
@@ -20,12 +20,12 @@ export const MAX_WAITING_REQUESTS = 1024;
 
 export class CatchUp {
   readonly #replica: Pick<ReplicaApi, 'read'>;
-  readonly #intake: Intake;
+  readonly #intake: FairQueue;
   #served: (() => void)[] = [];
   /** Requests waiting for the next catch-up read. The one in flight began before they arrived. */
   #next: (() => void)[] = [];
 
-  constructor(replica: Pick<ReplicaApi, 'read'>, intake: Intake) {
+  constructor(replica: Pick<ReplicaApi, 'read'>, intake: FairQueue) {
     this.#replica = replica;
     this.#intake = intake;
   }

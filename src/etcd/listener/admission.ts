@@ -183,12 +183,9 @@ function refusalOf(
   { method, needsLeader }: CallHead,
   allowance: number,
 ): Failure | undefined {
-  const { limits, replica } = port;
+  const { inFlight, replica } = port;
   if (port.isClosing) return FAILURES.stopped;
-  if (port.requests >= allowance * limits.inFlightRequests) {
-    port.api.onLimit('inFlightRequests', 'etcd');
-    return FAILURES.tooManyRequests;
-  }
+  if (!inFlight.admitsRequest(allowance)) return FAILURES.tooManyRequests;
   if (isHealthCheck(method)) return undefined;
   const status = replica.briefStatus();
   if (status === undefined) return FAILURES.noLeader;

@@ -287,11 +287,8 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
   protected holdMore(bytes: number): Failure | undefined {
     // Calls whose admission is still pending may fill only a quarter of the memory budget.
     const isDoubted = this.#head !== undefined && this.#call === undefined;
-    const capacityBytes = this.port.limits.heldBodyBytes * (isDoubted ? 1 / 4 : allowanceOf(this));
-    if (this.#load.heldBytes + bytes > capacityBytes) {
-      this.port.api.onLimit('heldBodyBytes', 'etcd');
-      return FAILURES.tooManyRequests;
-    }
+    const allowance = isDoubted ? 1 / 4 : allowanceOf(this);
+    if (!this.port.inFlight.admitsBytes(bytes, allowance)) return FAILURES.tooManyRequests;
     this.#hold(bytes);
     return undefined;
   }
@@ -458,7 +455,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
 
   #hold(bytes: number): void {
     this.#heldBytes += bytes;
-    this.#load.heldBytes += bytes;
+    this.port.inFlight.bodyBytes += bytes;
   }
 
   #addUnsent(bytes: number): void {

@@ -4,21 +4,18 @@
  */
 import type { Connection } from '../http2/connection.ts';
 import type { PortContext } from '../port-context.ts';
-import type { Load } from './load.ts';
 
 /** The fraction of its limits at which the port is crowded. Calls that have begun need the rest. */
 const CROWDED = 1 / 4;
 
 export class HeldConnections {
   readonly #port: PortContext;
-  readonly #load: Load;
   readonly #held = new Set<Connection>();
   #latest: Connection | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(port: PortContext, load: Load) {
+  constructor(port: PortContext) {
     this.#port = port;
-    this.#load = load;
   }
 
   /** Whether a busy connection must wait for its turn. */
@@ -30,12 +27,7 @@ export class HeldConnections {
   }
 
   get #isCrowded(): boolean {
-    const { limits, requests } = this.#port;
-    const filled = Math.max(
-      requests / limits.inFlightRequests,
-      this.#load.heldBytes / limits.heldBodyBytes,
-    );
-    return filled >= CROWDED;
+    return this.#port.inFlight.filled >= CROWDED;
   }
 
   #resumeNext(): void {

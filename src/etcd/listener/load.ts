@@ -1,4 +1,4 @@
-/** Tracks the etcd port's open calls, their memory use, and call counters. */
+/** Tracks the etcd port's open calls, their unsent responses, and call counters. */
 import type { Share } from '../../api/memory-budget.ts';
 import { ChurnSet } from '../../replica/churn-map.ts';
 import type { Code } from '../failures.ts';
@@ -19,8 +19,6 @@ export class Load {
   readonly begun = new Map<MethodName, number>();
   /** How many calls have ended, by method and status. */
   readonly ended = new Map<MethodName, Map<Code, number>>();
-  /** Memory held by requests that are arriving, or waiting for their handler or response. */
-  heldBytes = 0;
 
   /** Response bytes that clients have not read yet. */
   get unsentBytes(): number {

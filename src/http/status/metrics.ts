@@ -9,10 +9,10 @@ export function metricsOf(context: HttpContext): MetricTable {
       'Reads and writes of both ports that wait for their turn.',
       () => context.capacity.queues.waiting,
     ),
-    synod_http_requests: gauge('Client requests in flight.', () => context.load.requests),
+    synod_http_requests: gauge('Client requests in flight.', () => context.inFlight.requests),
     synod_http_body_bytes: gauge(
       'Bytes of request bodies held in memory.',
-      () => context.load.bodyBytes,
+      () => context.inFlight.bodyBytes,
     ),
     synod_http_unsent_bytes: gauge(
       'Bytes of responses that clients have not read yet.',
