@@ -280,3 +280,19 @@ test('every alert fires in a story, and is in the docs', () => {
   const docs = readFileSync('docs/guide/deployment.md', 'utf8');
   expect(alerts.filter((name) => !docs.includes(`\`${name}\``))).toEqual([]);
 });
+
+test('the manual leads from every alert to the remedy that its `runbook` names', () => {
+  const rows = readFileSync('docs/guide/operations.md', 'utf8').matchAll(
+    /^\| (`Synod.*?)\|.*?\]\((.*?)\)/gm,
+  );
+  const inManual = [...rows].flatMap(([, names = '', link = '']) =>
+    Array.from(names.matchAll(/\w+/g), ([name]) => [
+      name,
+      `docs/guide/${link.replace(/^#/, 'operations.md#')}`,
+    ]),
+  );
+  const inRules = rules().flatMap((rule) =>
+    'alert' in rule ? [[rule.alert, rule.annotations.runbook]] : [],
+  );
+  expect(Object.fromEntries(inManual)).toEqual(Object.fromEntries(inRules));
+});

@@ -18,7 +18,7 @@ const ruleSchema = z.union([
   z.object({
     alert: z.string(),
     expr: z.string(),
-    annotations: z.object({ summary: z.string(), description: z.string() }),
+    annotations: z.object({ summary: z.string(), description: z.string(), runbook: z.string() }),
   }),
 ]);
 
