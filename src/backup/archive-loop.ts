@@ -1,4 +1,4 @@
-/** Runs an archive's writer round after round, through outages of the cluster and the destination. */
+/** Runs an archive's writer pass after pass, through outages of the cluster and the destination. */
 import { SynodError } from '../client/client.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { type ArchiveWriter, isFinal, openWriter, type WriterOptions } from './archive-writer.ts';
@@ -6,7 +6,7 @@ import { BackupError } from './backup-error.ts';
 import { StoreError } from './stores/object-store.ts';
 
 /** Log polling interval. Leaves room for a failover or slow upload within the 5 s lag target. */
-const ROUND_MS = 2_000;
+const PASS_MS = 2_000;
 /** An outage is reported again at this interval. */
 const REMINDER_MS = 60_000;
 
@@ -23,7 +23,7 @@ export async function keepWriting(options: WriterOptions, signal: AbortSignal): 
       try {
         writer ??= await openWriter(options);
         if (isLast) return await writer.finish();
-        while (await writer.round());
+        while (await writer.pass());
         if (warnedAtMs !== undefined) reporter.note('the archive is being written again');
         [hasWorked, warnedAtMs] = [true, undefined];
       } catch (error) {
@@ -35,7 +35,7 @@ export async function keepWriting(options: WriterOptions, signal: AbortSignal): 
           warnedAtMs = startMs;
         }
       }
-      await machine.sleep(startMs + ROUND_MS - machine.nowMs(), signal);
+      await machine.sleep(startMs + PASS_MS - machine.nowMs(), signal);
     }
   } finally {
     await writer?.close();

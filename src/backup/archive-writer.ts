@@ -1,5 +1,5 @@
 /**
- * Keeps an archive up to date. Each round stores the log slots chosen since the previous round.
+ * Keeps an archive up to date. Each pass stores the log slots chosen since the previous pass.
  * Base backups, checks and pruning run in the background, so that they do not delay the log, and a
  * destination that refuses the log does not stop them.
  *
@@ -102,7 +102,7 @@ export class ArchiveWriter {
   }
 
   /** Archives new slots, and starts the jobs that are due. Resolves to true if more slots remain. */
-  async round(): Promise<boolean> {
+  async pass(): Promise<boolean> {
     const { feed, machine } = this.#options;
     this.#closing.signal.throwIfAborted();
     const [startMs, wasCopying] = [machine.nowMs(), this.#log.end !== undefined];
@@ -126,7 +126,7 @@ export class ArchiveWriter {
   /** Stores the remaining writes. Throws unless the archive can then restore them. */
   async finish(): Promise<void> {
     const wasCopying = this.#log.end !== undefined;
-    while (await this.round());
+    while (await this.pass());
     await this.idle();
     this.#closing.signal.throwIfAborted();
     // A first base may have been opened before the last writes.
@@ -219,11 +219,11 @@ export class ArchiveWriter {
 
   async #storeBase(base: Label, bytes: ByteStream, { content }: OpenedBackup): Promise<void> {
     const { encryption, machine } = this.#options;
-    async function* ofThisHistory(): ByteStream {
+    async function* ofThisTimeline(): ByteStream {
       yield* bytes;
       if (areOtherRuns(base.run, runAt(content.meta.lineage?.runs, base.slot))) throw overtaken();
     }
-    await this.#archive.writeBase(base, encryption.encrypt(machine.gzip(ofThisHistory())));
+    await this.#archive.writeBase(base, encryption.encrypt(machine.gzip(ofThisTimeline())));
     [this.#base, this.#listAtMs] = [base, 0];
   }
 
@@ -237,7 +237,7 @@ export class ArchiveWriter {
     );
   }
 
-  /** Reports a good backup, if the archive can restore what the round at `startMs` has reached. */
+  /** Reports a good backup, if the archive can restore what the pass at `startMs` has reached. */
   async #report(end: Position, startMs: number): Promise<void> {
     const { destination, encryption, feed, machine, reporter, store } = this.#options;
     const [{ clusterId }, before] = [this.#archive, this.#base];

@@ -1,4 +1,4 @@
-/** Copies a cluster's log into its archive, as long as both have the same history. */
+/** Copies a cluster's log into its archive, as long as both have the same timeline. */
 import { hash } from 'node:crypto';
 import { assert } from '../paxos/assert.ts';
 import { HISTORY_HASHES } from '../levels/gates.ts';
@@ -30,7 +30,7 @@ export class LogCopier {
   #end: Position | undefined;
   #hasGap = false;
   #dating: Dating = UNDATED;
-  /** The cluster's newest run when the archive's files were last compared with its history. */
+  /** The cluster's newest run when the archive's files were last compared with its timeline. */
   #compared: { readonly run: number | undefined } | undefined;
   /** The files stored below cluster level 6, whose names do not have their sizes. */
   readonly #unsized = new Map<string, { readonly slot: Slot; readonly bytes: number }>();
@@ -84,7 +84,7 @@ export class LogCopier {
     const log = await this.#fetchAfter(before);
     if (log === undefined) return this.#noteGap(before);
     const { commands, head } = log;
-    // Another history would begin with a new run.
+    // Another timeline would begin with a new run.
     if (head.runs?.at(-1)?.hash !== this.#compared?.run) {
       this.#compared = undefined;
       return true;

@@ -7,9 +7,9 @@
  *   it stops working on this log, and asks to rejoin the cluster (readmission.ts). Until then its
  *   state may be the only complete copy, so peers can still fetch it.
  * - A **diverged** replica has a state or a vote that contradicts the cluster. Its log may hold
- *   another history, and would rebuild the same state. So it keeps both for the operator, and runs
+ *   another timeline, and would rebuild the same state. So it keeps both for the operator, and runs
  *   again only on a peer's state. It remains a voter. If it has lost a fork (replica/forks.ts), it
- *   keeps its promise but drops its votes, which would bring its history back in a phase 1.
+ *   keeps its promise but drops its votes, which would bring its timeline back in a phase 1.
  */
 import { because, type Notice, notice, type Reasoned, withNote } from '../notices/notice.ts';
 import { Disagreement } from '../paxos/assert.ts';
@@ -106,7 +106,7 @@ export class DamagedStorage {
   }
 
   /** Sets diverged data aside, and records that a peer's state at `slot` or later is required. */
-  abandonHistory({ epoch, slot }: DivergenceMark): void {
+  abandonTimeline({ epoch, slot }: DivergenceMark): void {
     const { directory, observe, restart, run, self } = this.#options;
     const { diverged, genesis } = directory;
     const { storage } = run;

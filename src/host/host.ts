@@ -32,7 +32,7 @@ import type {
 import {
   type ChosenResponse,
   type ChosenRequest,
-  type HistoryReport,
+  type TimelineReport,
   type NetworkHandlers,
   NO_KNOWN_WRITES,
   type SnapshotResponse,
@@ -410,7 +410,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.#runStep(() => this.#receiveBootstrap(from, message, knownWrites.history));
   }
 
-  #receiveBootstrap(from: ReplicaId, message: BootstrapMessage, history?: HistoryReport): void {
+  #receiveBootstrap(from: ReplicaId, message: BootstrapMessage, history?: TimelineReport): void {
     if (message.type !== 'genesis') return this.#bootstrap.receive(from, message);
     const { membership } = message;
     const { core, forks } = this.replica ?? {};

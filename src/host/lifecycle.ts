@@ -39,9 +39,9 @@ export class Lifecycle {
   readonly #onApplied: (system: readonly Key[] | undefined) => void;
   readonly #run: ReplicaRun;
   readonly #damage: DamagedStorage;
-  /** The later epoch for which the replica has stopped, and the history that it had then. */
+  /** The later epoch for which the replica has stopped, and the timeline that it had then. */
   #leftBehind: { readonly later: Membership; readonly lineage: Lineage | undefined } | undefined;
-  /** A later epoch whose snapshot had another history. The replica does not stop for it again. */
+  /** A later epoch whose snapshot had another timeline. The replica does not stop for it again. */
   #contradicted: Membership | undefined;
 
   /**
@@ -139,7 +139,7 @@ export class Lifecycle {
     suspectIfLogIsShort(options.directory, storage.recovered);
     this.#run.storage = storage;
     const { marked } = options.directory.diverged;
-    if (marked !== undefined) return this.#damage.abandonHistory(marked);
+    if (marked !== undefined) return this.#damage.abandonTimeline(marked);
     this.#damage.reportStateSetAside();
     this.snapshots.begin(genesis, storage.store);
     const missing = missingState(genesis, storage, options.staging.hasSetAside());
@@ -252,7 +252,7 @@ export class Lifecycle {
     if (storage === undefined || genesis === undefined || this.#run.isClosed) return false;
     const { base, floor } = storage.recovered;
     if (slot <= storage.store.appliedUpTo || slot < Math.max(base, floor)) return false;
-    if (!this.#continuesHistory(storage, meta)) return false;
+    if (!this.#continuesTimeline(storage, meta)) return false;
     this.#run.waitsFor = notice('installing_snapshot');
     this.#restart(genesis, (done) => {
       assertReplaceable(storage.store, slot);
@@ -264,11 +264,11 @@ export class Lifecycle {
   }
 
   /**
-   * Whether a snapshot may replace the state. If it has another history, a replica that can run
+   * Whether a snapshot may replace the state. If it has another timeline, a replica that can run
    * leaves the decision to the majority (replica/forks.ts). One whose state is too old for its own
    * log cannot, and gives way.
    */
-  #continuesHistory({ store }: OpenedStorage, meta: StateMeta): boolean {
+  #continuesTimeline({ store }: OpenedStorage, meta: StateMeta): boolean {
     if (this.replica !== undefined) return !this.replica.forks.contradicts(meta.lineage);
     const comparison = compareLineages(this.#leftBehind?.lineage ?? store.lineage, meta.lineage);
     if (comparison.type !== 'forked') return true;

@@ -13,7 +13,7 @@
  * those members. After an ordinary outage this does not happen: the replica learns from its old
  * peers that the epoch has ended, and becomes responsive first.
  *
- * The later epoch may belong to another history. Then the rules of replica/forks.ts decide.
+ * The later epoch may belong to another timeline. Then the rules of replica/forks.ts decide.
  */
 import type { Notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';

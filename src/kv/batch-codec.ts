@@ -10,7 +10,7 @@
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 
 const PLAIN = 1;
-const STAMPED = 2;
+const WITH_BALLOT = 2;
 const DATED = 3;
 
 export interface BatchBallot {
@@ -23,7 +23,7 @@ export function encodeBatch(
   ballot?: BatchBallot,
   wallMs = 0,
 ): Uint8Array {
-  const format = ballot === undefined ? PLAIN : wallMs > 0 ? DATED : STAMPED;
+  const format = ballot === undefined ? PLAIN : wallMs > 0 ? DATED : WITH_BALLOT;
   const counts = ballot === undefined ? [] : [ballot.round, ballot.leader];
   if (format === DATED) counts.push(Math.ceil(wallMs));
   let length = batchOverhead(commands.length);
@@ -65,7 +65,7 @@ export function wallMsOfBatch(bytes: Uint8Array): number {
 function readHeader(reader: ByteReader): { ballot: BatchBallot; wallMs: number } | undefined {
   const format = reader.readByte();
   if (format === PLAIN) return undefined;
-  if (format !== STAMPED && format !== DATED) reader.refuse(`unknown format ${format}`);
+  if (format !== WITH_BALLOT && format !== DATED) reader.refuse(`unknown format ${format}`);
   const ballot = { round: reader.readCount(), leader: reader.readCount() };
   return { ballot, wallMs: format === DATED ? reader.readCount() : 0 };
 }

@@ -20,7 +20,7 @@
  *      - a client keeps its position in the queue of a lock from one request to the next
  *      - reads and writes at a follower take one round trip
  *      - batches carry the leader's wall clock, and the state records the last backup
- *   6  - replicas compare their histories by a chained hash
+ *   6  - replicas compare their timelines by a chained hash
  *      - keys may be longer than 1,024 bytes
  *      - the state has a summary of old deletions (storage/engine/old-deletions.ts)
  *      - followers collect their own quorums, and can hold read leases
@@ -89,7 +89,7 @@ export const WALL_CLOCK: Level = 5;
 /** From this cluster level on, the state records the last good backup (kv/last-backup.ts). */
 export const BACKUP_RECORD: Level = 5;
 
-/** From this cluster level on, replicas compare their histories by a chained hash. */
+/** From this cluster level on, replicas compare their timelines by a chained hash. */
 export const HISTORY_HASHES: Level = 6;
 /** From this cluster level on, a replica tells its peers the etcd URLs of the other members. */
 export const SHARED_ETCD_URLS: Level = 6;

@@ -69,7 +69,7 @@ export class Credentials {
   /** Reload errors, keyed by port name or `secret`. */
   readonly #refused = new Map<string, Notice>();
   #warnings: readonly Notice[] = [];
-  #stamps: Promise<string>;
+  #fileVersions: Promise<string>;
 
   constructor({ loaded, logger, ports, restart, variables }: CredentialsOptions) {
     this.#restart = restart;
@@ -81,7 +81,7 @@ export class Credentials {
     this.#secrets = loaded.secrets;
     this.#addresses = ownAddresses(loaded.config);
     this.#report();
-    this.#stamps = this.#readStamps();
+    this.#fileVersions = this.#readFileVersions();
     this.#plan();
   }
 
@@ -129,7 +129,7 @@ export class Credentials {
     this.#files = config;
     this.#restart?.check();
     this.#takeSecrets(secrets);
-    this.#stamps = this.#readStamps();
+    this.#fileVersions = this.#readFileVersions();
     return this.#forEachPort((port) => this.#readCertificate(port));
   }
 
@@ -138,17 +138,17 @@ export class Credentials {
   }
 
   async #look(): Promise<void> {
-    const known = this.#stamps;
+    const known = this.#fileVersions;
     const before = await known;
-    const found = await this.#readStamps();
+    const found = await this.#readFileVersions();
     // Also retry unchanged files that were rejected: a certificate may have become valid since, or
     // may cover this replica's new address.
     if (found !== before || this.#refused.size > 0) {
       await new Promise<void>((resolve) => setTimeout(resolve, SETTLE_MS).unref());
-      const isSettled = (await this.#readStamps()) === found;
+      const isSettled = (await this.#readFileVersions()) === found;
       // Skip the reload if the files are still changing, or if a SIGHUP already reloaded them.
-      if (isSettled && this.#stamps === known) {
-        this.#stamps = Promise.resolve(found);
+      if (isSettled && this.#fileVersions === known) {
+        this.#fileVersions = Promise.resolve(found);
         this.#restart?.check();
         this.#readSecrets();
         await this.#forEachPort((port) => this.#readCertificate(port));
@@ -163,13 +163,13 @@ export class Credentials {
   }
 
   /** A fingerprint of all watched files. It also changes when a symlink is repointed. */
-  async #readStamps(): Promise<string> {
+  async #readFileVersions(): Promise<string> {
     const { previousSecretFile, secretFile, tls } = this.#files;
     const certificates = PORTS.flatMap((port) => {
       const files = tls[port];
       return files === undefined ? [] : [files.certFile, files.keyFile, files.caFile];
     });
-    const stamps: string[] = [];
+    const versions: string[] = [];
     for (const file of [
       secretFile,
       previousSecretFile,
@@ -177,9 +177,9 @@ export class Credentials {
       ...(this.#restart?.files ?? []),
     ]) {
       // Stat the files sequentially, so that a hung disk blocks only one thread.
-      if (file !== undefined) stamps.push(await stampOf(file));
+      if (file !== undefined) versions.push(await versionOf(file));
     }
-    return stamps.join('\n');
+    return versions.join('\n');
   }
 
   #readSecrets(): void {
@@ -299,7 +299,7 @@ export class Credentials {
   }
 }
 
-async function stampOf(file: string): Promise<string> {
+async function versionOf(file: string): Promise<string> {
   try {
     const { ctimeMs, ino, mtimeMs, size } = await stat(file);
     return `${ino} ${size} ${mtimeMs} ${ctimeMs}`;

@@ -1,5 +1,5 @@
 /**
- * Finds surviving directories with different histories (replica/forks.ts). A recovery would apply
+ * Finds surviving directories with different timelines (replica/forks.ts). A recovery would apply
  * the log of one to the state of the other, and so produce a state that never existed.
  */
 import { isAtLeast } from '../paxos/ballot.ts';
@@ -42,7 +42,7 @@ function lineageOf(survivor: ReadSurvivor): Lineage | undefined {
 }
 
 /**
- * Compares the logs, which needs no state and works at every cluster level. Histories never meet
+ * Compares the logs, which needs no state and works at every cluster level. Timelines never meet
  * again, so it starts at the last slot that both know to be chosen. By P2 (PMS 2.2), even a mere
  * vote has the chosen command, unless its ballot is lower.
  */

@@ -1,8 +1,8 @@
 /**
  * Builds the recovered cluster in three steps: copy the best surviving state into the new
- * directory, apply the recovered slots to it and repair it, and fence every surviving directory. Only
- * then can a replica start in the new directory. After a crash midway, rerun the command with an
- * empty directory: fenced directories can still be read.
+ * directory, apply the recovered slots to it and repair it, and decommission every surviving
+ * directory. Only then can a replica start in the new directory. After a crash midway, rerun the
+ * command with an empty directory: decommissioned directories can still be read.
  */
 import { accessSync, constants, rmSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import type { Database } from '../storage/database/database.ts';
 import { openLevelDatabase } from '../storage/database/level-database.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 import { makeDurableDirectory } from '../storage/directory/durable-file.ts';
-import { writeFence } from '../storage/directory/fence.ts';
+import { writeDecommission } from '../storage/directory/decommission.ts';
 import {
   makeNewCluster,
   type NewCluster,
@@ -68,7 +68,7 @@ export async function rebuildCluster(
   const made = await makeNewCluster(place, async (database, identity) => {
     const recovered = await recoverState(read, plan, database, identity);
     ({ repairs } = recovered);
-    for (const { directory } of survivors) writeFence(directory.root, { clusterId, at });
+    for (const { directory } of survivors) writeDecommission(directory.root, { clusterId, at });
     return recovered.engine;
   });
   return { ...made, repairs: [...repairs, ...made.repairs] };

@@ -28,7 +28,7 @@ export interface SurvivingDirectory {
   readonly root: string;
   readonly identity: StateIdentity;
   readonly genesis: Membership | undefined;
-  readonly fence: SurvivingFiles['fence'];
+  readonly decommission: SurvivingFiles['decommission'];
   /** Descriptions of what is damaged, missing or in doubt. */
   readonly problems: readonly string[];
   readonly isSuspect: boolean;
@@ -107,11 +107,11 @@ export async function openSurvivor(
   const damaged = damagedOf([...notWhole, ...setAside], identity);
   if (files.suspicion !== undefined) problems.push(`suspect: ${files.suspicion.text}`);
   const log = await openLog(databases.get(LOG), { root, scratch, files, identity }, problems);
-  const { fence, genesis, suspicion } = files;
+  const { decommission, genesis, suspicion } = files;
   const isSuspect = suspicion !== undefined;
   const base = summary?.base ?? (files.wasInstalled ? Number.MAX_SAFE_INTEGER : 0);
   const installedUpTo = Math.max(base, log?.whole?.recovered.base ?? 0);
-  const marks = { fence, problems, isSuspect, installedUpTo };
+  const marks = { decommission, problems, isSuspect, installedUpTo };
   return { root, identity, genesis, ...marks, state, damaged, summary, log, copiedBytes };
 }
 

@@ -8,14 +8,14 @@ import type { Notice } from '../notices/notice.ts';
 import type { Membership } from '../paxos/membership.ts';
 import {
   type DirectoryIdentity,
-  type Fence,
+  type Decommission,
   parseGenesis,
   parseIdentity,
   parseStateNumber,
   parseSuspicion,
 } from '../storage/directory/directory-files.ts';
 import { readFileIfThere } from '../storage/directory/durable-file.ts';
-import { readFence } from '../storage/directory/fence.ts';
+import { readDecommission } from '../storage/directory/decommission.ts';
 import { isDamagedState } from '../storage/state/damaged-state.ts';
 import { stateNameOf, stateNumberOf } from '../storage/state/state-directories.ts';
 import { OtherFormatError, StorageError } from '../storage/database/storage-error.ts';
@@ -24,7 +24,7 @@ export interface SurvivingFiles {
   readonly identity: DirectoryIdentity | undefined;
   readonly genesis: Membership | undefined;
   readonly suspicion: Notice | undefined;
-  readonly fence: Fence | 'damaged' | undefined;
+  readonly decommission: Decommission | 'damaged' | undefined;
   /**
    * Directories that may hold the state. Usually one; several if the file that names it is damaged
    * or missing.
@@ -68,6 +68,6 @@ export function readSurvivingFiles(root: string): SurvivingFiles {
   const states = isDamaged || isLost ? found : [stateNameOf(number ?? 0)];
   const setAside = names.filter(isDamagedState);
   const wasInstalled = isDamaged || isLost || number !== undefined;
-  const fence = readFence(root);
-  return { identity, genesis, suspicion, fence, states, setAside, wasInstalled, problems };
+  const decommission = readDecommission(root);
+  return { identity, genesis, suspicion, decommission, states, setAside, wasInstalled, problems };
 }

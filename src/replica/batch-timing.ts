@@ -1,12 +1,12 @@
 /**
- * Decides when to batch the queued commands into a slot, and the queued reads into a read round.
+ * Decides when to batch the queued commands into a slot, and the queued reads into a confirmation.
  *
- * A slot or a round costs several wake-ups on several replicas, whatever it carries. Most clients
- * send their next request as soon as they have a response. If a batch were always cut as soon as
- * possible, it would hold the requests of only some of these clients: the others would still be in
- * the previous one, and the groups would keep taking turns. So the replica waits for as many
- * requests as there usually are, but only for a short time. With few clients, or with large values,
- * there is nothing to gain, and it does not wait at all.
+ * A slot or a confirmation costs several wake-ups on several replicas, whatever it carries. Most
+ * clients send their next request as soon as they have a response. If a batch were always cut as
+ * soon as possible, it would hold the requests of only some of these clients: the others would
+ * still be in the previous one, and the groups would keep taking turns. So the replica waits for as
+ * many requests as there usually are, but only for a short time. With few clients, or with large
+ * values, there is nothing to gain, and it does not wait at all.
  */
 import type { Scheduler } from './ports.ts';
 

@@ -88,7 +88,7 @@ export class Divergence {
   }
 
   /**
-   * Whether this replica's state is in doubt: its history is, or it differs from a majority of the
+   * Whether this replica's state is in doubt: its timeline is, or it differs from a majority of the
    * voters, or it differs from the leader and no majority agrees with it.
    */
   isInDoubt(leader: ReplicaId | undefined): boolean {

@@ -1,13 +1,13 @@
 /**
- * Keeps replicas with different histories apart, and decides which history continues. Paxos cannot
+ * Keeps replicas with different timelines apart, and decides which timeline continues. Paxos cannot
  * fork, unless a voter is reset to an old copy and forms a quorum with peers that missed the same
- * writes. docs/internals/protocol.md, "When histories fork", has the argument.
+ * writes. docs/internals/protocol.md, "When the log forks", has the argument.
  *
  * - Every message, catch-up response and snapshot carries its sender's lineage. If that contradicts
- *   ours, the rest is ignored, so no vote or slot crosses from one history to the other.
- * - A vote that contradicts a peer's chosen slot is evidence too, and then counts as history.
+ *   ours, the rest is ignored, so no vote or slot crosses from one timeline to the other.
+ * - A vote that contradicts a peer's chosen slot is evidence too, and then joins the lineage.
  * - A replica that sees a majority of the voters on its side of the fork says so to the other side.
- *   A suspect counts: it has forgotten votes, but it still holds a history.
+ *   A suspect counts: it has forgotten votes, but it still holds a timeline.
  * - A replica without such a majority serves no clients, and gives way to a peer that has one.
  */
 import { because, type Notice, notice } from '../notices/notice.ts';
@@ -27,7 +27,7 @@ import {
   type StoredLineage,
 } from '../storage/state/lineage.ts';
 import type { PeerMessage } from '../transport/messages/messages.ts';
-import type { HistoryReport } from '../transport/network.ts';
+import type { TimelineReport } from '../transport/network.ts';
 import type { Clock, ReplicaEvent } from './ports.ts';
 
 export interface ForksOptions {
@@ -39,7 +39,7 @@ export interface ForksOptions {
   /** How long a peer's report counts. A silent peer may have been reset since. */
   readonly validMs: () => number;
   readonly observe: (event: ReplicaEvent) => void;
-  /** Called once, when a majority holds another history. */
+  /** Called once, when a majority holds another timeline. */
   readonly onLost: (reason: Notice, mark: DivergenceMark) => void;
 }
 
@@ -49,9 +49,9 @@ interface Heard {
   readonly atMs: number;
 }
 
-/** A peer with another history. */
+/** A peer with another timeline. */
 interface Rival {
-  /** A slot at which the two histories differ. */
+  /** A slot at which the two timelines differ. */
   readonly slot: Slot;
   /** Since when the peer has claimed a majority without a break; infinite if it does not. */
   readonly claimedAtMs: number;
@@ -59,7 +59,7 @@ interface Rival {
 
 export type EpochVerdict =
   | { readonly type: 'compatible' | 'ignored' }
-  /** Another history, and only that one has a majority. */
+  /** Another timeline, and only that one has a majority. */
   | { readonly type: 'prevails'; readonly giveWay: () => void };
 
 export class Forks {
@@ -93,7 +93,7 @@ export class Forks {
     this.#compared = this.#lineage;
   }
 
-  /** Whether a peer has another history, and no majority is known to share ours. */
+  /** Whether a peer has another timeline, and no majority is known to share ours. */
   get isInDoubt(): boolean {
     if (this.#rivals.size === 0) return false;
     return this.#currentRivals().some(([, { slot }]) => !this.#hasMajority(slot));
@@ -105,7 +105,7 @@ export class Forks {
     return notice('log_forked', { replica: this.#options.self, replicas: rivals });
   }
 
-  /** The peers that are heard, and have another history. They need not be members in ours. */
+  /** The peers that are heard, and have another timeline. They need not be members in ours. */
   get rivals(): ReplicaId[] {
     return this.#currentRivals().map(([id]) => id);
   }
@@ -114,14 +114,14 @@ export class Forks {
     return this.#rivals.has(peer) && this.#recent(peer) !== undefined;
   }
 
-  /** Whether slots or a snapshot with this lineage belong to another history. */
+  /** Whether slots or a snapshot with this lineage belong to another timeline. */
   contradicts(lineage: Lineage | undefined): boolean {
     return compareLineages(this.#lineage, lineage).type === 'forked';
   }
 
   /**
    * The slots of a catch-up response that may be learned. By P2 (PMS 2.2), a vote in the same or a
-   * higher ballot has the chosen command, so one that has not belongs to another history.
+   * higher ballot has the chosen command, so one that has not belongs to another timeline.
    */
   learnable(proposals: readonly EpochProposal[], lineage?: Lineage): readonly EpochProposal[] {
     if (this.contradicts(lineage)) return [];
@@ -137,8 +137,10 @@ export class Forks {
     return proposals;
   }
 
-  /** What a message to this peer says about our history. One that has named no slot may be at any. */
-  reportFor(peer: ReplicaId): HistoryReport | undefined {
+  /**
+   * What a message to this peer says about our timeline. One that has named no slot may be at any.
+   */
+  reportFor(peer: ReplicaId): TimelineReport | undefined {
     if (this.#compared === undefined) return undefined;
     const upTo = this.#recent(peer)?.lineage?.slot ?? 0;
     const rival = this.#rivals.get(peer);
@@ -148,17 +150,17 @@ export class Forks {
 
   /**
    * What goes with our membership to a member that may not know us, and so tells us nothing. If it
-   * has another history and an earlier epoch, the fork is at or before the stop that began ours.
+   * has another timeline and an earlier epoch, the fork is at or before the stop that began ours.
    */
-  epochReportFor(peer: ReplicaId): HistoryReport | undefined {
+  epochReportFor(peer: ReplicaId): TimelineReport | undefined {
     const { epochFrom, membership } = this.#options.core();
     if (this.#lineage === undefined || membership.epoch === FIRST_EPOCH) return undefined;
     if (memberOf(membership, peer) === undefined) return undefined;
     return { lineage: lineageFor(this.#lineage, 0), hasMajority: this.#hasMajority(epochFrom - 1) };
   }
 
-  /** Judges the history that came with a peer's membership. Without one, nothing contradicts. */
-  judgeEpoch(from: ReplicaId, epoch: Epoch, report: HistoryReport | undefined): EpochVerdict {
+  /** Judges the timeline that came with a peer's membership. Without one, nothing contradicts. */
+  judgeEpoch(from: ReplicaId, epoch: Epoch, report: TimelineReport | undefined): EpochVerdict {
     const slot = report && this.#forkSlot(epoch, report.lineage);
     if (report === undefined || slot === undefined) return { type: 'compatible' };
     if (!this.#shownRivals.has(from)) this.#raiseAlarm(from, slot);
@@ -174,15 +176,15 @@ export class Forks {
   #forkSlot(epoch: Epoch, lineage: Lineage): Slot | undefined {
     const comparison = compareLineages(this.#compared, lineage);
     if (comparison.type === 'forked') return comparison.slot;
-    // In one history, a later epoch has a longer log. This finds forks older than the lineages.
+    // In one timeline, a later epoch has a longer log. This finds forks older than the lineages.
     const { learner, membership } = this.#options.core();
     return epoch > membership.epoch && lineage.slot <= learner.chosenUpTo
       ? lineage.slot
       : undefined;
   }
 
-  /** Compares histories with a message's sender. Returns false if the message must be ignored. */
-  admits(from: ReplicaId, report: HistoryReport | undefined, message: PeerMessage): boolean {
+  /** Compares timelines with a message's sender. Returns false if the message must be ignored. */
+  admits(from: ReplicaId, report: TimelineReport | undefined, message: PeerMessage): boolean {
     const { clock, validMs } = this.#options;
     const before = this.isRival(from) ? this.#rivals.get(from) : undefined;
     const atMs = clock.nowMs();
@@ -238,7 +240,7 @@ export class Forks {
     this.#options.onLost(difference, { slot, epoch });
   }
 
-  /** Whether a majority of the voters has our history up to this slot. */
+  /** Whether a majority of the voters has our timeline up to this slot. */
   #hasMajority(slot: Slot): boolean {
     const { core, self } = this.#options;
     const voters = votersOf(core().membership);

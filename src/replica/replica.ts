@@ -579,7 +579,7 @@ export class Replica {
     this.#proposer.run(nowMs);
     this.change.run();
     this.announcements.run(nowMs);
-    this.#reads.startRound(nowMs);
+    this.#reads.startConfirmation(nowMs);
     this.flusher.run();
     this.#housekeeping.onTurnEnd();
   }

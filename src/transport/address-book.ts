@@ -30,7 +30,7 @@ interface Entry {
   heard: readonly LookupAddress[];
   isFresh: boolean;
   /** The lookup in progress. */
-  round: { isSlow: boolean } | undefined;
+  pending: { isSlow: boolean } | undefined;
   waiting: Found[];
   cancelTimer: () => void;
 }
@@ -58,7 +58,7 @@ export class AddressBook {
   noteHeard(name: string, address: LookupAddress): void {
     const entry = this.#entry(name);
     entry.heard = [address];
-    if (entry.round?.isSlow === true) this.#answer(entry);
+    if (entry.pending?.isSlow === true) this.#answer(entry);
   }
 
   /** Cancels all timers. Pending lookups are never called back. */
@@ -71,9 +71,9 @@ export class AddressBook {
   #find(name: string, found: Found): void {
     if (this.#isClosed) return;
     const entry = this.#entry(name);
-    if (!entry.isFresh && entry.round === undefined) this.#begin(name, entry);
+    if (!entry.isFresh && entry.pending === undefined) this.#begin(name, entry);
     entry.waiting.push(found);
-    if (entry.round?.isSlow !== false) queueMicrotask(() => this.#answer(entry));
+    if (entry.pending?.isSlow !== false) queueMicrotask(() => this.#answer(entry));
   }
 
   #entry(name: string): Entry {
@@ -84,7 +84,7 @@ export class AddressBook {
       found: [],
       heard: [],
       isFresh: false,
-      round: undefined,
+      pending: undefined,
       waiting: [],
       cancelTimer: () => {},
     };
@@ -93,8 +93,8 @@ export class AddressBook {
   }
 
   #forgetOldest(): void {
-    for (const [name, { cancelTimer, round }] of this.#entries) {
-      if (round !== undefined) continue;
+    for (const [name, { cancelTimer, pending }] of this.#entries) {
+      if (pending !== undefined) continue;
       cancelTimer();
       this.#entries.delete(name);
       return;
@@ -102,10 +102,10 @@ export class AddressBook {
   }
 
   #begin(name: string, entry: Entry): void {
-    const round = { isSlow: false };
-    entry.round = round;
+    const pending = { isSlow: false };
+    entry.pending = pending;
     entry.cancelTimer = this.#options.timers.after(LOOKUP_WAIT_MS, () => {
-      round.isSlow = true;
+      pending.isSlow = true;
       this.#answer(entry);
     });
     this.#options.find(name, (addresses) => {
@@ -115,7 +115,7 @@ export class AddressBook {
 
   #end(entry: Entry, addresses: readonly LookupAddress[]): void {
     entry.cancelTimer();
-    entry.round = undefined;
+    entry.pending = undefined;
     if (addresses.length > 0) {
       entry.found = addresses;
       entry.isFresh = true;
@@ -128,9 +128,9 @@ export class AddressBook {
 
   /** Calls back all waiters, unless a lookup is in progress and there is no fallback address. */
   #answer(entry: Entry): void {
-    const { found: known, heard, isFresh, round } = entry;
+    const { found: known, heard, isFresh, pending } = entry;
     const addresses = isFresh ? known : [...known, ...heard];
-    if (addresses.length === 0 && round !== undefined) return;
+    if (addresses.length === 0 && pending !== undefined) return;
     for (const found of entry.waiting.splice(0)) found(addresses);
   }
 }

@@ -26,7 +26,7 @@ export type ChosenResponse =
       readonly type: 'chosenSlots';
       readonly chosenUpTo: Slot;
       readonly proposals: readonly EpochProposal[];
-      /** The history that these slots belong to. Sent from cluster level 6 on. */
+      /** The timeline that these slots belong to. Sent from cluster level 6 on. */
       readonly lineage?: Lineage;
     }
   /** The log is trimmed up to `floor`, so slot `from` is no longer there. */
@@ -80,13 +80,13 @@ export interface KnownWrites {
   /** The highest durable write count that the sender has seen for the receiver's log, or 0. */
   readonly witnessed: number;
   /** Sent between members from cluster level 6 on. */
-  readonly history?: HistoryReport | undefined;
+  readonly history?: TimelineReport | undefined;
 }
 
-/** Which history the sender's log holds (replica/forks.ts). */
-export interface HistoryReport {
+/** Which timeline the sender's log holds (replica/forks.ts). */
+export interface TimelineReport {
   readonly lineage: Lineage;
-  /** Whether the receiver has another history, and a majority of the voters has the sender's. */
+  /** Whether the receiver has another timeline, and a majority of the voters has the sender's. */
   readonly hasMajority: boolean;
 }
 

@@ -94,12 +94,12 @@ export class PeerDirectory {
     };
   }
 
-  #knownWritesTo(to: ReplicaId, type: string, mayHaveHistory: boolean): KnownWrites {
+  #knownWritesTo(to: ReplicaId, type: string, mayHaveTimeline: boolean): KnownWrites {
     const known = this.#knownWritesFor(to, type);
     // A majority is claimed only to a member, or to a peer that has sent a lineage itself.
     const isUnderstood =
       known.history?.hasMajority === true || this.#knowsLevel(to, HISTORY_HASHES);
-    if (mayHaveHistory && isUnderstood) return known;
+    if (mayHaveTimeline && isUnderstood) return known;
     return { sequence: known.sequence, witnessed: known.witnessed };
   }
 

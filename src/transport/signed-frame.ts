@@ -25,7 +25,7 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Incarnation } from '../paxos/membership.ts';
 import { BODY_MAC_CHARS, BodyMacs } from './body-macs.ts';
 import { MAX_REPLICA_ID } from './limits.ts';
-import type { HistoryReport, KnownWrites } from './network.ts';
+import type { TimelineReport, KnownWrites } from './network.ts';
 import type { RefusalReason } from './refusal.ts';
 import {
   exactFields,
@@ -208,7 +208,7 @@ function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
       knownWrites: {
         sequence: integer(fields.sequence, 0),
         witnessed: integer(fields.witnessed, 0),
-        history: parseHistory(fields.lineage, fields.majority),
+        history: parseTimeline(fields.lineage, fields.majority),
       },
       once: parseOnce(fields.once),
       body: fields.body,
@@ -224,7 +224,7 @@ function parseOnce(once: unknown): string | undefined {
   return refuse('once must be 60 hex digits');
 }
 
-function parseHistory(lineage: unknown, majority: unknown): HistoryReport | undefined {
+function parseTimeline(lineage: unknown, majority: unknown): TimelineReport | undefined {
   if (lineage === undefined && majority === undefined) return undefined;
   if (majority !== undefined && majority !== true) refuse('majority must be true or absent');
   return { lineage: parseLineage(lineage), hasMajority: majority === true };

@@ -60,7 +60,7 @@ async function newWriter(options: Partial<WriterOptions> = {}): Promise<ArchiveW
 }
 
 async function catchUp(writer: ArchiveWriter): Promise<void> {
-  while (await writer.round());
+  while (await writer.pass());
   await writer.idle();
 }
 
@@ -310,7 +310,7 @@ test('a cluster whose disks were rolled back cannot add its new history', async 
   await copy(image, replica.plan.directory);
   for (const value of 'abc') await put(value);
   await expect(newWriter()).rejects.toThrow('rolled back');
-  await expect(stalled.round()).rejects.toThrow('rolled back');
+  await expect(stalled.pass()).rejects.toThrow('rolled back');
   expect(await valueAt()).toBe('lost');
 });
 

@@ -2,9 +2,9 @@
  * `synod recover`: for a cluster that has lost a majority of its
  * replicas for good. Shows what the remaining data directories have for each slot, and changes
  * nothing in them. With `--write --config FILE` it makes a new cluster of one replica from the best
- * of that data, in the data directory named by the configuration. It also fences the remaining
- * directories, so that no replica can start on them. With `--backup FILE` it writes that data as a
- * backup instead, and fences nothing.
+ * of that data, in the data directory named by the configuration. It also decommissions the
+ * remaining directories, so that no replica can start on them. With `--backup FILE` it writes that
+ * data as a backup instead, and decommissions nothing.
  */
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';

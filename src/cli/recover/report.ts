@@ -32,15 +32,17 @@ const MAX_LISTED = 100;
 
 export function survivorLines(survivor: ReadSurvivor, read: SurvivorsRead): readonly string[] {
   const { directory, epoch, id, incarnation, problems, promised, votes } = survivor;
-  const { fence, log, root, copiedBytes } = directory;
+  const { decommission, log, root, copiedBytes } = directory;
   const { floor = 0, sequence = 0 } = log?.whole?.recovered ?? {};
   const intact = `intact up to write ${sequence}, trimmed up to slot ${floor}`;
   const logLine = log === undefined ? 'none' : log.whole === undefined ? 'damaged' : intact;
   const chosen = `knows the chosen slots up to ${survivor.knowsChosenUpTo}`;
   const ballot = `promised ballot ${formatBallot(promised)} in epoch ${epoch}`;
   const above = `has ${votes.length} commands above slot ${read.evidence.appliedUpTo}`;
-  const fencedFor =
-    fence === undefined || fence === 'damaged' ? '' : ` for cluster ${fence.clusterId}`;
+  const successor =
+    decommission === undefined || decommission === 'damaged'
+      ? ''
+      : ` for cluster ${decommission.clusterId}`;
   return [
     `replica ${id} in ${root}`,
     `  cluster ${directory.identity.clusterId}, incarnation ${incarnation}`,
@@ -52,7 +54,9 @@ export function survivorLines(survivor: ReadSurvivor, read: SurvivorsRead): read
           '  note: it may have forgotten votes, so it counts as missing for slots that it does not have',
         ]
       : []),
-    ...(fence === undefined ? [] : [`  note: it is already fenced${fencedFor}, but can be read`]),
+    ...(decommission === undefined
+      ? []
+      : [`  note: it is already fenced${successor}, but can be read`]),
     `  copied and read ${copiedBytes} bytes; nothing in the directory was changed`,
   ];
 }

@@ -55,7 +55,7 @@ interface Rebuild {
   readonly above: Slot;
   /** Former members, asked after the current ones: a removed replica still has its state. */
   readonly former: readonly ReplicaId[];
-  /** Called after each round in which no peer had a recent enough state. */
+  /** Called after each pass in which no peer had a recent enough state. */
   readonly onNoneFound: () => void;
   next: number;
   againAtMs: number;
@@ -174,7 +174,7 @@ export class Snapshots {
 
   /**
    * Fetches a snapshot at a slot above `above`, trying each current member and each member of
-   * `before` in turn. Calls `onNoneFound` after each unsuccessful round.
+   * `before` in turn. Calls `onNoneFound` after each unsuccessful pass.
    */
   rebuild(
     above: Slot,

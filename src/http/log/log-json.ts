@@ -109,8 +109,12 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
         ];
       });
       const ballot = ballotOfBatch(command.bytes);
-      const stamp = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
-      return [`{"type":"batch","timeMs":${command.timeMs},${stamp}"commands":[`, commands, ']}'];
+      const ballotField = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
+      return [
+        `{"type":"batch","timeMs":${command.timeMs},${ballotField}"commands":[`,
+        commands,
+        ']}',
+      ];
     }
     default:
       return unreachable(command);

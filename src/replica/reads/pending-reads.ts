@@ -1,7 +1,7 @@
 /**
  * Reads that wait, first for a read index, then until the store has applied that index, and then
- * perhaps for the disk. Only one round of asking for an index is in progress at a time. All reads
- * that arrived before a round started share it; later ones wait for the next round.
+ * perhaps for the disk. Only one confirmation is in progress at a time. All reads
+ * that arrived before a confirmation started share it; later ones wait for the next confirmation.
  */
 import { assert } from '../../paxos/assert.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -12,7 +12,7 @@ import { ColdReads, type Loading } from './cold-reads.ts';
 
 /** Delay before retrying a refused read index request, since the leader may not be known yet. */
 const REFUSED_PAUSE_MS = 20;
-/** Maximum backoff factor for the timeout of a read round. */
+/** Maximum backoff factor for the timeout of a confirmation. */
 const MAX_BACKOFF = 32;
 
 export interface ReadRequest {
@@ -31,7 +31,7 @@ export interface Position {
   readonly revision: number;
 }
 
-interface Round {
+interface Confirmation {
   readonly nonce: number;
   readonly requests: readonly ReadRequest[];
   readonly startedAtMs: number;
@@ -53,7 +53,7 @@ export class PendingReads {
   readonly #timing: Pick<BatchTiming, 'isDue' | 'cut'>;
   #nonce: number;
   #arrived: ReadRequest[] = [];
-  #round: Round | undefined;
+  #confirmation: Confirmation | undefined;
   #waiting: Waiting[] = [];
   #pausedUntilMs = 0;
   #backoff = 1;
@@ -83,7 +83,7 @@ export class PendingReads {
   }
 
   get size(): number {
-    const unindexed = this.#arrived.length + (this.#round?.requests.length ?? 0);
+    const unindexed = this.#arrived.length + (this.#confirmation?.requests.length ?? 0);
     return unindexed + this.#waiting.length + this.#cold.size;
   }
 
@@ -135,34 +135,35 @@ export class PendingReads {
   }
 
   /**
-   * Starts a read round for the queued reads, unless one is running or the batch is still filling.
+   * Starts a confirmation for the queued reads, unless one is running or the batch is still
+   * filling.
    */
-  startRound(nowMs: number): void {
-    if (this.#round !== undefined || this.#arrived.length === 0) return;
+  startConfirmation(nowMs: number): void {
+    if (this.#confirmation !== undefined || this.#arrived.length === 0) return;
     if (nowMs < this.#pausedUntilMs) return;
     if (!this.#timing.isDue(this.#arrived.length, nowMs)) return;
     this.#timing.cut(this.size, this.#arrived.length, 0);
     this.#nonce += 1;
-    this.#round = { nonce: this.#nonce, requests: this.#arrived, startedAtMs: nowMs };
+    this.#confirmation = { nonce: this.#nonce, requests: this.#arrived, startedAtMs: nowMs };
     this.#arrived = [];
     this.#ask(this.#nonce);
   }
 
   indexed(nonce: number, readIndex: Slot): void {
-    if (this.#round?.nonce !== nonce) return;
-    const { requests } = this.#round;
-    this.#round = undefined;
+    if (this.#confirmation?.nonce !== nonce) return;
+    const { requests } = this.#confirmation;
+    this.#confirmation = undefined;
     this.#backoff = 1;
     for (const request of requests) this.#waiting.push({ request, readIndex });
     this.applied();
   }
 
-  /** Handles a failed read index request by moving its reads to a later round. */
+  /** Handles a failed read index request by moving its reads to a later confirmation. */
   refused(nonce: number): void {
-    if (this.#round?.nonce !== nonce) return;
-    this.#arrived = [...this.#round.requests, ...this.#arrived];
-    this.#pausedUntilMs = this.#round.startedAtMs + REFUSED_PAUSE_MS;
-    this.#round = undefined;
+    if (this.#confirmation?.nonce !== nonce) return;
+    this.#arrived = [...this.#confirmation.requests, ...this.#arrived];
+    this.#pausedUntilMs = this.#confirmation.startedAtMs + REFUSED_PAUSE_MS;
+    this.#confirmation = undefined;
   }
 
   /**
@@ -171,20 +172,21 @@ export class PendingReads {
    */
   onLeaderChanged(chosenUpTo: Slot): void {
     this.#askAgain(({ readIndex }) => readIndex > chosenUpTo);
-    if (this.#round !== undefined) this.refused(this.#round.nonce);
+    if (this.#confirmation !== undefined) this.refused(this.#confirmation.nonce);
     this.#pausedUntilMs = 0;
     this.#backoff = 1;
   }
 
   /**
-   * Repeats a round whose answer did not arrive. The time to wait doubles with each repetition.
-   * Otherwise no round would ever succeed on a slow network, because late answers are ignored.
+   * Repeats a confirmation whose answer did not arrive. The time to wait doubles with each
+   * repetition. Otherwise no confirmation would ever succeed on a slow network, because late
+   * answers are ignored.
    */
   retry(nowMs: number, retryMs: number): void {
-    if (this.#round === undefined) return;
-    if (nowMs - this.#round.startedAtMs < retryMs * this.#backoff) return;
+    if (this.#confirmation === undefined) return;
+    if (nowMs - this.#confirmation.startedAtMs < retryMs * this.#backoff) return;
     this.#backoff = Math.min(MAX_BACKOFF, 2 * this.#backoff);
-    this.refused(this.#round.nonce);
+    this.refused(this.#confirmation.nonce);
   }
 
   /** Grants the reads that were waiting for the store to reach its new position. */
@@ -218,8 +220,11 @@ export class PendingReads {
     this.#arrived = this.#arrived.filter(keep);
     this.#waiting = this.#waiting.filter(({ request }) => keep(request));
     this.#cold.filter(({ request }) => keep(request));
-    if (this.#round !== undefined) {
-      this.#round = { ...this.#round, requests: this.#round.requests.filter(keep) };
+    if (this.#confirmation !== undefined) {
+      this.#confirmation = {
+        ...this.#confirmation,
+        requests: this.#confirmation.requests.filter(keep),
+      };
     }
     for (const request of refused) request.settle({ type: 'refused', reason });
   }

@@ -8,15 +8,15 @@ import type { Loop } from '../loop.ts';
 
 /** How long a follower waits for its own quorum, in round trips to the leader. */
 const PATIENCE = 1.5;
-/** After a follower has waited in vain, this many rounds ask the leader at once as well. */
-const CAUTIOUS_ROUNDS = 16;
+/** After a follower has waited in vain, this many confirmations ask the leader at once as well. */
+const CAUTIOUS_CONFIRMATIONS = 16;
 
 export class ReadRoute {
   readonly #loop: Pick<Loop, 'core' | 'input'>;
   readonly #distances: Distances;
   readonly #tickMs: number;
   #collecting: { readonly nonce: number; readonly untilMs: number } | undefined;
-  #cautiousRounds = 0;
+  #cautiousConfirmations = 0;
 
   constructor(loop: Pick<Loop, 'core' | 'input'>, distances: Distances, tickMs: number) {
     this.#loop = loop;
@@ -30,8 +30,8 @@ export class ReadRoute {
     const tripMs = canCollectRead(loop.core) ? this.#distances.roundTripMs(loop.core) : undefined;
     if (tripMs === undefined) return loop.input({ type: 'read', nonce });
     loop.input({ type: 'collectRead', nonce });
-    if (this.#cautiousRounds > 0) {
-      this.#cautiousRounds -= 1;
+    if (this.#cautiousConfirmations > 0) {
+      this.#cautiousConfirmations -= 1;
       loop.input({ type: 'read', nonce });
     } else {
       this.#collecting = { nonce, untilMs: nowMs + PATIENCE * tripMs + this.#tickMs };
@@ -43,7 +43,7 @@ export class ReadRoute {
     const { nonce } = this.#collecting;
     this.#collecting = undefined;
     if (this.#loop.core.reads.quorumRead?.nonce !== nonce) return;
-    this.#cautiousRounds = CAUTIOUS_ROUNDS;
+    this.#cautiousConfirmations = CAUTIOUS_CONFIRMATIONS;
     this.#loop.input({ type: 'read', nonce });
   }
 }

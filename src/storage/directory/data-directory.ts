@@ -8,7 +8,7 @@
  *   etcd-urls.json  the last known etcd URLs of the other members (etcd/cluster/url-file.ts)
  *   suspect.json    present if this replica must not vote
  *   next-incarnation.json   the incarnation in which a suspect asks to rejoin (incarnation.ts)
- *   fenced.json     present if a recovery made another cluster from this directory (fence.ts)
+ *   fenced.json     present if a recovery made another cluster from it (decommission.ts)
  *   beginning       present while the directory is being created (directory-marks.ts)
  *   unfinished      present while a restore or recovery fills it (directory-marks.ts)
  *   reading         present until the state was read completely, or closed (directory-marks.ts)
@@ -20,7 +20,7 @@
  *   damaged-state/  a damaged state, kept until an intact one exists (damaged-state.ts)
  *   former/         the last incarnation's data, kept until this one has a state (incarnation.ts)
  *   outdated-ID/    the same for an outdated incarnation, kept until an operator deletes it
- *   diverged.json, diverged/   a history that differs from the cluster's (diverged-data.ts)
+ *   diverged.json, diverged/   a timeline that differs from the cluster's (diverged-data.ts)
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -50,7 +50,7 @@ import {
 } from './directory-files.ts';
 import { DivergedData } from './diverged-data.ts';
 import { makeDurableDirectory, writeDurableFile, writeWholeFile } from './durable-file.ts';
-import { refuseFenced } from './fence.ts';
+import { refuseDecommissioned } from './decommission.ts';
 import { freeSpaceOf } from './free-space.ts';
 import { type GenesisStored, judgeGenesis } from './genesis-rules.ts';
 import type { LevelDatabase } from '../database/level-database.ts';
@@ -117,8 +117,8 @@ const MAX_CHECKED_BYTES = 1024 * 1024 * 1024;
 
 /**
  * Creates the directory if there is none. Rejects with a `StorageError` that says what to do if the
- * directory belongs to another replica, has another format, is fenced, was not filled completely,
- * is in use by another process, or is damaged.
+ * directory belongs to another replica, has another format, is decommissioned, was not filled
+ * completely, is in use by another process, or is damaged.
  */
 export async function openDataDirectory(
   path: string,
@@ -128,7 +128,7 @@ export async function openDataDirectory(
   makeDirectory(root);
   if (options.isUnfinished) markUnfinished(root);
   else refuseUnfinished(root);
-  refuseFenced(root);
+  refuseDecommissioned(root);
   if (readIdentity(root, options.replicaId) === undefined) markBeginning(root);
   const log = await openLog(root, options.writeBufferBytes);
   try {
@@ -165,8 +165,8 @@ async function openLocked(
   opened: Database,
   states: StateDirectories,
 ): Promise<DataDirectory> {
-  // Check the fence again under the locks: `synod recover` may have run since the first check.
-  refuseFenced(root);
+  // Check again under the locks: `synod recover` may have run since the first check.
+  refuseDecommissioned(root);
   const { replicaId } = options;
   const log = (await startNewIncarnation(root, options, opened, states)) ?? opened;
   const identity =

@@ -40,7 +40,7 @@ export interface DirectoryIdentity {
 }
 
 /** The content of `fenced.json`: which cluster was recovered from this directory, and when. */
-export interface Fence {
+export interface Decommission {
   readonly clusterId: string;
   /** Time of the recovery in ISO 8601, by the local clock. */
   readonly at: string;
@@ -59,7 +59,7 @@ export interface NextIncarnation {
 export interface DivergenceMark {
   /** The replica may run again only on a peer's state that includes this slot. */
   readonly slot: Slot;
-  /** Present if the replica has lost a fork: the epoch of the majority's history after `slot`. */
+  /** Present if the replica has lost a fork: the epoch of the majority's timeline after `slot`. */
   readonly epoch?: Epoch;
 }
 
@@ -82,7 +82,7 @@ const nextIncarnationSchema = z.strictObject({
   membership: membershipSchema.nullable(),
 });
 
-const fenceSchema = z.strictObject({ clusterId: hexId, at: z.string() });
+const decommissionSchema = z.strictObject({ clusterId: hexId, at: z.string() });
 
 const envelopeSchema = z.object({
   format: z.int(),
@@ -133,12 +133,12 @@ export function parseNextIncarnation(path: string, text: string): NextIncarnatio
   return unwrap(path, text, nextIncarnationSchema);
 }
 
-export function fenceText({ at, clusterId }: Fence): string {
+export function decommissionText({ at, clusterId }: Decommission): string {
   return wrap({ clusterId, at });
 }
 
-export function parseFence(path: string, text: string): Fence {
-  return unwrap(path, text, fenceSchema);
+export function parseDecommission(path: string, text: string): Decommission {
+  return unwrap(path, text, decommissionSchema);
 }
 
 export function stateNumberText(number: number): string {

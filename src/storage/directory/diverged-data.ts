@@ -1,5 +1,5 @@
 /**
- * The data of a replica whose history differs from the cluster's. It may hold acknowledged writes
+ * The data of a replica whose timeline differs from the cluster's. It may hold acknowledged writes
  * that no other replica has, so only an operator deletes it.
  *
  *   diverged.json   marks the divergence until the log records that a peer's snapshot is needed

@@ -127,7 +127,7 @@ class Search {
     return next;
   }
 
-  /** Follows each record's links to its older versions. Skip links save rounds of disk reads. */
+  /** Follows each record's links to its older versions. Skip links save disk reads. */
   *followLinks(): Task<void> {
     let turnCost = 0;
     for (let at = 0; at < this.#pointers.length && this.#canContinue;) {

@@ -1,9 +1,9 @@
 /**
- * A lineage identifies the history of a replica: a hash that chains all its chosen commands. It is
+ * A lineage identifies the timeline of a replica: a hash that chains all its chosen commands. It is
  * stored in the state's meta record, so it survives restarts and trimming, and is in snapshots.
  *
  * Two replicas are rarely at the same slot, and neither can keep a hash for every slot. But a
- * leader proposes one command per slot, so histories can only part where a *run* begins: a stretch
+ * leader proposes one command per slot, so timelines can only part where a *run* begins: a stretch
  * of commands of one type and ballot. A lineage therefore keeps the hash at the start of each run.
  * A leader's `NOOP` and its batches are separate runs, because a replica that was reset to an old
  * copy can reuse a ballot and repeat the `NOOP` exactly. Its batches have new command ids.
@@ -35,7 +35,7 @@ export const MAX_RUNS = 64;
 
 export type Comparison =
   | { readonly type: 'same' | 'unknown' }
-  /** The histories differ at this slot, and perhaps earlier. */
+  /** The timelines differ at this slot, and perhaps earlier. */
   | { readonly type: 'forked'; readonly slot: Slot };
 
 const SAME: Comparison = { type: 'same' };
@@ -101,17 +101,17 @@ export function isCutAbove({ runs }: Lineage, slot: Slot): boolean {
   return runs.length < MAX_RUNS && (runs[0]?.slot ?? 0) > slot;
 }
 
-/** The hash of the run that has this slot. Histories that agree on it agree up to the slot. */
+/** The hash of the run that has this slot. Timelines that agree on it agree up to the slot. */
 export function runAt(runs: Lineage['runs'] | undefined, slot: Slot): number | undefined {
   return runs?.findLast((run) => run.slot <= slot)?.hash;
 }
 
-/** Whether two results of `runAt` for one slot prove that their histories differ. */
+/** Whether two results of `runAt` for one slot prove that their timelines differ. */
 export function areOtherRuns(one: number | undefined, other: number | undefined): boolean {
   return one !== undefined && other !== undefined && one !== other;
 }
 
-/** Compares two histories at the lower of their slots. Unknown if one does not reach back there. */
+/** Compares two timelines at the lower of their slots. Unknown if one does not reach back there. */
 export function compareLineages(a: Lineage | undefined, b: Lineage | undefined): Comparison {
   if (a === undefined || b === undefined) return UNKNOWN;
   const slot = Math.min(a.slot, b.slot);

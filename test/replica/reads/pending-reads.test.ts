@@ -68,7 +68,7 @@ describe('a read', () => {
   test('waits for an index, and then until that index is applied', () => {
     const bench = new Bench();
     const grants = bench.add();
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     bench.reads.applied();
     expect(grants).toEqual([]);
     bench.reads.indexed(bench.nonce, 5);
@@ -84,14 +84,14 @@ describe('a read', () => {
   test('that arrives during a round waits for the next one', () => {
     const bench = new Bench();
     const first = bench.add();
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     const { nonce } = bench;
     const second = bench.add();
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     expect(bench.asked).toHaveLength(1);
     bench.reads.indexed(nonce, 0);
     expect([first.length, second.length]).toEqual([1, 0]);
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     expect(bench.nonce).not.toBe(nonce);
     bench.reads.indexed(bench.nonce, 0);
     expect(second).toHaveLength(1);
@@ -100,13 +100,13 @@ describe('a read', () => {
   test('ignores late or repeated answers to an earlier round (M51)', () => {
     const bench = new Bench();
     const grants = bench.add();
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     const early = bench.nonce;
     bench.reads.retry(149, 150);
-    bench.reads.startRound(149);
+    bench.reads.startConfirmation(149);
     expect(bench.asked).toHaveLength(1);
     bench.reads.retry(150, 150);
-    bench.reads.startRound(150);
+    bench.reads.startConfirmation(150);
     expect(new Set(bench.asked).size).toBe(2);
     bench.reads.indexed(early, 0);
     bench.reads.refused(early);
@@ -121,7 +121,7 @@ describe('a read', () => {
     const dueAt = new Map<number, number>();
     for (let nowMs = 0; nowMs < 5_000; nowMs += 1) {
       bench.reads.retry(nowMs, 150);
-      bench.reads.startRound(nowMs);
+      bench.reads.startConfirmation(nowMs);
       if (bench.nonce > 0 && !dueAt.has(bench.nonce)) dueAt.set(bench.nonce, nowMs + 1_000);
       for (const [nonce, at] of dueAt) if (at === nowMs) bench.reads.indexed(nonce, 0);
     }
@@ -132,12 +132,12 @@ describe('a read', () => {
     const bench = new Bench();
     const grants = bench.add();
     for (let nowMs = 0; nowMs < 100; nowMs += 1) {
-      bench.reads.startRound(nowMs);
+      bench.reads.startConfirmation(nowMs);
       bench.reads.refused(bench.nonce);
     }
     expect(bench.asked).toHaveLength(5);
     expect(new Set(bench.asked).size).toBe(5);
-    bench.reads.startRound(100);
+    bench.reads.startConfirmation(100);
     bench.reads.indexed(bench.nonce, 0);
     expect(grants).toHaveLength(1);
   });
@@ -145,10 +145,10 @@ describe('a read', () => {
   test('is refused at its deadline, whatever it waits for', () => {
     const bench = new Bench();
     const inStore = bench.add();
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     bench.reads.indexed(bench.nonce, 9);
     const inRound = bench.add();
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     const arrived = bench.add();
     bench.reads.expire(999, 'deadline');
     expect(bench.reads.size).toBe(3);
@@ -169,7 +169,7 @@ describe('a read', () => {
   test('with a minimum revision waits for that too', () => {
     const bench = new Bench();
     const grants = bench.add({ minRevision: 4 });
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     bench.reads.indexed(bench.nonce, 0);
     expect(grants).toEqual([]);
     bench.position.revision = 4;
@@ -183,7 +183,7 @@ describe('a local read', () => {
     const bench = new Bench();
     expect(bench.addLocal()).toHaveLength(1);
     const later = bench.addLocal({ minRevision: 2 });
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     expect(bench.asked).toEqual([]);
     expect(later).toEqual([]);
     bench.position.revision = 2;
@@ -196,7 +196,7 @@ describe('a read of a key that is not in memory', () => {
   test('waits for the disk after its index, and is granted at the revision of that moment', () => {
     const bench = new Bench();
     const [cold, warm] = [bench.add({ keys: ['cold'] }), bench.add({ keys: ['warm'] })];
-    bench.reads.startRound(0);
+    bench.reads.startConfirmation(0);
     bench.reads.indexed(bench.nonce, 0);
     bench.turn();
     expect([cold, warm]).toMatchObject([[], [{ revision: 0 }]]);

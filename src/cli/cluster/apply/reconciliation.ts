@@ -1,7 +1,7 @@
 /**
- * Takes a cluster to a declared list of members. Each round reads the members linearizably, plans
+ * Takes a cluster to a declared list of members. Each pass reads the members linearizably, plans
  * all remaining steps, and sends only the first. So an election, an unknown outcome or an
- * interrupted run needs no recovery: the next round sees what has happened.
+ * interrupted run needs no recovery: the next pass sees what has happened.
  */
 import { pause } from '../../../client/cutoff.ts';
 import { SynodError } from '../../../client/errors.ts';
@@ -59,7 +59,7 @@ const SILENT = ['member_silent', 'cluster_would_stop'] as const;
 /** A warning about the quorums, which is outdated after the next step or promotion. */
 const FRAGILE = ['no_spare_for_writes', 'no_spare_for_elections'] as const;
 
-/** Ends a round that cannot go on yet. The message says why. */
+/** Ends a pass that cannot go on yet. The message says why. */
 class NotYet extends Error {}
 
 class Reconciliation {
@@ -92,7 +92,7 @@ class Reconciliation {
     let logged = '';
     for (;;) {
       try {
-        const steps = await this.#round();
+        const steps = await this.#pass();
         if (steps !== undefined) {
           return {
             changed: steps.length > 0,
@@ -115,7 +115,7 @@ class Reconciliation {
   }
 
   /** Takes one step. If there is none to take, returns the steps for the result. */
-  async #round(): Promise<readonly Step[] | undefined> {
+  async #pass(): Promise<readonly Step[] | undefined> {
     const view = await this.#look();
     const steps = stepsTo(this.#declared, view);
     const open = new Set(steps.map(describeStep));

@@ -1,7 +1,7 @@
 /**
- * `synod import --from-etcd` and `--from-consul`. Each round compares a snapshot of the source with
+ * `synod import --from-etcd` and `--from-consul`. Each pass compares a snapshot of the source with
  * Synod, rejects what cannot be copied, and only then writes the differences. If a change in either
- * store invalidates the round, the next one continues from what was already written.
+ * store invalidates the pass, the next one continues from what was already written.
  */
 import { SynodError } from '../../../client/client.ts';
 import { numberIn } from '../../../client/json.ts';
@@ -18,7 +18,7 @@ import { type CopiedUsers, Outdated, type Source, type SourceView } from './sour
 import { Survey } from './survey.ts';
 import { targetKeys } from './target-keys.ts';
 
-const ROUNDS = 5;
+const PASSES = 5;
 
 export async function copyKeys({ args, options, session }: Call<CopyOptions>): Promise<number> {
   if (args.length > 0) throw new UsageError('give a FILE or a server to copy from, not both');
@@ -59,11 +59,11 @@ class Copy {
       keyBytes: numberIn(json, 'keyBytes'),
       valueBytes: numberIn(json, 'valueBytes'),
     };
-    for (let round = 1; ; round += 1) {
+    for (let pass = 1; ; pass += 1) {
       try {
-        return await this.#round(limits);
+        return await this.#pass(limits);
       } catch (error) {
-        if (!(error instanceof Outdated) || round === ROUNDS) throw this.#explained(error);
+        if (!(error instanceof Outdated) || pass === PASSES) throw this.#explained(error);
         this.#writer.drop();
         this.#session.out.note(`${error.message}: comparing again`);
       }
@@ -75,7 +75,7 @@ class Copy {
     this.#source.close();
   }
 
-  async #round(limits: Comparison['limits']): Promise<number> {
+  async #pass(limits: Comparison['limits']): Promise<number> {
     const { dryRun = false, overwrite: overwrites = false, prefix } = this.#options;
     const view = await this.#source.view(prefix);
     const comparison = { view, leases: this.#leases, limits, overwrites };
@@ -212,7 +212,7 @@ class Copy {
 function commandErrorOf(error: unknown): unknown {
   if (error instanceof SynodError) return failureOf(error, 'the copy stopped');
   if (!(error instanceof Outdated)) return error;
-  return new CommandError(EXIT.notDone, `gave up after ${ROUNDS} rounds: ${error.message}`, [
+  return new CommandError(EXIT.notDone, `gave up after ${PASSES} rounds: ${error.message}`, [
     'stop the clients that write to Synod, or copy a part at a time:  --prefix P',
   ]);
 }

@@ -71,7 +71,7 @@ export const FORKS: readonly Mutant[] = [
       {
         file: 'host/damaged-storage.ts',
         find: 'run.end(restartServer);',
-        replace: 'this.abandonHistory(mark);',
+        replace: 'this.abandonTimeline(mark);',
       },
     ],
     hints: [1],
