@@ -17,7 +17,8 @@ import { type Part, type Sandbox, urlsOf } from '../sandbox.ts';
 
 const PACKAGE = 'k8s.io/apiserver/pkg/storage/etcd3';
 const DEBIAN_GOPATH = '/usr/share/gocode';
-const GOPATH =
+/** Also has etcd's Go client, which Kubernetes depends on. */
+export const GOPATH =
   [process.env['GOPATH'], join(FETCHED_TOOLS, 'kubernetes-source', DEBIAN_GOPATH)].find(
     (folder) => folder !== undefined && existsSync(join(folder, 'src', PACKAGE)),
   ) ?? DEBIAN_GOPATH;
