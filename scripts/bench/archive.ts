@@ -1,4 +1,9 @@
-/** What `backup --follow` costs a cluster at its peak put rate, and how fast an archive restores. */
+/**
+ * What `backup --follow` costs a cluster at its peak put rate, and how fast an archive restores. The
+ * archive is encrypted, on the same disk, and fed by the leader while 64 clients put. For the rate
+ * without it, its process is stopped with SIGSTOP, in alternating runs. A restore is timed as a whole
+ * command, and replays the whole log. Memory is the peak resident size.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';

@@ -36,7 +36,12 @@ export function loadText(samples: readonly Sample[], own: string, rival: string)
 export function spreadText(ratios: readonly number[]): string {
   if (ratios.length === 0) return '-';
   const [least, most] = [Math.min(...ratios), Math.max(...ratios)];
-  return `${median(ratios).toFixed(2)} (${least.toFixed(2)} to ${most.toFixed(2)})`;
+  return `${ratioText(median(ratios))} (${ratioText(least)} to ${ratioText(most)})`;
+}
+
+/** Two decimals, and more for a small ratio, which would otherwise read as 0.00. */
+export function ratioText(ratio: number): string {
+  return ratio < 0.1 ? ratio.toPrecision(2) : ratio.toFixed(2);
 }
 
 function latencyText(samples: readonly Sample[]): string {

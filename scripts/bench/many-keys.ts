@@ -1,8 +1,15 @@
 /** The effect of millions of keys on the rate of puts, the leader's memory, and restarts. */
 import { median } from './latency.ts';
-import { loadText } from './load-table.ts';
+import { spreadText } from './load-table.ts';
 import { timeFollowerRestarts } from './restart.ts';
-import { type Contestant, runRounds, type RoundsPlan, type Sample } from './rounds.ts';
+import {
+  type Contestant,
+  ratiosOf,
+  runRounds,
+  type RoundsPlan,
+  type Sample,
+  samplesOf,
+} from './rounds.ts';
 import { linesNamed } from './rows.ts';
 import { leaderMiB } from './system.ts';
 
@@ -30,11 +37,14 @@ export async function measureManyKeys(
   };
 }
 
-export function manyKeysText(many: ManyKeys): string {
-  const keys = `${many.keys.toLocaleString('en-US')} keys`;
+/** Gives no rates: that of the usual store belongs to the main table, which has another run of it. */
+export function manyKeysText({ keys, leaderMiB: mib, restartsMs, samples }: ManyKeys): string {
+  const ratios = ratiosOf(samplesOf(samples, 'put-64', 'grpc'), 'perSecond');
+  const failures = samples.reduce((sum, one) => sum + one.failures, 0);
   return (
-    `${loadText(many.samples, keys, 'few keys')}\n\n` +
-    `With ${keys}, the leader has ${many.leaderMiB.toFixed(0)} MiB, and a follower is ready ` +
-    `${median(many.restartsMs).toFixed(0)} ms after its restart.`
+    `With ${keys.toLocaleString('en-US')} keys, 64 clients put at ${spreadText(ratios)} times ` +
+    `their rate with the usual number. The leader has ${mib.toFixed(0)} MiB, and a follower is ` +
+    `ready ${median(restartsMs).toFixed(0)} ms after its restart.` +
+    (failures === 0 ? '' : ` ${failures} puts FAILED.`)
   );
 }

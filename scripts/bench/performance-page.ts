@@ -60,7 +60,7 @@ function setupTable({ environment, options, updates = [] }: SavedRun): string {
     ['hardware', `${cores} cores (${processor}), ${Math.round(memoryMiB / 1024)} GiB`],
     ['software', `Synod ${synod}${others}, Node ${node}, etcd ${etcd ?? 'not installed'}`],
     ['data', `${options.keys.toLocaleString('en-US')} keys, values of ${options.valueBytes} bytes`],
-    ['rounds', [...new Set(lengths)].join(', or ')],
+    ['repetitions', [...new Set(lengths)].join(', or ')],
   ];
   return table(['', ''], rows);
 }

@@ -99,15 +99,16 @@ function ifMeasured<Result>(
   return result === undefined || isEmpty ? '' : textOf(result);
 }
 
+const MEMORY_LABELS = { loaded: 'loaded', 'after the rounds': 'after peak throughput' } as const;
+
 function memoryTable(memory: readonly Memory[]): string {
   const rows = (['loaded', 'after the rounds'] as const).flatMap((when) => {
     const of = (system: Memory['system']): number =>
       memory.find((one) => one.when === when && one.system === system)?.leaderMiB ?? Number.NaN;
     const [synod, etcd] = [of('synod'), of('etcd')];
     if (Number.isNaN(synod) && Number.isNaN(etcd)) return [];
-    return [
-      [when, `${synod.toFixed(0)} MiB`, `${etcd.toFixed(0)} MiB`, `${(synod / etcd).toFixed(2)}x`],
-    ];
+    const sizes = [synod, etcd].map((mib) => `${mib.toFixed(0)} MiB`);
+    return [[MEMORY_LABELS[when], ...sizes, `${(synod / etcd).toFixed(2)}x`]];
   });
   return table(["leader's resident memory", 'Synod', 'etcd', 'ratio'], rows);
 }
@@ -115,7 +116,7 @@ function memoryTable(memory: readonly Memory[]): string {
 function idleTable(costs: readonly IdleCost[]): string {
   const systems = new Set(costs.map(({ system }) => system));
   const cpu = table(
-    ['CPU time of three idle replicas, each second', 'median', 'max', 'rounds'],
+    ['CPU time of three idle replicas, each second', 'median', 'max', 'times'],
     [...systems].map((system) => [system, ...times(idleCostsOf(costs, system))]),
   );
   const wakeUps = median(idleWakeUpsOf(costs));

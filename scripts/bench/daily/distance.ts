@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_BY_DEFAULT } from '../../../test/harness/processes/read-leases.ts';
 import { DelayedLinks } from '../delayed-links.ts';
+import { ratioText } from '../load-table.ts';
 import { table } from '../markdown.ts';
 import {
   cellsOf,
@@ -107,6 +108,6 @@ export async function measureDistance(
 export function distanceText(all: readonly Costs[], roundTripMs: number): string {
   const rows = all
     .toSorted((a, b) => DISTANCE_ROWS.indexOf(a.row) - DISTANCE_ROWS.indexOf(b.row))
-    .map((costs) => cellsOf(costs, (ms) => (ms / roundTripMs).toFixed(2)));
+    .map((costs) => cellsOf(costs, (ms) => ratioText(ms / roundTripMs)));
   return table([`round trips of ${roundTripMs} ms`, 'Synod', 'etcd', 'cost ratio (spread)'], rows);
 }

@@ -46,6 +46,24 @@ test('one round without its lease fails a row and its target', () => {
   expect(text).toContain('| MISSED |');
 });
 
+test('a small ratio keeps two digits', () => {
+  const row = '1 read lease: get at a holder';
+  const text = reportText({ ...EMPTY, distance: [{ row, synod: [0.2], rival: [100] }] });
+  expect(text).toContain(`| ${row} | 0.0040 | 2.00 | 0.0020 (0.0020 to 0.0020) |`);
+});
+
+function manyKeysWith(failures: number): string {
+  const samples = [puts('synod', 4_000), puts('etcd', 5_000, { failures })];
+  const manyKeys = { keys: 2_000_000, samples, leaderMiB: 400, restartsMs: [3_000] };
+  return reportText({ ...EMPTY, manyKeys });
+}
+
+test('many keys are shown as a ratio, with no second rate for the usual store', () => {
+  expect(manyKeysWith(0)).toContain('0.80 (0.80 to 0.80) times');
+  expect(manyKeysWith(0)).not.toMatch(/5,000\/s|FAILED/);
+  expect(manyKeysWith(2)).toContain('2 puts FAILED');
+});
+
 test('the slowest page is that of all rounds', () => {
   const rounds = [
     [30, 2, 3],
