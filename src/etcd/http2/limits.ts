@@ -1,4 +1,9 @@
-/** Fixed limits of an HTTP/2 connection. docs/guide/etcd.md lists them. */
+/**
+ * Fixed limits of an HTTP/2 connection. Frames have the protocol's default limit of 16 KiB. A client
+ * that overruns a window gets `FLOW_CONTROL_ERROR`, and one that exceeds the limit of a frame, a
+ * header block or a flood gets a `GOAWAY`. Too many resets or unsent bytes only pause reading.
+ * docs/guide/etcd.md has the limits that an ordinary client can meet.
+ */
 export const HTTP2_LIMITS = {
   /** Maximum concurrent streams, not counting long-lived ones. */
   streams: 512,
