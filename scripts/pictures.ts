@@ -20,7 +20,7 @@ const LOAD_SECONDS = 60;
 const command = scriptCommand(
   'npm run pictures --',
   'Writes the pictures of the READMEs to docs/pictures: an animation of the course, the overview of ' +
-    'a real cluster, and a chart of the saved benchmark run. That run also fills the tables of ' +
+    "a real cluster, and the comparison's chart of the saved benchmark run. That run also fills the tables of " +
     'the READMEs and docs/guide/performance.md. It needs Chromium on the PATH.',
   'Exit status: 0 if they were written, 1 if not, 2 if an option is wrong.',
 );

@@ -32,7 +32,7 @@ export function publish(reports: readonly string[] = []): void {
   const files = { ...filesShowing(run), [SAVED_RUN]: JSON.stringify(run, undefined, 2) };
   for (const [file, content] of Object.entries(files)) writeFileSync(file, content);
   execFileSync('node_modules/.bin/oxfmt', Object.keys(files));
-  console.log(`${PERFORMANCE_PAGE}, the READMEs and their charts show ${SAVED_RUN}`);
+  console.log(`${PERFORMANCE_PAGE}, the READMEs and the comparison show ${SAVED_RUN}`);
 }
 
 /** Returns the page with the named part between each pair of markers. */

@@ -24,8 +24,8 @@ export function refuseForks(survivors: readonly ReadSurvivor[]): void {
   );
   if (forks.length === 0) return;
   throw new StorageError(
-    `the directories hold different histories: ${forks.join('; ')}. Each history may have ` +
-      'acknowledged writes that the other lacks. Name the directories of one history only. ' +
+    `the directories hold different timelines: ${forks.join('; ')}. Each timeline may have ` +
+      'acknowledged writes that the other lacks. Name the directories of one timeline only. ' +
       'To compare them, save each with --backup FILE, and read it with "synod export --from FILE".',
   );
 }

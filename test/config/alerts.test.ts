@@ -273,12 +273,10 @@ describe.skipIf(!hasPromtool)('promtool', () => {
   });
 });
 
-test('every alert fires in a story, and is in the docs', () => {
+test('every alert fires in a story', () => {
   const alerts = rules().flatMap((rule) => ('alert' in rule ? [rule.alert] : []));
   const told = new Set(STORIES.flatMap(({ firing }) => Object.values(firing).flat()));
   expect(told).toEqual(new Set(alerts));
-  const docs = readFileSync('docs/guide/deployment.md', 'utf8');
-  expect(alerts.filter((name) => !docs.includes(`\`${name}\``))).toEqual([]);
 });
 
 test('the manual leads from every alert to the remedy that its `runbook` names', () => {

@@ -119,7 +119,7 @@ describe('directories that do not belong together', () => {
     const snapshot = await directory({ genesis, appliedUpTo: 3 });
     rmSync(join(snapshot, 'log'), { recursive: true });
     const other = await forked({ genesis, appliedUpTo: slot });
-    await expect(verdictsOf(snapshot, other)).rejects.toThrow('different histories');
+    await expect(verdictsOf(snapshot, other)).rejects.toThrow('different timelines');
   });
 
   test('are not those that differ in a vote which a higher ballot has overruled', async () => {
