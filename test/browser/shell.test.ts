@@ -31,6 +31,25 @@ describe.skipIf(!hasBrowser)('the web UI', () => {
     expect(await view.faults()).toEqual([]);
   });
 
+  test.each(LOOKS)('groups its views: $language, $theme, $width px', async (look) => {
+    const view = await page().open('backup', { ...look, height: 568 });
+    if (look.width < 1152) await view.tab.locator('.frame-open').click();
+    for (const [name, routes] of [
+      [/^(Data|数据)$/, 'keys locks'],
+      [/^(Cluster|集群)$/, 'cluster members log backup'],
+      [/^(Access|访问)$/, 'tokens quotas load'],
+      [/^(Learning|学习)$/, 'learn labs runs'],
+    ] as const) {
+      const links = view.tab.locator('.frame').getByRole('list', { name }).getByRole('link');
+      const addresses = await links.evaluateAll((all) => all.map(String));
+      expect(addresses.map((one) => one.split('#/')[1]).join(' ')).toBe(routes);
+    }
+    const last = await view.tab.locator('.frame-preferences button').boundingBox();
+    expect(last && last.y + last.height, 'the menu needs no scrolling').toBeLessThanOrEqual(568);
+    await view.shoot('menu-groups');
+    expect(await view.faults()).toEqual([]);
+  });
+
   test('the first view takes at most 150 kB', async () => {
     const view = await page().open();
     await view.sees('Write latency');
