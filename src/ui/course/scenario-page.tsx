@@ -43,7 +43,7 @@ const TEXT = texts(
     events: '事件',
     state: '各进程知道什么',
     jump: '跳到',
-    exercise: '练习',
+    exercise: '练习：',
     own: '这是你自己的分支。走到末尾后，“下一步”会送达最早的在途消息。',
     empty: '请从“你来操作”开始。',
     legend:

@@ -16,7 +16,7 @@ export const BOX_HEIGHT = 54;
 const RING_RADIUS = 138;
 /** Vertical margin that leaves space for the logs of the top and bottom machines. */
 const RING_MARGIN = 66;
-const CORNER_MARGIN = 62;
+const CORNER_MARGIN = 76;
 const ROW_DISTANCE = 150;
 const LAST_ROW_DISTANCE = 108;
 /** Messages keep to the right of their link, so that requests and replies do not overlap. */

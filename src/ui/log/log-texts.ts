@@ -28,7 +28,7 @@ export const TEXT = texts(
       ['chosen', '已选定'],
       ['applied', '已选定并执行'],
     ]),
-    noop: '空操作（no-op），用于填补日志空洞',
+    noop: '空操作（no-op），用于填补日志中的空缺',
     stop: '集群配置变更，后续日志进入下一纪元',
     more: (count: number) => `，另有 ${count} 条`,
   },

@@ -141,6 +141,26 @@ describe.skipIf(!hasBrowser)('the course', () => {
     expect(bytes).toBeLessThanOrEqual(MAX_FIRST_VIEW_BYTES);
   });
 
+  test.each(['en', 'zh-CN'] as const)(
+    'fits the saved round trip on a phone: %s',
+    async (language) => {
+      const view = await page().open('learn', { language, width: 375 });
+      const figure = view.tab.locator('figure:has(.course-delays)').last();
+      await figure.locator('.course-choices button').nth(1).click();
+      await toEnd(figure);
+      await view.shoot('saved-trip');
+      const edges = async (part: string) => {
+        const box = await figure.locator(part).last().boundingBox();
+        return { right: (box?.x ?? NaN) + (box?.width ?? NaN), height: box?.height };
+      };
+      const { right } = await edges('.course-box');
+      expect((await edges('.course-state table')).right, 'all columns').toBeLessThan(right - 4);
+      expect((await edges('.course-state tbody tr')).height, 'a role in one line').toBeLessThan(30);
+      const client = await figure.locator('.machines rect[height="54"]').boundingBox();
+      expect(client && client.x + client.width, 'the client').toBeLessThan(right - 8);
+    },
+  );
+
   test.each(LOOKS)('has no faults: $language, $theme, $width px', async (look) => {
     for (const route of [
       'learn',
