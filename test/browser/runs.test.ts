@@ -114,7 +114,7 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
     );
     await press(view, 'Previous fault');
     expect(await tab.locator('.lanes [aria-current]').textContent()).toContain('▲');
-    await tab.getByRole('spinbutton').fill('1');
+    await tab.getByRole('textbox', { name: 'Step' }).fill('1');
     await tab.keyboard.press('Enter');
     expect(await stateText(view)).toBe(atStart);
     expect(await view.faults()).toEqual([]);
@@ -156,7 +156,12 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
     const view = await opened(
       fileIn(simulate(DIST, folder, '--seed', '7', '--events', '150000', '--save', 'long.jsonl')),
     );
-    await view.tab.getByRole('spinbutton').fill('20000');
+    const step = view.tab.locator('.runs-number input');
+    await step.fill('');
+    await step.pressSequentially('1,5\n');
+    expect(await stepText(view)).not.toContain('Step 15,');
+    expect(await view.tab.evaluate('document.activeElement.validationMessage')).toContain('comma');
+    await step.fill('20,000');
     await view.tab.keyboard.press('Enter');
     expect(await stepText(view)).toContain('Step 20000,');
     expect((await rows(view)).length).toBeLessThan(110);

@@ -1,4 +1,4 @@
-export const SIZE_UNITS = { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 } as const;
+import { SIZE_UNITS } from '../app/amounts.ts';
 
 /** Formats a byte count, such as `12 B` or `1.5 MiB`. */
 export function sizeText(bytes: number): string {

@@ -7,6 +7,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { textOf } from '../../client/bytes.ts';
 import { ConditionFailed } from '../../client/errors.ts';
+import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
@@ -109,7 +110,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
     key: key.value,
     contentType: isAsText && !contentType.startsWith('text/plain') ? PLAIN : contentType,
     revision: seen?.revision,
-    ttl: ttl.value === '' || seen?.lease !== undefined ? undefined : ttl.value,
+    ttl: seen?.lease === undefined ? apiDuration(ttl.value) : undefined,
     lease: seen?.lease,
     file: draft.value.type === 'file' ? draft.value.name : undefined,
   };

@@ -4,6 +4,7 @@
  */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
@@ -74,10 +75,11 @@ function LeaseDialog({ change, onClose, onDone }: LeaseDialogProps): JSX.Element
   const { type } = change;
   const action = useAction();
   const ttl = useSignal('60s');
+  const duration = apiDuration(ttl.value);
   return (
     <Dialog title={title} onClose={onClose}>
       <ChangeForm
-        request={requestOf(change, ttl.value)}
+        request={duration === undefined ? undefined : requestOf(change, duration)}
         action={action}
         button={title}
         isDangerous={type === 'end' || type === 'release'}

@@ -1,5 +1,6 @@
 /** `#/log` tails the log, and `#/log/120` shows one slot and how it was chosen. */
 import type { JSX } from 'preact';
+import { positionIn } from '../app/count-input.ts';
 import { texts } from '../app/language.ts';
 import { linkTo, route } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
@@ -36,7 +37,7 @@ export function Log(): JSX.Element {
       {may({ allow: 'write', part: 'keys' }) && <TryWrite />}
       <form class="row log-jump" onSubmit={jump}>
         <label for="log-slot">{text.jump}</label>
-        <input id="log-slot" name="slot" type="number" min="1" required />
+        <input id="log-slot" inputMode="numeric" autocomplete="off" required />
         <button type="submit">{text.go}</button>
       </form>
       <FollowerNote />
@@ -48,8 +49,9 @@ export function Log(): JSX.Element {
 function jump(event: SubmitEvent): void {
   event.preventDefault();
   if (!(event.currentTarget instanceof HTMLFormElement)) return;
-  const slot = new FormData(event.currentTarget).get('slot');
-  if (typeof slot === 'string') location.hash = linkTo(['log', slot]);
+  const input = event.currentTarget.querySelector('input');
+  const slot = input === null ? undefined : positionIn(input);
+  if (slot !== undefined) location.hash = linkTo(['log', `${slot}`]);
 }
 
 function isWhole(text: string): boolean {

@@ -17,6 +17,7 @@ import {
   type Entered,
   type FieldName,
   FIELDS,
+  numberIn,
   requestOf,
   suggestionFor,
 } from './member-change.ts';
@@ -33,8 +34,8 @@ const TEXT = texts(
     priority: 'Priority',
     isVoter: 'Let it vote once it has caught up',
     example: (url: string) => `For example ${url}`,
-    whole: 'Enter a whole number above 0.',
-    wholeOrZero: 'Enter a whole number, 0 or above.',
+    whole: 'Enter a whole number above 0. A comma only groups thousands.',
+    wholeOrZero: 'Enter a whole number, 0 or above. A comma only groups thousands.',
     own: 'This replica serves this web UI. Afterwards, open the web UI at another one.',
   },
   {
@@ -48,8 +49,8 @@ const TEXT = texts(
     priority: '优先级',
     isVoter: '数据同步完成后参与投票',
     example: (url: string) => `例如 ${url}`,
-    whole: '请输入正整数。',
-    wholeOrZero: '请输入非负整数。',
+    whole: '请输入正整数。逗号只能用作千位分隔符。',
+    wholeOrZero: '请输入非负整数。逗号只能用作千位分隔符。',
     own: '当前页面连接的正是该副本。操作完成后，请改用其他副本的 Web UI。',
   },
 );
@@ -110,9 +111,9 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   );
 }
 
-function numberProblem(name: FieldName, value: string): string | undefined {
-  if (name === 'priority') return /^\d*$/.test(value) ? undefined : TEXT.value.wholeOrZero;
-  return /^([1-9]\d*)?$/.test(value) ? undefined : TEXT.value.whole;
+function numberProblem(entered: Entered, name: FieldName): string | undefined {
+  if (entered[name] === '' || numberIn(entered, name) !== undefined) return undefined;
+  return name === 'priority' ? TEXT.value.wholeOrZero : TEXT.value.whole;
 }
 
 interface FieldsProps {
@@ -133,12 +134,12 @@ function Fields({ change: { type }, entered }: FieldsProps): JSX.Element {
           key={name}
           label={text[name]}
           value={now[name]}
-          onInput={(value) => enter({ [name]: value.trim() })}
+          onInput={(value) => enter({ [name]: name === 'lengthMs' ? value : value.trim() })}
           isRequired
           isFirst={at === 0}
           {...(name === 'peerUrl' || name === 'clientUrl'
             ? { hint: text.example(EXAMPLES[name]) }
-            : { problem: numberProblem(name, now[name]) })}
+            : { problem: numberProblem(now, name) })}
         />
       ))}
       {type === 'add' && (

@@ -8,6 +8,7 @@ import {
   type Member,
 } from '../../client/routes/cluster.ts';
 import { unreachable } from '../../paxos/assert.ts';
+import { parseCount, parseDurationMs } from '../app/amounts.ts';
 
 const MEMBER_CHANGES = [
   'lead',
@@ -91,6 +92,13 @@ export function suggestionFor({ replica }: Change, { members, quorums }: Cluster
   };
 }
 
+/** The number in a field, if it is valid. A replica's card prints its read lease in seconds. */
+export function numberIn(entered: Entered, name: FieldName): number | undefined {
+  const text = entered[name];
+  const number = parseCount(text) ?? (name === 'lengthMs' ? parseDurationMs(text) : undefined);
+  return number === 0 && name !== 'priority' ? undefined : number;
+}
+
 export type ChangeCall = Call<ChangeReport | LeaderMoved>;
 
 export function requestOf(
@@ -98,8 +106,10 @@ export function requestOf(
   entered: Entered,
   dryRun: boolean,
 ): ChangeCall {
-  const { clientUrl, id, isVoter, peerUrl, phase1, phase2 } = entered;
-  const newcomer = { id: Number(id), peerUrl, clientUrl };
+  const { clientUrl, isVoter, peerUrl } = entered;
+  // An invalid field keeps the form from being sent.
+  const number = (name: FieldName): number => numberIn(entered, name) ?? 0;
+  const newcomer = { id: number('id'), peerUrl, clientUrl };
   switch (type) {
     case 'add':
       return CLUSTER.memberAdd({ ...newcomer, role: isVoter ? 'voter' : 'nonVoting' }, { dryRun });
@@ -110,9 +120,9 @@ export function requestOf(
     case 'promote':
       return CLUSTER.memberPromote(replica, { dryRun });
     case 'priority':
-      return CLUSTER.setPriority(replica, Number(entered.priority), { dryRun });
+      return CLUSTER.setPriority(replica, number('priority'), { dryRun });
     case 'leaseOn':
-      return CLUSTER.setReadLease(replica, { lengthMs: Number(entered.lengthMs), dryRun });
+      return CLUSTER.setReadLease(replica, { lengthMs: number('lengthMs'), dryRun });
     case 'leaseOff':
       return CLUSTER.removeReadLease(replica, { dryRun });
     case 'remove':
@@ -120,7 +130,7 @@ export function requestOf(
     case 'lead':
       return CLUSTER.moveLeader(replica, { dryRun });
     case 'quorums':
-      return CLUSTER.setQuorums({ phase1: Number(phase1), phase2: Number(phase2) }, { dryRun });
+      return CLUSTER.setQuorums({ phase1: number('phase1'), phase2: number('phase2') }, { dryRun });
     case 'level':
       return CLUSTER.finishUpgrade({ dryRun });
     default:

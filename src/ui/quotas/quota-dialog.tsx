@@ -10,6 +10,7 @@ import {
   type QuotaLimits,
   QUOTAS,
 } from '../../client/routes/quotas.ts';
+import { parseCount, parseLimit, parseSize, SIZE_UNITS, unitIn } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
@@ -17,10 +18,9 @@ import { Notice } from '../app/notice.tsx';
 import { useAction } from '../cluster/action.ts';
 import { ChangeForm } from '../cluster/change-form.tsx';
 import { client, send } from '../cluster/connection.ts';
-import { SIZE_UNITS } from '../cluster/size.ts';
 import { byteString } from '../keys/key-name.ts';
 import { prefixOf, quotaName } from './quota-name.ts';
-import { limitOf, sizeFields } from './usage.ts';
+import { sizeFields } from './usage.ts';
 
 const TEXT = texts(
   {
@@ -44,7 +44,9 @@ const TEXT = texts(
     bytes: 'Limit on size',
     unit: 'Unit',
     limitHint: 'Leave it empty for no limit.',
-    badLimit: 'Enter a whole number that is not too large, or nothing.',
+    badKeys: 'Enter a whole number such as 10,000, or nothing. A comma only groups thousands.',
+    badBytes:
+      'Enter a size such as 1,000 or 1.5 MiB, or nothing. A comma only groups thousands, and at most two digits follow a point.',
     unlimited: 'Without a limit, the quota only measures the usage.',
     below: 'More than this is in use. No key is deleted, but writes that add to it are refused.',
   },
@@ -69,7 +71,9 @@ const TEXT = texts(
     bytes: '数据量上限',
     unit: '单位',
     limitHint: '留空表示不限。',
-    badLimit: '请输入非负整数（不能过大），或留空。',
+    badKeys: '请输入整数（例如 10,000），或留空。逗号只能用作千位分隔符。',
+    badBytes:
+      '请输入数据量（例如 1,000 或 1.5 MiB），或留空。逗号只能用作千位分隔符，小数最多两位。',
     unlimited: '未设置上限时，该配额仅统计用量。',
     below: '当前用量已超过该上限。已有的键不会被删除，但增加用量的写入将被拒绝。',
   },
@@ -101,8 +105,8 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
   const isNamed = quota !== undefined || isAll.value || typed.value !== '';
   const isTaken =
     type === 'create' && isNamed && !action.isBusy && quotas.some((one) => one.prefix === prefix);
-  const maxKeys = limitOf(keys.value);
-  const maxBytes = limitOf(bytes.value, unit.value);
+  const maxKeys = parseLimit(keys.value, parseCount);
+  const maxBytes = parseLimit(bytes.value, (amount) => parseSize(amount, unit.value));
   const isBelow =
     type === 'edit' && (quota.keys > (maxKeys ?? Infinity) || quota.bytes > (maxBytes ?? Infinity));
 
@@ -141,9 +145,17 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
         {type !== 'delete' && (
           <>
             <div class="fields">
-              <LimitField label={text.keys} typed={keys} isValid={maxKeys !== undefined} />
-              <LimitField label={text.bytes} typed={bytes} isValid={maxBytes !== undefined} />
-              <UnitField unit={unit} />
+              <LimitField
+                label={text.keys}
+                typed={keys}
+                problem={maxKeys === undefined ? text.badKeys : undefined}
+              />
+              <LimitField
+                label={text.bytes}
+                typed={bytes}
+                problem={maxBytes === undefined ? text.badBytes : undefined}
+              />
+              <UnitField unit={unit} typed={unitIn(bytes.value)} />
             </div>
             {maxKeys === null && maxBytes === null && <p>{text.unlimited}</p>}
           </>
@@ -207,29 +219,36 @@ function PrefixFields({ isAll, typed }: PrefixFieldsProps): JSX.Element {
 interface LimitFieldProps {
   readonly label: string;
   readonly typed: Signal<string>;
-  readonly isValid: boolean;
+  readonly problem: string | undefined;
 }
 
-function LimitField({ isValid, label, typed }: LimitFieldProps): JSX.Element {
+function LimitField({ label, problem, typed }: LimitFieldProps): JSX.Element {
   return (
     <Field
       label={label}
       hint={TEXT.value.limitHint}
-      problem={isValid ? undefined : TEXT.value.badLimit}
+      problem={problem}
       isFirst
       value={typed.value}
-      onInput={(value) => (typed.value = value.trim())}
+      onInput={(value) => (typed.value = value)}
     />
   );
 }
 
-function UnitField({ unit }: { readonly unit: Signal<number> }): JSX.Element {
+interface UnitFieldProps {
+  readonly unit: Signal<number>;
+  /** The unit that was typed after the number, which takes the place of the chosen one. */
+  readonly typed: number | undefined;
+}
+
+function UnitField({ typed, unit }: UnitFieldProps): JSX.Element {
   return (
     <div class="field">
       <label for="quota-unit">{TEXT.value.unit}</label>
       <select
         id="quota-unit"
-        value={unit.value}
+        value={typed ?? unit.value}
+        disabled={typed !== undefined}
         onChange={({ currentTarget }) => (unit.value = Number(currentTarget.value))}
       >
         {Object.entries(SIZE_UNITS).map(([name, bytes]) => (

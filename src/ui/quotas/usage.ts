@@ -1,6 +1,6 @@
 /** How full a quota is, and its limits as they are entered in a form. */
 import type { Quota } from '../../client/routes/quotas.ts';
-import { SIZE_UNITS } from '../cluster/size.ts';
+import { SIZE_UNITS } from '../app/amounts.ts';
 
 /** The server warns from the same share. */
 export const WARNING_PERCENT = 80;
@@ -21,13 +21,6 @@ export function usageOf(used: number, max: number | null): Usage {
 
 export function needsAttention({ bytes, keys, maxBytes, maxKeys }: Quota): boolean {
   return usageOf(keys, maxKeys).state !== 'free' || usageOf(bytes, maxBytes).state !== 'free';
-}
-
-/** Parses a limit. An empty text is no limit (`null`), and an invalid one is `undefined`. */
-export function limitOf(text: string, unit = 1): number | null | undefined {
-  if (text === '') return null;
-  const limit = Number(text) * unit;
-  return /^\d+$/.test(text) && Number.isSafeInteger(limit) ? limit : undefined;
 }
 
 /** A byte limit in the largest unit that divides it, so that saving the form does not round it. */

@@ -1,6 +1,7 @@
 /** Navigation controls for a recorded run: step, jump to a fault or violation, or drag a slider. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { positionIn } from '../app/count-input.ts';
 import { texts } from '../app/language.ts';
 import type { Cursor, CursorProps } from './cursor.ts';
 import { countUpTo, nextIn, previousIn } from './filter.ts';
@@ -63,14 +64,15 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
       <label class="runs-number">
         {words.step}
         <input
-          type="number"
-          min={1}
-          max={steps.length}
+          inputMode="numeric"
+          autocomplete="off"
           value={index + 1}
           onFocus={() => (cursor.isPlaying.value = false)}
           onChange={({ currentTarget }) => {
-            cursor.goTo(currentTarget.valueAsNumber - 1);
-            currentTarget.valueAsNumber = cursor.index.value + 1;
+            const step = positionIn(currentTarget);
+            if (step === undefined) return;
+            cursor.goTo(step - 1);
+            currentTarget.value = `${cursor.index.value + 1}`;
           }}
         />
         {`/ ${steps.length}`}

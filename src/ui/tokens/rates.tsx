@@ -2,6 +2,7 @@
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Rates } from '../../client/routes/auth.ts';
+import { parseCount, parseLimit, parseSize } from '../app/amounts.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { countText } from '../cluster/figures.tsx';
@@ -13,8 +14,10 @@ const TEXT = texts(
     bytesPerSecond: 'Written bytes a second',
     hint: 'To each replica. Leave it empty for no limit.',
     problems: {
-      ratePerSecond: 'Enter a whole number from 1 to 1000000, or nothing.',
-      bytesPerSecond: 'Enter a number of bytes, such as 100000, or nothing.',
+      ratePerSecond:
+        'Enter a whole number from 1 to 1,000,000, or nothing. A comma only groups thousands.',
+      bytesPerSecond:
+        'Enter a size such as 100,000 or 1.5 MiB, or nothing. A comma only groups thousands, and at most two digits follow a point.',
     },
     unlimited: 'no limit',
   },
@@ -23,16 +26,17 @@ const TEXT = texts(
     bytesPerSecond: '每秒写入字节上限',
     hint: '按副本分别计算，留空表示不限。',
     problems: {
-      ratePerSecond: '请输入 1 到 1000000 之间的整数，或留空。',
-      bytesPerSecond: '请输入字节数（例如 100000），或留空。',
+      ratePerSecond: '请输入 1 到 1,000,000 之间的整数，或留空。逗号只能用作千位分隔符。',
+      bytesPerSecond:
+        '请输入字节数（例如 100,000 或 1.5 MiB），或留空。逗号只能用作千位分隔符，小数最多两位。',
     },
     unlimited: '不限',
   },
 );
 
 const LIMITS = [
-  { name: 'ratePerSecond', valid: /^([1-9]\d{0,5}|1000000)?$/, format: countText },
-  { name: 'bytesPerSecond', valid: /^([1-9]\d{0,14})?$/, format: sizeText },
+  { name: 'ratePerSecond', parse: parseCount, max: 1_000_000, format: countText },
+  { name: 'bytesPerSecond', parse: parseSize, max: 10 ** 15 - 1, format: sizeText },
 ] as const;
 
 type TypedRates = Readonly<Record<keyof Rates, string>>;
@@ -41,24 +45,34 @@ export function typedRates({ bytesPerSecond, ratePerSecond }: Rates = {}): Typed
   return { ratePerSecond: `${ratePerSecond ?? ''}`, bytesPerSecond: `${bytesPerSecond ?? ''}` };
 }
 
+/** `null` is no limit, and `undefined` is invalid. The load table ends its rates with `/s`. */
+function rateOf(
+  text: string,
+  { max, parse }: Pick<(typeof LIMITS)[number], 'max' | 'parse'>,
+): number | null | undefined {
+  const rate = parseLimit(text, (amount) => parse(amount.replace(/\/s\s*$/, '')));
+  return typeof rate === 'number' && (rate < 1 || rate > max) ? undefined : rate;
+}
+
 /** Returns `undefined` if a field is invalid. */
 export function parseRates(typed: TypedRates): Rates | undefined {
-  if (!LIMITS.every(({ name, valid }) => valid.test(typed[name]))) return undefined;
-  return Object.fromEntries(LIMITS.map(({ name }) => [name, Number(typed[name]) || undefined]));
+  const rates = LIMITS.map((limit) => [limit.name, rateOf(typed[limit.name], limit)] as const);
+  if (rates.some(([, rate]) => rate === undefined)) return undefined;
+  return Object.fromEntries(rates.map(([name, rate]) => [name, rate ?? undefined]));
 }
 
 export function RateFields({ typed }: { readonly typed: Signal<TypedRates> }): JSX.Element {
   const text = TEXT.value;
   return (
     <>
-      {LIMITS.map(({ name, valid }) => (
+      {LIMITS.map(({ name, ...limit }) => (
         <Field
           key={name}
           label={text[name]}
           hint={text.hint}
-          problem={valid.test(typed.value[name]) ? undefined : text.problems[name]}
+          problem={rateOf(typed.value[name], limit) === undefined ? text.problems[name] : undefined}
           value={typed.value[name]}
-          onInput={(value) => (typed.value = { ...typed.value, [name]: value.trim() })}
+          onInput={(value) => (typed.value = { ...typed.value, [name]: value })}
         />
       ))}
     </>

@@ -6,6 +6,7 @@ import { durationMs } from '../../client/item.ts';
 import { AUTH, type ListedToken, type Permissions } from '../../client/routes/auth.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { unreachable } from '../../paxos/assert.ts';
+import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
@@ -44,8 +45,8 @@ const TEXT = texts(
     overlapping:
       'The token gets a new secret, which is shown once. The old one works until the overlap ends, unless it expires earlier.',
     ttl: 'Time to live',
-    ttlHint: 'For example 720h for 30 days. If empty, the token never expires.',
-    ttlAgain: (time: string) => `For example 720h for 30 days. If empty, it is ${time} again.`,
+    ttlHint: 'For example 12h or 30 days. If empty, the token never expires.',
+    ttlAgain: (time: string) => `For example 12h or 30 days. If empty, it is ${time} again.`,
     overlap: 'Overlap',
     overlapHint: 'How long the old secret stays valid, such as 1h. Leave it empty for none.',
     own: 'This is the token that you are using here.',
@@ -70,8 +71,8 @@ const TEXT = texts(
     },
     overlapping: '将生成新密钥，且只显示一次。旧密钥在过渡期内仍可使用，但不会超过其原有效期。',
     ttl: '有效期',
-    ttlHint: '例如 720h（30 天）。留空表示永不过期。',
-    ttlAgain: (time: string) => `例如 720h（30 天）。留空则按原有效期（${time}）重新计时。`,
+    ttlHint: '例如 12h 或 30 天。留空表示永不过期。',
+    ttlAgain: (time: string) => `例如 12h 或 30 天。留空则按原有效期（${time}）重新计时。`,
     overlap: '过渡期',
     overlapHint: '旧密钥继续有效的时长，例如 1h。留空表示立即失效。',
     own: '这是你当前正在使用的令牌。',
@@ -112,7 +113,7 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   const typed = useSignal(typedRates(token));
   const ttl = useSignal('');
   const overlap = useSignal('');
-  const times = { ttl: ttl.value || undefined, overlap: overlap.value || undefined };
+  const times = { ttl: apiDuration(ttl.value), overlap: apiDuration(overlap.value) };
   const ttlHint =
     token?.ttl === undefined ? text.ttlHint : text.ttlAgain(durationText(durationMs(token.ttl)));
   const isOpen = useRef(true);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { limitOf, sizeFields, usageOf } from '../../../src/ui/quotas/usage.ts';
+import { parseLimit, parseSize } from '../../../src/ui/app/amounts.ts';
+import { sizeFields, usageOf } from '../../../src/ui/quotas/usage.ts';
 
 test.each([
   [799, 1000, 79, 'free'],
@@ -18,10 +19,6 @@ test.each([null, 0, 1, 1536, 2e9, 2 ** 30, Number.MAX_SAFE_INTEGER])(
   'an unchanged form keeps the byte limit %s',
   (max) => {
     const { text, unit } = sizeFields(max);
-    expect(limitOf(text, unit)).toBe(max);
+    expect(parseLimit(text, (size) => parseSize(size, unit))).toBe(max);
   },
 );
-
-test.each(['-1', '1.5', '1e3', '1,000', '0x10', '5MB', '8192'])('%s TiB is refused', (text) => {
-  expect(limitOf(text, 2 ** 40)).toBeUndefined();
-});
