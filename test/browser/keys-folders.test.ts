@@ -29,13 +29,30 @@ describe.skipIf(!hasBrowser)('the search for a part of a name', () => {
     const store = storeOf(page());
     for (const key of ['a/deep/My(DB).url', 'b/my(db).url', 'b/mydb-url']) await store.put(key, '');
     const view = await page().open('keys');
-    await view.fill('Name contains', '(db).');
+    await view.fill('Search names', '(db).');
     await view.sees(/^2 matches among \d+ keys\. The search reached the end\./);
     expect(await namesIn(view)).toEqual(['a/deep/My(DB).url', 'b/my(db).url']);
     expect(await view.tab.locator('.keys-list mark').allInnerTexts()).toEqual(['(DB).', '(db).']);
-    await view.fill('Keys that begin with', 'b/');
+    await view.searchPrefix('b/');
+    await view.fill('Search names', '(db).');
     await view.sees('1 match among 2 keys.');
     expect(await view.tab.getByRole('button', { name: 'Delete the folder' }).count()).toBe(0);
+  });
+
+  test('has one field, whose text can continue the prefix, also a binary one', async () => {
+    const store = storeOf(page());
+    for (const key of ['one/*a', 'one/*b', 'one/x*a', '\xfe/ab', '\xfe/ba'])
+      await store.put(Buffer.from(key, 'latin1'), '');
+    const view = await page().open('keys?prefix=one/');
+    expect(await view.tab.getByRole('textbox').count()).toBe(1);
+    await view.searchPrefix('*');
+    await expect.poll(() => namesIn(view), { timeout: 15_000 }).toEqual(['*a', '*b']);
+    await view.sees('*…');
+    await view.searchPrefix('one/*b');
+    await expect.poll(() => namesIn(view), { timeout: 15_000 }).toEqual(['*b']);
+    await view.go('keys?prefix64=_i8');
+    await view.searchPrefix('b');
+    await expect.poll(() => namesIn(view), { timeout: 15_000 }).toEqual(['ba']);
   });
 
   test('stops after 50 matches or 20,000 names, says where, and continues there', async () => {
@@ -107,6 +124,34 @@ describe.skipIf(!hasBrowser)('a folder', () => {
     expect((await store.get(below('late')))?.text).toBe('newer');
   });
 
+  test.each([
+    { language: 'en', width: 1280, height: 720 },
+    { language: 'zh-CN', width: 1280, height: 720 },
+    { language: 'en', width: 375, height: 667 },
+    { language: 'zh-CN', width: 375, height: 667 },
+  ] as const)('begins well above the middle: $language, $width px', async (look) => {
+    await putMany('top/', 12);
+    const view = await page().open('keys?prefix=top/', look);
+    await view.tab.locator('.keys-folder > .badge').waitFor();
+    await view.shoot('first-key');
+    const first = await view.tab.locator('.keys-list tbody tr').first().boundingBox();
+    expect(first?.y).toBeLessThan(0.4 * look.height);
+  });
+
+  test('has a button to delete it that does not look like the one to export it', async () => {
+    const { tab } = await page().open('keys?prefix=top/');
+    await tab.getByRole('button', { name: 'Delete the folder' }).waitFor();
+    const [exports, deletes] = await Promise.all(
+      ['Export', 'Delete'].map((verb) =>
+        tab.evaluate<string[]>(`[...document.querySelectorAll('button')]
+          .filter((one) => one.textContent === '${verb} the folder')
+          .flatMap((one) => [getComputedStyle(one).color, getComputedStyle(one, '::before').maskImage])`),
+      ),
+    );
+    expect(deletes?.[0], 'the colour').not.toBe(exports?.[0]);
+    expect(deletes?.[1], 'the icon').not.toBe(exports?.[1]);
+  });
+
   test.each(LOOKS)('can be used in $language, $theme, $width px', async (look) => {
     const store = storeOf(page());
     await putMany('app/workers/', 12);
@@ -120,10 +165,11 @@ describe.skipIf(!hasBrowser)('a folder', () => {
       expect([name, ...(await view.faults())]).toEqual([name]);
     }
 
-    await tab.locator('.keys-folder button').first().click();
+    if (look.width < 896) await tab.locator('.keys-more').click();
+    await tab.locator('.keys-options button').first().click();
     await tab.locator('.notice.good code').waitFor();
     await inspect('folder', '.keys-folder > .badge');
-    await tab.locator('.keys-folder button').last().click();
+    await tab.locator('.keys-options button').last().click();
     await inspect('delete-folder', 'dialog .dangerous');
     await tab.keyboard.press('Escape');
     await view.go('keys?prefix=app/&part=conf');

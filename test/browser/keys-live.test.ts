@@ -19,6 +19,13 @@ function seesRow({ tab }: View, name: RegExp): Promise<void> {
   return tab.getByRole('row', { name }).first().waitFor();
 }
 
+async function changesOf(view: View, revision: number): Promise<string[]> {
+  const row = view.tab.getByRole('row', { name: `Undo revision ${revision}` });
+  await row.waitFor();
+  const texts = await row.getByRole('listitem').allInnerTexts();
+  return texts.map((text) => text.replaceAll(/\s+/g, ' ').trim());
+}
+
 async function openUndo(prefix: string, revision: number): Promise<View> {
   const view = await page().open(`keys?prefix=${prefix}&history=1`);
   await view.press(`Undo revision ${revision}`);
@@ -39,7 +46,7 @@ describe.skipIf(!hasBrowser)('the list of a folder', () => {
     await seesRow(view, /^new x 1 B/);
     await seesRow(view, /^sub\/ 2 keys$/);
     expect(await view.tab.getByText('colour').count()).toBe(0);
-    await view.fill('Name contains', 'sub/b');
+    await view.fill('Search names', 'sub/b');
     await seesRow(view, /^größe\/ ?sub\/b x 1 B/);
   });
 
@@ -89,18 +96,110 @@ describe.skipIf(!hasBrowser)('the history', () => {
     for (let at = 0; at < 21; at += 1) await putAll([`paged/k${at}`], '');
     const view = await page().open('keys?prefix=paged/');
     await view.tab.getByRole('link', { name: 'History' }).click();
-    await seesRow(view, /\d\d:\d\d:\d\d 1 written k20/);
+    await seesRow(view, /\d\d:\d\d:\d\d created k20/);
     await storeOf(page()).kv.deleteRange({ prefix: 'paged/' });
-    await seesRow(view, /21 deleted k0 k1 k10 and 18 more/);
+    await seesRow(view, /deleted k0 .* k1 .* k10 .*Showing 3 of 21 deleted/);
     await view.press('Next page');
-    await seesRow(view, /1 written k0 /);
+    await seesRow(view, /created k0 /);
     await view.tab.route(/changes(?!.*(cursor|since))/, async (route) => {
       const response = await route.fetch();
       await route.fulfill({ response, json: { ...(await response.json()), items: [] } });
     });
     await view.tab.reload();
-    await seesRow(view, /1 written k0 /);
+    await seesRow(view, /created k0 /);
     expect(await view.tab.locator('.keys-changes a').allInnerTexts()).toEqual(['k1', 'k0']);
+  });
+});
+
+describe.skipIf(!hasBrowser)('the changes in the history of a folder', () => {
+  test('say which key was which, with its value before and after, as text', async () => {
+    const store = storeOf(page());
+    await putAll(['which/a', 'which/b', 'which/bb'], 'old');
+    const then = [
+      { op: 'put', key: 'which/a', value: '<img src=x>' },
+      { op: 'delete', key: 'which/b' },
+      { op: 'put', key: 'which/c', value: '' },
+    ];
+    const { revision } = await store.kv.txn(JSON.stringify({ then }));
+    const view = await page().open('keys?prefix=which/&history=1');
+    expect(await changesOf(view, revision)).toEqual([
+      'changed a Before old After <img src=x>',
+      'deleted b Before old',
+      'created c After empty',
+    ]);
+    const urls: string[] = [];
+    view.tab.on('request', (request) => urls.push(request.url()));
+    await store.put('which/short', 'brief', { ttlMs: 1 });
+    await seesRow(view, /expired short .*brief/);
+    expect(urls.filter((url) => /preview/.test(url) && !/short/.test(url))).toEqual([]);
+  });
+
+  test('show the start of long and binary values, and download them only to compare', async () => {
+    const store = storeOf(page());
+    const start = 'line\n'.repeat(20_000);
+    await store.put('long/text', `${start}first end`);
+    const text = await store.put('long/text', `${start}second end`);
+    const binary = await store.put(Buffer.from('long/\xff', 'latin1'), Uint8Array.of(0, 0xfe));
+    const view = await page().open('keys?prefix=long/&history=1');
+    expect(await changesOf(view, binary.revision)).toEqual([
+      String.raw`created \xff After 00 fe binary, 2 B Compare in full`,
+    ]);
+    expect((await changesOf(view, text.revision))[0]).toMatch(/^changed text .*… 97.7 KiB After/);
+    const largest = await view.tab.evaluate(`Math.max(...performance.getEntriesByType('resource')
+      .filter(({ name }) => name.includes('/v1/')).map(({ decodedBodySize }) => decodedBodySize))`);
+    expect(largest).toBeLessThan(20_000);
+    await view.tab.getByText('Compare in full').nth(1).click();
+    expect(await view.tab.locator('.keys-diff ins').innerText()).toBe('second end');
+    await view.tab.getByText('Compare in full').first().click();
+    await view.sees(/0000 +00 fe/);
+    await view.shoot('changes-compared');
+    expect(await view.faults()).toEqual([]);
+  });
+
+  test.each(['', 'lots/'])('list a large revision part by part, in “%s”', async (prefix) => {
+    const keys = Array.from({ length: 130 }, (_, at) => `lots/${100 + at}`);
+    await putAll(keys, 'was');
+    const { revision } = await storeOf(page()).kv.deleteRange({ prefix: 'lots/' });
+    await putAll(['lots/later'], '');
+    const view = await page().open(`keys?prefix=${prefix}&history=1`);
+    const row = view.tab.getByRole('row', { name: `Undo revision ${revision}` });
+    for (const shown of [100, 130]) {
+      await row.getByRole('button', { name: 'Show more' }).click();
+      await row.getByText(`Showing ${shown} of 130 deleted.`).waitFor();
+    }
+    expect(await changesOf(view, revision)).toEqual(
+      keys.map((key) => `deleted ${key.slice(prefix.length)} Before was`),
+    );
+    await storeOf(page()).delete('lots/later');
+  });
+
+  test('say that a value has left the history while the page was read', async () => {
+    await putAll(['gone/a'], 'old');
+    const revision = await putAll(['gone/a'], 'new');
+    const view = await page().open('backup');
+    await view.tab.route(/changes(?!.*since)/, async (route) => {
+      const response = await route.fetch();
+      await storeOf(page()).compact(revision);
+      await route.fulfill({ response });
+    });
+    await view.go('keys?prefix=gone/&history=1');
+    expect(await changesOf(view, revision)).toEqual([
+      'written a Before no longer in the history After new',
+    ]);
+  });
+
+  test('can be undone even if their values cannot be read', async () => {
+    const revision = await putAll(['unread/a'], 'new');
+    const view = await page().open('backup');
+    const json = { code: 'internal', detail: 'no luck', outcome: 'not_applied', retryable: false };
+    await view.tab.route(/preview/, (route) => route.fulfill({ status: 500, json }));
+    await view.go('keys?prefix=unread/&history=1');
+    await view.sees('No luck.');
+    expect((await changesOf(view, revision))[0]).toMatch(/^written a Before not read yet/);
+    await view.press('Live');
+    await view.tab.unrouteAll();
+    await view.press('Read the remaining values');
+    await seesRow(view, /created a .*new/);
   });
 });
 
@@ -216,7 +315,7 @@ describe.skipIf(!hasBrowser)('undo', () => {
     await inspect('keys-list', '.keys-folder > .badge');
     await tab.locator('.keys-tabs a').last().click();
     await inspect('keys-folder-history', '.keys-changes');
-    await tab.locator('.keys-changes button').nth(1).click();
+    await tab.locator('.keys-changes .number button').nth(1).click();
     await inspect('keys-undo', '.keys-plan');
     await tab.locator('dialog .dangerous').click();
     await inspect('keys-undone', '.notice .keys-plan');

@@ -17,7 +17,7 @@ describe.skipIf(!hasBrowser)('keys', () => {
     );
     for (const name of names) await store.put(name.replace(/\/$/, '/below'), '');
     const view = await page().open('keys');
-    await view.fill('Keys that begin with', 'many/');
+    await view.searchPrefix('many/');
     for (const from of [0, 50, 100]) {
       if (from > 0) await view.tab.getByRole('link', { name: 'Next page' }).click();
       await view.tab.getByRole('link', { name: new RegExp(`^${100 + from}`) }).waitFor();
@@ -29,7 +29,7 @@ describe.skipIf(!hasBrowser)('keys', () => {
     await view.sees(/^151$/);
     await view.tab.getByRole('checkbox').uncheck();
     await view.sees('100/below');
-    await view.fill('Keys that begin with', 'none');
+    await view.searchPrefix('none');
     await view.sees('There are no such keys.');
   });
 
@@ -109,7 +109,7 @@ describe.skipIf(!hasBrowser)('keys', () => {
     const view = await page().open('keys?key=short');
     await view.press('Edit');
     await view.fill('Time to live', 'soon');
-    await view.sees('Enter a whole number above 0 and a unit');
+    await view.sees('Enter a time above 0 with its unit');
     await view.fill('Time to live', '1s');
     await view.press('Save');
     await view.sees('There is no such key.');

@@ -1,32 +1,31 @@
-/** Lists the revisions that changed a folder, newest first, each with a button to undo it. */
+/** Lists the revisions that changed a folder, newest first, with their changes and an undo. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
 import type { Key } from '../../client/names.ts';
 import { type ChangesPage, KV, type RevisionSummary } from '../../client/routes/kv.ts';
 import { texts } from '../app/language.ts';
-import { may } from '../cluster/access.ts';
+import { may, tokenChanges } from '../cluster/access.ts';
 import { client } from '../cluster/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../cluster/cursor-pages.tsx';
+import { Failure } from '../cluster/failure.tsx';
 import { ReadingState } from '../cluster/reading-state.tsx';
 import { ShownRequest } from '../cluster/shown-request.tsx';
+import { ChangeList } from './change-list.tsx';
 import { FolderTabs, isLive } from './folder-tabs.tsx';
 import { Retention, Time } from './history-times.tsx';
-import { Folders, linkToKey, shortName } from './key-links.tsx';
-import { byteString, keyOf, keyText, nameWithin } from './key-name.ts';
-import { type FolderState, useLiveReading } from './live-reading.ts';
+import { keyOf } from './key-name.ts';
+import { useLiveReading } from './live-reading.ts';
 import { isCutOff, NoQuorum } from './quorum.tsx';
+import { changeId, type KeyChange, readNamedChanges, unreadChange } from './revision-changes.ts';
 import { useUndo } from './undo.tsx';
 
 const TEXT = texts(
   {
     revision: 'Revision',
     time: 'Time',
-    change: 'Change',
-    keys: 'Keys',
-    written: (count: string) => `${count} written`,
-    deleted: (count: string) => `${count} deleted`,
-    expired: (count: string) => `${count} expired`,
-    more: (count: string) => `and ${count} more`,
+    changes: 'Changes, with the value before (−) and after (+)',
+    rest: 'Read the remaining values',
     undo: 'Undo',
     undoIt: (revision: number) => `Undo revision ${revision}`,
     none: 'The history has no change of these keys.',
@@ -37,12 +36,8 @@ const TEXT = texts(
   {
     revision: '修订号',
     time: '时间',
-    change: '变更',
-    keys: '键',
-    written: (count: string) => `写入 ${count} 个`,
-    deleted: (count: string) => `删除 ${count} 个`,
-    expired: (count: string) => `过期 ${count} 个`,
-    more: (count: string) => `另有 ${count} 个`,
+    changes: '变更内容：− 为变更前的值，+ 为变更后的值',
+    rest: '读取其余的值',
     undo: '撤销',
     undoIt: (revision: number) => `撤销修订 ${revision}`,
     none: '历史记录中没有这些键的变更。',
@@ -52,7 +47,6 @@ const TEXT = texts(
   },
 );
 
-const KINDS = ['written', 'deleted', 'expired'] as const;
 const PAGE_REVISIONS = 20;
 /** The replica's pages may be short or empty. One page on screen joins up to this many. */
 const JOINED_PAGES = 8;
@@ -64,25 +58,35 @@ export function FolderHistory({ prefix }: { readonly prefix: Key }): JSX.Element
   const cursors = useSignal(FIRST_PAGE);
   const cursor = cursors.value.at(-1);
   const isFirst = cursor === undefined;
+  const isFollowed = isFirst && isLive();
+  const known = useRef<ReadonlyMap<string, KeyChange>>(undefined);
   const reading = useLiveReading(
     `${cursor} ${isCutOff.value}`,
-    isFirst && isLive() ? prefix : undefined,
-    (signal) => readChanges(prefix, cursor, signal),
+    isFollowed ? prefix : undefined,
+    async (signal) => {
+      const revisions = await readRevisions(prefix, cursor, signal);
+      const named = await readNamedChanges(revisions.items, known.current, signal);
+      known.current = named.changes;
+      return { ...revisions, ...named, freshMs: named.isComplete ? FRESH_MS : 0 };
+    },
   );
   const undo = useUndo(prefix, reading.again);
   const page = reading.value;
   const nothing = isFirst ? text.none : text.noOlder;
-  const partial = keyText(nameWithin(prefix, prefix));
   return (
     <>
       <NoQuorum />
       {undo.view}
-      <div class="row keys-folder">
-        <Folders of={prefix} />
-        {partial !== '' && <span class="badge mono">{partial}…</span>}
-      </div>
       <FolderTabs prefix={prefix} canFollow={isFirst} />
       {isCutOff.value ? <p class="empty">{text.needsQuorum}</p> : <ReadingState of={reading} />}
+      {page?.failure !== undefined && <Failure error={page.failure} />}
+      {page?.isComplete === false && !isFollowed && (
+        <p>
+          <button type="button" class="small" onClick={reading.again}>
+            {text.rest}
+          </button>
+        </p>
+      )}
       <Retention kept={page} />
       {page?.items.length === 0 && (
         <p class="empty">{page.next === null ? nothing : text.further}</p>
@@ -91,7 +95,7 @@ export function FolderHistory({ prefix }: { readonly prefix: Key }): JSX.Element
         <table class="keys-table keys-changes">
           <thead>
             <tr>
-              {[text.revision, text.time, text.change, text.keys].map((name) => (
+              {[text.revision, text.time, text.changes].map((name) => (
                 <th key={name} scope="col">
                   {name}
                 </th>
@@ -103,7 +107,13 @@ export function FolderHistory({ prefix }: { readonly prefix: Key }): JSX.Element
           </thead>
           <tbody>
             {page.items.map((one) => (
-              <Row key={one.revision} prefix={prefix} summary={one} onUndo={undo.open} />
+              <Row
+                key={`${one.revision} ${tokenChanges.value}`}
+                changes={page.changes}
+                prefix={prefix}
+                summary={one}
+                onUndo={undo.open}
+              />
             ))}
           </tbody>
         </table>
@@ -114,17 +124,17 @@ export function FolderHistory({ prefix }: { readonly prefix: Key }): JSX.Element
   );
 }
 
-async function readChanges(
+async function readRevisions(
   prefix: Key,
   first: string | undefined,
   signal: AbortSignal,
-): Promise<ChangesPage & FolderState> {
+): Promise<ChangesPage> {
   const items: RevisionSummary[] = [];
   for (let [cursor, pages] = [first, 1]; ; pages += 1) {
     const page = await client.kv.changes({ prefix }, { limit: PAGE_REVISIONS, cursor, signal });
     items.push(...page.items);
     if (page.next === null || items.length >= PAGE_REVISIONS || pages === JOINED_PAGES)
-      return { ...page, items, freshMs: FRESH_MS };
+      return { ...page, items };
     cursor = page.next;
   }
 }
@@ -132,15 +142,17 @@ async function readChanges(
 interface RowProps {
   readonly prefix: Key;
   readonly summary: RevisionSummary;
+  readonly changes: ReadonlyMap<string, KeyChange>;
   readonly onUndo: (revision: number) => void;
 }
 
-function Row({ onUndo, prefix, summary }: RowProps): JSX.Element {
+function Row({ changes, onUndo, prefix, summary }: RowProps): JSX.Element {
   const text = TEXT.value;
-  const { deleted, expired, revision, time, truncated, written } = summary;
+  const { revision, time } = summary;
   const keys = summary.keys.map(keyOf);
-  const more = written + deleted + expired - keys.length;
-  const amount = (count: number): string => `${count.toLocaleString('en')}${truncated ? '+' : ''}`;
+  const named = keys.map(
+    (key) => changes.get(changeId(revision, key)) ?? unreadChange(summary, key),
+  );
   return (
     <tr>
       <th scope="row" data-label={text.revision}>
@@ -149,23 +161,7 @@ function Row({ onUndo, prefix, summary }: RowProps): JSX.Element {
       </th>
       <td class="dim">{time !== undefined && <Time iso={time} />}</td>
       <td>
-        <div class="row keys-tools">
-          {KINDS.filter((kind) => summary[kind] > 0).map((kind) => (
-            <span key={kind} class={`badge keys-${kind}`}>
-              {text[kind](amount(summary[kind]))}
-            </span>
-          ))}
-        </div>
-      </td>
-      <td>
-        <div class="row keys-names">
-          {keys.map((key) => (
-            <a key={byteString(key)} class="mono" href={linkToKey(key)}>
-              {shortName(key, prefix)}
-            </a>
-          ))}
-          {more > 0 && <span class="fine dim">{text.more(amount(more))}</span>}
-        </div>
+        <ChangeList prefix={prefix} summary={summary} named={named} />
       </td>
       <td class="number">
         {keys.some((name) => may({ allow: 'write', part: 'keys', name })) && (

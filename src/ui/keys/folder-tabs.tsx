@@ -1,12 +1,12 @@
-/** The tabs of a folder, and the switch for its live updates. */
+/** The path of a folder, its tabs, and the switch for its live updates. */
 import { signal } from '@preact/signals';
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
 import { linkTo, route } from '../app/route.ts';
 import { lostAtMs } from '../cluster/connection.ts';
-import { linkToPrefix } from './key-links.tsx';
-import { keyParameter } from './key-name.ts';
+import { Folders, linkToPrefix } from './key-links.tsx';
+import { keyParameter, keyText, nameWithin } from './key-name.ts';
 import { isCutOff } from './quorum.tsx';
 
 const TEXT = texts(
@@ -30,14 +30,22 @@ interface FolderTabsProps {
   readonly prefix: Key;
   /** Whether the view below can update live. */
   readonly canFollow: boolean;
+  /** Shown after the path. */
+  readonly children?: ComponentChildren;
 }
 
-export function FolderTabs({ canFollow, prefix }: FolderTabsProps): JSX.Element {
+export function FolderTabs({ canFollow, children, prefix }: FolderTabsProps): JSX.Element {
   const text = TEXT.value;
   const isHistory = route.value.query.has('history');
   const history = linkTo(['keys'], { ...keyParameter('prefix', prefix), history: '1' });
+  const partial = keyText(nameWithin(prefix, prefix));
   return (
     <div class="keys-tabs">
+      <div class="row keys-folder">
+        <Folders of={prefix} />
+        {partial !== '' && <span class="badge mono">{partial}…</span>}
+        {children}
+      </div>
       <nav class="tabs" aria-label={text.label}>
         <a href={linkToPrefix(prefix)} aria-current={isHistory ? undefined : 'page'}>
           {text.keys}

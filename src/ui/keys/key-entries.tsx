@@ -61,13 +61,15 @@ export function Entries({ countOf, found, readAtMs, search }: EntriesProps): JSX
     if (shown.current !== search && !isInForm) summary.current?.focus();
     shown.current = search;
   }, [search]);
+  // The table shows how many entries it has, so only screen readers need to be told.
+  const look = found.searched === undefined ? 'keys-unseen' : 'fine dim keys-count';
   return (
     <>
       <p
         ref={summary}
         role="status"
         tabIndex={-1}
-        class={`keys-summary ${entries.length === 0 ? 'empty' : 'fine dim keys-count'}`}
+        class={`keys-summary ${entries.length === 0 ? 'empty' : look}`}
       >
         {summaryOf({ found, search })}
       </p>

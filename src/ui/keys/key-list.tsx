@@ -4,7 +4,6 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { pause } from '../../client/cutoff.ts';
 import type { Key } from '../../client/names.ts';
-import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { replaceRoute } from '../app/route.ts';
 import { may } from '../cluster/access.ts';
@@ -17,8 +16,7 @@ import { FolderExport } from './folder-export.tsx';
 import { FolderTabs, isLive } from './folder-tabs.tsx';
 import { KeyEditor } from './key-editor.tsx';
 import { Entries } from './key-entries.tsx';
-import { Folders } from './key-links.tsx';
-import { byteString, keyText } from './key-name.ts';
+import { byteString } from './key-name.ts';
 import {
   find,
   type Found,
@@ -30,14 +28,13 @@ import {
 } from './key-search.ts';
 import { useLiveReading } from './live-reading.ts';
 import { isCutOff, NoQuorum, readOptions } from './quorum.tsx';
+import { PrefixOffer, SearchField } from './search-field.tsx';
 import { UndoButton } from './undo.tsx';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 
 const TEXT = texts(
   {
-    part: 'Name contains',
-    prefix: 'Keys that begin with',
-    search: 'Search',
+    more: 'More',
     group: 'Group into folders at “/”',
     create: 'New key',
     exportAll: 'Export all keys',
@@ -46,9 +43,7 @@ const TEXT = texts(
     names: 'The request for the names, which your browser searches',
   },
   {
-    part: '键名包含',
-    prefix: '键名前缀',
-    search: '搜索',
+    more: '更多',
     group: '按“/”分目录显示',
     create: '新建键',
     exportAll: '导出全部键',
@@ -87,12 +82,10 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
   const exported = useSignal<{ readonly prefix: Key; readonly atMs: number } | undefined>(
     undefined,
   );
+  /** On a narrow screen, whether the less common controls are shown. */
+  const showsMore = useSignal(false);
   const change = (next: Partial<Search>): void =>
     replaceRoute(['keys'], searchQuery({ ...search, start: '', ...next }));
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
-    page.again();
-  };
   const open = (edit: Edit): void => void (state.value = { type: 'editing', edit });
   const close = (outcome?: State): void => {
     state.value = outcome;
@@ -109,54 +102,17 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
         <UndoButton revision={now.revision} onUndone={page.again} />
       )}
       {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
-      <div class="row keys-folder">
-        <Folders of={prefix} />
+      <FolderTabs prefix={prefix} canFollow={part === ''}>
         {isWholeFolder(search) && typeof count === 'number' && (
           <span class="badge">{keysText(count)}</span>
         )}
-        <div class={isWholeFolder(search) ? 'row keys-tools' : 'row keys-tools keys-withheld'}>
-          <button
-            type="button"
-            class="small"
-            onClick={() => (exported.value = { prefix, atMs: Date.now() })}
-          >
-            {prefix.length === 0 ? text.exportAll : text.export}
-          </button>
-          {prefix.length > 0 && may({ allow: 'write', part: 'keys', name: prefix }) && (
-            <button
-              type="button"
-              class="small"
-              onClick={() => (state.value = { type: 'deleting', prefix })}
-            >
-              {text.remove}
-            </button>
-          )}
-        </div>
-      </div>
-      {exported.value !== undefined && (
-        <FolderExport
-          key={exported.value.atMs}
-          prefix={exported.value.prefix}
-          onStop={() => (exported.value = undefined)}
-        />
-      )}
-      <FolderTabs prefix={prefix} canFollow={part === ''} />
-      <form role="search" class="row toolbar keys-search" onSubmit={submit}>
-        <Field
-          type="search"
-          label={text.part}
-          value={part}
+      </FolderTabs>
+      <div class="row keys-toolbar">
+        <SearchField
+          search={search}
           onInput={(value) => change({ part: value })}
+          onSubmit={page.again}
         />
-        <Field
-          type="search"
-          label={text.prefix}
-          value={typeof prefix === 'string' ? prefix : keyText(prefix)}
-          onInput={(value) => change({ prefix: value })}
-        />
-        <button type="submit" aria-busy={isBusy && part !== ''}>
-          {text.search}
-        </button>
         {may({ allow: 'write', part: 'keys' }) && (
           <button
             type="button"
@@ -166,16 +122,56 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
             {text.create}
           </button>
         )}
-        <label>
-          <input
-            type="checkbox"
-            checked={!isFlat && part === ''}
-            disabled={part !== ''}
-            onChange={() => change({ isFlat: !isFlat })}
-          />
-          {text.group}
-        </label>
-      </form>
+        <button
+          type="button"
+          class="keys-more"
+          aria-label={text.more}
+          aria-expanded={showsMore.value}
+          aria-controls="keys-options"
+          onClick={() => (showsMore.value = !showsMore.value)}
+        >
+          ⋯
+        </button>
+        <div id="keys-options" class="row keys-options">
+          <label>
+            <input
+              type="checkbox"
+              checked={!isFlat && part === ''}
+              disabled={part !== ''}
+              onChange={() => change({ isFlat: !isFlat })}
+            />
+            {text.group}
+          </label>
+          {isWholeFolder(search) && (
+            <button
+              type="button"
+              class="small"
+              onClick={() => (exported.value = { prefix, atMs: Date.now() })}
+            >
+              {prefix.length === 0 ? text.exportAll : text.export}
+            </button>
+          )}
+          {isWholeFolder(search) &&
+            prefix.length > 0 &&
+            may({ allow: 'write', part: 'keys', name: prefix }) && (
+              <button
+                type="button"
+                class="small keys-delete"
+                onClick={() => (state.value = { type: 'deleting', prefix })}
+              >
+                {text.remove}
+              </button>
+            )}
+        </div>
+      </div>
+      {part !== '' && <PrefixOffer search={search} isBusy={isBusy} />}
+      {exported.value !== undefined && (
+        <FolderExport
+          key={exported.value.atMs}
+          prefix={exported.value.prefix}
+          onStop={() => (exported.value = undefined)}
+        />
+      )}
       <ReadingState of={page} />
       {page.value !== undefined && (
         <Entries

@@ -21,6 +21,12 @@ export function nameWithin(key: Key, prefix: Key): Key {
   return typeof key === 'string' ? textOf(rest) : rest;
 }
 
+/** A prefix that continues with `typed`. If that repeats the prefix, it is the whole new one. */
+export function extended(prefix: Key, typed: string): Key {
+  if (typeof prefix !== 'string') return Uint8Array.of(...prefix, ...bytesOf(typed));
+  return typed.startsWith(prefix) ? typed : prefix + typed;
+}
+
 /** Formats a key for display, escaping unprintable bytes in the form `\xff`. */
 export function keyText(key: Key): string {
   if (typeof key === 'string') {

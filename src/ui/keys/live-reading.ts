@@ -14,6 +14,8 @@ export interface FolderState {
   readonly revision: number;
   /** After this time, the state is read again even if no key has changed. */
   readonly freshMs: number;
+  /** How many requests the read made, if that can be many. */
+  readonly requests?: number;
 }
 
 export interface Timing {
@@ -26,6 +28,8 @@ const MIN_REST_MS = 1_000;
 const MAX_REST_MS = 5_000;
 /** A view rests this many times as long as its last read took, to spare a busy replica. */
 const REST_FACTOR = 10;
+/** A fast request counts as if it took this long, to spare the token's rate limit. */
+const REQUEST_MS = 25;
 
 export function restMs(tookMs: number): number {
   return Math.min(MAX_REST_MS, Math.max(MIN_REST_MS, REST_FACTOR * tookMs));
@@ -61,7 +65,8 @@ async function outdated(
   state: FolderState & Timing,
   signal: AbortSignal,
 ): Promise<void> {
-  let { revision: since, tookMs } = state;
+  let since = state.revision;
+  let tookMs = Math.max(state.tookMs, REQUEST_MS * (state.requests ?? 0));
   for (;;) {
     await pause(restMs(tookMs), signal);
     if (signal.aborted || Date.now() >= state.readAtMs + state.freshMs) return;

@@ -170,6 +170,12 @@ export class View {
     await this.tab.getByRole('textbox', { name: label, exact: true }).fill(value);
   }
 
+  /** Lists the keys whose names continue the open folder with this text. */
+  async searchPrefix(text: string): Promise<void> {
+    await this.fill('Search names', text);
+    await this.tab.getByRole('link', { name: `${text}”` }).click();
+  }
+
   /** Everything that a page must not have. Empty if all is well. */
   async faults(): Promise<readonly string[]> {
     const isTooWide: unknown = await this.tab.evaluate(
