@@ -175,7 +175,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.go('load?period=total');
     await view.tab.getByRole('link', { name: 'Refusals' }).click();
     await view.tab.locator('[aria-sort]', { hasText: 'Refusals' }).waitFor();
-    await view.tab.getByRole('row', { name: /^mall \d+ [1-9]/ }).waitFor();
+    await view.tab.getByRole('row', { name: /^mall \d+% refused \d+ [1-9]/ }).waitFor();
     const refusals = (await view.tab.locator('td:nth-of-type(2)').allInnerTexts()).map(Number);
     expect(refusals).toEqual(refusals.toSorted((a, b) => b - a));
     await view.shoot('load-total');
@@ -355,6 +355,70 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.press('Set back 1 key');
     await view.sees('is undone in this folder');
     expect((await store.kv.keys({ prefix: 'half/' })).items).toEqual(['half/theirs/a']);
+  });
+
+  test('shows only the changes of keys that the token may read', async () => {
+    const keys = ['a', 'b', 'c', 'd'].flatMap((name) => [
+      `part/hidden/${name}`,
+      `part/mine/${name}`,
+    ]);
+    const puts = keys.map((key) => ({ op: 'put', key, value: `in ${key}` }));
+    await storeOf(page(), ADMIN).kv.txn(`{"then":${JSON.stringify(puts)}}`);
+    const token = await tokenFor('part', [{ allow: 'read', keys: 'part/mine/' }]);
+    const view = await openWith(ADMIN, 'keys?prefix=part/&history=1');
+    await view.press('Show more');
+    await view.sees('in part/hidden/d');
+    await view.press('Token: admin');
+    await enter(view, token);
+    await view.sees('Showing 3 of 4 written.');
+    await view.press('Show more');
+    await view.sees('in part/mine/d');
+    expect(await view.tab.locator('main').innerText()).not.toContain('hidden');
+  });
+
+  test.each(LOOKS)('marks a refused caller, and fits: $language, $width px', async (look) => {
+    const name = `refused-${look.theme}-${look.width}`;
+    const caller = storeOf(page(), await tokenFor(name, [{ allow: 'read', keys: '' }]));
+    const calm = `calm-${look.theme}-${look.width}-with-a-rather-long-name`;
+    await storeOf(page(), await tokenFor(calm, [{ allow: 'read', keys: '' }])).get('a');
+    for (const key of 'abc') await caller.get(key);
+    await expect(caller.put('a', '')).rejects.toMatchObject({ status: 403 });
+    const view = await page().open('load?period=total&sort=refusals', look);
+    view.expectFailures(401);
+    await enter(view, ADMIN);
+    const rowOf = (text: string) => view.tab.getByRole('rowheader', { name: text });
+    expect(await rowOf(calm).innerText()).toBe(calm);
+    await view.shoot('load');
+    const last = await view.tab.locator('.load-list td').last().boundingBox();
+    expect(last && last.x + last.width).toBeLessThanOrEqual(look.width);
+    expect(await rowOf(name).innerText()).toMatch(/25% (refused|被拒绝)$/);
+    await view.tab.locator('.load-list a').last().click();
+    await view.tab.locator('th:last-child[aria-sort]').waitFor();
+    expect(await view.faults()).toEqual([]);
+  });
+
+  test('takes rates and times as its tables print them', async () => {
+    const view = await openWith(ADMIN, 'tokens');
+    await view.press('New token');
+    await view.fill('Name', 'printed');
+    for (const [label, ambiguous, printed] of [
+      ['Requests a second', '1,5', '10,000'],
+      ['Written bytes a second', '1.500 KiB', '1.5 MiB/s'],
+      ['Time to live', '1,5h', '2 h 5 min'],
+    ] as const) {
+      await view.fill(label, ambiguous);
+      await view.sees('A comma only groups thousands');
+      await view.fill(label, '');
+      await view.tab.keyboard.type(printed);
+    }
+    await view.press('Create the token');
+    await view.tab.getByRole('row', { name: 'printed' }).waitFor();
+    const { tokens } = await storeOf(page(), ADMIN).auth.status();
+    expect(tokens.find(({ name }) => name === 'printed')).toMatchObject({
+      ratePerSecond: 10_000,
+      bytesPerSecond: 1_572_864,
+      ttl: '7500s',
+    });
   });
 
   test('offers only what the token allows', async () => {

@@ -1,6 +1,6 @@
 /** The `#/load` screen: requests, refusals, bytes and watches by token or user. */
 import type { JSX } from 'preact';
-import type { CallerLoad } from '../../client/routes/cluster.ts';
+import type { CallerLoad, LoadCounts } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { linkTo, route } from '../app/route.ts';
@@ -27,12 +27,14 @@ const TEXT = texts(
     noAnswer: (id: number) => `Replica ${id} does not answer, so its load is not included.`,
     oldVersion: (id: number) => `Replica ${id} runs an older version, so its load is not included.`,
     none: 'There have been no requests yet.',
+    refused: (share: string) => `${share} refused`,
     caller: 'Token or user',
     requests: 'Requests',
     refusals: 'Refusals',
     receivedBytes: 'Received',
     sentBytes: 'Sent',
     watches: 'Open watches',
+    sort: 'Sort by',
     groups: new Map([
       ['(anonymous)', '(anonymous)'],
       ['(others)', '(all others)'],
@@ -52,12 +54,14 @@ const TEXT = texts(
     noAnswer: (id) => `副本 ${id} 无响应，其负载未计入。`,
     oldVersion: (id) => `副本 ${id} 的版本较旧，其负载未计入。`,
     none: '暂无请求。',
+    refused: (share) => `${share} 被拒绝`,
     caller: '令牌或用户',
     requests: '请求数',
     refusals: '拒绝数',
     receivedBytes: '入站流量',
     sentBytes: '出站流量',
     watches: '当前监听数',
+    sort: '排序',
     groups: new Map([
       ['(anonymous)', '（匿名）'],
       ['(others)', '（其余合计）'],
@@ -125,39 +129,45 @@ function LoadTable(props: Choice & { readonly callers: readonly CallerLoad[] }):
     .map((caller) => ({ name: caller.name, watches: caller.watches, ...caller[period] }))
     .toSorted((a, b) => b[sort] - a[sort]);
   return (
-    <div class="scroll" tabIndex={0} role="region" aria-label={text.title}>
-      <table class="load-list">
-        <thead>
-          <tr>
-            <th scope="col">{text.caller}</th>
+    <table class="load-list">
+      <thead>
+        <tr data-label={text.sort}>
+          <th scope="col">{text.caller}</th>
+          {COLUMNS.map((column) => (
+            <th
+              key={column}
+              scope="col"
+              class="number"
+              aria-sort={column === sort ? 'descending' : undefined}
+            >
+              <a href={linkTo(['load'], { period, sort: column })}>{text[column]}</a>
+              {column === sort && <span aria-hidden="true"> ↓</span>}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((row) => (
+          <tr key={row.name} class={row.refusals > 0 ? 'load-refused' : undefined}>
+            <th scope="row">
+              {text.groups.get(row.name) ?? row.name}{' '}
+              {row.refusals > 0 && <span class="badge warn">{text.refused(shareText(row))}</span>}
+            </th>
             {COLUMNS.map((column) => (
-              <th
-                key={column}
-                scope="col"
-                class="number"
-                aria-sort={column === sort ? 'descending' : undefined}
-              >
-                <a href={linkTo(['load'], { period, sort: column })}>{text[column]}</a>
-                {column === sort && <span aria-hidden="true"> ↓</span>}
-              </th>
+              <td key={column} class="number" data-label={text[column]}>
+                {cellText(row[column], column, period)}
+              </td>
             ))}
           </tr>
-        </thead>
-        <tbody>
-          {rows.map((row) => (
-            <tr key={row.name}>
-              <th scope="row">{text.groups.get(row.name) ?? row.name}</th>
-              {COLUMNS.map((column) => (
-                <td key={column} class="number">
-                  {cellText(row[column], column, period)}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+        ))}
+      </tbody>
+    </table>
   );
+}
+
+function shareText({ refusals, requests }: LoadCounts): string {
+  const percent = Math.min(100, (100 * refusals) / requests);
+  return percent < 1 ? '<1%' : `${Math.floor(percent)}%`;
 }
 
 function cellText(value: number, column: Column, period: Choice['period']): string {
