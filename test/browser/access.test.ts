@@ -246,7 +246,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await row.getByText('2 KiB').waitFor();
     await view.press('New token');
     await view.fill('Name', 'mail');
-    await view.tab.getByLabel('Access', { exact: true }).selectOption('write');
+    await view.tab.getByRole('combobox', { name: 'Access', exact: true }).selectOption('write');
     await view.tab.getByLabel('To', { exact: true }).selectOption('its own leases');
     await view.shoot('token-own-leases');
     await view.press('Create the token');

@@ -98,7 +98,8 @@ describe.skipIf(!hasBrowser)('the history', () => {
     await view.tab.getByRole('link', { name: 'History' }).click();
     await seesRow(view, /\d\d:\d\d:\d\d created k20/);
     await storeOf(page()).kv.deleteRange({ prefix: 'paged/' });
-    await seesRow(view, /deleted k0 .* k1 .* k10 .*Showing 3 of 21 deleted/);
+    await seesRow(view, /deleted k0 .* k1 .* k10 /);
+    await view.sees('Showing 3 of 21 deleted.');
     await view.press('Next page');
     await seesRow(view, /created k0 /);
     await view.tab.route(/changes(?!.*(cursor|since))/, async (route) => {

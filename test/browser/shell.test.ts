@@ -37,7 +37,7 @@ describe.skipIf(!hasBrowser)('the web UI', () => {
     for (const [name, routes] of [
       [/^(Data|数据)$/, 'keys locks'],
       [/^(Cluster|集群)$/, 'cluster members log backup'],
-      [/^(Access|访问)$/, 'tokens quotas load'],
+      [/^(Access|访问控制)$/, 'tokens quotas load'],
       [/^(Learning|学习)$/, 'learn labs runs'],
     ] as const) {
       const links = view.tab.locator('.frame').getByRole('list', { name }).getByRole('link');

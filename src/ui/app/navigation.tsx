@@ -20,7 +20,7 @@ const TEXT = texts(
     views: '页面导航',
     data: '数据',
     cluster: '集群',
-    access: '访问',
+    access: '访问控制',
     learning: '学习',
   },
 );
