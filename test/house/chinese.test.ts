@@ -28,7 +28,7 @@ test.each(pages.filter(({ path }) => !path.startsWith('docs/learn/')))(
 );
 
 test.each(TERMS)('%s has no other name', (_, other) => {
-  const lines = [...pages, ...readSources('src/course', 'scripts')].flatMap(({ path, text }) =>
+  const lines = [...pages, ...readSources('src', 'scripts')].flatMap(({ path, text }) =>
     text.split('\n').map((line) => `${path}: ${line}`),
   );
   expect(lines.filter((line) => other.test(line))).toEqual([]);
