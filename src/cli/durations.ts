@@ -52,7 +52,8 @@ export function parseWait(option: string, text: string): number {
 }
 
 export function parseWhole(option: string, text: string, least = 0): number {
-  const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
+  const isWhole = /^(?:\d+|[1-9]\d{0,2}(?:,\d{3})+)$/.test(text);
+  const number = isWhole ? Number(text.replaceAll(',', '')) : Number.NaN;
   if (number >= least && number <= Number.MAX_SAFE_INTEGER) return number;
   throw new UsageError(`${option}: "${text}" is not a whole number of at least ${least}`);
 }

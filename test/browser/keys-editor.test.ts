@@ -66,6 +66,17 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     });
   });
 
+  test('saves with Ctrl+Enter from outside the value too', async () => {
+    const store = storeOf(page());
+    await store.put('shortcut', '{}', JSON_TYPE);
+    const view = await edit('shortcut');
+    await view.fill('Value', '{"a":1}');
+    await view.tab.getByRole('button', { name: 'Cancel' }).focus();
+    await view.tab.keyboard.press('Control+Enter');
+    await view.sees('was saved');
+    expect(await store.get('shortcut')).toMatchObject({ text: '{"a":1}', version: 2 });
+  });
+
   test('checks a file of JSON, and gives a new key of JSON its content type', async () => {
     const view = await page().open('keys');
     await view.press('New key');

@@ -194,6 +194,7 @@ describe.skipIf(!hasBrowser)('without a quorum', () => {
     await view.go('keys?prefix=alone/');
     await view.sees('1 key');
     await view.sees('This replica has no quorum');
+    await view.sees('(not heard from here: it may be down)');
     expect(await namesIn(view)).toEqual(['key']);
     for (const look of LOOKS) {
       const other = await page().open('keys?key=alone/key', look);

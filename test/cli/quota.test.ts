@@ -1,6 +1,7 @@
 /** `synod quota` and its sizes. */
 import { expect, test } from 'vitest';
 import { deleteQuota, listQuotas, setQuota } from '../../src/cli/cluster/quota.ts';
+import { parseWhole } from '../../src/cli/durations.ts';
 import { parseSize, sizeText } from '../../src/cli/sizes.ts';
 import { startStore } from '../client/store.ts';
 import { eventually } from '../support/until.ts';
@@ -15,6 +16,12 @@ test.each([
   ['1.5 GB', 1_500_000_000, '1.5 GB'],
 ])('%s is %d bytes, shown as %s', (text, bytes, shown) => {
   expect([parseSize('--bytes', text), sizeText(bytes)]).toEqual([bytes, shown]);
+});
+
+test('a whole number may have its thousands grouped, as tables print it', () => {
+  expect(parseWhole('--keys', '10,000')).toBe(10_000);
+  for (const text of ['1,5', '0,500', '1,0000', ',100'])
+    expect(() => parseWhole('--keys', text)).toThrow('is not a whole number');
 });
 
 test.each(['', '100M', '1.5', '-1', '1e3', 'MiB', '99999TiB'])('"%s" is not a size', (text) => {

@@ -4,6 +4,8 @@
  * in different countries, so they are refused. Each parser returns `undefined` for such a text.
  */
 export const SIZE_UNITS = { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 } as const;
+/** The web UI does not print these, but the CLI does. */
+export const DECIMAL_UNITS = { kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12 } as const;
 
 const WHOLE = String.raw`(?:[1-9]\d{0,2}(?:,\d{3})+|\d+)`;
 const DECIMAL = String.raw`${WHOLE}(?:\.\d{1,2})?`;
@@ -41,7 +43,8 @@ export function parseCount(text: string): number | undefined {
 /** The bytes of the unit that a size names, if it names one. */
 export function unitIn(text: string): number | undefined {
   const name = SIZE.exec(plain(text))?.[2]?.toLowerCase();
-  return Object.entries(SIZE_UNITS).find(([one]) => one.toLowerCase() === name)?.[1];
+  const units = Object.entries({ ...SIZE_UNITS, ...DECIMAL_UNITS });
+  return units.find(([one]) => one.toLowerCase() === name)?.[1];
 }
 
 /** Parses a size, such as `1.5 MiB`, to the nearest byte. A bare number counts `bareUnit`. */

@@ -18,6 +18,7 @@ const TEXT = texts(
     tooFew: 'If it is down, too few replicas are left for a quorum.',
     age: (age: string) => `What you see is ${age} old.`,
     others: 'See the present state at another replica:',
+    unheard: ' (not heard from here: it may be down)',
   },
   {
     lost: (id: number | undefined) =>
@@ -27,6 +28,7 @@ const TEXT = texts(
     tooFew: '若该副本已宕机，剩余副本将无法构成多数派。',
     age: (age: string) => `页面数据更新于 ${age}前。`,
     others: '可通过其他副本查看最新状态：',
+    unheard: '（当前副本联系不上它，可能已宕机）',
   },
 );
 
@@ -60,9 +62,10 @@ export function OtherReplicas(): JSX.Element | null {
     <>
       <p>{TEXT.value.others}</p>
       <ul>
-        {others.map(({ clientUrl, id }) => (
+        {others.map(({ clientUrl, id, reachable }) => (
           <li key={id}>
             <a href={`${webUiAt(clientUrl)}${location.hash}`}>{clientUrl}</a>
+            {!reachable && TEXT.value.unheard}
           </li>
         ))}
       </ul>

@@ -160,7 +160,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const usualButton = restores === undefined ? text.save : text.restore;
   return (
     <Dialog title={titleOf(edit)} isWide onClose={onClose}>
-      <div ref={body} class="keys-editing" onSubmit={showProblem}>
+      <div ref={body} class="keys-editing" onSubmit={showProblem} onKeyDown={saveByShortcut}>
         <ChangeForm
           request={bytes === undefined || put.key.length === 0 ? undefined : putRequest(put, bytes)}
           action={action}
@@ -267,4 +267,12 @@ function Effect({ put: { lease, revision, ttl } }: { readonly put: Put }): JSX.E
       {lease !== undefined && text.leased(lease)}
     </p>
   );
+}
+
+/** Ctrl+Enter or ⌘+Enter saves from any field. The value's editor handles it by itself. */
+function saveByShortcut(event: KeyboardEvent): void {
+  const { ctrlKey, defaultPrevented, key, metaKey, target } = event;
+  if (key !== 'Enter' || !(ctrlKey || metaKey) || defaultPrevented) return;
+  event.preventDefault();
+  if (target instanceof Element) target.closest('form')?.requestSubmit();
 }

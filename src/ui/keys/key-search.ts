@@ -17,6 +17,7 @@ import {
 } from '../../client/routes/kv.ts';
 import { client } from '../cluster/connection.ts';
 import { byteString, keyIn, keyOf, keyOfItem, keyParameter, keyText } from './key-name.ts';
+import { partPattern } from './part-pattern.ts';
 
 export interface Search {
   readonly prefix: Key;
@@ -99,11 +100,6 @@ export async function find(search: Search, options: ReadOptions): Promise<Found>
 /** The shortest TTL on a page. A lease may be renewed by then, without a change of its keys. */
 export function shortestTtlMs({ entries }: Found): number {
   return Math.min(...entries.flatMap(({ preview }) => preview?.ttl ?? []).map(durationMs));
-}
-
-/** Builds the regex for a substring search. Its capture group makes `split` keep the matches. */
-export function partPattern(part: string): RegExp {
-  return new RegExp(`(${part.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)})`, 'iu');
 }
 
 async function findPart(search: Search, options: ReadOptions): Promise<Found> {

@@ -10,7 +10,8 @@ import { type CountOf, keysText } from './folder-counts.ts';
 import { Time } from './history-times.tsx';
 import { linkToKey, linkToPrefix, shortName } from './key-links.tsx';
 import { byteString, keyText } from './key-name.ts';
-import { type Entry, partPattern, type Search } from './key-search.ts';
+import type { Entry, Search } from './key-search.ts';
+import { partPattern } from './part-pattern.ts';
 import { previewOf } from './value-text.ts';
 
 const TEXT = texts(

@@ -10,7 +10,14 @@ import {
   type QuotaLimits,
   QUOTAS,
 } from '../../client/routes/quotas.ts';
-import { parseCount, parseLimit, parseSize, SIZE_UNITS, unitIn } from '../app/amounts.ts';
+import {
+  DECIMAL_UNITS,
+  parseCount,
+  parseLimit,
+  parseSize,
+  SIZE_UNITS,
+  unitIn,
+} from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
@@ -46,7 +53,7 @@ const TEXT = texts(
     limitHint: 'Leave it empty for no limit.',
     badKeys: 'Enter a whole number such as 10,000, or nothing. A comma only groups thousands.',
     badBytes:
-      'Enter a size such as 1,000 or 1.5 MiB, or nothing. A comma only groups thousands, and at most two digits follow a point.',
+      'Enter a size such as 1,000, 1.5 MiB or 100 MB, or nothing. A comma only groups thousands, and at most two digits follow a point.',
     unlimited: 'Without a limit, the quota only measures the usage.',
     below: 'More than this is in use. No key is deleted, but writes that add to it are refused.',
   },
@@ -73,7 +80,7 @@ const TEXT = texts(
     limitHint: '留空表示不限。',
     badKeys: '请输入整数（例如 10,000），或留空。逗号只能用作千位分隔符。',
     badBytes:
-      '请输入数据量（例如 1,000 或 1.5 MiB），或留空。逗号只能用作千位分隔符，小数最多两位。',
+      '请输入数据量（例如 1,000、1.5 MiB 或 100 MB），或留空。逗号只能用作千位分隔符，小数最多两位。',
     unlimited: '未设置上限时，该配额仅统计用量。',
     below: '当前用量已超过该上限。已有的键不会被删除，但增加用量的写入将被拒绝。',
   },
@@ -242,6 +249,7 @@ interface UnitFieldProps {
 }
 
 function UnitField({ typed, unit }: UnitFieldProps): JSX.Element {
+  const decimal = Object.entries(DECIMAL_UNITS).filter(([, bytes]) => bytes === typed);
   return (
     <div class="field">
       <label for="quota-unit">{TEXT.value.unit}</label>
@@ -251,7 +259,7 @@ function UnitField({ typed, unit }: UnitFieldProps): JSX.Element {
         disabled={typed !== undefined}
         onChange={({ currentTarget }) => (unit.value = Number(currentTarget.value))}
       >
-        {Object.entries(SIZE_UNITS).map(([name, bytes]) => (
+        {[...Object.entries(SIZE_UNITS), ...decimal].map(([name, bytes]) => (
           <option key={name} value={bytes}>
             {name}
           </option>

@@ -32,12 +32,14 @@ test.each([...REFUSED, '1.5', '5k', '9007199254740992'])('the count “%s” is 
   expect(parseCount(text)).toBeUndefined();
 });
 
-test.each([...REFUSED, '5MB', '1.5 B', '1,5 MiB', '8192'])('“%s” is no size in TiB', (text) => {
+test.each([...REFUSED, '5M', '1.5 B', '1,5 MiB', '8192'])('“%s” is no size in TiB', (text) => {
   expect(parseSize(text, 2 ** 40)).toBeUndefined();
 });
 
 test.each([
   ['1.5', 1536],
+  ['100MB', 100_000_000],
+  ['100 kB', 100_000],
   [' １０，０００　Ｂ ', 10_000],
   ['1,023.9 kib', 1_048_474],
 ])('“%s” in a field for KiB is %i bytes', (text, bytes) => {
