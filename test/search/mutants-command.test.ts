@@ -103,7 +103,8 @@ describe('npm run mutants -- --patch', () => {
       ['bug', diffOf(APPLIES_OWN_TIME)],
       ['thrown', diffOf(PUT_THROWS)],
     ].flatMap(([name, diff = '']) => ['--patch', writePatch(`${name}.patch`, diff)]);
-    const { status, text } = run(...patches, ...few, '--seed-seconds', '3', '--jobs', '2');
+    // A sound seed takes up to 4 s of a slow CPU, while V8 is still compiling the simulator.
+    const { status, text } = run(...patches, ...few, '--seed-seconds', '10', '--jobs', '2');
     expect(text).toMatch(/bug\.patch: killed by I12 with seed \d, .*\n {2}I12: /);
     expect(text).toContain('thrown.patch: killed by TypeError');
     expect(text).toMatch(/hung\.patch: killed by I25 with seed \d, .*\n {2}I25: hung/);
