@@ -23,7 +23,7 @@ process.send?.('ready');
 async function run(seed: number): Promise<SeedReport> {
   Atomics.add(changes, 0, 1);
   try {
-    if (backups) await new backups.BackupWorld(seed).run();
+    if (backups) await new backups.BackupWorld(seed, plan.backupFaults).run();
     else new World(isPlain ? caseOf(seed) : { seed, plan }).run();
     return { seed, failure: undefined };
   } catch (error) {

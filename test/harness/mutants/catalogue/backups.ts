@@ -2,6 +2,8 @@
 import type { Mutant } from '../mutant.ts';
 
 const COMMON = { priority: 'P0', plan: { backups: true } } as const;
+/** Few worlds with random faults truncate the one base that matters. */
+const HARMED_FILES = { backups: true, backupFaults: ['file is harmed', 'writer crashes'] } as const;
 
 export const BACKUPS: readonly Mutant[] = [
   {
@@ -16,7 +18,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'confirm(probed && options.wallMs())',
       },
     ],
-    hints: [4],
+    hints: [23],
   },
   {
     ...COMMON,
@@ -63,6 +65,7 @@ export const BACKUPS: readonly Mutant[] = [
   {
     ...COMMON,
     id: 'O834',
+    plan: HARMED_FILES,
     title: 'retention keeps a truncated base in place of a good one',
     expected: ['B2'],
     mutations: [
@@ -72,7 +75,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: '(isComplete(base) || base.bytes > 0) && ageOf',
       },
     ],
-    hints: [256],
+    hints: [30],
   },
   {
     ...COMMON,
@@ -105,6 +108,7 @@ export const BACKUPS: readonly Mutant[] = [
   {
     ...COMMON,
     id: 'O837',
+    plan: HARMED_FILES,
     title: 'a truncated base is reported as good',
     expected: ['B3'],
     mutations: [
@@ -114,7 +118,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'if (!isComplete(base) && base.bytes === 0)',
       },
     ],
-    hints: [21],
+    hints: [1],
   },
   {
     ...COMMON,
@@ -128,7 +132,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'return isComplete(piece) || piece.bytes > 0 ||',
       },
     ],
-    hints: [8],
+    hints: [26],
   },
   {
     ...COMMON,

@@ -144,7 +144,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'return ballot.round < 0 && context.ballot.round < 0;',
       },
     ],
-    hints: [30],
+    hints: [10],
   },
   {
     id: 'O111',

@@ -270,7 +270,7 @@ export const ENGINE: readonly Mutant[] = [
       },
     ],
     plan: { ...MOVING, stateCutEveryMs: 0 },
-    hints: [3],
+    hints: [4],
   },
   {
     id: 'O313',

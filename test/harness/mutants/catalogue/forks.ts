@@ -117,6 +117,6 @@ export const FORKS: readonly Mutant[] = [
         replace: 'if (proposals.length > 0) return proposals;',
       },
     ],
-    hints: [75],
+    hints: [10],
   },
 ];

@@ -49,7 +49,7 @@ export const REPLICA: readonly Mutant[] = [
       if (sent?.to !== to || sent.stamp !== undefined) continue;`,
       },
     ],
-    hints: [8],
+    hints: [10],
   },
   {
     id: 'O23',
@@ -230,7 +230,7 @@ export const REPLICA: readonly Mutant[] = [
       pauseEveryMs: 200,
       pauseMs: 500,
     },
-    hints: [6],
+    hints: [1],
   },
   {
     id: 'O94',
@@ -282,7 +282,7 @@ export const REPLICA: readonly Mutant[] = [
       },
     ],
     plan: { directed: 'interruptedRejoining' },
-    hints: [1],
+    hints: [16],
   },
   {
     id: 'O98',

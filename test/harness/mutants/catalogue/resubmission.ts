@@ -90,7 +90,7 @@ export const RESUBMISSION: readonly Mutant[] = [
       },
     ],
     like: 72,
-    hints: [1],
+    hints: [24],
   },
   {
     id: 'O208',

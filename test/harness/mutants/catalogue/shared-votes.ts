@@ -78,7 +78,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [5],
+    hints: [11],
   },
   {
     id: 'O765',
@@ -108,7 +108,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: { replicas: 5, quorums: { phase1: 3, phase2: 3 } },
-    hints: [3],
+    hints: [2],
   },
   {
     id: 'O850',

@@ -26,7 +26,7 @@ ${FLUSH.replace('writes,', 'position,')}
     });`,
       },
     ],
-    hints: [30],
+    hints: [13],
   },
   {
     id: 'M67b',
@@ -45,7 +45,7 @@ ${FLUSH.replace('writes,', 'items,')}
     });`,
       },
     ],
-    hints: [30],
+    hints: [13],
   },
   {
     id: 'M71',

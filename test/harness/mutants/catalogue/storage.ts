@@ -169,7 +169,7 @@ export class Replica {`,
         replace: 'this.#cache.put(key, current);',
       },
     ],
-    hints: [30],
+    hints: [38],
   },
   {
     id: 'O47',

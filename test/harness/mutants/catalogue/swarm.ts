@@ -16,7 +16,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['memberLeases'], replicas: 3 },
-    hints: [5],
+    hints: [12],
   },
   {
     id: 'O941',
@@ -55,7 +55,7 @@ export const SWARM: readonly Mutant[] = [
     expected: ['L4', 'L6'],
     mutations: [{ file: 'host/status.ts', find: "?.role === 'joining'", replace: '?.id === 0' }],
     plan: { features: ['rejoins'], replicas: 3 },
-    hints: [2],
+    hints: [9],
   },
   {
     id: 'O944',

@@ -37,6 +37,7 @@ export class BackupWorld {
   readonly #world: ServiceWorld;
   readonly #random: Random;
   readonly #machines: readonly Machine[];
+  readonly #onlyFaults: readonly string[] | undefined;
   #service: Service;
   /** How many histories the cluster had had when the service was set up. */
   #serviceEra = 1;
@@ -44,7 +45,9 @@ export class BackupWorld {
   #isWatched = false;
   #rollBack: (() => void) | undefined;
 
-  constructor(seed: number) {
+  /** `onlyFaults` names the kinds of fault, which the seed chooses otherwise. */
+  constructor(seed: number, onlyFaults?: readonly string[]) {
+    this.#onlyFaults = onlyFaults;
     const streams = new RandomStreams(seed);
     const clock = new VirtualTime();
     const trace = new Trace({ isRecording: false, nowMs: () => clock.nowMs() });
@@ -77,7 +80,9 @@ export class BackupWorld {
   async #runFaults(): Promise<void> {
     const [{ reporter, time }, random] = [this.#world, this.#random];
     // A few kinds of fault in each world reach deeper than all kinds in all.
-    const faults = random.shuffle(Object.entries(this.#faults)).slice(0, random.between(2, 6));
+    const all = random.shuffle(Object.entries(this.#faults));
+    const named = this.#onlyFaults && all.filter(([name]) => this.#onlyFaults?.includes(name));
+    const faults = named ?? all.slice(0, random.between(2, 6));
     for (const machine of this.#machines) this.#restart(machine);
     await time.runFor(random.between(0, 1_500));
     for (let step = 0; step < STEPS; step += 1) {

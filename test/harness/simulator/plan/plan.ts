@@ -114,6 +114,8 @@ export interface Plan
   readonly features?: readonly Feature[];
   /** Whether it is a world with backups (backups/backup-world.ts). Never drawn. */
   readonly backups?: boolean;
+  /** The only kinds of fault in a world with backups. Never drawn. */
+  readonly backupFaults?: readonly string[];
 }
 
 export const DIRECTED_NAMES = [
