@@ -1,5 +1,5 @@
 # Alerts for Prometheus. Scrape all replicas of a cluster as one job, such as `synod`, and name this
-# file under `rule_files`. docs/guide/operations.md says what to do about each.
+# file under `rule_files`. The annotation `runbook` names the remedy in Synod's manual.
 groups:
   - name: synod
     rules:
@@ -19,6 +19,7 @@ groups:
         annotations:
           summary: 'No replica of {{ $labels.job }} responds.'
           description: Start the replicas, or check the network, token and certificates of Prometheus.
+          runbook: docs/guide/operations.md#there-is-no-leader
 
       - alert: SynodNoLeader
         expr: sum by (job) (synod_leader) == 0
@@ -27,6 +28,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} has no leader: nothing can be written.'
           description: A majority of the voters must run and reach each other.
+          runbook: docs/guide/operations.md#there-is-no-leader
 
       - alert: SynodReplicaDown
         expr: synod:up == 0
@@ -35,6 +37,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not respond.'
           description: Start it again, or replace it before another replica fails.
+          runbook: docs/guide/operations.md#a-replica-does-not-respond
 
       - alert: SynodNotReady
         expr: synod_ready == 0
@@ -43,6 +46,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot serve.'
           description: Its /readyz?verbose has the reasons.
+          runbook: docs/guide/operations.md#a-replica-is-not-ready-or-lags
 
       - alert: SynodMemberUnreachable
         expr: min by (job, member) (synod_member_reachable) == 0
@@ -51,6 +55,7 @@ groups:
         annotations:
           summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is unreachable from a peer.'
           description: One more failure may stop the cluster.
+          runbook: docs/guide/operations.md#a-replica-does-not-respond
 
       - alert: SynodReadLeaseMissing
         expr: max by (job, member) (avg_over_time(synod_member_read_lease_held[5m])) < 0.5
@@ -59,6 +64,7 @@ groups:
         annotations:
           summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is mostly without its read lease.'
           description: It is down, slow or too far away. Repair it, lengthen the lease, or turn the lease off.
+          runbook: docs/guide/operations.md#give-a-replica-a-read-lease
 
       - alert: SynodMemberBehind
         expr: max by (job, member) (synod_member_lag_slots) > 10000
@@ -67,6 +73,7 @@ groups:
         annotations:
           summary: 'Replica {{ $labels.member }} of {{ $labels.job }} is lagging.'
           description: It is {{ $value }} slots behind. Its disk or its network may be slow.
+          runbook: docs/guide/operations.md#a-replica-is-not-ready-or-lags
 
       - alert: SynodManyElections
         expr: max by (job) (increase(synod_elections_total[10m])) > 5
@@ -74,6 +81,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} has frequent leader elections.'
           description: The log of each replica names the cause of each election.
+          runbook: docs/guide/operations.md#why-is-it-slow
 
       - alert: SynodDiskSlow
         expr: >-
@@ -84,6 +92,7 @@ groups:
         annotations:
           summary: 'One in ten syncs of {{ $labels.instance }} takes more than 100 ms.'
           description: Unless SynodProcessorSlow fires too, give it a faster disk or one of its own.
+          runbook: docs/guide/operations.md#why-is-it-slow
 
       - alert: SynodProcessorSlow
         expr: >-
@@ -94,6 +103,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} often stalls for more than 100 ms.'
           description: Give it more CPU time or fewer requests, and check for swapping.
+          runbook: docs/guide/operations.md#why-is-it-slow
 
       - alert: SynodMemoryLow
         expr: synod_key_memory_bytes / synod_key_memory_limit_bytes > 0.75
@@ -102,6 +112,7 @@ groups:
         annotations:
           summary: 'The keys of {{ $labels.instance }} take {{ $value | humanizePercentage }} of their memory.'
           description: New keys are refused at 90%. Delete keys, or add memory.
+          runbook: docs/guide/operations.md#memory-is-full
 
       # An open probe port names no prefixes, and has only the highest ratio.
       - alert: SynodQuotaNearlyFull
@@ -113,6 +124,7 @@ groups:
         annotations:
           summary: 'A quota of {{ $labels.job }}{{ with $labels.prefix }} on {{ . }}{{ end }} is {{ $value | humanizePercentage }} used.'
           description: Writes beyond it are refused. See "synod quota", and delete keys or raise the limit.
+          runbook: docs/guide/teams.md#monitoring
 
       - alert: SynodRequestsFail
         expr: sum by (job) (rate(synod_http_answers_total{status=~"50[347]"}[5m])) > 1
@@ -121,6 +133,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} refuses requests.'
           description: 503 and 504 mean that the cluster cannot serve in time, 507 that disks or memory are full.
+          runbook: docs/guide/operations.md#requests-fail
 
       # The gRPC codes: deadline exceeded, resource exhausted, internal, unavailable.
       - alert: SynodEtcdCallsFail
@@ -130,6 +143,7 @@ groups:
         annotations:
           summary: 'Calls to the etcd port of {{ $labels.job }} fail.'
           description: The cluster cannot serve in time, is overloaded, or has full disks or memory.
+          runbook: docs/guide/operations.md#requests-fail
 
       # Fires when a certificate has under 14 days and a fifth of its lifetime left, like the replica's warning.
       - alert: SynodCertificateExpires
@@ -141,6 +155,7 @@ groups:
         annotations:
           summary: 'The {{ $labels.port }} certificate of {{ $labels.instance }} expires soon, or has expired.'
           description: Replace its files. The replica reads them within ten seconds.
+          runbook: docs/guide/operations.md#renew-the-certificates
 
       # Backups from cron have no schedule that the cluster knows, so they are expected daily.
       - alert: SynodBackupIsOld
@@ -153,6 +168,7 @@ groups:
         annotations:
           summary: 'The backups of {{ $labels.job }}{{ with $labels.destination }} to {{ . }}{{ end }} have stopped.'
           description: Check that "synod backup" is running, and read its log. After a restore, an archive needs a new path. If they ended on purpose, run "synod backup retire".
+          runbook: docs/guide/operations.md#backups-have-stopped
 
       # The clusters that ever had a backup. Like `synod:up`, the rule refers to itself.
       - record: synod:backed_up
@@ -170,6 +186,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} had backups, and now knows of none: it may have lost its data.'
           description: If its keys are gone, restore it. If it is a new cluster on purpose, take a backup.
+          runbook: docs/guide/operations.md#backups-have-stopped
 
       - alert: SynodHistoryCutShort
         expr: max by (job) (synod_history_cut_short) == 1
@@ -178,6 +195,7 @@ groups:
         annotations:
           summary: 'Undo in {{ $labels.job }} reaches back less than half of timing.historyMs.'
           description: '"synod health" names the limit. Find the writer with "synod load" and limit its rate, or raise the limit.'
+          runbook: docs/guide/operations.md#the-history-is-cut-short
 
       - alert: SynodTokenExpiresSoon
         expr: max by (job) (synod_tokens_expiring) > 0
@@ -186,6 +204,7 @@ groups:
         annotations:
           summary: 'A token that clients of {{ $labels.job }} use expires soon, or has expired.'
           description: '"synod health" names it. Renew it with "synod access renew NAME --overlap 1h", and give its clients the new secret.'
+          runbook: docs/guide/access-control.md#tokens-that-expire
 
       - alert: SynodPeerRefused
         expr: sum by (job, instance, reason) (rate(synod_peer_refusals_total[5m])) > 0
@@ -194,6 +213,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses a peer: {{ $labels.reason }}.'
           description: A replica has the wrong secret or version, or an unknown client is using the peer port.
+          runbook: docs/guide/operations.md#a-peer-cannot-work-with-the-others
 
       - alert: SynodLogLinesLost
         expr: rate(synod_log_dropped_lines_total[5m]) > 0
@@ -202,3 +222,4 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is dropping log lines.'
           description: The disk of the log is full, or whatever reads the log has stopped.
+          runbook: docs/guide/operations.md#log-lines-are-lost
