@@ -143,14 +143,14 @@ export const REPLICA: readonly Mutant[] = [
   {
     id: 'O29',
     priority: 'P0',
-    title: 'a read joins a round of its replica that is already in progress',
+    title: 'a read joins a confirmation of its replica that is already in progress',
     expected: ['I15', 'I16'],
     mutations: [
       {
         file: 'replica/reads/pending-reads.ts',
         find: '    else this.#arrived.push(request);',
-        replace: `    else if (this.#round === undefined) this.#arrived.push(request);
-    else this.#round = { ...this.#round, requests: [...this.#round.requests, request] };`,
+        replace: `    else if (this.#confirmation === undefined) this.#arrived.push(request);
+    else this.#confirmation = { ...this.#confirmation, requests: [...this.#confirmation.requests, request] };`,
       },
     ],
     plan: OVERLAPPING_READS,
