@@ -25,15 +25,19 @@ function eventOf({ isExpired, item }: Change): 'put' | 'delete' | 'expire' {
   return isExpired ? 'expire' : 'delete';
 }
 
-/** Larger batches skip the per-change JSON cache, which would slow down garbage collection. */
-const SHARED_CHANGES = 4096;
+/**
+ * The JSON of at most this many changes is cached. V8 sweeps a `WeakMap` while the process stands
+ * still, and a delete of a million keys would make that pause long enough for an election.
+ */
+export const SHARED_CHANGES = 4096;
+
+function emptyCache(): { readonly texts: WeakMap<Change, string>; added: number } {
+  return { texts: new WeakMap(), added: 0 };
+}
 
 export class WatchEventTexts {
   readonly #ttl: TtlOf;
-  readonly #json = {
-    plain: new WeakMap<Change, string>(),
-    withPrev: new WeakMap<Change, string>(),
-  };
+  readonly #json = { plain: emptyCache(), withPrev: emptyCache() };
   readonly #bytes = new WeakMap<readonly Change[], Map<string, Buffer>>();
 
   constructor(ttl: TtlOf) {
@@ -56,10 +60,7 @@ export class WatchEventTexts {
     const events = changes.slice(from, to).map((change, at) => {
       const isLast =
         options.isPartial !== true && changes[from + at + 1]?.revision !== change.revision;
-      const json =
-        changes.length > SHARED_CHANGES
-          ? jsonOf(change, withPrev, this.#ttl)
-          : this.#jsonOf(change, withPrev);
+      const json = this.#jsonOf(change, withPrev);
       return eventText(format, eventOf(change), json, isLast ? change.revision : undefined);
     });
     const bytes = Buffer.from(events.join(''));
@@ -68,11 +69,13 @@ export class WatchEventTexts {
   }
 
   #jsonOf(change: Change, withPrev: boolean): string {
-    const texts = withPrev ? this.#json.withPrev : this.#json.plain;
-    const known = texts.get(change);
+    const form = withPrev ? 'withPrev' : 'plain';
+    const known = this.#json[form].texts.get(change);
     if (known !== undefined) return known;
+    if (this.#json[form].added === SHARED_CHANGES) this.#json[form] = emptyCache();
     const text = jsonOf(change, withPrev, this.#ttl);
-    texts.set(change, text);
+    this.#json[form].texts.set(change, text);
+    this.#json[form].added += 1;
     return text;
   }
 }
