@@ -32,6 +32,8 @@ type Replicas = readonly SimulatedReplica[];
 const TIE_MS = 4_000;
 const RECOVERY_MS = 30_000;
 const POLL_MS = 20;
+/** A restart takes no time, so on instant links an endless series of them would stop the clock. */
+const MAX_CRASHES = 200;
 
 function isMarked({ directory }: SimulatedReplica): boolean {
   return directory.diverged.marked !== undefined;
@@ -219,6 +221,7 @@ export class ForkWorld {
     const random = this.#random;
     const replicas = this.#world.replicas.filter(({ isUp }) => isUp);
     const crashShare = random.pick([0, 0.05]);
+    let crashes = 0;
     for (const endMs = time.nowMs() + forMs; time.nowMs() < endMs;) {
       const untilMs = time.nowMs() + random.between(1, 400);
       runWhile(() => time.nowMs() < untilMs && !(replicas.some(isMarked) && random.chance(0.05)));
@@ -228,7 +231,8 @@ export class ForkWorld {
       this.#clients.write(replica, putOf(key), (isOk) => isOk && this.#acknowledged.push(key));
       if (random.chance(0.2)) this.#clients.backUp(replica);
       if (has(plan, 'transfers') && random.chance(0.2)) this.#transferTo(replica);
-      if (!random.chance(isMarked(replica) ? 0.5 : crashShare)) continue;
+      if (crashes === MAX_CRASHES || !random.chance(isMarked(replica) ? 0.5 : crashShare)) continue;
+      crashes += 1;
       if (isMarked(replica)) probes.reached('forkLoserCrashed');
       replica.crash(random.pick(['kill', 'power'] as const));
       replica.start();

@@ -136,8 +136,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * From now on, the links between these replicas work well. Transfer requests from before are
-   * dropped when they arrive.
+   * From now on, the links between these replicas work well. Earlier messages that would start a
+   * campaign are dropped when they arrive.
    */
   calm(ids: readonly ReplicaId[]): void {
     this.#isPeaceful = true;
@@ -199,9 +199,9 @@ export class SimulatedNetwork {
     this.#trace.note(from * 64 + to + noteOf(message));
     if (this.#trace.isRecording) this.#recordSent(number, from, to, messageBody(message));
     const parcel = this.#wire.pack(directory, to, message);
-    const isOldHandOver = message.type === 'handOver' && !this.#isPeaceful;
+    const isFromFaults = !this.#isPeaceful;
     const arrive = (endpoint: Endpoint): void => {
-      if (isOldHandOver && this.#isPeaceful) return;
+      if (isFromFaults && this.#isPeaceful && startsCampaign(message, this.link(from, to))) return;
       const arrived = parcel(endpoint.directory);
       if (arrived === undefined) {
         this.#reached('frameRefused');
@@ -375,4 +375,12 @@ function noteOf(message: PeerMessage): number {
   const ballot = 'ballot' in message ? message.ballot.round * 64 + message.ballot.leader : 0;
   const slot = 'slot' in message ? message.slot : 0;
   return kind + ballot * 2 ** 26 + slot * 2 ** 38;
+}
+
+/**
+ * Whether a late message rightly makes a replica campaign beside a healthy leader. One that is cut
+ * off has not heard of that leader, and still waits for the answers to its pre-vote.
+ */
+function startsCampaign({ type }: PeerMessage, link: LinkState): boolean {
+  return type === 'handOver' || (type === 'campaignChecked' && link.isCut);
 }
