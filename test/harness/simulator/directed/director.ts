@@ -129,11 +129,17 @@ export class Director {
     this.settle(this.founders);
   }
 
-  /** Returns when the order is carried out. */
+  /** Returns when the order is carried out. One that an earlier order overtakes is given again. */
   order(at: SimulatedReplica, order: RequestedChange): void {
     let outcome = '';
-    at.host?.changeMembership(order, false, ({ type }) => (outcome = type));
-    this.until(`the order to ${order.type} is carried out`, () => outcome === 'changed');
+    at.host?.changeMembership(order, false, (result) => {
+      const isOvertaken =
+        result.type === 'refused' && result.reasonCode?.code === 'change_overtaken';
+      outcome = isOvertaken ? 'overtaken' : result.type;
+    });
+    const isOver = (): boolean => outcome === 'changed' || outcome === 'overtaken';
+    this.until(`the order to ${order.type} is carried out`, isOver);
+    if (outcome === 'overtaken') this.order(this.settle(this.founders), order);
   }
 }
 
