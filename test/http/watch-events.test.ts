@@ -19,7 +19,7 @@ function put(revision: number): Change {
 
 it('shares the JSON of recent changes, but keeps few of a huge revision that comes in parts', () => {
   // It is asked once each time that a change is serialized.
-  const ttl = vi.fn(() => 1000);
+  const ttl = vi.fn<() => number>(() => 1000);
   const texts = new WatchEventTexts(ttl);
   const send = (change: Change): Buffer =>
     texts.bytes([change], { format: 'events', withPrev: false, from: 0, to: 1 });

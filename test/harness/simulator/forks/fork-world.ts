@@ -39,6 +39,10 @@ function isMarked({ directory }: SimulatedReplica): boolean {
   return directory.diverged.marked !== undefined;
 }
 
+function isInDoubt({ host }: SimulatedReplica): boolean {
+  return host?.replica?.forks.isInDoubt === true;
+}
+
 export class ForkWorld {
   readonly #world: HealedWorld;
   readonly #operator: Operator;
@@ -255,8 +259,6 @@ export class ForkWorld {
     const { members, voters } = this.#operator;
     if (this.#awaitLeader(members) !== undefined) return false;
     const emptied = this.#reset.filter(({ isUp, host }) => isUp && host?.replica === undefined);
-    const isInDoubt = ({ host }: SimulatedReplica): boolean =>
-      host?.replica?.forks.isInDoubt === true;
     const hasMajority = 2 * without(voters, ...emptied, ...this.#losers).length > voters.length;
     return emptied.length > 0 && !hasMajority && without(voters, ...emptied).every(isInDoubt);
   }
