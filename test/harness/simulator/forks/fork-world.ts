@@ -39,10 +39,6 @@ function isMarked({ directory }: SimulatedReplica): boolean {
   return directory.diverged.marked !== undefined;
 }
 
-function isInDoubt({ host }: SimulatedReplica): boolean {
-  return host?.replica?.forks.isInDoubt === true;
-}
-
 export class ForkWorld {
   readonly #world: HealedWorld;
   readonly #operator: Operator;
@@ -94,8 +90,6 @@ export class ForkWorld {
     const second = this.#writeHistory(SECOND, [...reset, ...winners]);
     this.#world.probes.reached(first > second ? 'forkWithLongerLoser' : 'forkWithLongerWinner');
     this.#meet();
-    this.#world.network.calm(idsOf(this.#world.replicas));
-    if (isBrief && this.#endsInTie()) return;
     this.#checkRecovery();
     const isReported = isBrief || losers.every(({ id }) => this.#ghost.losers.has(id));
     check(isReported, 'I31: the loser of a fork sets its data aside, and says so', '');
@@ -251,20 +245,10 @@ export class ForkWorld {
     });
   }
 
-  /**
-   * A fork in open votes shows late. If a suspect has rejoined by then, its state no longer counts,
-   * and neither side may have a majority. All must then stop serving, and wait for the operator.
-   */
-  #endsInTie(): boolean {
-    const { members, voters } = this.#operator;
-    if (this.#awaitLeader(members) !== undefined) return false;
-    const emptied = this.#reset.filter(({ isUp, host }) => isUp && host?.replica === undefined);
-    const hasMajority = 2 * without(voters, ...emptied, ...this.#losers).length > voters.length;
-    return emptied.length > 0 && !hasMajority && without(voters, ...emptied).every(isInDoubt);
-  }
-
   #checkRecovery(): void {
+    const { network, replicas } = this.#world;
     const { members } = this.#operator;
+    network.calm(idsOf(replicas));
     this.#settle(members);
     // A phase 1 at a loser would bring back any vote that it has kept.
     this.#transferTo(this.#losers[0] ?? violate('a fork has a loser', ''));
@@ -280,11 +264,6 @@ export class ForkWorld {
 
   /** Waits until these replicas serve one state, and returns the one that leads. */
   #settle(side: Replicas): SimulatedReplica {
-    const leader = this.#awaitLeader(side);
-    return leader ?? violate('L1: a fork does not stop the cluster', reasonsOf(side));
-  }
-
-  #awaitLeader(side: Replicas): SimulatedReplica | undefined {
     const { plan, time } = this.#world;
     const endMs = time.nowMs() + RECOVERY_MS + new LivenessBounds(plan).recoveryMs(0);
     while (time.nowMs() < endMs) {
@@ -295,7 +274,7 @@ export class ForkWorld {
       if (leader !== undefined && isSame && side.every(isReady)) return leader;
       this.#director.wait(POLL_MS);
     }
-    return undefined;
+    return violate('L1: a fork does not stop the cluster', reasonsOf(side));
   }
 
   /** A write may end without a result if its replica installs a snapshot, so it is tried again. */
