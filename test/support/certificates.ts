@@ -12,6 +12,8 @@ const HOUR_MS = 3_600_000;
 export interface CertificateOptions {
   readonly name?: string;
   readonly host?: string;
+  /** A second DNS name, for clients that cannot ask for an IP address. */
+  readonly alias?: string;
   /** In hours from now. */
   readonly from?: number;
   readonly until?: number;
@@ -80,7 +82,9 @@ export class TestCa {
     const { from = -1, host = '127.0.0.1', name = 'test', purpose, until = 24 * 365 } = options;
     const x509 = await library();
     const keys = await (options.isWeak === true ? shortKeys() : newKeys());
-    const type = isIP(host) === 0 ? 'dns' : 'ip';
+    const names = [host, ...(options.alias === undefined ? [] : [options.alias])].map((value) => {
+      return { type: isIP(value) === 0 ? 'dns' : 'ip', value } as const;
+    });
     const usages = purpose === undefined ? [] : [x509.ExtendedKeyUsage[purpose]];
     const certificate = await x509.X509CertificateGenerator.create({
       subject: `CN=${name}`,
@@ -91,9 +95,7 @@ export class TestCa {
       notAfter: new Date(Date.now() + until * HOUR_MS),
       signingAlgorithm: ALGORITHM,
       extensions: [
-        ...(options.hasNoAltName === true
-          ? []
-          : [new x509.SubjectAlternativeNameExtension([{ type, value: host }])]),
+        ...(options.hasNoAltName === true ? [] : [new x509.SubjectAlternativeNameExtension(names)]),
         ...(options.cannotSign === true
           ? [new x509.KeyUsagesExtension(x509.KeyUsageFlags.dataEncipherment, true)]
           : []),

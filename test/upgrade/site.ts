@@ -48,7 +48,7 @@ export async function openSite(release: Release): Promise<Site> {
     const upgrade = await beginUpgrade(old, { settings: SETTINGS });
     return { ...common, ...upgrade, access: undefined, environment: {} };
   }
-  const files = await ca.certify({ chain: [ca] });
+  const files = await ca.certify({ alias: 'localhost', chain: [ca] });
   const adminTokenFile = join(ca.folder, 'admin.token');
   writeFileSync(adminTokenFile, ADMIN_TOKEN, { mode: 0o600 });
   useCredentials({ token: ADMIN_TOKEN, tls: files });
@@ -117,7 +117,11 @@ export async function withEtcd<T>(
   const etcd = new Etcd3({
     hosts: toHttps(etcdUrl),
     credentials: { rootCertificate: Buffer.from(site.ca.pem) },
-    grpcOptions: { 'grpc.use_local_subchannel_pool': 1 },
+    grpcOptions: {
+      'grpc.use_local_subchannel_pool': 1,
+      // grpc-js would send the IP address as the TLS server name, which Node 26 refuses.
+      'grpc.ssl_target_name_override': 'localhost',
+    },
     auth,
   });
   try {
