@@ -6,6 +6,7 @@
  * - Every message, catch-up response and snapshot carries its sender's lineage. If that contradicts
  *   ours, the rest is ignored, so no vote or slot crosses from one timeline to the other.
  * - A vote that contradicts a peer's chosen slot is evidence too, and then joins the lineage.
+ *   Until its older votes are compared, a replica votes for no change of the members.
  * - A replica that sees a majority of the voters on its side of the fork says so to the other side.
  *   A suspect counts: it has forgotten votes, but it still holds a timeline.
  * - A replica without such a majority serves no clients, and gives way to a peer that has one.
@@ -194,7 +195,8 @@ export class Forks {
     const comparison = compareLineages(this.#compared, report?.lineage);
     if (report === undefined || comparison.type !== 'forked') {
       this.#rivals.delete(from);
-      return report === undefined || message.type !== 'accept' || this.#mayVote(from, message);
+      if (report === undefined || message.type !== 'accept') return true;
+      return this.#mayVote(from, message) && !this.#mustCompareFirst(message, report.lineage);
     }
     const { slot } = comparison;
     if (before === undefined) this.#raiseAlarm(from, slot);
@@ -222,6 +224,19 @@ export class Forks {
     if (isOpen && !isSame(vote.ballot, proposal.ballot)) return true;
     this.#raiseAlarm(from, proposal.slot);
     return false;
+  }
+
+  /**
+   * A stop can take a voter's disk out of the membership, and with it the majority that decides a
+   * fork. So it gets no vote while an older vote here, which may show a fork, is not yet compared
+   * with the sender's chosen slot. Catching up does that, and the leader repeats its proposal.
+   */
+  #mustCompareFirst({ ballot, command }: EpochProposal, sender: Lineage): boolean {
+    if (command.type !== 'stop') return false;
+    const { acceptor, learner } = this.#options.core();
+    return [...acceptor.accepted].some(([slot, vote]) => {
+      return slot > learner.chosenUpTo && slot <= sender.slot && !isSame(vote.ballot, ballot);
+    });
   }
 
   /** This replica's vote in a proposal's slot, if it is for another command. */
