@@ -82,6 +82,8 @@ export class BackupWorld {
     // A few kinds of fault in each world reach deeper than all kinds in all.
     const all = random.shuffle(Object.entries(this.#faults));
     const named = this.#onlyFaults && all.filter(([name]) => this.#onlyFaults?.includes(name));
+    const unknown = this.#onlyFaults?.find((name) => !(name in this.#faults));
+    if (unknown !== undefined) throw new Error(`a backup world has no fault "${unknown}"`);
     const faults = named ?? all.slice(0, random.between(2, 6));
     for (const machine of this.#machines) this.#restart(machine);
     await time.runFor(random.between(0, 1_500));
