@@ -1,6 +1,7 @@
 /** A cluster of a release, secured as far as that release allows, and the programs that use it. */
 import { readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { CallProperties } from '@grpc/grpc-js';
 import { Etcd3 } from 'etcd3';
 import { onTestFinished } from 'vitest';
 import { closeSoon } from '../../src/cli/keys/copy/http2-teardown.ts';
@@ -114,6 +115,7 @@ export async function withEtcd<T>(
   use: (etcd: Etcd3) => PromiseLike<T>,
   auth = { username: 'admin', password: ADMIN_TOKEN },
 ): Promise<T> {
+  let token: string | undefined;
   const etcd = new Etcd3({
     hosts: toHttps(etcdUrl),
     credentials: { rootCertificate: Buffer.from(site.ca.pem) },
@@ -121,10 +123,15 @@ export async function withEtcd<T>(
       'grpc.use_local_subchannel_pool': 1,
       // grpc-js would send the IP address as the TLS server name, which Node 26 refuses.
       'grpc.ssl_target_name_override': 'localhost',
+      callInvocationTransformer(call: CallProperties<unknown, unknown>) {
+        if (token !== undefined) call.metadata.set('token', token);
+        return call;
+      },
     },
-    auth,
   });
   try {
+    // The option `auth` would sign in over another connection, which ignores `grpcOptions`.
+    ({ token } = await etcd.auth.authenticate({ name: auth.username, password: auth.password }));
     return await use(etcd);
   } finally {
     closeSoon(etcd);
