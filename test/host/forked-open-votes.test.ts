@@ -66,6 +66,7 @@ test('a suspect keeps its disk until the loser has given way', () => {
   suspect.directory.storeSuspicion(notice('log_damaged', { detail: 'the test says so' }));
   suspect.start();
   const allowFetching = startWithoutFetching(world);
+  // Enough for a readmission. After 2 s without a leader, the loser would take a snapshot instead.
   world.runMs(1_500);
   allowFetching();
   expectSecondHistory(world, [RESET, LOSER, WINNER]);
