@@ -40,8 +40,15 @@ const HOUSE = ['test/house/**/*.test.ts', 'test/scripts/entries.test.ts'];
 /** Real clusters that serve clients, and whose leader is killed or paused. */
 const FAILOVER = 'test/processes/{any-replica,crash,paused-leader}.test.ts';
 
-/** Models that own the clock and `Math.random`, which clients left by other files would use too. */
-const ISOLATED = 'test/client/model.test.ts';
+/**
+ * Tests that need the fake clock or `Math.random` to themselves. In a shared worker, the clients and
+ * connections that earlier files left behind would set timers on that clock too.
+ */
+export const ISOLATED = [
+  'test/cli/members-apply.test.ts',
+  'test/client/model.test.ts',
+  'test/client/readiness-probes.test.ts',
+];
 
 const SEEDED = fileURLToPath(new URL('test/support/seeded-fast-check.ts', import.meta.url));
 
@@ -103,7 +110,7 @@ export default defineConfig({
       },
       { test: { ...common, name: 'heavy', include: HEAVY } },
       { test: { ...common, name: 'house', include: HOUSE } },
-      { test: { ...common, name: 'isolated', include: [ISOLATED], isolate: true } },
+      { test: { ...common, name: 'isolated', include: ISOLATED, isolate: true } },
       {
         test: {
           ...common,
@@ -113,7 +120,7 @@ export default defineConfig({
             ...common.exclude,
             CORE,
             ...HOUSE,
-            ISOLATED,
+            ...ISOLATED,
             'test/http/**',
             'test/processes/**',
             'test/harness/simulator/tests/**',

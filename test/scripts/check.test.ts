@@ -1,11 +1,19 @@
 /** `npm run test:all` is green only if its tests ran and passed. */
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import config from '../../vitest.config.ts';
+import config, { ISOLATED } from '../../vitest.config.ts';
 
 const PASSES = `test('passes', () => {});`;
 const TESTS = { name: 'tests', projects: ['own'], withoutTags: ['slow'] };
@@ -162,6 +170,18 @@ test('each project and each tag of vitest belongs to a suite', () => {
   expect(new Set(steps.flatMap(({ tag }) => tag ?? []))).toEqual(
     new Set(projects.flatMap(({ tags }) => tags.map(({ name }) => name))),
   );
+});
+
+test('an asynchronous test that counts or drains the fake timers has its own worker', () => {
+  const users = readdirSync('test', { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts'))
+    .map((name) => `test/${name}`)
+    .filter((file) => {
+      const text = readFileSync(file, 'utf8');
+      return /vi\.(getTimerCount|runAllTimers)/.test(text) && /vi\.\w+Async\(/.test(text);
+    });
+  expect(ISOLATED).toEqual(expect.arrayContaining(users));
+  expect(users).not.toEqual([]);
 });
 
 test.each([
