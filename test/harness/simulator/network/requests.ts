@@ -47,8 +47,9 @@ export interface SimulatedRequest<Answer> {
   readonly answeredTo: (reader: ReleasedReader, answer: Answer | undefined) => void;
 }
 
+/** `observer` is asked when the slots are served, since it may change while a request is in flight. */
 export function chosenSlotsRequest(
-  watch: NetworkObserver,
+  observer: () => NetworkObserver,
   request: ChosenRequest,
   done: (answer: ChosenResponse | undefined) => void,
 ): SimulatedRequest<ChosenResponse> {
@@ -59,7 +60,7 @@ export function chosenSlotsRequest(
     bytesOf: (answer) => (answer?.type === 'chosenSlots' ? bytesOfProposals(answer.proposals) : 0),
     serve(handlers, from, to, answer) {
       const done = (served: ChosenResponse | undefined): void => {
-        if (served?.type === 'chosenSlots') watch.served(to, served.proposals);
+        if (served?.type === 'chosenSlots') observer().served(to, served.proposals);
         answer(served);
       };
       handlers.serveChosen(request, done, from);

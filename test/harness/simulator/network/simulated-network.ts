@@ -167,7 +167,7 @@ export class SimulatedNetwork {
     return {
       send: (to, message) => this.#send(from, to, message, directory),
       fetchChosen: (to, request, done, onProgress) => {
-        const asked = chosenSlotsRequest(this.#options.watch, request, done);
+        const asked = chosenSlotsRequest(() => this.#options.watch, request, done);
         this.#ask(from, to, { ...asked, onProgress }, directory);
       },
       fetchSnapshot: (to, request, done, onProgress) => {
