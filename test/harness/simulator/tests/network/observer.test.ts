@@ -9,7 +9,7 @@ test('a fetch that is in flight when the observer changes is checked by the new 
   const [before, after] = [vi.spyOn(world.ghost, 'served'), vi.fn<NetworkObserver['served']>()];
   let isAnswered = false;
   const request = { epoch: 1, from: 1, maxBytes: 1_000 };
-  portOf.mock.results[0].value.fetchChosen(2, request, () => (isAnswered = true));
+  portOf.mock.results[0]?.value.fetchChosen(2, request, () => (isAnswered = true));
   world.network.observeWith({ sent: () => undefined, served: after });
   world.until(() => isAnswered, 'the answer');
   // The old observer has missed whatever was chosen since, and would take it for a violation.
