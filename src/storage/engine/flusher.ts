@@ -242,8 +242,16 @@ export class Flusher {
     while (this.#unneeded[0]?.isUnread() === true) yield* this.#unneeded.shift()?.remove() ?? [];
     const tombstones = Math.ceil(workBytes / TOMBSTONE_BYTES) + deletions;
     yield* this.#indexCleaner.sweep(tombstones, this.#manifest.meta.revision);
-    yield* this.#cleaner.clean(bytes, isBusy);
+    if (this.#mayClean) yield* this.#cleaner.clean(bytes, isBusy);
     yield* this.#writeCheckpoint(bytes);
+  }
+
+  /**
+   * Cleaning waits for the end of an import, which sets the history's oldest revision. It would
+   * free nothing before: the imported history needs every record that it has superseded.
+   */
+  get #mayClean(): boolean {
+    return this.#manifest.progress === undefined;
   }
 
   /** Upper bound on the checkpoint bytes left to write. Checkpoints omit unused page space. */
@@ -312,7 +320,8 @@ export class Flusher {
   #isMaintenanceDue(): boolean {
     const { checkpoint, segments } = this.#manifest;
     if (this.#contents.history.isDiscardDue) return true;
-    if (this.#cleaner.hasWork || this.#indexCleaner.hasWork || this.#isCheckpointDue()) return true;
+    if (this.#mayClean && this.#cleaner.hasWork) return true;
+    if (this.#indexCleaner.hasWork || this.#isCheckpointDue()) return true;
     return segments.some((segment) => !this.#isNeeded(segment, checkpoint));
   }
 }

@@ -3,10 +3,11 @@ import { expect, test } from 'vitest';
 import type { Entry } from '../../../src/storage/database/database.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { importEntry } from '../../../src/storage/engine/engine-stream.ts';
+import type { Engine } from '../../../src/storage/engine/engine.ts';
 import { readManifest } from '../../../src/storage/engine/manifest.ts';
-import { openEngine } from '../../../src/storage/engine/open-engine.ts';
+import { type EngineOptions, openEngine } from '../../../src/storage/engine/open-engine.ts';
 import { parseMeta } from '../../../src/storage/state/state-meta.ts';
-import { page } from '../calls.ts';
+import { flush, page } from '../calls.ts';
 import { IDENTITY, textOf } from '../records.ts';
 import { Run } from '../state/random-run.ts';
 import { open, readWhole, scrub } from './engines.ts';
@@ -53,7 +54,7 @@ test('the engine agrees with a plain model while it flushes, cleans and loses po
     });
     for (let steps = 0; steps < 600; steps += 1) run.step();
     run.drain();
-    for (const entries of copies) await expectCopy(entries, run);
+    for (const entries of copies) await expectCopy(entries, run, chosen, seed);
     reached.copies += copies.length;
     seen.pages += run.pagesRead;
     seen.changes += run.changesRead;
@@ -67,13 +68,40 @@ test('the engine agrees with a plain model while it flushes, cleans and loses po
   expect(Object.entries({ ...seen, ...reached }).filter(([, count]) => count <= 50)).toEqual([]);
 });
 
+/** Imports as a snapshot's receiver does: a flush after each chunk, and a crash after some. */
+async function imported(
+  entries: readonly Entry[],
+  sizes: EngineOptions,
+  chunkEntries: number,
+): Promise<Engine> {
+  const database = new MemoryDatabase();
+  let copy = await open(database, sizes);
+  for (let at = 0; at < entries.length; at += chunkEntries) {
+    for (const entry of entries.slice(at, at + chunkEntries)) importEntry(copy, entry);
+    // The last chunk is flushed only after the import has ended.
+    if (at + chunkEntries >= entries.length) break;
+    copy.progress = `after ${at}`;
+    await flush(copy);
+    if (at % (5 * chunkEntries) !== 0) continue;
+    database.crash();
+    copy = await open(database, sizes);
+    // A flush with nothing new does the maintenance that waits while writes arrive.
+    await flush(copy);
+  }
+  return copy;
+}
+
 /** A view is of durable slots, so no crash has taken them from the model. */
-async function expectCopy(entries: readonly Entry[], { model }: Run): Promise<void> {
+async function expectCopy(
+  entries: readonly Entry[],
+  { model }: Run,
+  sizes: EngineOptions,
+  seed: number,
+): Promise<void> {
   const keys = entries.map(([key]) => Buffer.from(key));
   expect(keys).toEqual(keys.toSorted((one, other) => one.compare(other)));
   const { meta } = parseMeta(entries.at(-1)?.[1] ?? Buffer.of());
-  const copy = await open(new MemoryDatabase());
-  for (const entry of entries.slice(0, -1)) importEntry(copy, entry);
+  const copy = await imported(entries.slice(0, -1), sizes, 1 + (seed % 16));
   copy.endImport(meta);
   expect(copy.contentSum).toBe(meta.contentSum);
   for (const revision of [meta.oldestRevision, meta.revision]) {

@@ -301,6 +301,32 @@ it('a partial import is not a usable state, and can be resumed or discarded', as
   expect((await open(database)).size.keys).toBe(0);
 });
 
+it('an import whose history overwrites most items is cleaned only after it has ended', async () => {
+  const database = new MemoryDatabase();
+  const keys = Object.keys(numbered(400, undefined));
+  const overwritten = keys.filter((_, at) => at % 4 > 0);
+  const facts = { contentType: '', createRevision: 1, value: Buffer.alloc(100) };
+  const engine = await open(database, SMALL);
+  engine.progress = 'after the changes';
+  for (const key of keys) engine.importItem(key, { ...facts, revision: 1, version: 1 });
+  for (const key of overwritten)
+    engine.importChange({ key, item: { ...facts, revision: 2, version: 2 }, revision: 2 }, 0);
+  await settle(engine);
+  const importedBytes = diskBytes(database);
+
+  const resumed = await open(database, { ...SMALL, historyRevisions: 1 });
+  await settle(resumed);
+  resumed.endImport({ ...EMPTY_META, appliedUpTo: 1, oldestRevision: 1, revision: 2 });
+  await settle(resumed);
+  const oldest = await page(resumed, { ...ALL, revision: 1, limit: 1000, maxBytes: 1e6 });
+  const versions = oldest.type === 'page' && oldest.entries.map(({ item }) => item.version);
+  expect(versions).toEqual(keys.map(() => 1));
+
+  write(resumed, { later: 'ends the imported history' });
+  await settle(resumed);
+  expect(diskBytes(database)).toBeLessThan(0.75 * importedBytes);
+});
+
 it.each(['goes on', 'has ended'])(
   'a first flush that is cut short claims nothing of an import that %s',
   async (stage) => {
