@@ -17,6 +17,7 @@ import type {
   StepWatcher,
 } from '../replica/ports.ts';
 import type { DivergenceMark } from '../storage/directory/directory-files.ts';
+import type { EngineOptions } from '../storage/engine/open-engine.ts';
 import type { State } from '../storage/state/state.ts';
 import type { Network } from '../transport/network.ts';
 import type { AccessMemory } from './access.ts';
@@ -58,6 +59,8 @@ export interface HostOptions {
   readonly quorums: Membership['quorums'] | undefined;
   readonly directory: HostDirectory;
   readonly staging: StagingArea;
+  /** Sizes of the engine that receives a snapshot. Only simulations set them. */
+  readonly stagedEngine?: EngineOptions | undefined;
   /**
    * Opens this replica's log and state. A damaged state is replaced by a peer's. With a damaged
    * log, the replica stops voting until it is readmitted. Any other error ends the process.

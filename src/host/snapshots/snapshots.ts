@@ -7,6 +7,7 @@ import type { Slot } from '../../paxos/command.ts';
 import { FETCH_STREAMS, XXH64_CHUNKS } from '../../levels/gates.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
+import type { EngineOptions } from '../../storage/engine/open-engine.ts';
 import { StagingLock } from '../../storage/state/staged-state.ts';
 import type { StateMeta } from '../../storage/state/state-meta.ts';
 import type { State } from '../../storage/state/state.ts';
@@ -29,6 +30,7 @@ export interface SnapshotsOptions {
   readonly directory: Pick<MembershipStore, 'incarnation' | 'noteLevel'>;
   readonly network: Network;
   readonly staging: StagingArea;
+  readonly stagedEngine?: EngineOptions | undefined;
   readonly diskSpace: Pick<DiskSpace, 'isExhausted'>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -150,6 +152,7 @@ export class Snapshots {
       noteLevel: (level) => this.#options.directory.noteLevel(level),
       network,
       area: staging,
+      engine: this.#options.stagedEngine,
       diskSpace: this.#options.diskSpace,
       clock,
       limits: limits.snapshots,

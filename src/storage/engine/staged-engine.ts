@@ -11,11 +11,12 @@ import type { StateIdentity, StateMeta } from '../state/state-meta.ts';
 import { scrubWhole } from '../state/whole-scrub.ts';
 import { checkEntry, importChecked } from './engine-stream.ts';
 import type { Engine } from './engine.ts';
-import { openEngine } from './open-engine.ts';
+import { type EngineOptions, openEngine } from './open-engine.ts';
 
 export interface StagingOptions {
   readonly identity: StateIdentity;
   readonly lock: StagingLock;
+  readonly engine?: EngineOptions | undefined;
   /** Records the cluster level on disk, which locks out older releases. Throws on a disk error. */
   readonly noteLevel: (level: Level) => void;
 }
@@ -87,7 +88,7 @@ export class StagedEngine implements StagedState {
     openEngine(
       this.#database,
       identity,
-      { cacheBytes: 0, source: this.#source },
+      { ...this.#options.engine, cacheBytes: 0, source: this.#source },
       (error, engine) => {
         this.#engine = engine;
         done(error, engine);

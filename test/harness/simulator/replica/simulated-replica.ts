@@ -362,6 +362,7 @@ export class SimulatedReplica {
       autoRejoin: plan.autoRejoin === true,
       directory: this.directory,
       staging: this.disk.staging,
+      stagedEngine: plan.engine,
       openStorage: (membership, done) => this.#openStorage(membership, done),
       onMembership: (membership) => {
         ghost.membership(membership);
