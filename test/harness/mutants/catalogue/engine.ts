@@ -203,7 +203,7 @@ export const ENGINE: readonly Mutant[] = [
       history: ALL_HISTORY,
       engine: { ...BUSY.engine, checkpointBytes: UNBOUNDED },
     },
-    hints: [11],
+    hints: [10],
   },
   {
     id: 'O305',

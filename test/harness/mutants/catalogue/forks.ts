@@ -17,7 +17,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'this.forks.admits(sender.id, knownWrites.history, message);',
       },
     ],
-    hints: [5],
+    hints: [1],
   },
   {
     ...COMMON,

@@ -78,7 +78,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [11],
+    hints: [23],
   },
   {
     id: 'O765',

@@ -177,7 +177,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'return !isOfView || recordKey.length > 0;',
       },
     ],
-    hints: [20],
+    hints: [30],
   },
   {
     id: 'O103',
