@@ -80,7 +80,7 @@ Exit status: 0 if no check failed, 1 if one did, 2 for wrong usage.`;
 const command = scriptCommand(
   'npm run compatibility --',
   'Runs clients of etcd against three replicas with the etcd port. A part is skipped if its programs ' +
-    'are neither in PATH nor in runs/tools. Without a part, all of them run, but pods only with --image.',
+    'are neither in PATH nor in the cache. Without a part, all of them run, but pods only with --image.',
   EPILOGUE,
 )
   .addArgument(new Argument('[part...]').choices(NAMES))

@@ -36,7 +36,7 @@ function projectWith(files: Readonly<Record<string, string>>): string {
 
 function evaluate(code: string, cwd = '.') {
   const PATH = `${cwd}/bin:${path.resolve('node_modules/.bin')}:${process.env['PATH']}`;
-  const env = { PATH, NO_COLOR: '1' };
+  const env = { PATH, NO_COLOR: '1', HOME: cwd };
   return spawnSync(process.execPath, ['--input-type=module', '-e', code], {
     cwd,
     env,

@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
-import { addFetchedTools } from '../harness/processes/fetched-tools.ts';
+import { addFetchedTools, TEST_CACHE } from '../harness/processes/fetched-tools.ts';
 
 const PROXY = /_PROXY$/i;
 const CLOUD = /^(AWS|OTEL)_/;
@@ -18,6 +18,7 @@ export function isolate(env: NodeJS.ProcessEnv, home: string): void {
   env['GIT_CONFIG_GLOBAL'] ??= path.join(homedir(), '.gitconfig');
   Object.assign(env, {
     HOME: home,
+    TEST_CACHE,
     // The contexts of whoever runs the tests must not send a command to their cluster.
     XDG_CONFIG_HOME: '/nonexistent',
     AWS_EC2_METADATA_DISABLED: 'true',

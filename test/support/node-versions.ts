@@ -1,6 +1,7 @@
 /** Finds other versions of Node and npm than those that run the tests. */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
+import { TEST_CACHE } from '../harness/processes/fetched-tools.ts';
 import { prepared, sh } from './prepared.ts';
 
 export const NODES = [20, 22, 24, 26];
@@ -16,7 +17,7 @@ export const NPMS = [
  */
 export function folderOfNode(major: number): string | undefined {
   const given = (process.env['TEST_NODES'] ?? '').split(':').filter((one) => one !== '');
-  const prefix = path.resolve('runs', `node-${major}`);
+  const prefix = path.join(TEST_CACHE, `node-${major}`);
   const isIt = (bin: string) =>
     spawnSync(path.join(bin, 'node'), ['-v'], { encoding: 'utf8' }).stdout?.startsWith(
       `v${major}.`,

@@ -1,12 +1,13 @@
-/** Slow preparations of tests, kept between runs in `runs/prepared`. */
+/** Slow preparations of tests, kept between runs in the user's cache folder. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { TEST_CACHE } from '../harness/processes/fetched-tools.ts';
 import { installEnvironment } from './environment.ts';
 
 /** Returns the folder that `fill` has filled for this key, now or earlier. Other keys are deleted. */
 export function prepared(name: string, key: string, fill: (folder: string) => void): string {
-  const parent = path.resolve('runs', 'prepared', name);
+  const parent = path.join(TEST_CACHE, 'prepared', name);
   const folder = path.join(parent, key);
   if (existsSync(folder)) return folder;
   const making = `${folder}.${process.pid}`;

@@ -1,14 +1,12 @@
-/**
- * Builds an earlier release from git with its own lockfile, and keeps it in `runs/released/`, which
- * git ignores.
- */
+/** Builds an earlier release from git with its own lockfile, and keeps it in the user's cache. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
+import { TEST_CACHE } from '../harness/processes/fetched-tools.ts';
 import { installEnvironment } from './environment.ts';
 import { folderOfNode } from './node-versions.ts';
 
-const KEPT = resolve('runs', 'released');
+const KEPT = join(TEST_CACHE, 'released');
 const INSTALL_LIMIT_MS = 300_000;
 /** Releases before 0.5.0 support Node only up to 24. Version 0.4.0 aborts on 26. */
 const UP_TO_NODE_24 = new Set(['1af4307', '73bd81f6', 'fe121f92']);
