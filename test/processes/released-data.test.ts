@@ -121,6 +121,7 @@ describe.each([
   { release: 'fe121f92', keys: 218, migrates: false },
   { release: 'ed42f289', keys: 221, migrates: false },
   { release: '7c04b8f4', keys: 222, migrates: false },
+  { release: '9596f204', keys: 222, migrates: false },
 ])('release $release', ({ release, keys, migrates }) => {
   const expected = expectedOf(release);
   const metrics = readFileSync(`test/released/${release}/metrics.txt`, 'utf8').trim().split('\n');
@@ -164,7 +165,7 @@ describe.each([
   });
 });
 
-describe.each(['ed42f289', '7c04b8f4'])('the archive of release %s', (release) => {
+describe.each(['ed42f289', '7c04b8f4', '9596f204'])('the archive of release %s', (release) => {
   const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
 
   function unpacked(): string {

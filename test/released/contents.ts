@@ -24,6 +24,20 @@ const TOKENS = z.object({
   /** An old secret in its overlap. */
   expiring: z.string().optional(),
   expired: z.string().optional(),
+  /** It may use only its own leases. */
+  team: z.string().optional(),
+  declared: z.string().optional(),
+});
+const ACCESS = z.object({
+  tokens: z.array(
+    z.object({
+      name: z.string(),
+      rules: z.unknown(),
+      declared: z.boolean().optional(),
+      ratePerSecond: z.number().optional(),
+      bytesPerSecond: z.number().optional(),
+    }),
+  ),
 });
 const ROWS = z.array(z.record(z.string(), z.unknown()));
 
@@ -110,6 +124,16 @@ export async function guardedContentsOf(
         'bytes',
       ]),
       members: await tableOf('/v1/cluster', 'members', ['id', 'priority', 'readLeaseMs']),
+    }),
+    ...('ownLeases' in expectedOf(release) && {
+      ownLeases: [
+        await statusOf('/v1/leases/2', tokens.team),
+        await statusOf('/v1/leases/4711', tokens.team),
+      ],
+      declared: await statusOf('/v1/kv/app/name', tokens.declared),
+      tokens: ACCESS.parse(await json('/v1/access')).tokens.filter(({ name }) =>
+        ['team', 'declared'].includes(name),
+      ),
     }),
   };
 }

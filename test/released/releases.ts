@@ -12,8 +12,9 @@ export const EARLIER_RELEASES: readonly Release[] = [
   { commit: '73bd81f6', version: '0.3.0', level: 3 },
   { commit: 'fe121f92', version: '0.4.0', level: 4 },
   { commit: 'ed42f289', version: '0.5.0', level: 5 },
+  { commit: '7c04b8f4', version: '0.6.0', level: 6 },
 ];
 
-export const LAST_RELEASE: Release = { commit: '7c04b8f4', version: '0.6.0', level: 6 };
+export const LAST_RELEASE: Release = { commit: '9596f204', version: '0.7.0', level: 7 };
 
 export const RELEASES = [...EARLIER_RELEASES, LAST_RELEASE];

@@ -1,6 +1,6 @@
 /** Tokens and quotas. */
 import { expect } from 'vitest';
-import { ACCESS_CONTROL, TEAMS } from '../../../src/levels/gates.ts';
+import { ACCESS_CONTROL, TEAM_ISOLATION, TEAMS } from '../../../src/levels/gates.ts';
 import { bearer } from '../../released/contents.ts';
 import { until } from '../../support/until.ts';
 import type { Call } from '../caller.ts';
@@ -89,4 +89,27 @@ const quotas: Feature = {
   },
 };
 
-export const TEAM_FEATURES = [tokens, expiringTokens, quotas];
+const TEAM = {
+  name: 'team',
+  rules: [{ allow: 'write', ownLeases: true }],
+  bytesPerSecond: 1_048_576,
+};
+
+const ownLeases: Feature = {
+  level: TEAM_ISOLATION,
+  isSecured: true,
+  refusal: (call) => call('POST access/tokens', '409 access_refused', TEAM),
+  async begin(call) {
+    const team = bearer((await call('POST access/tokens', 201, TEAM)).token);
+    const own = await call('POST leases', 201, { ttl: '1h' }, team);
+    const foreign = await call('POST leases', 201, { ttl: '1h' });
+    return {
+      async atEach({ call }) {
+        await call(`GET leases/${own.id}`, 200, undefined, team);
+        await call(`DELETE leases/${foreign.id}`, '403 forbidden', undefined, team);
+      },
+    };
+  },
+};
+
+export const TEAM_FEATURES = [tokens, expiringTokens, quotas, ownLeases];
