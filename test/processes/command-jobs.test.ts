@@ -1,17 +1,30 @@
 /** The programs that `lock`, `elect` and `watch` run. The slow cases are in test/commands. */
-import { existsSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { existsSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { processesOfPs } from '../../src/cli/coordination/process-family.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { revokeLock, startJob, stateOf } from './jobs.ts';
 import { eventually } from '../support/until.ts';
 import { SynodCommand } from './synod-command.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const cluster = sharedCluster({ replicas: 1 });
 const url = (): string => cluster().replica(1).clientUrl;
 const synod = (...words: readonly string[]) => new SynodCommand([url()]).run(words);
 /** The worker has another session, and no parent. */
 const ESCAPES = '(setsid sh worker &); sleep 100';
+/** Prints the pid of the program. */
+const KILLED_AFTER_SPAWN = `
+  require('node:diagnostics_channel').subscribe('child_process', ({ process: child }) => {
+    const { spawn } = child;
+    child.spawn = (options) => {
+      spawn.call(child, options);
+      if (options.file !== 'sh') return;
+      require('node:fs').writeSync(1, String(child.pid));
+      process.kill(process.pid, 'SIGKILL');
+    };
+  });`;
 
 test.each(['lock', 'elect'])('%s runs a program without --, with its options', async (name) => {
   const ran = await synod(name, 'job', '--ttl', '5s', 'sh', '-c', 'echo "$0"; exit 3', '-V');
@@ -60,6 +73,18 @@ describe.skipIf(!canWatchJobs)('no worker is left', () => {
     process.kill(job.pid, 'SIGKILL');
     await eventually(() => stateOf(job.worker) === '', 'the end of the worker');
     expect(stateOf(job.pid)).toBe('');
+  });
+
+  test('when synod is killed just as the program starts', async () => {
+    // The kill comes when synod has started the program, and before it does anything else.
+    const preload = path.join(temporaryFolder(), 'kill.cjs');
+    writeFileSync(preload, KILLED_AFTER_SPAWN);
+    const env = { NODE_OPTIONS: `--require ${preload}` };
+    const words = ['lock', 'killed-early', '--', 'sh', '-c', 'exec sleep 100 >&- 2>&-'];
+    const worker = Number((await new SynodCommand([url()]).run(words, { env })).stdout);
+    expect(worker).toBeGreaterThan(0);
+    onTestFinished(() => void (stateOf(worker) === '' || process.kill(worker, 'SIGKILL')));
+    await eventually(() => stateOf(worker) === '', 'the end of the worker');
   });
 
   test('after Ctrl-C; until then the program has the terminal', async () => {

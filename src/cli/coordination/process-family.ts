@@ -23,12 +23,13 @@ const MARKS = '_SYNOD_MARKS';
 
 /**
  * Watchdog shell script that kills the program and its descendants when its stdin closes. Its
- * arguments are the pid or process group, the descendants' tag, and the grace period in seconds.
+ * arguments are the descendants' tag and the grace period in seconds. It starts before the program,
+ * and then reads its pid or process group; if that never comes, the tag alone finds the program.
  */
-const GUARD = `read -r line
+const GUARD = `read -r target; read -r line
 for signal in TERM KILL; do
-  kill -s $signal -- "$1" $(grep -ls "$2" /proc/[0-9]*/environ | cut -d/ -f3)
-  [ $signal = KILL ] || sleep "$3"
+  kill -s $signal -- $target $(grep -ls "$1" /proc/[0-9]*/environ | cut -d/ -f3)
+  [ $signal = KILL ] || sleep "$2"
 done`;
 
 export class ProcessFamily {
@@ -40,16 +41,32 @@ export class ProcessFamily {
   readonly child: ChildProcess;
   readonly #mark = randomUUID();
   readonly #known = new Set<string>();
+  readonly #guard: ChildProcess | undefined;
 
-  /** The program's standard input is a pipe if `hasInput`, and is inherited otherwise. */
-  constructor(words: readonly string[], variables: NodeJS.ProcessEnv, hasInput: boolean) {
+  /**
+   * The program's standard input is a pipe if `hasInput`, and is inherited otherwise. With
+   * `graceMs`, a watchdog ends the process tree if `synod` dies.
+   */
+  constructor(
+    words: readonly string[],
+    variables: NodeJS.ProcessEnv,
+    hasInput: boolean,
+    graceMs?: number,
+  ) {
     const [command = '', ...args] = words;
     const marks = `${process.env[MARKS] ?? ''} ${this.#mark}`.trim();
-    this.child = spawn(command, args, {
-      env: { ...process.env, ...variables, [MARKS]: marks },
-      stdio: [hasInput ? 'pipe' : 'inherit', 'inherit', 'inherit'],
-      detached: !ProcessFamily.isForeground,
-    });
+    this.#guard = graceMs === undefined ? undefined : startGuard(this.#mark, graceMs);
+    try {
+      this.child = spawn(command, args, {
+        env: { ...process.env, ...variables, [MARKS]: marks },
+        stdio: [hasInput ? 'pipe' : 'inherit', 'inherit', 'inherit'],
+        detached: !ProcessFamily.isForeground,
+      });
+    } catch (error) {
+      this.dismissGuard();
+      throw error;
+    }
+    this.#guard?.stdin?.write(`${this.#target ?? ''}\n`);
   }
 
   /** Returns the pids of the program and its descendants that are still running. */
@@ -75,17 +92,9 @@ export class ProcessFamily {
     for (const member of members) if (!isReached(member)) send(member.pid, signal);
   }
 
-  /** Starts a watchdog that kills the process tree if `synod` dies. Returns a cancel function. */
-  guard(graceMs: number): () => void {
-    if (this.#target === undefined) return () => undefined;
-    const args = ['synod-guard', `${this.#target}`, this.#mark, `${Math.ceil(graceMs / 1000)}`];
-    const shell = spawn('/bin/sh', ['-c', GUARD, ...args], {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true,
-    });
-    // Ignore a missing shell: a container without one usually stops when `synod` exits anyway.
-    shell.on('error', () => undefined);
-    return () => void (shell.pid === undefined || shell.kill('SIGKILL'));
+  /** Ends the watchdog, and leaves the program's descendants alone. */
+  dismissGuard(): void {
+    if (this.#guard?.pid !== undefined) this.#guard.kill('SIGKILL');
   }
 
   get #isRunning(): boolean {
@@ -116,6 +125,14 @@ export class ProcessFamily {
     }
     return [...found];
   }
+}
+
+function startGuard(mark: string, graceMs: number): ChildProcess {
+  const args = ['-c', GUARD, 'synod-guard', mark, `${Math.ceil(graceMs / 1000)}`];
+  const shell = spawn('/bin/sh', args, { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
+  // Ignore a missing shell: a container without one usually stops when `synod` exits anyway.
+  shell.stdin?.on('error', () => undefined);
+  return shell.on('error', () => undefined);
 }
 
 function send(pid: number, signal: NodeJS.Signals): void {

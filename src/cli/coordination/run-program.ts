@@ -76,12 +76,13 @@ class Run {
   #stopped: Promise<void> | undefined;
 
   constructor(program: Program, out: Output) {
-    const { environment, input, words } = program;
+    const { environment, input, lost, words } = program;
     this.#program = program;
     this.#out = out;
     // Install the Ctrl-Z handler first, so the program never runs without it.
     if (!ProcessFamily.isForeground) process.on('SIGTSTP', this.#suspend);
-    this.#family = new ProcessFamily(words, environment, input !== undefined);
+    const graceMs = lost === undefined ? undefined : STOP_MS;
+    this.#family = new ProcessFamily(words, environment, input !== undefined, graceMs);
     this.#family.child.stdin?.on('error', () => undefined).end(input);
   }
 
@@ -96,7 +97,6 @@ class Run {
 
   async toItsEnd(): Promise<Ran> {
     const { lost } = this.#program;
-    const dismissGuard = lost === undefined ? undefined : this.#family.guard(STOP_MS);
     if (lost?.aborted === true) this.#stop();
     lost?.addEventListener('abort', this.#stop);
     try {
@@ -110,7 +110,7 @@ class Run {
       await this.#stopped;
       return { status, endedBy: this.#endedBy };
     } finally {
-      dismissGuard?.();
+      this.#family.dismissGuard();
       lost?.removeEventListener('abort', this.#stop);
       process.off('SIGTSTP', this.#suspend);
     }
