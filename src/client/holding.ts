@@ -31,6 +31,7 @@ export class Holding implements Holder {
   readonly #unregister: () => void;
   /** Aborts when the callback passed to `run` has finished. */
   #working: AbortController | undefined;
+  #earlierRelease: Promise<unknown> | undefined;
   #released: Promise<void> | undefined;
   #disposed: Promise<void> | undefined;
 
@@ -55,6 +56,10 @@ export class Holding implements Holder {
     if (this.#released !== undefined) return;
     const failure = { code, detail: DETAILS[code], retryable: false };
     this.#ended.abort(new LeaseLost({ outcome: 'not_applied', ...failure }));
+  }
+
+  releaseAfter(request: Promise<unknown>): void {
+    this.#earlierRelease = request.catch(() => undefined);
   }
 
   release(): Promise<void> {
@@ -95,6 +100,7 @@ export class Holding implements Holder {
     try {
       await this.#renewal.stop();
       this.#renewal.signal.throwIfAborted();
+      await this.#earlierRelease;
       await this.beforeRelease?.().catch(unlessUnreachable);
       await this.#sendRelease();
     } finally {

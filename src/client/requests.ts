@@ -117,6 +117,8 @@ type Tried<T> =
 export interface Holder {
   /** Aborts the holder's signal. */
   notify(code: 'released' | 'client_closed'): void;
+  /** A release of its own must not overtake this one, whose caller would get `LeaseLost`. */
+  releaseAfter(request: Promise<unknown>): void;
   close(): Promise<void>;
 }
 
@@ -191,8 +193,11 @@ export class Requests {
 
   /** Sends a request, and resolves when the whole response has arrived. */
   ask(request: Request): Promise<BufferedResponse> {
-    if (request.method === 'DELETE') this.#holders.get(targetOf(request))?.notify('released');
-    return this.#untilResponse(request, readWhole);
+    const holder = request.method === 'DELETE' ? this.#holders.get(targetOf(request)) : undefined;
+    holder?.notify('released');
+    const response = this.#untilResponse(request, readWhole);
+    holder?.releaseAfter(response);
+    return response;
   }
 
   /** Opens a stream. Once the headers arrive, timeouts stop applying but the signal still does. */

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { Random } from '../harness/simulator/random.ts';
@@ -27,6 +28,28 @@ test('a key comes back after its lease was revoked, and ends with `release`', as
   await me.release();
   expect([me.isRegistered, await store.get('api/1'), told.length]).toEqual([false, undefined, 2]);
 });
+
+test.each(['registration', 'lease'])(
+  'a slow `leases.revoke` succeeds, although the %s that it ends releases too',
+  async (holder) => {
+    let deletes = 0;
+    const { store } = await startStore({
+      async fetch(url, init) {
+        // As if the first had to open a connection.
+        if (init.method === 'DELETE' && (deletes += 1) === 1) await sleep(100);
+        return fetch(url, init);
+      },
+    });
+    if (holder === 'registration') await store.register('a', '', { ttlMs: 600_000 });
+    else {
+      const lease = await store.lease({ ttlMs: 600_000 });
+      lease.signal.addEventListener('abort', () => void lease.release().catch(() => undefined));
+      await store.put('a', '', { lease: lease.id });
+    }
+    const id = (await store.get('a'))?.lease ?? '';
+    expect(await store.leases.revoke(id)).toMatchObject({ id });
+  },
+);
 
 test('an overwritten key comes back once it is deleted, and `release` leaves it alone', async () => {
   const { me, store, told } = await start();
