@@ -45,7 +45,7 @@ export class Clients {
   readonly #options: ClientsOptions;
   readonly #calls: Calls;
   readonly #clients: readonly Client[];
-  readonly #watchers: readonly Watcher[];
+  readonly watchers: readonly Watcher[];
   readonly #leaseClients: readonly LeaseClient[];
   readonly #extendedClients: readonly ExtendedClient[];
   /** Those that need no token of their own. */
@@ -114,7 +114,7 @@ export class Clients {
         ghost,
       });
     }
-    this.#watchers = Array.from({ length: plan.watchers }, (_, index) => {
+    this.watchers = Array.from({ length: plan.watchers }, (_, index) => {
       const own = streams.of(`watcher ${index + 1}`);
       const { log } = ghost;
       const { thinkMs, watchersStartOver: startsOver } = plan;
@@ -129,20 +129,20 @@ export class Clients {
 
   start(): void {
     for (const client of [...this.#all, ...this.#others]) client.think();
-    for (const watcher of this.#watchers) watcher.start();
+    for (const watcher of this.watchers) watcher.start();
     this.#admin?.start();
   }
 
   stop(): void {
     for (const client of [...this.#all, ...this.#others]) client.stop();
-    for (const watcher of this.#watchers) watcher.settle();
+    for (const watcher of this.watchers) watcher.settle();
     this.#admin?.stop();
   }
 
   /** Call it after `stop`, when the model can no longer follow the cluster. */
   end(): void {
     this.#calls.isOver = true;
-    for (const watcher of this.#watchers) watcher.end();
+    for (const watcher of this.watchers) watcher.end();
   }
 
   /** The highest slot of which any client knows. */
@@ -152,15 +152,6 @@ export class Clients {
 
   slotApplied(slot: Slot): void {
     this.#calls.slotApplied(slot);
-  }
-
-  get watchProgress(): string {
-    return this.#watchers.map(({ progress }) => progress).join('; ');
-  }
-
-  /** Whether each watch has received everything that its replica has applied. */
-  get areWatchesUpToDate(): boolean {
-    return this.#watchers.every((watcher) => watcher.isUpToDate);
   }
 
   /** Requests without an answer so far, except those that have no deadline within the world. */

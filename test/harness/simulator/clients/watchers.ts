@@ -81,6 +81,11 @@ export class Watcher {
     this.#isPatient = true;
   }
 
+  /** Leaves a replica that has ended or is not ready, without waiting for its next check. */
+  reconnect(): void {
+    if (!this.#isThere || !this.#isServed) this.#begin();
+  }
+
   end(): void {
     this.#isOver = true;
     this.#watch?.close();
@@ -170,8 +175,6 @@ export class Watcher {
     probes.reached(this.#isBelowCompaction ? 'watchBelowCompaction' : 'watchCompacted');
     this.#upTo = undefined;
     this.#host = undefined;
-    // The bound for the last changes has room for one pause between two checks, and not for two.
-    if (this.#isPatient) this.#begin();
   }
 
   #take(watch: Watch, { changes }: Changes): void {

@@ -137,7 +137,6 @@ export function checkFullLeaders(
 }
 
 /** L2 for leases and keys with a time to live: a leader deletes them when their time is up. */
-
 export function checkExpired(
   {
     ghost,
@@ -155,13 +154,27 @@ export function checkExpired(
   check(overdue === undefined, 'L2: expired keys and leases are deleted', `${overdue} at ${dueMs}`);
 }
 
-/** L2 for watches: each learns everything that its replica has applied. */
-
+/**
+ * L2 for watches: each learns everything that its replica has applied. The bound is for the
+ * cluster, so a watcher that has lost its replica must not use it up with a pause of its own.
+ */
 export function checkWatches(
-  { clients, runWhile, time }: Pick<HealedWorld, 'clients' | 'runWhile' | 'time'>,
+  {
+    clients: { watchers },
+    runWhile,
+    time,
+  }: Pick<HealedWorld, 'runWhile' | 'time'> & {
+    readonly clients: Pick<HealedWorld['clients'], 'watchers'>;
+  },
   withinMs: number,
 ): void {
   const untilMs = time.nowMs() + withinMs;
-  runWhile(() => time.nowMs() < untilMs && !clients.areWatchesUpToDate);
-  check(clients.areWatchesUpToDate, 'L2: a watch receives all changes', clients.watchProgress);
+  const areUpToDate = (): boolean => watchers.every(({ isUpToDate }) => isUpToDate);
+  runWhile(() => {
+    if (time.nowMs() >= untilMs || areUpToDate()) return false;
+    for (const watcher of watchers) watcher.reconnect();
+    return true;
+  });
+  const progress = watchers.map((watcher) => watcher.progress).join('; ');
+  check(areUpToDate(), 'L2: a watch receives all changes', progress);
 }
