@@ -79,6 +79,8 @@ test.each(Object.entries(CASES))('%s', (_, { frames, outcome, why = /^/ }) => {
 
 test('the fuzzer finds nothing, and comes to each state and many kinds of errors', () => {
   const outcomes = Array.from({ length: 600 }, (_, seed) => fuzz(seed));
+  // The command that a failure prints runs one seed alone.
+  for (const seed of [599, 300, 7]) expect(fuzz(seed)).toEqual(outcomes[seed]);
   const endings = outcomes.map(({ ending }) => ending);
   const reached = outcomes.flatMap(({ states }) => states);
   expect(STATES.filter((state) => reached.filter((one) => one === state).length < 20)).toEqual([]);

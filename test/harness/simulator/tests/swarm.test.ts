@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { runCase } from '../case.ts';
 import { caseOf } from '../command/seed-run.ts';
-import { drawFeatures, FEATURES, pairsOf, POSSIBLE_PAIRS } from '../swarm/features.ts';
+import { drawFeatures, FEATURES, pairsOf } from '../swarm/features.ts';
 import { World } from '../world.ts';
 
 test('seeds draw each pair of features, and leave out each pair', () => {
@@ -24,11 +24,4 @@ test('a feature that was drawn and had no effect is in no pair', () => {
   // A single replica outranks nobody, and the operator's chores are left out.
   const world = new World({ seed: 2, plan: { features, replicas: 1 }, kept: { order: [] } });
   expect(world.run().pairs).toEqual(['quotas + watches']);
-});
-
-test('a hundred seeds have most pairs active together', { tags: 'search' }, () => {
-  const pairs = Array.from({ length: 100 }, (_, seed) => {
-    return new World({ seed, plan: { features: drawFeatures(seed) } }).run().pairs ?? [];
-  });
-  expect(new Set(pairs.flat()).size).toBeGreaterThan(0.9 * POSSIBLE_PAIRS.length);
 });

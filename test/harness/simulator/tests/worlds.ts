@@ -1,7 +1,8 @@
 /** Runs simulated worlds, and checks that they did enough. */
+import { caseOf } from '../command/seed-run.ts';
 import { World, type WorldResult } from '../world.ts';
 
-/** Every planned world has at least this many events. */
+/** Every planned world has at least this many events. A swarm world ends when its tasks are done. */
 const MIN_EVENTS = 1_000;
 
 /** The least that an average world must do for the checks to mean anything. */
@@ -10,7 +11,7 @@ const LEAST = { applied: 20, reads: 10, leaders: 2 } as const;
 /** Runs a world; a failure names the command that replays it. */
 export function runWorld(seed: number): WorldResult {
   try {
-    return new World({ seed }).run();
+    return new World(caseOf(seed)).run();
   } catch (error) {
     throw new Error(`npm run simulate -- --seed ${seed}: ${String(error)}`, {
       cause: error,
@@ -20,7 +21,7 @@ export function runWorld(seed: number): WorldResult {
 
 /** Describes what these worlds did too little of. */
 export function lacksOf(results: readonly WorldResult[]): readonly string[] {
-  const short = results.filter(({ events }) => events < MIN_EVENTS);
+  const short = results.filter(({ events, pairs }) => pairs === undefined && events < MIN_EVENTS);
   const counts = (['applied', 'reads', 'leaders'] as const).flatMap((name) => {
     const total = results.reduce((sum, result) => sum + result[name], 0);
     return total > LEAST[name] * results.length ? [] : [`${name}: ${total}`];
