@@ -2,45 +2,37 @@
  * Runs the simulator on the source without any planted bug. The seeds that find bugs prove nothing
  * unless this passes.
  */
-import type { Mutant } from './mutant.ts';
-import type { SeedSearch } from './seed-search.ts';
 import type { Options } from './options.ts';
-import { type SearchPoolOptions, SearchPool } from './search-pool.ts';
+import { SeedRunner, type SeedTask } from './seed-runner.ts';
 import type { SourceCopies } from './source-copy.ts';
 
-export interface Worlds {
-  readonly seeds: readonly number[];
-  readonly plan?: Mutant['plan'];
-}
-
-/** Describes the first seed that fails without a planted bug. Undefined: all pass. */
+/** Describes a seed that fails without a planted bug. Undefined: all pass. */
 export async function baselineProblem(
-  worlds: readonly Worlds[],
+  tasks: readonly SeedTask[],
   { jobs, seedMs }: Options,
   copies: SourceCopies,
 ): Promise<string | undefined> {
-  let found: string | undefined;
-  const tasks = worlds
-    .filter(({ seeds }) => seeds.length > 0)
-    .map(({ seeds, plan = {} }) => ({
-      mutant: { id: 'baseline', expected: [], plan },
-      seeds,
-      copy: () => copies.unchanged(),
-    }));
-  const options: SearchPoolOptions = {
-    jobs,
-    seedMs,
-    keepsCopies: true,
-    onOutcome: ({ search, problem }) => {
-      found ??= problem ?? failureOf(search);
-    },
+  if (tasks.length === 0) return undefined;
+  const { entry } = await copies.unchanged();
+  const waiting = [...tasks];
+  let problem: string | undefined;
+  // Each job keeps its process for all plans, because a cold one needs twice as long for a seed.
+  const work = async (): Promise<void> => {
+    const runner = new SeedRunner({ entry, seedMs });
+    try {
+      for (let task = waiting.shift(); task && problem === undefined; task = waiting.shift()) {
+        const { failure, seed } = await runner.run(task);
+        if (failure) problem ??= `seed ${seed} fails without a planted bug: ${failure.message}`;
+      }
+    } finally {
+      runner.end();
+    }
   };
-  await new SearchPool(tasks, options).run();
-  return found;
+  await Promise.all(Array.from({ length: jobs }, work));
+  return problem;
 }
 
-function failureOf({ kill }: SeedSearch): string | undefined {
-  return kill === undefined
-    ? undefined
-    : `seed ${kill.seed} fails without a planted bug: ${kill.message}`;
+/** The worlds that `npm run simulate` has for these seeds. */
+export function plainWorlds(seeds: Iterable<number>): readonly SeedTask[] {
+  return Array.from(seeds, (seed) => ({ seed, plan: undefined }));
 }

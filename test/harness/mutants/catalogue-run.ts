@@ -1,14 +1,14 @@
 /** Plants the bugs of the catalogue, looks for seeds that find them, and prints the table. */
 import { writeFile } from 'node:fs/promises';
-import { baselineProblem, type Worlds } from './baseline.ts';
+import { baselineProblem, plainWorlds } from './baseline.ts';
 import { CATALOGUE, OMISSIONS } from './catalogue.ts';
 import { SearchPool, type Outcome } from './search-pool.ts';
 import type { Mutant } from './mutant.ts';
 import { UsageError } from '../../../src/process/exit-status.ts';
 import type { Options } from './options.ts';
 import { plantMutations } from './planting.ts';
+import type { SeedTask } from './seed-runner.ts';
 import { seedRange, seedsFor } from './seeds.ts';
-
 import { type SourceCopies, withCopies } from './source-copy.ts';
 import { formatMarkdown, formatStaleHints, formatTable, type Row, rowOf } from './table.ts';
 import { StatusLine } from '../simulator/command/status-line.ts';
@@ -25,7 +25,7 @@ async function judge(
   copies: SourceCopies,
 ): Promise<number> {
   const first = seedRange(options.from, options.baseline);
-  const before = await baselineProblem([{ seeds: first }], options, copies);
+  const before = await baselineProblem(plainWorlds(first), options, copies);
   if (before !== undefined) return refuse(before);
   const rows = await search(mutants, options, copies);
   process.stdout.write(`${formatTable(rows)}\n`);
@@ -36,14 +36,14 @@ async function judge(
   return conclude(rows);
 }
 
-/** The seeds that found bugs, grouped by the plan that they ran with. */
-function killingWorlds(mutants: readonly Mutant[], rows: readonly Row[]): readonly Worlds[] {
+/** The seeds that found bugs, each with its plan, and once. */
+function killingWorlds(mutants: readonly Mutant[], rows: readonly Row[]): readonly SeedTask[] {
   const seedsByPlan = new Map<Mutant['plan'], Set<number>>();
   for (const { id, plan } of mutants) {
     const seed = rows.find((row) => row.id === id)?.seed;
     if (seed !== undefined) seedsByPlan.set(plan, new Set(seedsByPlan.get(plan)).add(seed));
   }
-  return [...seedsByPlan].map(([plan, seeds]) => ({ plan, seeds: [...seeds] }));
+  return [...seedsByPlan].flatMap(([plan, seeds]) => Array.from(seeds, (seed) => ({ seed, plan })));
 }
 
 function selected(only: readonly string[] | undefined): readonly Mutant[] {

@@ -4,7 +4,7 @@
  */
 import { basename, relative } from 'node:path';
 import type { StructuredPatch } from 'diff';
-import { baselineProblem } from './baseline.ts';
+import { baselineProblem, plainWorlds } from './baseline.ts';
 import { SearchPool, type Outcome } from './search-pool.ts';
 import { SEED_LIMITS } from './mutant.ts';
 import type { Options } from './options.ts';
@@ -44,12 +44,12 @@ async function judge(
   copies: SourceCopies,
 ): Promise<number> {
   const first = seedRange(options.from, options.baseline);
-  const problem = await baselineProblem([{ seeds: first }], options, copies);
+  const problem = await baselineProblem(plainWorlds(first), options, copies);
   if (problem !== undefined) return refuse(problem);
   const outcomes = await search(mutants, options);
   const all = [...outcomes.values()];
   const killing = all.flatMap((outcome) => outcome.search.kill?.seed ?? []);
-  const twin = await baselineProblem([{ seeds: [...new Set(killing)] }], options, copies);
+  const twin = await baselineProblem(plainWorlds(new Set(killing)), options, copies);
   if (twin !== undefined) return refuse(twin);
   if (all.some((outcome) => outcome.problem !== undefined)) return 2;
   return all.every(({ search: { kill } }) => kill !== undefined) ? 0 : 1;

@@ -99,12 +99,12 @@ class ActiveSearch {
 
   async #runSeeds({ entry }: SourceCopy): Promise<void> {
     const { plan } = this.search.mutant;
-    const runner = new SeedRunner({ entry, seedMs: this.#options.seedMs, plan });
+    const runner = new SeedRunner({ entry, seedMs: this.#options.seedMs });
     try {
       while (this.#problem === undefined) {
         const seed = this.search.take();
         if (seed === undefined) return;
-        this.search.report(await runner.run(seed));
+        this.search.report(await runner.run({ seed, plan }));
       }
     } finally {
       runner.end();

@@ -2,25 +2,23 @@
  * Runs the simulator of one copy of the source in a process of its own: one seed at a time, as the
  * parent asks. A watchdog thread ends the process if it hangs.
  */
-import { deserialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
-import type { Plan } from '../simulator/plan/plan.ts';
+import type { SeedTask } from './seed-runner.ts';
 import { failureOf, type SeedReport } from './verdict.ts';
 
-const plan: Partial<Plan> = deserialize(Buffer.from(process.argv[3] ?? '', 'base64'));
 const changes = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 const workerData = { changes, seedMs: Number(process.argv[2]) };
 new Worker(new URL('./watchdog.js', import.meta.url), { workerData }).unref();
 const { World } = await import('../simulator/world.ts');
 const { caseOf } = await import('../simulator/command/seed-run.ts');
-/** Without a plan, a seed gives the same world as in `npm run simulate`. */
-const isPlain = Object.keys(plan).length === 0;
-const backups = plan.backups && (await import('../simulator/backups/backup-world.ts'));
-process.on('message', (seed) => void run(Number(seed)).then((report) => process.send?.(report)));
+process.on('message', (task: SeedTask) => void run(task).then((report) => process.send?.(report)));
 process.on('disconnect', () => process.exit());
 process.send?.('ready');
 
-async function run(seed: number): Promise<SeedReport> {
+async function run({ seed, plan = {} }: SeedTask): Promise<SeedReport> {
+  /** Without a plan, a seed gives the same world as in `npm run simulate`. */
+  const isPlain = Object.keys(plan).length === 0;
+  const backups = plan.backups && (await import('../simulator/backups/backup-world.ts'));
   Atomics.add(changes, 0, 1);
   try {
     if (backups) await new backups.BackupWorld(seed, plan.backupFaults).run();

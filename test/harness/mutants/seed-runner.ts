@@ -3,7 +3,6 @@
  * dies.
  */
 import { type ChildProcess, fork } from 'node:child_process';
-import { serialize } from 'node:v8';
 import type { Mutant } from './mutant.ts';
 import { PlantingError } from './source-copy.ts';
 import { processFailure, type SeedReport } from './verdict.ts';
@@ -20,7 +19,11 @@ export interface SeedRunnerOptions {
   readonly entry: string;
   /** The CPU time after which a seed counts as hung. */
   readonly seedMs: number;
-  readonly plan?: Mutant['plan'];
+}
+
+export interface SeedTask {
+  readonly seed: number;
+  readonly plan: Mutant['plan'];
 }
 
 const running = new Set<ChildProcess>();
@@ -46,9 +49,9 @@ export class SeedRunner {
     this.#process ??= await SeedProcess.start(this.#options);
   }
 
-  async run(seed: number): Promise<SeedReport> {
+  async run(task: SeedTask): Promise<SeedReport> {
     this.#process ??= await SeedProcess.start(this.#options);
-    const report = await this.#process.run(seed);
+    const report = await this.#process.run(task);
     if (this.#process.isGone) this.#process = undefined;
     return report;
   }
@@ -70,10 +73,10 @@ class SeedProcess {
   constructor(options: SeedRunnerOptions) {
     this.#options = options;
     const execArgv = [`--max-old-space-size=${HEAP_MEGABYTES}`];
-    // JSON would lose the fields that a plan sets to `undefined`.
-    const args = [String(options.seedMs), serialize(options.plan ?? {}).toString('base64')];
-    this.#child = fork(options.entry, args, {
+    this.#child = fork(options.entry, [String(options.seedMs)], {
       execArgv,
+      // JSON would lose the fields that a plan sets to `undefined`.
+      serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     running.add(this.#child);
@@ -95,8 +98,8 @@ class SeedProcess {
     throw new PlantingError(`the copy cannot be loaded: ${started.#ending()}\n${started.#said}`);
   }
 
-  async run(seed: number): Promise<SeedReport> {
-    this.#child.send(seed);
+  async run({ seed, plan }: SeedTask): Promise<SeedReport> {
+    this.#child.send({ seed, plan });
     const message = await this.#next();
     if (isReport(message) && message.seed === seed) return message;
     return { seed, failure: processFailure(this.#ending()) };
