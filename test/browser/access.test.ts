@@ -10,7 +10,7 @@ import { drawTokenText } from '../../src/api/access/token-text.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { objectOf, textIn } from '../../src/client/json.ts';
 import { layOutCluster } from '../support/cluster.ts';
-import { hasBrowser, LOOKS, sharedBrowser, UiPage, type View } from './support/page.ts';
+import { hasBrowser, LOOKS, sharedBrowser, UiPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
 const ADMIN = randomBytes(32).toString('hex');
@@ -70,10 +70,10 @@ function buttonsOf({ tab }: View): Promise<string[]> {
 }
 
 describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
-  test.each(LOOKS)('asks for a token: $language, $theme, $width px', async (look) => {
-    const view = await page().open('', look);
+  test('asks for a token, on a phone', async () => {
+    const view = await page().open('', PHONE);
     view.expectFailures(401);
-    await enter(view, look.language === 'en' ? 'wrong' : '错误');
+    await enter(view, '错误');
     await view.sees(/does not know this token|令牌无效/);
     await view.shoot('token');
     expect(await view.faults()).toEqual([]);
@@ -321,11 +321,11 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     expect(await buttonsOf(view)).toEqual([]);
   });
 
-  test.each(LOOKS)('opens the folder of a token for keys: $language, $width px', async (look) => {
+  test('opens the folder of a token for keys, on a phone', async () => {
     await storeOf(page(), ADMIN).put('team/blue/colour', 'navy');
     const rules = [{ allow: 'write', keys: 'team/blue/' }];
-    const view = await page().open(look.language === 'en' ? '' : 'cluster', look);
-    await enter(view, await tokenFor(`blue-${look.theme}-${look.width}`, rules));
+    const view = await page().open('cluster', PHONE);
+    await enter(view, await tokenFor('blue', rules));
     await view.tab.getByRole('link', { name: 'colour' }).waitFor();
     expect(view.tab.url()).toContain('#/keys?prefix=team%2Fblue%2F');
     await view.shoot('landing');
@@ -376,21 +376,21 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     expect(await view.tab.locator('main').innerText()).not.toContain('hidden');
   });
 
-  test.each(LOOKS)('marks a refused caller, and fits: $language, $width px', async (look) => {
-    const name = `refused-${look.theme}-${look.width}`;
+  test('marks a refused caller, and fits, on a phone', async () => {
+    const name = 'refused';
     const caller = storeOf(page(), await tokenFor(name, [{ allow: 'read', keys: '' }]));
-    const calm = `calm-${look.theme}-${look.width}-with-a-rather-long-name`;
+    const calm = 'calm-with-a-rather-long-name';
     await storeOf(page(), await tokenFor(calm, [{ allow: 'read', keys: '' }])).get('a');
     for (const key of 'abc') await caller.get(key);
     await expect(caller.put('a', '')).rejects.toMatchObject({ status: 403 });
-    const view = await page().open('load?period=total&sort=refusals', look);
+    const view = await page().open('load?period=total&sort=refusals', PHONE);
     view.expectFailures(401);
     await enter(view, ADMIN);
     const rowOf = (text: string) => view.tab.getByRole('rowheader', { name: text });
     expect(await rowOf(calm).innerText()).toBe(calm);
     await view.shoot('load');
     const last = await view.tab.locator('.load-list td').last().boundingBox();
-    expect(last && last.x + last.width).toBeLessThanOrEqual(look.width);
+    expect(last && last.x + last.width).toBeLessThanOrEqual(PHONE.width);
     expect(await rowOf(name).innerText()).toMatch(/25% (refused|被拒绝)$/);
     await view.tab.locator('.load-list a').last().click();
     await view.tab.locator('th:last-child[aria-sort]').waitFor();

@@ -1,16 +1,16 @@
 /** Fields take numbers as the web UI prints them. `access.test.ts` has those of tokens. */
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, LOOKS, sharedPage } from './support/page.ts';
+import { hasBrowser, sharedPage, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage({ replicas: 1 });
+const page = sharedPage();
 const COMMA = /A comma only groups thousands|逗号只能用作千位分隔符/;
 
 describe.skipIf(!hasBrowser)('a field takes what is printed, and refuses “1,5”', () => {
-  test.each(LOOKS)('for a quota: $language, $theme, $width px', async (look) => {
+  test('for a quota, on a phone', async () => {
     const { quotas } = storeOf(page());
     await quotas.set('a/', { maxKeys: 5, maxBytes: 1024 });
-    const view = await page().open('quotas', look);
+    const view = await page().open('quotas', PHONE);
     await view.tab.locator('.row-actions button').first().click();
     const fields = view.tab.locator('dialog input');
     for (const [at, printed] of ['10,000', '1.5 MiB'].entries()) {

@@ -2,7 +2,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { hasBrowser, type Look, sharedPage, View } from './support/page.ts';
 
-const page = sharedPage({ replicas: 1 });
+const page = sharedPage();
 /** Not a secure context, unlike loopback. No request for it leaves the browser. */
 const OTHER_HOST = 'http://synod.test';
 

@@ -4,7 +4,7 @@ import { hasBrowser, sharedPage } from './support/page.ts';
 import { openRealTab, type RealTab } from './support/real-tab.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage({ replicas: 1 });
+const page = sharedPage();
 const TABS = 8;
 
 async function sees(tab: RealTab, text: string): Promise<void> {

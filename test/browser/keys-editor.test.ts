@@ -1,9 +1,9 @@
 /** The editor of values: JSON, drafts, and the history with its diffs. */
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, LOOKS, sharedPage, type View } from './support/page.ts';
+import { hasBrowser, sharedPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage({ replicas: 1 });
+const page = sharedPage();
 
 const JSON_TYPE = { contentType: 'application/json' };
 
@@ -221,14 +221,14 @@ describe.skipIf(!hasBrowser)('the history', () => {
 });
 
 describe.skipIf(!hasBrowser)('a key', () => {
-  test.each(LOOKS)('can be used in $language, $theme, $width px', async (look) => {
+  test('can be used on a phone', async () => {
     const store = storeOf(page());
-    const key = `app/${look.language}-${look.theme}.json`;
+    const key = 'app/phone.json';
     const config = { colour: 'blue', retries: 3, hosts: ['10.0.0.7', '10.0.0.8'], debug: false };
     await store.putJson(key, config);
     await store.putJson(key, { ...config, retries: 5, owner: '<b>运维</b>' });
     await store.put('logo', Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR and more of it', 'latin1'));
-    const view = await page().open(`keys?key=${key}`, look);
+    const view = await page().open(`keys?key=${key}`, PHONE);
     const { tab } = view;
     view.expectFailures(412);
     async function inspect(name: string, shown: string): Promise<void> {
@@ -256,9 +256,7 @@ describe.skipIf(!hasBrowser)('a key', () => {
     await view.go('keys?key=logo');
     await inspect('hex-and-draft', '.keys-hex');
     expect(await tab.locator('.keys-hex').innerText()).toMatch(
-      look.width === 320
-        ? /^0000 {2}89 50 4e 47 0d 0a 1a 0a {2}\.PNG\.{4}\n0008 /
-        : /^0000 {2}89 50 .* 44 52 {2}\.PNG\.{8}IHDR\n0010 /,
+      /^0000 {2}89 50 4e 47 0d 0a 1a 0a {2}\.PNG\.{4}\n0008 /,
     );
   });
 });

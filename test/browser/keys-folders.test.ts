@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, LOOKS, sharedPage, type View } from './support/page.ts';
+import { hasBrowser, sharedPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage();
+const page = sharedPage({ replicas: 3 });
 
 const CLI = 'dist/src/cli/main.js';
 
@@ -152,12 +152,12 @@ describe.skipIf(!hasBrowser)('a folder', () => {
     expect(deletes?.[1], 'the icon').not.toBe(exports?.[1]);
   });
 
-  test.each(LOOKS)('can be used in $language, $theme, $width px', async (look) => {
+  test('can be used on a phone', async () => {
     const store = storeOf(page());
     await putMany('app/workers/', 12);
     for (const key of ['app/config', 'app/db/config', `app/${'long'.repeat(30)}/config`])
       await store.put(key, '');
-    const view = await page().open('keys?prefix=app/', look);
+    const view = await page().open('keys?prefix=app/', PHONE);
     const { tab } = view;
     async function inspect(name: string, shown: string): Promise<void> {
       await tab.locator(shown).first().waitFor();
@@ -165,7 +165,7 @@ describe.skipIf(!hasBrowser)('a folder', () => {
       expect([name, ...(await view.faults())]).toEqual([name]);
     }
 
-    if (look.width < 896) await tab.locator('.keys-more').click();
+    await tab.locator('.keys-more').click();
     await tab.locator('.keys-options button').first().click();
     await tab.locator('.notice.good code').waitFor();
     await inspect('folder', '.keys-folder > .badge');
@@ -196,14 +196,12 @@ describe.skipIf(!hasBrowser)('without a quorum', () => {
     await view.sees('This replica has no quorum');
     await view.sees('(not heard from here: it may be down)');
     expect(await namesIn(view)).toEqual(['key']);
-    for (const look of LOOKS) {
-      const other = await page().open('keys?key=alone/key', look);
-      other.expectFailures(503, 504);
-      await other.sees('last known');
-      await other.shoot('no-quorum');
-      expect(await other.faults()).toEqual([]);
-      await other.tab.close();
-    }
+    const other = await page().open('keys?key=alone/key', PHONE);
+    other.expectFailures(503, 504);
+    await other.sees('last known');
+    await other.shoot('no-quorum');
+    expect(await other.faults()).toEqual([]);
+    await other.tab.close();
     await view.tab.unrouteAll();
     await cluster.start();
     await view.tab.locator('.keys-no-quorum').waitFor({ state: 'detached' });

@@ -1,10 +1,10 @@
 /** A folder's live list, its history, and undo. */
 /* oxlint-disable no-thenable -- the name is the API's */
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, LOOKS, sharedPage, type View } from './support/page.ts';
+import { hasBrowser, sharedPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage({ replicas: 1, settings: { timing: { historyMs: 7_200_000 } } });
+const page = sharedPage({ settings: { timing: { historyMs: 7_200_000 } } });
 
 async function putAll(keys: readonly string[], value: string): Promise<number> {
   const then = keys.map((key) => ({ op: 'put', key, value }));
@@ -286,9 +286,9 @@ describe.skipIf(!hasBrowser)('undo', () => {
     expect(await valuesOf('steps/')).toEqual([]);
   });
 
-  test.each(LOOKS)('can be reached and used in $language, $theme, $width px', async (look) => {
+  test('can be reached and used on a phone', async () => {
     const store = storeOf(page());
-    const folder = `shop/${look.theme}-${look.width}/`;
+    const folder = 'shop/phone/';
     const at = (name: string): string => folder + name;
     const { id: lease } = await store.leases.grant('10m');
     await store.putJson(at('config'), {
@@ -305,7 +305,7 @@ describe.skipIf(!hasBrowser)('undo', () => {
     await store.kv.deleteRange({ prefix: at('old/') });
     await putAll([at('db/host'), at('db/standby'), `dns/${folder}db`], '10.0.0.9');
     await putAll([at('db/standby')], '10.0.0.4');
-    const view = await page().open(`keys?prefix=${folder}`, look);
+    const view = await page().open(`keys?prefix=${folder}`, PHONE);
     const { tab } = view;
     async function inspect(name: string, shown: string): Promise<void> {
       await tab.locator(shown).first().waitFor();

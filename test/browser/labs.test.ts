@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LABS } from '../../src/course/labs.ts';
 import { edited, HIGHEST, proposes, RIGHT } from '../scripts/lab/repairs.ts';
-import { hasBrowser, LOOKS, openView, sharedPage, type View } from './support/page.ts';
+import { hasBrowser, openView, sharedPage, type View, PHONE } from './support/page.ts';
 
 const page = sharedPage();
 const COURSE = 'dist/ui/learn.html';
@@ -102,20 +102,19 @@ describe.skipIf(!hasBrowser).each(PLACES)('the labs from $from', ({ url }) => {
 });
 
 describe.skipIf(!hasBrowser)('a lab', () => {
-  test.each(LOOKS)('draws its counterexample: $language, $theme, $width px', async (look) => {
-    const view = await page().open('labs/3', look);
-    const isEnglish = look.language === 'en';
-    expect(await verdict(view)).toContain(isEnglish ? 'Failed at step 12' : '错在第 12 步');
+  test('draws its counterexample, on a phone', async () => {
+    const view = await page().open('labs/3', PHONE);
+    expect(await verdict(view)).toContain('错在第 12 步');
     expect(await view.tab.locator('.lanes-events li').count()).toBe(14);
     expect(await view.tab.locator('.lanes-current').last().textContent()).toMatch(/12.*'dog'/);
     expect(await view.tab.locator('.lanes-banner-alarm').textContent()).toMatch(/'cat'.*'dog'/);
-    expect(/阶段 1a/.test(await editor(view).innerText())).toBe(!isEnglish);
+    expect(/阶段 1a/.test(await editor(view).innerText())).toBe(true);
     await view.shoot('lab-failed');
     expect(await view.faults()).toEqual([]);
     await resultOf(view, edited(3, [proposes('(console.log(votes), votes[7].value)')]));
     await view.shoot('lab-threw');
     expect(await view.faults()).toEqual([]);
-    expect(await resultOf(view, SOLVED)).toMatch(isEnglish ? 'Passed' : '测试通过');
+    expect(await resultOf(view, SOLVED)).toMatch('测试通过');
     await view.shoot('lab-passed');
     expect(await view.faults()).toEqual([]);
   });

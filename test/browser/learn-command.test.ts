@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SynodCommand } from '../processes/synod-command.ts';
 import { findBrowser } from '../harness/processes/find-browser.ts';
 import { directory } from '../support/simulate-command.ts';
-import { hasBrowser, openView } from './support/page.ts';
+import { hasBrowser, openView, PHONE } from './support/page.ts';
 
 const synod = new SynodCommand([]);
 const COURSE = pathToFileURL('dist/ui/learn.html').href;
@@ -66,13 +66,10 @@ describe.skipIf(!hasBrowser)('in the browser', () => {
     expect(await tab.locator('h1').innerText()).toContain('A proposer keeps its value');
   });
 
-  test.each([
-    { language: 'en', theme: 'light', width: 1280 },
-    { language: 'zh-CN', theme: 'dark', width: 320 },
-  ] as const)('a saved file opens at the labs: %o', async (look) => {
+  test('a saved file opens at the labs', async () => {
     const file = join(directory(), 'my labs.html');
     await synod.output('learn', 'labs', '--save', file);
-    const view = await openView(browser, pathToFileURL(file).href, look);
+    const view = await openView(browser, pathToFileURL(file).href, PHONE);
     const labs = view.tab.locator('.labs-list a');
     expect(await labs.count()).toBe(5);
     await labs.nth(2).click();

@@ -1,37 +1,34 @@
 /** The list of locks in the web UI. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { hasBrowser, LOOKS, sharedPage } from './support/page.ts';
+import { hasBrowser, sharedPage, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage({ etcd: true });
+const page = sharedPage({ replicas: 3, etcd: true });
 const LONG = { ttlMs: 600_000 };
 
 describe.skipIf(!hasBrowser)('the list of locks', () => {
-  test.each(LOOKS)(
-    'shows holders and waiters of all replicas: $language, $width px',
-    async (look) => {
-      const store = storeOf(page());
-      const first = await store.elect('scheduler', 'worker-1.example:8080', LONG);
-      await store.lock('jobs/nightly-report', LONG);
-      const view = await page().open('locks', look);
-      const row = view.tab.locator('.locks-list tr', { hasText: 'scheduler' });
-      await row.getByText('worker-1.example').waitFor();
-      for (const id of [2, 3]) {
-        const other = connect(page().cluster.replica(id).clientUrl);
-        const ended = Promise.allSettled([other.elect('scheduler', `worker-${id}`, LONG)]);
-        onTestFinished(async () => void (await Promise.all([other.close(), ended])));
-        await row.locator('.badge', { hasText: `${id - 1}` }).waitFor();
-      }
-      await view.shoot('locks');
-      expect(await view.faults()).toEqual([]);
-      await first.release();
-      await row.getByText('worker-2').waitFor();
-      await row.locator('.badge', { hasText: '1' }).waitFor();
-    },
-  );
+  test('shows holders and waiters of all replicas, on a phone', async () => {
+    const store = storeOf(page());
+    const first = await store.elect('scheduler', 'worker-1.example:8080', LONG);
+    await store.lock('jobs/nightly-report', LONG);
+    const view = await page().open('locks', PHONE);
+    const row = view.tab.locator('.locks-list tr', { hasText: 'scheduler' });
+    await row.getByText('worker-1.example').waitFor();
+    for (const id of [2, 3]) {
+      const other = connect(page().cluster.replica(id).clientUrl);
+      const ended = Promise.allSettled([other.elect('scheduler', `worker-${id}`, LONG)]);
+      onTestFinished(async () => void (await Promise.all([other.close(), ended])));
+      await row.locator('.badge', { hasText: `${id - 1}` }).waitFor();
+    }
+    await view.shoot('locks');
+    expect(await view.faults()).toEqual([]);
+    await first.release();
+    await row.getByText('worker-2').waitFor();
+    await row.locator('.badge', { hasText: '1' }).waitFor();
+  });
 
-  test.each(LOOKS)('shows the queue of an etcd lock: $language, $width px', async (look) => {
+  test('shows the queue of an etcd lock, on a phone', async () => {
     const store = storeOf(page());
     const campaigns: Promise<unknown>[] = [];
     // The holder has the older key, not the lower one.
@@ -46,7 +43,7 @@ describe.skipIf(!hasBrowser)('the list of locks', () => {
       campaigns.push(fetch(url, { method: 'POST', body }).catch(() => undefined));
       await campaigns[0];
     }
-    const view = await page().open('locks', look);
+    const view = await page().open('locks', PHONE);
     await view.tab.getByRole('link', { name: 'deploy (etcd)' }).first().click();
     await view.sees('second');
     expect(await view.tab.locator('.locks-queue li').allTextContents()).toEqual([

@@ -7,10 +7,10 @@ import { timeText } from '../../src/ui/log/write-drawing.ts';
 import { done, order } from '../support/members.ts';
 import { buildRelease, whyNoRelease } from '../support/released-build.ts';
 import { beginUpgrade, install } from '../support/upgrade.ts';
-import { hasBrowser, LOOKS, sharedPage, UiPage, type View } from './support/page.ts';
+import { hasBrowser, sharedPage, UiPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage();
+const page = sharedPage({ replicas: 3 });
 const HEALTHY = /3 of 3 replicas answer, replica \d leads, one may fail\./;
 
 function cardOf({ tab }: View, id: number) {
@@ -104,16 +104,12 @@ describe.skipIf(!hasBrowser)('the overview', () => {
 
   test('says in the language of the page why its replica is not ready', async () => {
     for (const id of [2, 3]) await page().cluster.replica(id).kill();
-    for (const look of LOOKS) {
-      const view = await page().open('', look);
-      await view.sees(
-        look.language === 'en' ? 'requests: no leader is known' : '无法处理请求：尚未发现领导者',
-      );
-      await view.tab.locator('time').first().waitFor();
-      await view.shoot('reasons');
-      expect(await view.faults()).toEqual([]);
-      await view.tab.close();
-    }
+    const view = await page().open('', PHONE);
+    await view.sees('无法处理请求：尚未发现领导者');
+    await view.tab.locator('time').first().waitFor();
+    await view.shoot('reasons');
+    expect(await view.faults()).toEqual([]);
+    await view.tab.close();
   });
 
   test.each(['pause', 'kill'] as const)('names its own replica after a %s', async (fault) => {

@@ -11,19 +11,12 @@ import { findWorkload } from '../harness/torture/workloads/catalogue.ts';
 import { parseTrace } from '../harness/simulator/trace/trace-file.ts';
 import { copyBuild } from '../support/mutant-build.ts';
 import { DIST, simulate } from '../support/simulate-command.ts';
-import { hasBrowser, type Look, openView, sharedPage, type View } from './support/page.ts';
+import { hasBrowser, type Look, openView, sharedPage, type View, PHONE } from './support/page.ts';
 import { ACCEPTS_ALL } from '../support/mutations.ts';
 
 const page = sharedPage();
 const folder = mkdtempSync(join(tmpdir(), 'synod-runs-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-const LOOKS: readonly Look[] = [
-  { language: 'en', theme: 'light', width: 1280 },
-  { language: 'zh-CN', theme: 'dark', width: 1280 },
-  { language: 'zh-CN', theme: 'light', width: 320 },
-  { language: 'en', theme: 'dark', width: 320 },
-];
 
 /** The file that a command tells its user to open. */
 function fileIn(
@@ -51,15 +44,14 @@ const rows = ({ tab }: View) => tab.locator('.lanes-events li').allTextContents(
 const sentence = ({ tab }: View) => tab.locator('.runs-sentence').innerText();
 
 describe.skipIf(!hasBrowser)('the sample', () => {
-  test.each(LOOKS)('opens with one click: $language, $theme, $width px', async (look) => {
-    const view = await page().open('runs', look);
-    const isEnglish = look.language === 'en';
+  test('opens with one click, on a phone', async () => {
+    const view = await page().open('runs', PHONE);
     await view.shoot('runs-start');
-    await view.press(isEnglish ? 'Watch a sample' : '观看示例');
+    await view.press('观看示例');
     // These tests ask for reduced motion, so it waits.
-    expect(await view.tab.locator('.runs-play').innerText()).toBe(isEnglish ? 'Play' : '播放');
-    await press(view, isEnglish ? 'Next fault' : '下一个故障');
-    expect(await sentence(view)).toMatch(isEnglish ? /^R\d crashes\.$/ : /^R\d 崩溃。$/);
+    expect(await view.tab.locator('.runs-play').innerText()).toBe('播放');
+    await press(view, '下一个故障');
+    expect(await sentence(view)).toMatch(/^R\d 崩溃。$/);
     await view.shoot('runs-sample');
     expect(await view.faults()).toEqual([]);
   });
@@ -168,7 +160,7 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
     await view.shoot('runs-long');
   });
 
-  test('leads to the violation of a planted bug, in every look', async () => {
+  test('leads to the violation of a planted bug', async () => {
     const dist = copyBuild([ACCEPTS_ALL], ['src', 'scripts', 'test']);
     const options = ['--replicas', '3', '--no-shrink'];
     const found = simulate(dist, folder, '--seeds', '10', ...options);
@@ -176,16 +168,14 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
     const failed = fileIn(
       simulate(dist, folder, '--seed', seed, '--save', 'bug.jsonl', ...options),
     );
-    for (const look of LOOKS) {
-      const view = await opened(failed, look);
-      await press(view, /violation|出错处|下一处错误/);
-      expect(await stepText(view)).toContain(invariant);
-      expect(await view.tab.locator('.lanes-current .lanes-banner-alarm').textContent()).toContain(
-        invariant,
-      );
-      await view.shoot('runs-bug');
-      expect(await view.faults()).toEqual([]);
-    }
+    const view = await opened(failed, PHONE);
+    await press(view, /violation|出错处|下一处错误/);
+    expect(await stepText(view)).toContain(invariant);
+    expect(await view.tab.locator('.lanes-current .lanes-banner-alarm').textContent()).toContain(
+      invariant,
+    );
+    await view.shoot('runs-bug');
+    expect(await view.faults()).toEqual([]);
   });
 });
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { hasBrowser, LOOKS, sharedPage } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
-const page = sharedPage();
+const page = sharedPage({ replicas: 3 });
 
 describe.skipIf(!hasBrowser)('the screens of the cluster', () => {
   test.each(LOOKS)('work without replica 3: $language, $theme, $width px', async (look) => {

@@ -1,6 +1,6 @@
 /** The frame of the web UI, and every view that it offers. */
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, LOOKS, sharedPage } from './support/page.ts';
+import { hasBrowser, LOOKS, sharedPage, PHONE } from './support/page.ts';
 
 const page = sharedPage();
 
@@ -31,9 +31,9 @@ describe.skipIf(!hasBrowser)('the web UI', () => {
     expect(await view.faults()).toEqual([]);
   });
 
-  test.each(LOOKS)('groups its views: $language, $theme, $width px', async (look) => {
-    const view = await page().open('backup', { ...look, height: 568 });
-    if (look.width < 1152) await view.tab.locator('.frame-open').click();
+  test('groups its views, on a phone', async () => {
+    const view = await page().open('backup', { ...PHONE, height: 568 });
+    await view.tab.locator('.frame-open').click();
     for (const [name, routes] of [
       [/^(Data|数据)$/, 'keys locks'],
       [/^(Cluster|集群)$/, 'cluster members log backup'],

@@ -1,18 +1,12 @@
 /** The text of the course with its drawings, and how the course looks to every reader. */
 import type { Locator } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, type Look, sharedPage } from '../support/page.ts';
+import { LOOKS, hasBrowser, sharedPage } from '../support/page.ts';
 import { button, events, textOf } from './reader.ts';
 
 const page = sharedPage();
 
 const MAX_FIRST_VIEW_BYTES = 150_000;
-const LOOKS: readonly Look[] = [
-  { language: 'en', theme: 'light', width: 1280 },
-  { language: 'zh-CN', theme: 'dark', width: 1280 },
-  { language: 'zh-CN', theme: 'light', width: 320 },
-  { language: 'en', theme: 'dark', width: 320 },
-];
 
 async function toEnd(figure: Locator): Promise<void> {
   await figure.getByRole('slider').press('End');

@@ -1,7 +1,7 @@
 /** The living cluster at the top of the course, and in the sandbox. */
 import type { Locator, Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, type Look, LOOKS, sharedPage, type View } from '../support/page.ts';
+import { hasBrowser, type Look, sharedPage, type View, PHONE } from '../support/page.ts';
 import { button } from './reader.ts';
 
 const page = sharedPage();
@@ -31,29 +31,26 @@ async function tickOf(tab: Page): Promise<number> {
 }
 
 describe.skipIf(!hasBrowser)('the living cluster', () => {
-  test.each(LOOKS)(
-    'has another leader six seconds after one click: $language, $theme, $width px',
-    async (look) => {
-      const view = await page().open('learn', { ...look, height: 640 });
-      const { tab } = view;
-      const crash = live(tab).locator('button.dangerous');
-      const { height = 0, y = Infinity } = (await crash.boundingBox()) ?? {};
-      expect(y + height, 'the button is on the first screen').toBeLessThan(640);
-      await tab.clock.install({ time: 0 });
-      await tab.clock.pauseAt(3_600_000);
-      expect(await leaders(tab)).toEqual(['R1']);
-      await crash.click();
-      expect(await leaders(tab)).toEqual([]);
-      await tab.clock.runFor(6000);
-      expect(await leaders(tab)).toEqual([expect.stringMatching(/^R[2-5]$/)]);
-      await live(tab).locator('.live-clock button').click();
-      await tab.clock.resume();
-      await view.shoot('live');
-      await live(tab).locator('.course-choices button').last().click();
-      await view.shoot('live-lanes');
-      expect(await view.faults()).toEqual([]);
-    },
-  );
+  test('has another leader six seconds after one click, on a phone', async () => {
+    const view = await page().open('learn', { ...PHONE, height: 640 });
+    const { tab } = view;
+    const crash = live(tab).locator('button.dangerous');
+    const { height = 0, y = Infinity } = (await crash.boundingBox()) ?? {};
+    expect(y + height, 'the button is on the first screen').toBeLessThan(640);
+    await tab.clock.install({ time: 0 });
+    await tab.clock.pauseAt(3_600_000);
+    expect(await leaders(tab)).toEqual(['R1']);
+    await crash.click();
+    expect(await leaders(tab)).toEqual([]);
+    await tab.clock.runFor(6000);
+    expect(await leaders(tab)).toEqual([expect.stringMatching(/^R[2-5]$/)]);
+    await live(tab).locator('.live-clock button').click();
+    await tab.clock.resume();
+    await view.shoot('live');
+    await live(tab).locator('.course-choices button').last().click();
+    await view.shoot('live-lanes');
+    expect(await view.faults()).toEqual([]);
+  });
 
   test('moves by itself, and stands still for a reader who asks for less motion', async () => {
     const { tab } = await page().open('learn');

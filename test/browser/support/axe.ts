@@ -14,7 +14,7 @@ const foundSchema = z.array(
 /** One line for each finding, with the elements that it is about. */
 export async function axeFaults(page: Page): Promise<readonly string[]> {
   // The policy of the page forbids a script element, but not the debugger.
-  await page.evaluate(SOURCE);
+  if (await page.evaluate(`typeof axe === 'undefined'`)) await page.evaluate(SOURCE);
   const found = await page.evaluate(`axe
     .run(document, { runOnly: ${JSON.stringify(TAGS)}, resultTypes: ['violations'] })
     .then(({ violations }) => violations.map(({ id, help, nodes }) => (

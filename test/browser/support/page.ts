@@ -33,7 +33,7 @@ export interface Look {
   readonly height?: number;
 }
 
-/** Both languages in both themes, and each of them wide and narrow. */
+/** For the tours of all screens: both languages in both themes, each of them wide and narrow. */
 export const LOOKS = [
   { language: 'en', theme: 'light', width: 1280 },
   { language: 'zh-CN', theme: 'dark', width: 1280 },
@@ -41,14 +41,17 @@ export const LOOKS = [
   { language: 'en', theme: 'dark', width: 320 },
 ] as const satisfies readonly Look[];
 
+/** Differs in everything from the default look, which most tests use. */
+export const PHONE = { language: 'zh-CN', theme: 'dark', width: 320 } as const satisfies Look;
+
 const WIDE = 1280;
 const HIGH = 900;
 const WAIT_MS = 15_000;
 
-/** A cluster and a browser for all tests of a file. */
+/** A browser and a cluster for all tests of a file. It has one replica, unless more are asked for. */
 export function sharedPage(options: Omit<TestClusterOptions, 'directory'> = {}): () => UiPage {
   const browser = sharedBrowser();
-  const cluster = hasBrowser ? sharedCluster(options) : undefined;
+  const cluster = hasBrowser ? sharedCluster({ replicas: 1, ...options }) : undefined;
   return () => {
     if (cluster === undefined) throw new Error('skip the test without `hasBrowser`');
     return new UiPage(browser(), cluster());
