@@ -17,9 +17,10 @@ import {
   guardedContentsOf,
 } from '../released/contents.ts';
 import { RELEASES } from '../released/releases.ts';
-import { clientOf, clientsOf, layOutCluster } from '../support/cluster.ts';
+import { layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
+import { ACCESS_CONTROL } from '../../src/levels/gates.ts';
 
 /** `becomeReady` would need a token, because it asks for the reasons. */
 async function start(replica: ReplicaProcess): Promise<void> {
@@ -106,14 +107,6 @@ describe('release 1af4307', () => {
     expect(await follower.ended).toMatchObject({ status: 0 });
     expect(await exported(synod, '--from', archive)).toBe(await exported(synod));
   });
-
-  it('a backup can be restored', async () => {
-    const { cluster, replica } = await restored(RELEASE);
-    expect(await contentsOf(replica.clientUrl)).toEqual(expected);
-    expect(await clientOf(clientsOf(cluster), replica).put('new', 'x')).toMatchObject({
-      type: 'ok',
-    });
-  });
 });
 
 describe.each([
@@ -157,12 +150,6 @@ describe.each([
       }
     },
   );
-
-  it('a backup can be restored', async () => {
-    const { replica } = await restored(release, environment);
-    expect(await guardedContentsOf(release, replica)).toEqual(expectedAfterRestore(release));
-    expect(await putAt(replica)).toBe(201);
-  });
 });
 
 describe.each(['ed42f289', '7c04b8f4', '9596f204'])('the archive of release %s', (release) => {
@@ -206,19 +193,24 @@ describe.each(['ed42f289', '7c04b8f4', '9596f204'])('the archive of release %s',
   });
 });
 
-it.each(RELEASES.map(({ commit }) => commit))(
-  'two restores of %s give out no number twice',
-  { tags: 'upgrade' },
-  async (release) => {
-    const first = await numbersAfterRestore(release);
+it.each(RELEASES)(
+  'a backup of $commit is restored whole, and a second restore gives out no number twice',
+  async ({ commit, level }) => {
+    const isGuarded = level >= ACCESS_CONTROL;
+    const environment = isGuarded ? { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN } : {};
+    const { replica } = await restored(commit, environment);
+    expect(
+      await (isGuarded ? guardedContentsOf(commit, replica) : contentsOf(replica.clientUrl)),
+    ).toEqual(isGuarded ? expectedAfterRestore(commit) : expectedOf(commit));
+    const first = await newNumbersOf(replica);
     expect(Math.min(...first)).toBeGreaterThan(1_000_000_000);
-    expect(Math.min(...(await numbersAfterRestore(release)))).toBeGreaterThan(Math.max(...first));
+    const second = await newNumbersOf((await restored(commit, environment)).replica);
+    expect(Math.min(...second)).toBeGreaterThan(Math.max(...first));
   },
 );
 
-/** A lease id from each port, a fence and a revision. */
-async function numbersAfterRestore(release: string): Promise<readonly number[]> {
-  const { replica } = await restored(release, { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN });
+/** A lease id from each port, a fence and a revision. Ends the replica. */
+async function newNumbersOf(replica: ReplicaProcess): Promise<readonly number[]> {
   const { clientUrl, etcdUrl } = replica;
   const headers = { ...bearer(ADMIN_TOKEN), 'Content-Type': 'application/json' };
   const numbers: number[] = [];

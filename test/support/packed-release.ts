@@ -19,16 +19,20 @@ export const VERSION = manifest.version;
 export const NPM_FILE = `synod-${VERSION}.tgz`;
 export const STANDALONE = `synod-${VERSION}-linux-${process.arch}`;
 
-/** What decides the packed files, besides `files` in package.json. */
-const INPUTS = [
+/** What decides how Synod is built and packed, whatever its source says. */
+const RECIPE = [
   'package.json',
   'package-lock.json',
-  'LICENSE',
-  'README.md',
-  'README.zh-CN.md',
-  ...['build.mjs', 'bundle.mjs', 'package.ts', 'package'].map((name) => `scripts/${name}`),
+  '.gitignore',
+  ...['tsconfig', 'tsconfig.build', 'tsconfig.client'].map((name) => `${name}.json`),
+  ...['build.mjs', 'bundle.mjs', 'bundle-ui.mjs', 'package.ts', 'package'].map(
+    (name) => `scripts/${name}`,
+  ),
   ...['package.json', 'tsconfig.json'].map((name) => `src/client/${name}`),
+  'test/support/packed-release.ts',
 ];
+/** npm packs these besides `files` in package.json. */
+const ALWAYS_PACKED = ['LICENSE', 'README.md', 'README.zh-CN.md'];
 
 let shippedHash: string | undefined;
 
@@ -37,12 +41,17 @@ function filesOf(place: string): readonly string[] {
   return readdirSync(place).flatMap((name) => filesOf(path.join(place, name)));
 }
 
+function hashOf(places: readonly string[], ...texts: readonly string[]): string {
+  const hash = createHash('sha256').update(
+    [process.execPath, process.version, ...texts].join('\0'),
+  );
+  for (const file of places.flatMap(filesOf)) hash.update(`${file}\0`).update(readFileSync(file));
+  return hash.digest('hex').slice(0, 16);
+}
+
 function hashOfShipped(): string {
   execFileSync(process.execPath, ['scripts/build.mjs', '--if-needed']);
-  const hash = createHash('sha256').update(process.execPath + process.version);
-  for (const file of [...manifest.files.filter(existsSync), ...INPUTS].flatMap(filesOf))
-    hash.update(`${file}\0`).update(readFileSync(file));
-  return hash.digest('hex').slice(0, 16);
+  return hashOf([...manifest.files.filter(existsSync), ...ALWAYS_PACKED, ...RECIPE]);
 }
 
 function fromShipped(name: string, fill: (folder: string) => void): string {
@@ -84,7 +93,7 @@ export function toolsProject(): string {
   );
 }
 
-/** Run a prepared project only as a copy: in `runs`, Node would find this checkout's packages. */
+/** Run a prepared project only as a copy, because a run may change it. */
 export function copyOf(project: string, target: string = temporaryFolder()): string {
   execFileSync('cp', ['-RP', `${project}/.`, target]);
   return target;
@@ -92,18 +101,19 @@ export function copyOf(project: string, target: string = temporaryFolder()): str
 
 /**
  * What one version of npm makes: `global` has the README's installation of the npm file, `project`
- * that from git, and beside them is the file of plain `npm pack`.
+ * that from git, and beside them is the file of plain `npm pack`. They show how npm treats the
+ * recipe, so they are kept until that changes. `installedProject` always has the present source.
  */
 export function installedByNpm(npm: number, node: number): string {
-  return fromShipped(`by-npm-${npm}`, (folder) => {
+  const fromFile = commandIn('README.md', /npm install --global \S+/);
+  const anyUrl = commandIn('docs/guide/installing.md', /npm install [^`]*git\+URL/);
+  return prepared(`by-npm-${npm}`, hashOf(RECIPE, fromFile, anyUrl), (folder) => {
     const variables = { PATH: pathWithNpm(npm, node) };
     const source = repository();
     sh(source, 'npm ci --dry-run --ignore-scripts', variables);
     sh('.', `npm pack --loglevel=error --pack-destination '${folder}'`, variables);
     cpSync(path.join(packedFolder(), NPM_FILE), path.join(source, 'runs/release', NPM_FILE));
-    const fromFile = commandIn('README.md', /npm install --global \S+/);
     sh(source, `${fromFile} --offline --prefix '${folder}/global'`, variables);
-    const anyUrl = commandIn('docs/guide/installing.md', /npm install [^`]*git\+URL/);
     const fromGit = anyUrl.replace('URL', `file://${source}`);
     sh(folder, `mkdir project; cd project; echo {} > package.json; ${fromGit}`, variables);
   });

@@ -1,16 +1,33 @@
 /** Slow preparations of tests, kept between runs in the user's cache folder. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+} from 'node:fs';
 import path from 'node:path';
 import { TEST_CACHE } from '../harness/processes/fetched-tools.ts';
 import { installEnvironment } from './environment.ts';
 
-/** Returns the folder that `fill` has filled for this key, now or earlier. Other keys are deleted. */
+/** Other checkouts share the cache, and may be using another key. */
+const KEPT_KEYS = 3;
+const UNFINISHED = /\.making-\d+$/;
+const ABANDONED_MS = 86_400_000;
+
+/** Returns the folder that `fill` has filled for this key, now or earlier. */
 export function prepared(name: string, key: string, fill: (folder: string) => void): string {
   const parent = path.join(TEST_CACHE, 'prepared', name);
   const folder = path.join(parent, key);
-  if (existsSync(folder)) return folder;
-  const making = `${folder}.${process.pid}`;
+  if (existsSync(folder)) {
+    utimesSync(folder, new Date(), new Date());
+    return folder;
+  }
+  const making = `${folder}.making-${process.pid}`;
+  rmSync(making, { recursive: true, force: true });
   mkdirSync(making, { recursive: true });
   try {
     fill(making);
@@ -19,9 +36,25 @@ export function prepared(name: string, key: string, fill: (folder: string) => vo
   } finally {
     rmSync(making, { recursive: true, force: true });
   }
-  for (const old of readdirSync(parent).filter((other) => !other.startsWith(key)))
-    rmSync(path.join(parent, old), { recursive: true, force: true });
+  deleteUnused(parent);
   return folder;
+}
+
+function deleteUnused(parent: string): void {
+  const newestFirst = readdirSync(parent)
+    .map((name) => path.join(parent, name))
+    .map((folder) => ({
+      folder,
+      usedMs: statSync(folder, { throwIfNoEntry: false })?.mtimeMs ?? 0,
+    }))
+    .toSorted((a, b) => b.usedMs - a.usedMs);
+  const unused = [
+    ...newestFirst.filter(({ folder }) => !UNFINISHED.test(folder)).slice(KEPT_KEYS),
+    ...newestFirst.filter(
+      ({ folder, usedMs }) => UNFINISHED.test(folder) && usedMs < Date.now() - ABANDONED_MS,
+    ),
+  ];
+  for (const { folder } of unused) rmSync(folder, { recursive: true, force: true });
 }
 
 /** Runs a user's shell command, which can reach the registries. Throws if it fails. */

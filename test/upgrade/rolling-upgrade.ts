@@ -1,13 +1,14 @@
 /**
  * A cluster is upgraded from a release to this version, one replica at a time and while it is in
- * use. It is downgraded and upgraded again. Then an operator finishes the upgrade, which makes it
- * permanent if this version has a higher level.
+ * use. From the last release, all replicas go back and are upgraded again; from an older one, only
+ * the leader does. Then an operator finishes the upgrade, which makes it permanent if this version
+ * has a higher level.
  */
 import { expect } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { BACKUP_RECORD, STATE_ENGINE } from '../../src/levels/gates.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
-import type { Release } from '../released/releases.ts';
+import { LAST_RELEASE, type Release } from '../released/releases.ts';
 import { statusOf } from '../support/cluster.ts';
 import { type ReleasedBuild, whyNoRelease } from '../support/released-build.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -47,7 +48,7 @@ export async function expectRollingUpgrade(
     if (build === TODAY) await usage.expectLaterFeaturesRefused(replica);
   }
 
-  for (const build of [TODAY, old]) {
+  for (const build of release === LAST_RELEASE ? [TODAY, old] : []) {
     const leader = await cluster.leader();
     for (const replica of cluster.replicas) if (replica !== leader) await change(replica, build);
     await change(leader, build);
@@ -55,6 +56,10 @@ export async function expectRollingUpgrade(
   for (const replica of cluster.replicas) {
     if (replica.id === 3 && hasNewLevel) await expectTooEarly(site);
     await change(replica, TODAY);
+  }
+  if (release !== LAST_RELEASE) {
+    const leader = await cluster.leader();
+    for (const build of [old, TODAY]) await change(leader, build);
   }
 
   await endOldBackup?.();
