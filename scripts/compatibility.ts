@@ -84,6 +84,12 @@ const command = scriptCommand(
   EPILOGUE,
 )
   .addArgument(new Argument('[part...]').choices(NAMES))
+  .option(
+    '--jobs <N>',
+    'parts to run at a time; more than one disturbs the figures',
+    wholeNumber(),
+    1,
+  )
   .option('--seed <N>', 'of the random requests', wholeNumber(), 1)
   .option('--requests <N>', 'how many random requests', wholeNumber(), 2000)
   .option('--image <file>', 'for the part pods: what "docker save" wrote of the image')
@@ -109,7 +115,7 @@ async function runPart(name: (typeof NAMES)[number], options: SandboxOptions): P
 
 async function run(): Promise<number> {
   const options = parseCommandLine(command, process.argv.slice(2)).opts<
-    Omit<SandboxOptions, 'checks' | 'directory'>
+    Omit<SandboxOptions, 'checks' | 'directory'> & { jobs: number }
   >();
   const asked = command.args;
   for (const [part, names] of [
@@ -123,9 +129,17 @@ async function run(): Promise<number> {
   const checks = new Checks(console.log);
   const directory = mkdtempSync(join(tmpdir(), 'synod-compatibility-'));
   const usual = NAMES.filter((one) => one !== 'pods' || options.image !== undefined);
-  for (const name of asked.length === 0 ? usual : NAMES.filter((one) => asked.includes(one))) {
-    await runPart(name, { ...options, checks, directory });
-  }
+  const waiting = asked.length === 0 ? usual : NAMES.filter((one) => asked.includes(one));
+  // The long parts are at the end of the list. They start first, so that all jobs end together.
+  if (options.jobs > 1) waiting.reverse();
+  const work = async (): Promise<void> => {
+    for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
+      const startMs = performance.now();
+      await runPart(name, { ...options, checks, directory });
+      checks.note(`${name} took ${Math.round((performance.now() - startMs) / 1000)} s`);
+    }
+  };
+  await Promise.all(Array.from({ length: options.jobs }, work));
   if (checks.hasFailed) console.log(`The logs are in ${directory}`);
   else rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   console.log(checks.summary());

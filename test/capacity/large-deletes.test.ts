@@ -7,6 +7,7 @@ import { waitFor } from '../../src/dev/processes/wait.ts';
 import { SynodCommand } from '../processes/synod-command.ts';
 import { caughtUp, startCluster, statusOf } from '../support/cluster.ts';
 import { buildRelease, whyNoRelease } from '../support/released-build.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 
 const LEVEL_4 = 'fe121f92';
 const MILLION = 1_000_000;
@@ -72,8 +73,28 @@ async function watchBoth(replica: ReplicaProcess, prev: boolean): Promise<() => 
   return () => Promise.all([countEtcd(), countHttp()]);
 }
 
+async function expectQuotaCounts(
+  { replicas }: ReplicaCluster,
+  leader: ReplicaProcess,
+): Promise<void> {
+  const client = connect(leader.clientUrl, { timeoutMs: LIMIT_MS });
+  const limits = { maxKeys: MILLION, maxBytes: null };
+  // On a slow machine the count outlasts the request, and is applied all the same.
+  await client.quotas.set('big/', limits).catch((error: unknown) => {
+    if (!(error instanceof UnknownOutcome)) throw error;
+  });
+  for (const replica of replicas) {
+    expect(await connect(replica.clientUrl, { timeoutMs: LIMIT_MS }).quotas.list()).toEqual({
+      quotas: [{ prefix: 'big/', ...limits, keys: MILLION, bytes: 25 * MILLION }],
+    });
+  }
+  await expect(client.put('big/more', 'v')).rejects.toMatchObject({ code: 'quota_exceeded' });
+  // The delete is checked without a quota.
+  await client.quotas.delete('big/');
+}
+
 it(
-  'deletes a million keys atomically, beyond the deadline and without an election',
+  'counts a million keys for a quota, and deletes them atomically, without an election',
   { timeout: 600_000 },
   async () => {
     const cluster = await startCluster({ etcd: true });
@@ -86,6 +107,7 @@ it(
     expect(await (await deleteRange('60S')).text()).toContain('synod del');
     await fetch(`${leader.clientUrl}/v1/kv/big/${'0'.repeat(20)}`, { method: 'DELETE' });
     await caughtUp(cluster);
+    await expectQuotaCounts(cluster, leader);
 
     const { revision } = await statusOf(leader);
     const events = (await watchBoth(leader, false))();
@@ -100,27 +122,6 @@ it(
     expect(await statusOf(leader)).toMatchObject({ ballot, revision: revision + 1 });
   },
 );
-
-it('counts a million keys for a new quota without an election', { timeout: 600_000 }, async () => {
-  const cluster = await startCluster();
-  await fill(await cluster.leader(), MILLION, 'v');
-  await caughtUp(cluster);
-  const leader = await cluster.leader();
-  const { ballot } = await statusOf(leader);
-  const client = connect(leader.clientUrl, { timeoutMs: LIMIT_MS });
-  const limits = { maxKeys: MILLION, maxBytes: null };
-  // On a slow machine the count outlasts the request, and is applied all the same.
-  await client.quotas.set('big/', limits).catch((error: unknown) => {
-    if (!(error instanceof UnknownOutcome)) throw error;
-  });
-  for (const replica of cluster.replicas) {
-    expect(await connect(replica.clientUrl, { timeoutMs: LIMIT_MS }).quotas.list()).toEqual({
-      quotas: [{ prefix: 'big/', ...limits, keys: MILLION, bytes: 25 * MILLION }],
-    });
-    expect(await statusOf(replica)).toMatchObject({ ballot });
-  }
-  await expect(client.put('big/more', 'v')).rejects.toMatchObject({ code: 'quota_exceeded' });
-});
 
 it('deletes 1,000 values of 70 kB at once, and gives watches each previous value', async () => {
   const replica = await (await startCluster({ etcd: true, replicas: 1 })).leader();

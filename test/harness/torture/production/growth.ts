@@ -4,6 +4,9 @@
  */
 import type { Check } from '../run-record.ts';
 
+/** In a shorter run the caches fill until late, so only the ceilings apply. */
+export const GROWTH_MINUTES = 10;
+
 /** A figure that could not be read is `NaN`. */
 export interface Usage {
   readonly name: string;

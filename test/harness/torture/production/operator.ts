@@ -8,7 +8,7 @@ import type { RunContext } from '../run-context.ts';
 import type { Check } from '../run-record.ts';
 import { restoreAndCompare, startArchiver, untilStill } from './archive.ts';
 import { checkMembers, checkQuotas, setFeatures } from './features.ts';
-import { checkGrowth, type Usage } from './growth.ts';
+import { checkGrowth, GROWTH_MINUTES, type Usage } from './growth.ts';
 import { renewCertificates, replaceVolume } from './maintenance.ts';
 import { eventually } from './patience.ts';
 import { type Site, SURVIVOR } from './site.ts';
@@ -62,6 +62,7 @@ export class Operator {
   async conclude(): Promise<readonly Check[]> {
     const [site, archiver] = [this.#site, this.#archiver];
     assert(archiver);
+    const isLong = this.#run.plan.minutes >= GROWTH_MINUTES;
     await untilStill(site);
     return [
       await checked('every fault and chore happened', () => this.#count()),
@@ -71,7 +72,7 @@ export class Operator {
       await checked('the restored cluster equals the old one', () =>
         restoreAndCompare(site, archiver),
       ),
-      ...checkGrowth(this.#usage, [`replica-${SURVIVOR}`, 'archiver']),
+      ...checkGrowth(this.#usage, isLong ? [`replica-${SURVIVOR}`, 'archiver'] : []),
     ];
   }
 

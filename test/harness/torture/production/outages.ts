@@ -17,21 +17,24 @@ import { SURVIVOR } from './site.ts';
 const OUTAGE_MS = [1_000, 8_000] as const;
 const CALM_MS = [10_000, 60_000] as const;
 
-export const OUTAGES: readonly Fault[] = [
-  outage(KILL, (context) => restart(context, 'SIGKILL', (replica) => replica.kill())),
-  outage(STOP, (context) => restart(context, 'SIGTERM', (replica) => replica.stop())),
-  outage(PAUSE, pause),
-  outage(PARTITION, isolate),
-];
+/** `share` shortens the calm periods, so that a short run still has every fault. */
+export function outages(share: number): readonly Fault[] {
+  return [
+    outage(KILL, share, (context) => restart(context, 'SIGKILL', (replica) => replica.kill())),
+    outage(STOP, share, (context) => restart(context, 'SIGTERM', (replica) => replica.stop())),
+    outage(PAUSE, share, pause),
+    outage(PARTITION, share, isolate),
+  ];
+}
 
-function outage({ id, name, title }: Fault, cause: Fault['episode']): Fault {
+function outage({ id, name, title }: Fault, share: number, cause: Fault['episode']): Fault {
   return {
     id,
     name,
     title,
     missing: () => Promise.resolve(existsSync('/proc/net/tcp') ? undefined : 'it needs Linux'),
     async episode(context) {
-      await context.lasts(context.random.between(...CALM_MS));
+      await context.lasts(share * context.random.between(...CALM_MS));
       if (!context.isOver()) await cause(context);
     },
   };

@@ -5,10 +5,10 @@ import { counterWorkload } from '../workloads/counter.ts';
 import { registerWorkload } from '../workloads/register.ts';
 import { watchWorkload } from '../workloads/watch.ts';
 import { READ_LEASE_MS } from './features.ts';
-import { OUTAGES } from './outages.ts';
+import { GROWTH_MINUTES } from './growth.ts';
+import { outages } from './outages.ts';
 import { VISITORS } from './visitors.ts';
 
-const MINUTES = 10;
 const MIB = 1024 * 1024;
 /** Together with the visitors, a run takes about half a core. */
 const PACE = { prefix: 'mix-', callsPerSecond: 2, isSkewed: true };
@@ -20,7 +20,12 @@ const LIMITS = {
   logChainBytes: 32 * MIB,
 };
 
-export function productionCell({ keepsData, minutes, name, seed }: TortureOptions): Cell {
+export function productionCell({
+  keepsData,
+  minutes = GROWTH_MINUTES,
+  name,
+  seed,
+}: TortureOptions): Cell {
   return {
     name: name ?? 'production',
     isProduction: true,
@@ -30,8 +35,8 @@ export function productionCell({ keepsData, minutes, name, seed }: TortureOption
       watchWorkload(PACE),
       VISITORS,
     ],
-    faults: OUTAGES,
-    minutes: minutes ?? MINUTES,
+    faults: outages(Math.min(1, minutes / GROWTH_MINUTES)),
+    minutes,
     seed,
     replicas: 3,
     readLeaseMs: READ_LEASE_MS,
