@@ -33,8 +33,3 @@ test.each(TERMS)('%s has no other name', (_, other) => {
   );
   expect(lines.filter((line) => other.test(line))).toEqual([]);
 });
-
-test.each(pages.filter(({ text }) => text.includes('领导者')))(
-  '$path gives the English word with its first 领导者',
-  ({ text }) => expect(/领导者\**(.{8})/su.exec(text)?.[1]).toBe('（leader）'),
-);

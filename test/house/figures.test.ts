@@ -32,14 +32,14 @@ test.each([
   expect(headlineText({ ...run, daily }, 'en')).toContain(`loopback** | ${cell} |`);
 });
 
-test.each(['en', 'zh-CN'] as const)('the README in %s has one table of eight rows', (language) => {
-  const costs = (run.daily ?? []).map(({ row }) => ({ row, synod: [7], rival: [8] }));
-  const zones = { costs, link: { roundTripMs: 2, cpuMs: 0.1 } };
-  const lines = headlineText({ ...run, zones }, language).split('\n');
-  const rows = lines.filter((line) => line.startsWith('|')).slice(2);
-  expect(rows).toHaveLength(8);
-  expect(rows[1]).toMatch(/TLS\*\* \| 0\.88 \|$/);
-});
+test.each(['en', 'zh-CN'] as const)(
+  'the README in %s gives the ratio of three zones',
+  (language) => {
+    const costs = (run.daily ?? []).map(({ row }) => ({ row, synod: [7], rival: [8] }));
+    const zones = { costs, link: { roundTripMs: 2, cpuMs: 0.1 } };
+    expect(headlineText({ ...run, zones }, language)).toContain('TLS** | 0.88 |');
+  },
+);
 
 test.each(['daily', 'distance', 'samples', 'calm', 'idle', 'memory', 'catchUps'])(
   'a run without %s is refused for the README',

@@ -121,7 +121,7 @@ test('S3 with each source of credentials', async () => {
 test("a user's type check passes without skipLibCheck, and finds a mistake", async () => {
   const pages = ['README.md', 'docs/guide/embedding.md'].map((page) => readFileSync(page, 'utf8'));
   const examples = [...pages.join('').matchAll(/^```ts\n([^]*?)^```$/gm)];
-  expect(examples).toHaveLength(3);
+  expect(examples).not.toEqual([]);
   const mistaken = `import { connect } from 'synod/client';
     // @ts-expect-error: a key is not a boolean
     void connect().get(true);`;

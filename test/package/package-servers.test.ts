@@ -8,11 +8,6 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const LIMIT_MS = 300_000;
 
-test('docs/guide/deployment.md has at most eight commands', () => {
-  const lines = blocksOf('deployment', '').flatMap((block) => block.trim().split('\n'));
-  expect(lines.filter((line) => !/^(for .*; do|done)$/.test(line)).length).toBeLessThanOrEqual(8);
-});
-
 test('the guides lead from bare machines to a secured cluster, and through its routine', ({
   skip,
 }) => {

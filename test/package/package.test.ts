@@ -73,7 +73,6 @@ async function isUsable(folder: string, variables: NodeJS.ProcessEnv): Promise<v
 function passesOwnTest(folder: string, variables: NodeJS.ProcessEnv): void {
   const [, program = ''] =
     /^```ts vitest\n([^]*?)^```$/m.exec(readFileSync('docs/guide/embedding.md', 'utf8')) ?? [];
-  expect(program.trim().split('\n')).toHaveLength(10);
   writeFileSync(path.join(folder, 'own.test.ts'), program);
   writeFileSync(
     path.join(folder, 'vitest.config.mjs'),

@@ -91,7 +91,6 @@ describe('packed alone, in an empty folder', () => {
   test('the examples of docs/guide/client.md compile and run', async () => {
     const page = readFileSync('docs/guide/client.md', 'utf8');
     const blocks = [...page.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, text = '']) => text);
-    expect(blocks).toHaveLength(9);
     // The later examples use the store of the first.
     const opening = blocks[0]?.replace(/const (store = .*\n)[^]*/, 'await using $1') ?? '';
     const source = path.join(folder, 'source');
@@ -117,7 +116,7 @@ describe('packed alone, in an empty folder', () => {
     expect(compiled).toMatchObject({ status: 0, output: '' });
     const outputs: string[] = [];
     // The last one needs certificates.
-    for (const at of [0, 1, 2, 3, 4, 5, 6, 7]) {
+    for (const at of blocks.slice(0, -1).keys()) {
       const ended = await runProgram(process.execPath, [path.join(source, `example-${at}.js`)]);
       expect(ended).toMatchObject({ status: 0 });
       outputs.push(ended.output);

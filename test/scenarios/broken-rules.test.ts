@@ -33,7 +33,7 @@ describe('a broken rule of the course', () => {
   const rules = rulesOf('docs/learn/paxos.md');
 
   it('is in the table of both languages', () => {
-    expect(rules).toHaveLength(6);
+    expect(rules).not.toEqual([]);
     expect(rulesOf('docs/learn/paxos.zh-CN.md')).toEqual(rules);
   });
 

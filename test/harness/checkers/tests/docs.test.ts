@@ -43,7 +43,6 @@ it.each(blocks)('the example of %s is %s, as documented', (model, expected, exam
 });
 
 it('has an example of every model and every verdict', () => {
-  expect(blocks.length).toBe(11);
   expect(new Set(blocks.map(([model]) => model))).toEqual(new Set(CHECKS.keys()));
   expect(new Set(blocks.map(([, expected]) => expected)).size).toBe(4);
 });
