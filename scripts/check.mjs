@@ -1,20 +1,32 @@
 /** The command line of the tests. This is plain JavaScript because it runs before any build. */
+import { rmSync } from 'node:fs';
 import path from 'node:path';
+import { parseArgs } from 'node:util';
+import { suitesSince } from './check/affected.mjs';
 import { runSuites } from './check/run.mjs';
-import { CHECK, COVERAGE, SUITES } from './check/suites.mjs';
+import { KNOWN_TYPES, SUITES, USUAL } from './check/suites.mjs';
 
 const NAMES = Object.keys(SUITES);
-const USUAL = NAMES.filter((name) => !SUITES[name].onlyIfNamed);
 const REST = ['unit', 'processes'];
+/** Options and names that stand for suites. */
 const ALIASES = {
   '--quick': ['core'],
   '--rest': REST,
-  '--all': ['core', ...REST],
-  '--long': USUAL.filter((name) => name !== 'core' && !REST.includes(name)),
+  '--all': ['check', 'core', ...REST],
+  '--long': USUAL.filter((name) => !['check', 'core', ...REST].includes(name)),
   '--check': ['check'],
   '--coverage': ['coverage'],
+  commands: ['processes'],
+  upgrade: ['release'],
+  package: ['release'],
+  capacity: ['torture'],
 };
-const OPTIONS = ['--strict', '--install-packages', ...Object.keys(ALIASES)];
+const FLAGS = [
+  '--help',
+  '--strict',
+  '--install-packages',
+  ...Object.keys(ALIASES).filter((name) => name.startsWith('--')),
+];
 
 const list = (names) =>
   names.map((name) => `  ${name.padEnd(15)}${SUITES[name].proves}`).join('\n');
@@ -28,28 +40,48 @@ These run only when named:
 ${list(NAMES.filter((name) => !USUAL.includes(name)))}
 
 Options:
+  --since REF         instead of names: the suites that the differences from this commit can affect
   --strict            a skipped test is a failure
-  --install-packages  as root, install missing Debian packages; other tools go into runs/tools anyway
-  --quick             npm test: core
-  --rest              npm run test:rest: ${REST.join(' and ')}
-  --all               --quick and --rest together
-  --long              npm run test:long: the other suites of the first list
-  --check             npm run check: ${CHECK.proves}
-  --coverage          npm run coverage: ${COVERAGE.proves}
+  --install-packages  as root, install missing Debian packages; other tools are fetched anyway
 
+Other names for suites:
+${Object.entries(ALIASES)
+  .map(([alias, names]) => `  ${alias.padEnd(15)}${names.join(' ')}`)
+  .join('\n')}
+
+Tools and earlier releases are kept in ~/.cache/synod-tests; XDG_CACHE_HOME or TEST_CACHE moves them.
 The last line is "N passed, N failed". The exit status is 0 if nothing failed, 1 if something did, and 2
-for an unknown suite or option.`;
+for wrong usage.`;
 
-const words = process.argv.slice(2);
+function refuse(problem) {
+  console.error(`check: ${problem}`);
+  process.exit(2);
+}
+
+const { tokens } = parseArgs({
+  options: { since: { type: 'string' } },
+  strict: false,
+  tokens: true,
+});
+const refs = tokens.filter(({ name }) => name === 'since').map(({ value }) => value);
+const words = tokens
+  .filter(({ kind, name }) => kind !== 'option-terminator' && name !== 'since')
+  .map(({ index }) => process.argv[2 + index]);
 if (words.includes('--help') || words.includes('-h')) {
   console.log(HELP);
   process.exit(0);
 }
-const unknown = words.find((word) => !NAMES.includes(word) && !OPTIONS.includes(word));
+const taken = ['since', 'strict', 'install-packages'].find(
+  (name) => process.env[`npm_config_${name.replace('-', '_')}`] !== undefined,
+);
+if (taken !== undefined)
+  refuse(`npm took --${taken} for itself. Put -- before it: npm run test:all -- --${taken}`);
+const unknown = words.find((word) => ![...NAMES, ...FLAGS, ...Object.keys(ALIASES)].includes(word));
 if (unknown !== undefined) {
-  const [kind, known] = unknown.startsWith('-') ? ['option', OPTIONS] : ['suite', NAMES];
-  console.error(`check: unknown ${kind} "${unknown}"; the ${kind}s are ${known.join(', ')}`);
-  process.exit(2);
+  const [kind, known] = unknown.startsWith('-')
+    ? ['option', ['--since', ...FLAGS]]
+    : ['suite', NAMES];
+  refuse(`unknown ${kind} "${unknown}"; the ${kind}s are ${known.join(', ')}`);
 }
 if (process.platform === 'win32') {
   console.error('The tests of Synod do not run on Windows itself: use WSL (wsl --install).');
@@ -62,10 +94,29 @@ process.env.PATH = [path.resolve('node_modules/.bin'), process.env.PATH].join(pa
 if (!process.stdout.isTTY && !process.env.FORCE_COLOR) process.env.NO_COLOR = '1';
 
 const named = words.flatMap((word) => ALIASES[word] ?? (NAMES.includes(word) ? word : []));
-const known = { check: CHECK, coverage: COVERAGE, ...SUITES };
-const suites = (named.length === 0 ? USUAL : named).map((name) => [name, known[name]]);
+const { names, leftOut } =
+  refs.length > 0 ? affected() : { names: named.length > 0 ? named : USUAL };
+const suites = NAMES.filter((name) => names.includes(name)).map((name) => [name, SUITES[name]]);
+// tsc's incremental check can miss an error, such as one from a changed `declare module`.
+if (names === USUAL || words.includes('--strict'))
+  rmSync(KNOWN_TYPES, { recursive: true, force: true });
 const isOk = await runSuites(Object.fromEntries(suites), {
   isStrict: words.includes('--strict'),
   installsPackages: words.includes('--install-packages'),
+  leftOut,
 });
 process.exitCode = isOk ? 0 : 1;
+
+function affected() {
+  if (refs.length > 1 || !refs[0])
+    refuse('--since needs one branch, tag or commit, such as --since main');
+  if (named.length > 0)
+    refuse('--since chooses the suites itself: use it with npm run test:all, and name none');
+  try {
+    const found = suitesSince(refs[0]);
+    console.log(found.why);
+    return found;
+  } catch (error) {
+    return refuse(`--since: ${error.message}`);
+  }
+}

@@ -1,4 +1,5 @@
 /** Prepares what the chosen suites need, runs them one after the other, and prints the summary. */
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { runSteps, sum } from './steps.mjs';
 
 const BUILD = { name: 'build', command: [process.execPath, 'scripts/build.mjs', '--if-needed'] };
@@ -7,10 +8,12 @@ const BUILD = { name: 'build', command: [process.execPath, 'scripts/build.mjs', 
  * Resolves with whether nothing failed.
  *
  * @param {Readonly<Record<string, import('./suites.mjs').Suite>>} suites
- * @param {{ isStrict: boolean, installsPackages: boolean }} options
+ * @param {{ isStrict: boolean, installsPackages: boolean, leftOut?: readonly string[] }} options
  * @returns {Promise<boolean>}
  */
-export async function runSuites(suites, { isStrict, installsPackages }) {
+export async function runSuites(suites, { isStrict, installsPackages, leftOut = [] }) {
+  const omitted = `LEFT OUT, because no changed path affects them: ${leftOut.join(', ')}`;
+  if (leftOut.length > 0) console.log(omitted);
   const needed = (field) => [...new Set(Object.values(suites).flatMap((one) => one[field] ?? []))];
   // A background step would build at its low priority, while the other steps wait for that build.
   const prepared = needed('background').length === 0 ? [] : [await timed('build', [BUILD])];
@@ -26,7 +29,11 @@ export async function runSuites(suites, { isStrict, installsPackages }) {
   }
   const { passed, failed } = sum(ran);
   if (passed + failed.length === 0) ran[0].failed = ['every test was skipped'];
-  return summarize([...prepared, ...ran].map((one) => (isStrict ? withSkipsFailed(one) : one)));
+  const results = [...prepared, ...ran].map((one) => (isStrict ? withSkipsFailed(one) : one));
+  console.log('=== summary');
+  console.log(`The time of each file is in ${saveTimes(results)}`);
+  if (leftOut.length > 0) console.log(omitted);
+  return summarize(results);
 }
 
 function setupSteps(tools, names, installsPackages) {
@@ -34,7 +41,7 @@ function setupSteps(tools, names, installsPackages) {
   const fetch = ['scripts/fetch-tools', ...(installsPackages ? ['--install-packages'] : [])];
   return [
     ...(tools.length === 0 ? [] : [{ name: 'tools', command: [...fetch, ...tools] }]),
-    ...(files.length === 0 ? [] : [{ name: 'test/setup', projects: ['setup'], files }]),
+    ...(files.length === 0 ? [] : [{ name: 'test/setup', workers: 2, files }]),
   ];
 }
 
@@ -54,13 +61,24 @@ function withSkipsFailed({ failed, skipped, ...rest }) {
   return { failed: [...failed, ...refused], skipped: [], ...rest };
 }
 
+/** Slowest first. Returns the name of the file. */
+function saveTimes(results) {
+  const file = `runs/times/${new Date().toISOString().replaceAll(':', '-')}.tsv`;
+  const lines = results
+    .flatMap(({ name: suite, times }) => times.map((time) => ({ suite, ...time })))
+    .toSorted((a, b) => b.ms - a.ms)
+    .map(({ ms, name, suite }) => `${(ms / 1000).toFixed(1)}\t${suite}\t${name}\n`);
+  mkdirSync('runs/times', { recursive: true });
+  writeFileSync(file, `seconds\tsuite\tfile\n${lines.join('')}`);
+  return file;
+}
+
 function summarize(results) {
   const total = {
     name: 'total',
     ms: results.reduce((all, { ms }) => all + ms, 0),
     ...sum(results),
   };
-  console.log('=== summary');
   for (const name of total.skipped) console.log(`SKIPPED: ${name}`);
   for (const reason of new Set(total.reasons)) console.log(`SKIPPED because ${reason}`);
   for (const name of total.failed) console.log(`FAILED: ${name}`);

@@ -1,20 +1,18 @@
 /** Runs one step of a suite, and counts what passed, failed and was skipped. */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
 /**
- * @typedef {object} Step Either a command or projects of vitest.
+ * @typedef {object} Step Either a command or test files.
  * @property {string} name
  * @property {readonly Step[]} [beside] These run one after the other, while this step runs.
  * @property {readonly string[]} [command]
  * @property {boolean} [isQuiet] The output appears only after a failure, in one piece.
  * @property {boolean} [isNice] Runs at the lowest priority.
- * @property {readonly string[]} [projects]
  * @property {readonly string[]} [files]
- * @property {string} [tag]
- * @property {readonly string[]} [withoutTags]
+ * @property {number} [workers] How many files run at a time.
  * @property {readonly string[]} [flags]
  *
  * @typedef {object} Count
@@ -22,10 +20,18 @@ import path from 'node:path';
  * @property {readonly string[]} failed
  * @property {readonly string[]} skipped
  * @property {readonly string[]} [reasons] Why tests, or parts of them, were skipped.
+ * @property {readonly { name: string, ms: number }[]} times Of each test file or command.
  */
 
 const SLOW_MS = 30_000;
 const REPORTER = path.join(import.meta.dirname, '../../test/support/progress-reporter.ts');
+
+const running = new Set();
+// Ctrl-C reaches all processes of the terminal, but SIGTERM only this one.
+process.once('SIGTERM', () => {
+  for (const child of running) child.kill('SIGTERM');
+  process.kill(process.pid, 'SIGTERM');
+});
 
 /** @type {(counts: readonly Count[]) => Count} */
 export const sum = (counts) => ({
@@ -33,6 +39,7 @@ export const sum = (counts) => ({
   failed: counts.flatMap(({ failed }) => failed),
   skipped: counts.flatMap(({ skipped }) => skipped),
   reasons: counts.flatMap(({ reasons = [] }) => reasons),
+  times: counts.flatMap(({ times }) => times),
 });
 
 /** @type {(steps: readonly Step[]) => Promise<Count>} */
@@ -58,8 +65,10 @@ async function runStep(step) {
  */
 async function countCommand(step) {
   const { name, command } = step;
+  const startMs = performance.now();
   const { isOk, output } = await run(step, command);
   return {
+    times: [{ name, ms: performance.now() - startMs }],
     passed: Number(/^(\d+) passed, \d+ failed/m.exec(output)?.[1] ?? isOk),
     failed: isOk ? [] : [name],
     skipped: Array.from(output.matchAll(/^SKIPPED +(.+)/gm), ([, what]) => `${name} > ${what}`),
@@ -67,35 +76,33 @@ async function countCommand(step) {
 }
 
 async function countTests(step) {
-  const { name, projects, tag, withoutTags = [], flags = [] } = step;
-  const filter = tag ?? withoutTags.map((one) => `!${one}`).join(' && ');
+  const { name, files, workers, flags = [] } = step;
+  // Without a file, vitest would run them all.
+  if (files.length === 0) return { ...sum([]), failed: [`${name}: no test ran`] };
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-check-'));
-  const file = path.join(folder, 'report.json');
-  const { isOk, output } = await run(step, [
+  const report = path.join(folder, 'report.json');
+  const { isOk } = await run(step, [
     'vitest',
     'run',
-    ...(tag === undefined ? (step.files ?? []) : filesWithTag(tag)),
-    ...projects.map((project) => `--project=${project}`),
-    ...(filter === '' ? [] : [`--tags-filter=${filter}`]),
+    ...files,
+    `--maxWorkers=${workers}`,
     ...flags,
-    ...['minimal', REPORTER, 'json'].map((reporter) => `--reporter=${reporter}`),
-    `--outputFile.json=${file}`,
+    ...['minimal', REPORTER].map((reporter) => `--reporter=${reporter}`),
+    `--outputFile=${report}`,
   ]);
-  // vitest also calls those tests skipped that the filter has left to another suite.
-  const tests = readTests(file).filter(({ tags }) =>
-    tag === undefined ? !tags.some((one) => withoutTags.includes(one)) : tags.includes(tag),
-  );
+  const { reasons, tests, times } = readReport(report);
   rmSync(folder, { recursive: true });
   const failed = tests.filter(({ status }) => status === 'failed').map(({ title }) => title);
   const skipped = tests.filter(({ status }) => status !== 'passed' && status !== 'failed');
   const passed = tests.length - failed.length - skipped.length;
   if (tests.length === 0) failed.push(`${name}: no test ran`);
   else if (!isOk && failed.length === 0) failed.push(`${name}: an error outside of a test`);
+  const missed = files.filter((file) => !times.some((time) => time.name === file));
+  if (failed.length === 0) failed.push(...missed.map((file) => `${file}: it did not run`));
   printSlowest(tests);
-  const reasons = Array.from(output.matchAll(/^SKIPPED because (.+)/gm), ([, reason]) => reason);
   const titles = skipped.map(({ title }) => title);
   if (titles.length === 0 && reasons.length > 0) titles.push(`${name}: a part of a test`);
-  return { passed, failed, skipped: titles, reasons };
+  return { passed, failed, skipped: titles, reasons, times };
 }
 
 function printSlowest(tests) {
@@ -103,34 +110,19 @@ function printSlowest(tests) {
   for (const { ms, title } of slow) console.log(`slow: ${Math.round(ms / 1000)} s, ${title}`);
 }
 
-/** vitest would load every file to see its tags. A file too many does no harm. */
-function filesWithTag(tag) {
-  const mark = new RegExp(`@module-tag ${tag}|\\btags\\b[^}]*${tag}`);
-  return readdirSync('test', { recursive: true })
-    .filter((name) => name.endsWith('.test.ts'))
-    .map((name) => path.join('test', name))
-    .filter((file) => mark.test(readFileSync(file, 'utf8')));
-}
-
-function readTests(file) {
+function readReport(file) {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')).testResults.flatMap((result) =>
-      result.assertionResults.map(({ duration, fullName, status, tags }) => ({
-        ms: duration ?? 0,
-        title: `${path.relative('.', result.name)} > ${fullName}`,
-        status,
-        tags,
-      })),
-    );
+    return JSON.parse(readFileSync(file, 'utf8'));
   } catch (error) {
     console.log(`there is no test report: ${error.message}`);
-    return [];
+    return { reasons: [], tests: [], times: [] };
   }
 }
 
-async function run({ isNice, isQuiet }, command) {
+async function run({ isNice, isQuiet, name }, command) {
   const [program, ...args] = isNice ? ['nice', '-n', '19', ...command] : command;
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  running.add(child);
   const output = [];
   for (const stream of ['stdout', 'stderr']) {
     child[stream]?.on('data', (data) => {
@@ -140,7 +132,8 @@ async function run({ isNice, isQuiet }, command) {
   }
   child.on('error', (error) => console.error(`check: ${error.message}; run npm ci`));
   const status = await new Promise((resolve) => child.on('close', resolve));
+  running.delete(child);
   const text = Buffer.concat(output).toString();
-  if (isQuiet && status !== 0) console.log(`$ ${command.join(' ')}\n${text}`);
+  if (isQuiet && status !== 0) console.log(`=== output of ${name}\n${text}`);
   return { isOk: status === 0, output: text };
 }

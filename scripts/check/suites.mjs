@@ -1,4 +1,5 @@
 /** The suites of `npm run test:all`, in the order in which they run. */
+import { readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 const { version } = createRequire(import.meta.url)('../../package.json');
@@ -8,105 +9,101 @@ const { version } = createRequire(import.meta.url)('../../package.json');
  * @property {string} proves
  * @property {readonly import('./steps.mjs').Step[]} steps
  * @property {readonly import('./steps.mjs').Step[]} [background] Steps that only need CPU. They
- *   start with the set-up, at the lowest priority, and use the time in which clusters wait.
+ *   start with the first suite, at the lowest priority, and use the time in which clusters wait.
  * @property {readonly string[]} [tools] Names that scripts/fetch-tools knows.
  * @property {readonly string[]} [setup] Files of test/setup, which build what the steps share.
  * @property {boolean} [onlyIfNamed]
  */
 
-/** Projects of vitest.config.ts. A test in them can move to a slower suite by that suite's tag. */
-const CORE = ['house', 'core', 'simulation', 'failover'];
-const UNIT = ['heavy', 'isolated', 'unit', 'http'];
-const PROCESSES = ['processes'];
-const TAGS = ['search', 'commands', 'cluster', 'torture', 'upgrade', 'package'];
+/** The folders of `test` that belong to each suite. All others belong to `unit`. */
+const FOLDERS = {
+  check: ['house'],
+  core: 'paxos kv storage transport replica host api http etcd client cli failover'.split(' '),
+  processes: ['processes', 'commands'],
+  cluster: ['cluster'],
+  browser: ['browser'],
+  release: ['upgrade', 'package'],
+  search: ['search'],
+  torture: ['torture', 'capacity'],
+  compatibility: ['compatibility'],
+  docker: ['docker'],
+  'set-up': ['setup'],
+};
 
-const CHECKS = [
-  { name: 'types', command: ['tsc', '--noEmit'] },
-  {
-    name: 'types of the report',
-    command: ['tsc', '--noEmit', '-p', 'test/harness/torture/report/page'],
-  },
-  { name: 'types of the web UI', command: ['tsc', '--noEmit', '-p', 'src/ui'] },
-  { name: 'lint', command: ['oxlint', '--type-aware', '--quiet'] },
-  { name: 'format', command: ['oxfmt', '--check'] },
-].map((check) => ({ isQuiet: true, ...check }));
+/** A subfolder `heavy` keeps tests out of `npm test` that are slow, or need more than Node. */
+export function suiteOf(file) {
+  const [, folder, inner] = file.split('/');
+  const suite = Object.keys(FOLDERS).find((name) => FOLDERS[name].includes(folder));
+  return inner === 'heavy' ? 'unit' : (suite ?? 'unit');
+}
 
-const untagged = (projects) => ({ name: 'tests', projects, withoutTags: TAGS });
-const tagged = (tag) => ({ name: `tag ${tag}`, projects: [...CORE, ...UNIT, ...PROCESSES], tag });
-const folder = (name) => ({ name: `test/${name}`, projects: [name] });
+export const TEST_FILES = readdirSync(new URL('../../test', import.meta.url), { recursive: true })
+  .filter((name) => name.endsWith('.test.ts'))
+  .map((name) => `test/${name}`);
+
+/** `workers` files run at a time. Three suit two cores where tests often wait. */
+function tests(name, workers, isWanted = (file) => suiteOf(file) === name) {
+  return { name: `tests of ${name}`, workers, files: TEST_FILES.filter(isWanted) };
+}
+
+const folder = (name, workers) => tests(name, workers, (file) => file.startsWith(`${name}/`));
 
 function script(line) {
   const [name, ...args] = line.split(' ');
   return { name: line, command: ['npm', 'run', '--silent', name, '--', ...args] };
 }
 
+export const KNOWN_TYPES = 'runs/types';
+
+function types(project) {
+  const known = `${KNOWN_TYPES}/${project}/known.tsbuildinfo`;
+  const command = ['tsc', '--noEmit', '-p', project, '--incremental', '--tsBuildInfoFile', known];
+  return { name: `types of ${project}/tsconfig.json`, command };
+}
+
+const quiet = (step) => ({ isQuiet: true, ...step });
+
 /** @type {Readonly<Record<string, Suite>>} */
 export const SUITES = {
+  check: {
+    proves: 'types, lint, format, imports and links are clean: this is npm run check',
+    steps: [
+      ...['.', 'src/ui', 'test/harness/torture/report/page'].map(types).map(quiet),
+      quiet({ name: 'lint', command: ['oxlint', '--type-aware', '--quiet'] }),
+      quiet({ name: 'format', command: ['oxfmt', '--check'] }),
+      tests('check', 2),
+    ],
+  },
   core: {
-    proves: 'types, lint and format are clean, and replication works: this is npm test',
-    // Many tests wait for timers and sockets. The checks use the CPU in the meantime.
-    steps: [{ beside: CHECKS, ...untagged(CORE) }],
+    proves: 'replication, both ports, the client and the CLI work: this is npm test',
+    steps: [tests('core', 3)],
   },
   unit: {
-    proves: 'the ports, the client, the CLI and the test tools work, each in one process',
-    tools: ['age', 'etcd', 'gcc', 'helm', 'promtool', 'rclone', 'systemd-analyze'],
-    steps: [untagged(UNIT)],
+    proves: 'all other parts and the test tools work, each in one process',
+    tools: ['age', 'curl', 'etcd', 'gcc', 'helm', 'promtool', 'rclone', 'systemd-analyze'],
+    steps: [tests('unit', 3)],
   },
   processes: {
-    proves: 'each feature works in the built server, as the manual says',
-    tools: ['age', 'curl', 'etcd', 'gcc', 'promtool', 'rclone', 'strace'],
-    steps: [untagged(PROCESSES)],
-  },
-  upgrade: {
-    proves: 'a cluster of each earlier release upgrades under load',
-    setup: ['upgrade'],
-    steps: [folder('upgrade'), tagged('upgrade')],
-  },
-  package: {
-    proves: 'the files of a release install and run, as the guides say',
-    tools: ['age', 'bun', 'curl', 'debootstrap', 'deno', 'ip', 'rclone'],
-    setup: ['package'],
-    steps: [folder('package'), tagged('package')],
+    proves: 'the built server, the CLI and the examples work as the manual says',
+    tools: ['age', 'curl', 'etcd', 'gcc', 'go', 'promtool', 'rclone', 'strace'],
+    steps: [tests('processes', 3)],
   },
   cluster: {
     proves: 'real clusters survive crashes, bad disks, full memory and slow links',
     tools: ['chromium', 'etcd', 'gcc', 'promtool', 'strace'],
-    steps: [folder('cluster'), tagged('cluster')],
-  },
-  commands: {
-    proves: 'the CLI, the scripts and the examples work in a shell',
-    tools: ['curl', 'gcc', 'go'],
-    steps: [folder('commands'), tagged('commands')],
+    steps: [tests('cluster', 3)],
   },
   browser: {
     proves: 'the web UI, the course and the client work in Chromium',
     tools: ['chromium'],
     setup: ['upgrade'],
-    steps: [folder('browser')],
+    steps: [tests('browser', 2)],
   },
-  search: {
-    proves: 'the simulator, the explorer, models and the fuzzer find only the planted bugs',
-    background: [
-      ...['explore', 'fuzz --seeds 10000', 'mutants --quick'].map(script),
-      tagged('search'),
-    ],
-    steps: [folder('search')],
-  },
-  // The background steps have ended here. Even at their priority, they would disturb what follows.
-  capacity: {
-    proves: 'a cluster stays calm with a million keys, and within a memory limit',
-    setup: ['upgrade'],
-    steps: [folder('capacity')],
-  },
-  torture: {
-    proves: 'clients see a linearizable store under random faults',
-    tools: ['gcc', 'ip'],
-    steps: [
-      folder('torture'),
-      tagged('torture'),
-      script('torture --profile quick'),
-      script('torture --profile production'),
-    ],
+  release: {
+    proves: 'the packed files install and run, and each earlier release upgrades under load',
+    tools: ['age', 'bun', 'curl', 'debootstrap', 'deno', 'ip', 'rclone'],
+    setup: ['upgrade', 'package'],
+    steps: [tests('release', 2)],
   },
   compatibility: {
     proves: "etcd's clients and Kubernetes work, and data arrives from etcd and Consul",
@@ -126,21 +123,46 @@ export const SUITES = {
       'python-etcd3',
       'traefik',
     ],
-    steps: [folder('compatibility'), script('compatibility')],
+    steps: [tests('compatibility', 2), script('compatibility --jobs 2')],
+  },
+  search: {
+    proves: 'the simulator, the explorer, models and the fuzzer find only the planted bugs',
+    background: [
+      ...['mutants --quick', 'explore', 'fuzz --seeds 10000'].map(script),
+      tests('test/search', 2, (file) => /^test\/search\/(?!commands\/)/.test(file)),
+    ],
+    steps: [folder('test/search/commands', 2)],
+  },
+  // The background steps have ended here. Even at their priority, they would disturb what follows.
+  torture: {
+    proves: 'a cluster is linearizable under random faults, and calm at its limits',
+    tools: ['gcc', 'ip'],
+    setup: ['upgrade'],
+    steps: [
+      folder('test/capacity', 1),
+      folder('test/torture', 2),
+      {
+        ...script('torture --profile quick'),
+        beside: [quiet(script('torture --profile production --minutes 3'))],
+      },
+    ],
   },
   smoke: {
     proves: 'one view of the web UI works, and so does the upgrade from the last release',
     onlyIfNamed: true,
     tools: ['chromium'],
     steps: [
-      { files: ['test/browser/keys.test.ts'], ...folder('browser') },
-      { files: ['test/upgrade/last-release.test.ts'], ...folder('upgrade') },
+      {
+        name: 'tests of smoke',
+        workers: 1,
+        files: ['test/browser/keys.test.ts', 'test/upgrade/last-release.test.ts'],
+      },
     ],
   },
   docker: {
     proves: 'the image and docker-compose.yml work on a Docker engine',
     onlyIfNamed: true,
-    steps: [folder('docker')],
+    steps: [tests('docker', 1)],
   },
   kubelet: {
     proves: 'the Helm chart works on a kubelet, with the image that .ci/release has saved',
@@ -153,26 +175,24 @@ export const SUITES = {
     ],
   },
   soak: {
-    proves: 'a cluster survives an hour of all faults, and torture notices a broken one',
+    proves:
+      'a cluster survives an hour of all faults, does not leak, and torture notices a broken one',
     onlyIfNamed: true,
     tools: ['gcc', 'ip', 'iptables'],
-    steps: [script('torture --profile soak'), script('torture --profile controls')],
+    steps: ['soak', 'production', 'controls'].map((name) => script(`torture --profile ${name}`)),
+  },
+  coverage: {
+    proves: 'core and unit, with V8 coverage in runs/coverage: this is npm run coverage',
+    onlyIfNamed: true,
+    steps: [
+      {
+        ...tests('coverage', 3, (file) => ['core', 'unit'].includes(suiteOf(file))),
+        // Instrumented code runs several times slower.
+        flags: ['--coverage', '--testTimeout=600000'],
+      },
+    ],
   },
 };
 
-const IN_PROCESS = ['house', 'core', ...UNIT];
-
-/** @type {Suite} */
-export const CHECK = {
-  proves: 'types, lint, format, and the unit tests',
-  steps: [{ beside: CHECKS, ...untagged(IN_PROCESS) }],
-};
-
-/** @type {Suite} */
-export const COVERAGE = {
-  proves: 'the in-process tests; writes runs/coverage/index.html',
-  // Instrumented code runs several times slower.
-  steps: [
-    { flags: ['--coverage', '--testTimeout=600000'], ...untagged([...IN_PROCESS, 'simulation']) },
-  ],
-};
+/** The suites of a whole run. */
+export const USUAL = Object.keys(SUITES).filter((name) => !SUITES[name].onlyIfNamed);

@@ -186,20 +186,16 @@ describe('uploads', () => {
     ).toEqual([10, 10, 10, 10]);
   });
 
-  test(
-    '1,000 parts hold 31 GiB, and a server that takes no more is explained',
-    { tags: 'commands' },
-    async () => {
-      const { requests, store } = await provider(({ query }) =>
-        Number(query.get('partNumber')) > 1_000 ? refusal(400, 'InvalidArgument') : undefined,
-      );
-      expect((await readS3Settings('backups')).partBytes * 1_000).toBeGreaterThan(31 * 2 ** 30);
-      await expect(store.write('a', Buffer.alloc(1_001 * PART_BYTES))).rejects.toThrow(
-        /after 1000 parts.*AWS_S3_PART_MIB/,
-      );
-      expect(requests.at(-1)?.method).toBe('DELETE');
-    },
-  );
+  test('1,000 parts hold 31 GiB, and a server that takes no more is explained', async () => {
+    const { requests, store } = await provider(({ query }) =>
+      Number(query.get('partNumber')) > 1_000 ? refusal(400, 'InvalidArgument') : undefined,
+    );
+    expect((await readS3Settings('backups')).partBytes * 1_000).toBeGreaterThan(31 * 2 ** 30);
+    await expect(store.write('a', Buffer.alloc(1_001 * PART_BYTES))).rejects.toThrow(
+      /after 1000 parts.*AWS_S3_PART_MIB/,
+    );
+    expect(requests.at(-1)?.method).toBe('DELETE');
+  });
 
   test('NoSuchUpload is a success only if the object has the content', async () => {
     const replies: ReturnType<Quirk>[] = ['lost', undefined, refusal(404, 'NoSuchUpload')];

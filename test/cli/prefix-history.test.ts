@@ -47,7 +47,7 @@ test('a revision is one row, however many pages its changes fill', async () => {
   expect(await run(user, history, 'c', { prefix: true })).toMatch(/^0: The history has no change/);
 });
 
-test('a huge revision says that it was not counted to its end', { tags: 'commands' }, async () => {
+test('a huge revision says that it was not counted to its end', async () => {
   writeMany(COUNTED_KEYS + 1, '');
   expect((await store.kv.changes()).items).toMatchObject([
     { written: COUNTED_KEYS, truncated: true },

@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { shimMissing } from '../../src/dev/shim/build.ts';
-import { caughtUp, clientOf, clientsOf, startCluster } from '../support/cluster.ts';
+import { caughtUp, clientOf, clientsOf, sharedCluster, startCluster } from '../support/cluster.ts';
 import { folder } from '../support/recover-command.ts';
 import { expectReadmitted, putSome } from '../support/suspect-replica.ts';
+import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 
 const WAIT = { timeout: 60_000, interval: 100 };
 const UNREADABLE = 0o1600;
@@ -35,8 +36,7 @@ function spoil(replica: ReplicaProcess, pattern: RegExp): () => string {
 }
 
 /** Replica 3 has restarted, so LevelDB has made tables and no value is cached. */
-async function filled(values: number) {
-  const cluster = await startCluster();
+async function filled(cluster: ReplicaCluster, values: number) {
   const victim = cluster.replica(3);
   const client = clientOf(clientsOf(cluster), victim);
   for (let at = 0; at < values; at += 1) await client.put(`large/${at}`, VALUE);
@@ -53,13 +53,15 @@ async function filled(values: number) {
     await caughtUp(cluster);
     expect(victim.wholeLog()).not.toContain('"level":60');
   };
-  return { cluster, victim, expectRepaired };
+  return { victim, expectRepaired };
 }
 
 const missing = await shimMissing();
 if (missing !== undefined) console.error(`SKIPPED: ${missing}`);
 
 describe.skipIf(missing !== undefined)('a bad sector', () => {
+  const shared = sharedCluster();
+
   it.each([
     ['.segment', 1],
     ['.checkpoint', 80],
@@ -67,7 +69,7 @@ describe.skipIf(missing !== undefined)('a bad sector', () => {
     ['.log', 1],
     ['MANIFEST', 1],
   ])('in a %s file of the state is repaired at the start', async (name, values) => {
-    const { expectRepaired, victim } = await filled(values);
+    const { expectRepaired, victim } = await filled(shared(), values);
     await victim.stop();
     const said = spoil(victim, new RegExp(`^state.*${name}[-\\d]*$`));
     victim.start();
@@ -77,7 +79,7 @@ describe.skipIf(missing !== undefined)('a bad sector', () => {
   });
 
   it.each(['kv/large/0', 'snapshot'])('that GET /v1/%s meets is repaired', async (path) => {
-    const { expectRepaired, victim } = await filled(1);
+    const { expectRepaired, victim } = await filled(await startCluster(), 1);
     const said = spoil(victim, /\.segment$/);
     const body = fetch(`${victim.clientUrl}/v1/${path}`).then((response) => response.text());
     await Promise.allSettled([body]);
@@ -88,7 +90,9 @@ describe.skipIf(missing !== undefined)('a bad sector', () => {
   });
 
   it.each(['.ldb', '.log', 'CURRENT'])('in a %s file of the log ends in a rejoin', async (name) => {
-    const { cluster, expectRepaired, victim } = await filled(1);
+    // The rejoin of an earlier test must not count for this one.
+    const cluster = await startCluster();
+    const { expectRepaired, victim } = await filled(cluster, 1);
     await victim.stop();
     const said = spoil(victim, new RegExp(`^log.*${name}$`));
     victim.start();
@@ -99,7 +103,8 @@ describe.skipIf(missing !== undefined)('a bad sector', () => {
   });
 
   it('in the witness leads to a new file', async () => {
-    const { cluster, expectRepaired, victim } = await filled(1);
+    const cluster = shared();
+    const { expectRepaired, victim } = await filled(cluster, 1);
     await victim.stop();
     spoil(victim, /^witness$/);
     await cluster.start();

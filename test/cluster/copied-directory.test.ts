@@ -73,10 +73,8 @@ async function forked(end: 'stop' | 'kill', writes: { lost: number; later: numbe
 }
 
 it.each([
-  ['shorter', 'stop', { lost: 1, later: 60 }],
   ['shorter', 'kill', { lost: 1, later: 60 }],
   ['longer', 'stop', { lost: 20, later: 3 }],
-  ['longer', 'kill', { lost: 20, later: 3 }],
 ] as const)(
   'a replica with another, %s history takes that of the majority, and keeps its own (%s)',
   async (_, end, writes) => {

@@ -58,7 +58,7 @@ test("etcd's Go client writes and reads as a user", { timeout: LIMIT_MS }, async
   const { blocks, cwd, shell } = await startSite();
   writeFileSync(path.join(cwd, 'main.go'), blocks('go'));
   // The sources in GOPATH take the place of the download.
-  const offline = `export GOPATH='${GOPATH}' GOCACHE='${path.resolve('runs/go-cache')}' GO111MODULE=off CGO_ENABLED=0`;
+  const offline = `export GOPATH='${GOPATH}' GOCACHE='${process.env['GOCACHE']}' GO111MODULE=off CGO_ENABLED=0`;
   const run = blocks('sh go').replaceAll(/^go mod .*\n/gm, '');
   expect(await shell([blocks('sh user'), offline, run].join('\n'))).toMatch(/\nhello from Go\n$/);
 });

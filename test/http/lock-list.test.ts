@@ -72,20 +72,16 @@ test('the holder is the short text of an election, if the token may read its key
   expect(await holders(connect(url, { token }))).toEqual([values.a]);
 });
 
-test(
-  'a page with long queues ends early, and the next one continues it',
-  { tags: 'cluster' },
-  async () => {
-    const { replica, store } = await startStore();
-    for (let at = 10; at < 27; at += 1) {
-      await store.locks.acquire(`${at}`, '1h');
-      await queue(replica, `${at}`, 260);
-    }
-    const { items, next } = await store.locks.list();
-    expect(items).toHaveLength(16);
-    expect(await store.locks.list({ cursor: next ?? '' })).toMatchObject({
-      items: [{ name: '26', waiters: 260 }],
-      next: null,
-    });
-  },
-);
+test('a page with long queues ends early, and the next one continues it', async () => {
+  const { replica, store } = await startStore();
+  for (let at = 10; at < 27; at += 1) {
+    await store.locks.acquire(`${at}`, '1h');
+    await queue(replica, `${at}`, 260);
+  }
+  const { items, next } = await store.locks.list();
+  expect(items).toHaveLength(16);
+  expect(await store.locks.list({ cursor: next ?? '' })).toMatchObject({
+    items: [{ name: '26', waiters: 260 }],
+    next: null,
+  });
+});

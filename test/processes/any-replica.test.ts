@@ -11,7 +11,7 @@ const OPERATIONS = 1_000;
 
 const clusterOf = sharedCluster();
 
-it('a write at one replica can be read at once at every other', { tags: 'cluster' }, async () => {
+it('a write at one replica can be read at once at every other', async () => {
   const cluster = clusterOf();
   const clients = clientsOf(cluster);
   for (let round = 0; round < ROUNDS; round += 1) {
@@ -112,7 +112,7 @@ async function linesUntil(answer: Response, part: string): Promise<readonly unkn
   throw new Error(`the stream ended without ${part}`);
 }
 
-it('clients of different replicas see one linearizable store', { tags: 'cluster' }, async () => {
+it('clients of different replicas see one linearizable store', async () => {
   const cluster = clusterOf();
   const load = new ClientLoad(clientsOf(cluster), '');
   await load.progress(OPERATIONS);
@@ -121,7 +121,7 @@ it('clients of different replicas see one linearizable store', { tags: 'cluster'
   expect(load.history.check('any replica')).toMatchObject({ type: 'linearizable', findings: [] });
 });
 
-it('a local read waits for Min-Revision', { tags: 'cluster' }, async () => {
+it('a local read waits for Min-Revision', async () => {
   const cluster = clusterOf();
   const clients = clientsOf(cluster);
   const leader = await cluster.leader();

@@ -36,35 +36,31 @@ test('a replica rejoins on an empty disk, and again on its old one, whose data i
   expect(replica.wholeLog()).toContain(`${kept} until you delete it`);
 });
 
-test(
-  'without autoRejoin, a replica warns that its disk was replaced',
-  { tags: 'cluster' },
-  async () => {
-    const cluster = await startCluster({ replicas: 3 });
-    const replica = cluster.replica(3);
-    const dataDir = replica.plan.directory;
-    const client = connect(cluster.replica(1).clientUrl, { timeoutMs: LIMIT_MS });
-    onTestFinished(() => client.close());
-    await replica.kill();
-    renameSync(dataDir, `${dataDir}-old`);
-    replica.start();
-    await eventually(async () => replica.wholeLog().includes('synod members replace'));
-    await client.cluster.memberReplace(3, addressOf(cluster, 3));
-    await replica.becomeReady(LIMIT_MS);
-    await voters(cluster, [1, 2, 3]);
-    const warning = 'has an outdated data directory';
-    expect(replica.wholeLog()).not.toContain(warning);
+test('without autoRejoin, a replica warns that its disk was replaced', async () => {
+  const cluster = await startCluster({ replicas: 3 });
+  const replica = cluster.replica(3);
+  const dataDir = replica.plan.directory;
+  const client = connect(cluster.replica(1).clientUrl, { timeoutMs: LIMIT_MS });
+  onTestFinished(() => client.close());
+  await replica.kill();
+  renameSync(dataDir, `${dataDir}-old`);
+  replica.start();
+  await eventually(async () => replica.wholeLog().includes('synod members replace'));
+  await client.cluster.memberReplace(3, addressOf(cluster, 3));
+  await replica.becomeReady(LIMIT_MS);
+  await voters(cluster, [1, 2, 3]);
+  const warning = 'has an outdated data directory';
+  expect(replica.wholeLog()).not.toContain(warning);
 
-    await replica.kill();
-    rmSync(dataDir, { recursive: true });
-    renameSync(`${dataDir}-old`, dataDir);
-    replica.start();
-    await eventually(async () => replica.wholeLog().includes(warning));
-    const readiness = async () => (await fetch(`${replica.clientUrl}/readyz?verbose`)).text();
-    await eventually(async () => (await readiness()).includes(warning));
-    expect(await replica.isReady()).toBe(false);
-  },
-);
+  await replica.kill();
+  rmSync(dataDir, { recursive: true });
+  renameSync(`${dataDir}-old`, dataDir);
+  replica.start();
+  await eventually(async () => replica.wholeLog().includes(warning));
+  const readiness = async () => (await fetch(`${replica.clientUrl}/readyz?verbose`)).text();
+  await eventually(async () => (await readiness()).includes(warning));
+  expect(await replica.isReady()).toBe(false);
+});
 
 test('with mayFound off, an empty replica founds nothing, and its log names the guide', async () => {
   const cluster = await layOutCluster({ replicas: 1, settings: { mayFound: false } });

@@ -27,51 +27,47 @@ function both(prefix: string) {
   return { etcd, store: storeAt(url), url, copy, copyVia };
 }
 
-test(
-  'copies, catches up, and leaves alone what clients of Synod wrote',
-  { tags: 'commands' },
-  async () => {
-    const { copy, etcd, store } = both('a/');
-    await etcd.putMany('a/', 100);
-    await etcd.put('b', 'outside');
-    await etcd.post('lease/grant', { ID: 77, TTL: 600 });
-    await etcd.put('a/held', 'x', '77');
-    expect((await copy('--dry-run')).stdout).toMatch(
-      /^101 to write\t0 to delete\t0 unchanged\t1 lease/,
-    );
-    expect((await store.request('GET', '/v1/leases')).json()).toMatchObject({
-      revision: 0,
-      items: [],
-    });
-    expect(await copy()).toMatchObject({
-      status: 0,
-      stdout: expect.stringMatching(/^101 written/),
-    });
-    expect(await store.list('a/held').toArray()).toMatchObject([{ text: 'x', lease: '77' }]);
-    expect(await store.get('b')).toBeUndefined();
+test('copies, catches up, and leaves alone what clients of Synod wrote', async () => {
+  const { copy, etcd, store } = both('a/');
+  await etcd.putMany('a/', 100);
+  await etcd.put('b', 'outside');
+  await etcd.post('lease/grant', { ID: 77, TTL: 600 });
+  await etcd.put('a/held', 'x', '77');
+  expect((await copy('--dry-run')).stdout).toMatch(
+    /^101 to write\t0 to delete\t0 unchanged\t1 lease/,
+  );
+  expect((await store.request('GET', '/v1/leases')).json()).toMatchObject({
+    revision: 0,
+    items: [],
+  });
+  expect(await copy()).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/^101 written/),
+  });
+  expect(await store.list('a/held').toArray()).toMatchObject([{ text: 'x', lease: '77' }]);
+  expect(await store.get('b')).toBeUndefined();
 
-    for (const key of ['a/0', 'a/1', 'a/2', 'a/3']) await etcd.delete(key);
-    await etcd.put('a/4', 'newer');
-    await store.put('a/2', 'mine');
-    await store.put('a/3', 'edited', { contentType: (await store.get('a/3'))?.contentType });
-    await store.put('a/5', 'mine');
-    await store.put('a/own', 'mine');
-    const before = await textsOf(store, 'a/');
-    expect(await copy()).toMatchObject({
-      status: 2,
-      stderr: expect.stringMatching(/"a\/0"\n {2}"a\/1"\nsynod: Delete 2 keys .* --yes/),
-    });
-    expect(await textsOf(store, 'a/')).toEqual(before);
+  for (const key of ['a/0', 'a/1', 'a/2', 'a/3']) await etcd.delete(key);
+  await etcd.put('a/4', 'newer');
+  await store.put('a/2', 'mine');
+  await store.put('a/3', 'edited', { contentType: (await store.get('a/3'))?.contentType });
+  await store.put('a/5', 'mine');
+  await store.put('a/own', 'mine');
+  const before = await textsOf(store, 'a/');
+  expect(await copy()).toMatchObject({
+    status: 2,
+    stderr: expect.stringMatching(/"a\/0"\n {2}"a\/1"\nsynod: Delete 2 keys .* --yes/),
+  });
+  expect(await textsOf(store, 'a/')).toEqual(before);
 
-    const { status, stderr, stdout } = await copy('--yes', '--json');
-    expect({ status, stderr }).toEqual({ status: 4, stderr: expect.stringContaining('"a/5"') });
-    expect(JSON.parse(stdout)).toMatchObject({ written: 1, deleted: 2, own: 3, conflicts: 1 });
-    const { 'a/0': _, 'a/1': __, ...kept } = before;
-    expect(await textsOf(store, 'a/')).toEqual({ ...kept, 'a/4': 'newer' });
-    expect(await copy('--overwrite')).toMatchObject({ status: 0 });
-    expect(await textsOf(store, 'a/')).toEqual({ ...kept, 'a/4': 'newer', 'a/5': '5' });
-  },
-);
+  const { status, stderr, stdout } = await copy('--yes', '--json');
+  expect({ status, stderr }).toEqual({ status: 4, stderr: expect.stringContaining('"a/5"') });
+  expect(JSON.parse(stdout)).toMatchObject({ written: 1, deleted: 2, own: 3, conflicts: 1 });
+  const { 'a/0': _, 'a/1': __, ...kept } = before;
+  expect(await textsOf(store, 'a/')).toEqual({ ...kept, 'a/4': 'newer' });
+  expect(await copy('--overwrite')).toMatchObject({ status: 0 });
+  expect(await textsOf(store, 'a/')).toEqual({ ...kept, 'a/4': 'newer', 'a/5': '5' });
+});
 
 test('a write to Synod between the comparison and the copy is not lost', async () => {
   const { copyVia, etcd, store, url } = both('race/');
@@ -93,7 +89,7 @@ test('does not attach keys to another lease that has the same id', async () => {
   expect(await store.count('taken/')).toBe(0);
 });
 
-test('says what is wrong with the source or the options', { tags: 'commands' }, async () => {
+test('says what is wrong with the source or the options', async () => {
   const { url } = both('');
   const [port] = await freePorts(1);
   const cases: readonly (readonly [line: string, status: number, text: string])[] = [

@@ -130,7 +130,7 @@ describe('keys', () => {
     });
   });
 
-  test('del asks before it deletes more than one key', { tags: 'commands' }, async () => {
+  test('del asks before it deletes more than one key', async () => {
     for (const key of ['del/1', 'del/2', 'del/3', 'del/4']) await command().output('put', key, 'x');
     expect(await synod('del', 'del/1')).toMatchObject(done);
     expect(await synod('del', 'del/1')).toMatchObject({ status: 3 });
@@ -145,7 +145,7 @@ describe('keys', () => {
     });
   });
 
-  test('import reads what export wrote, whatever the bytes', { tags: 'commands' }, async () => {
+  test('import reads what export wrote, whatever the bytes', async () => {
     const folder = makeFolder();
     const key = Buffer.from([255, 1]).toString('base64url');
     await command().output('put', '--key64', key, 'binary key');
@@ -221,7 +221,7 @@ describe('locks and leases', () => {
     expect(await synod('lock', 'one', '--wait', '0s', '--', 'true')).toMatchObject(done);
   });
 
-  test('the command is stopped when the lock is lost', { tags: 'commands' }, async () => {
+  test('the command is stopped when the lock is lost', async () => {
     const holder = command().start(['lock', 'lost', '--', 'sh', '-c', 'echo held; sleep 60']);
     await holder.printed('held');
     const leases = (await command().output('lease', 'show', '--json')).trim().split('\n');
@@ -310,7 +310,7 @@ describe('the cluster', () => {
     expect(existsSync(file)).toBe(true);
   });
 
-  test('restore counts the keys that backup counted', { tags: 'commands' }, async () => {
+  test('restore counts the keys that backup counted', async () => {
     const folder = makeFolder();
     const file = path.join(folder, 'a.backup');
     const config = path.join(folder, 'replica-1.json');
@@ -363,7 +363,7 @@ describe('input is never changed unnoticed', () => {
   });
 });
 
-describe('on a terminal', { tags: 'commands' }, () => {
+describe('on a terminal', () => {
   test('output is for people, and deleting more than one key asks first', async ({ skip }) => {
     skip(spawnSync('script', ['--version']).status !== 0, 'script is missing');
     expect(await terminal('', 'put', 'seen/greeting', 'hello 世界')).toMatch(
@@ -416,20 +416,16 @@ describe('what every command does', () => {
     expect(await synod('get', "it's")).toMatchObject({ status: 3 });
   });
 
-  test(
-    'a replica that does not answer is skipped; without any, nothing was done',
-    { tags: 'commands' },
-    async () => {
-      const [first, second] = clusterOf().replicas.map(({ clientUrl }) => clientUrl);
-      const [port] = await freePorts(1);
-      const nobody = `http://127.0.0.1:${port}`;
-      await command().output('put', 'over', 'here');
-      const env = { SYNOD_ENDPOINTS: [nobody, second, first].join(',') };
-      expect(await command().run(['get', 'over'], { env })).toMatchObject({ stdout: 'here' });
-      const alone = await synod('put', 'over', 'there', '--endpoints', nobody);
-      expect(alone).toMatchObject({ status: 5, stderr: expect.stringContaining('synod dev') });
-    },
-  );
+  test('a replica that does not answer is skipped; without any, nothing was done', async () => {
+    const [first, second] = clusterOf().replicas.map(({ clientUrl }) => clientUrl);
+    const [port] = await freePorts(1);
+    const nobody = `http://127.0.0.1:${port}`;
+    await command().output('put', 'over', 'here');
+    const env = { SYNOD_ENDPOINTS: [nobody, second, first].join(',') };
+    expect(await command().run(['get', 'over'], { env })).toMatchObject({ stdout: 'here' });
+    const alone = await synod('put', 'over', 'there', '--endpoints', nobody);
+    expect(alone).toMatchObject({ status: 5, stderr: expect.stringContaining('synod dev') });
+  });
 
   test.each([
     [['gte', 'a'], 'did you mean get?'],
@@ -475,7 +471,7 @@ test('a write without a response is reported as unknown, with the way to find ou
   }
 });
 
-test('status and health tell what is missing', { tags: 'commands' }, async () => {
+test('status and health tell what is missing', async () => {
   const [gone] = await clusterOf().followers();
   await gone?.kill();
   // The last test paused all replicas, and one that resumes may miss the others for a moment.
@@ -493,7 +489,7 @@ test('status and health tell what is missing', { tags: 'commands' }, async () =>
   expect(await synod('health')).toMatchObject({ status: 8 });
 });
 
-test('a watch continues when the whole cluster was down', { tags: 'commands' }, async () => {
+test('a watch continues when the whole cluster was down', async () => {
   const cluster = clusterOf();
   const watching = command().start(['watch', '--prefix', 'down/']);
   // The watch may begin after the first of these.

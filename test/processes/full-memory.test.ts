@@ -34,7 +34,7 @@ function eventually(what: string, isTrue: () => Promise<boolean>): Promise<true>
   return waitFor(ask, { what, limitMs: LIMIT_MS, everyMs: 20 });
 }
 
-test('keys fill the memory of one replica', { tags: 'cluster' }, async () => {
+test('keys fill the memory of one replica', async () => {
   const cluster = await layOutCluster({
     etcd: true,
     wrap: (id, command) =>

@@ -25,44 +25,40 @@ function leaderOf(port: number): Promise<number> {
   return waitFor(() => findLeader(urlsOf(port)), { what: 'leader', limitMs: LIMIT_MS });
 }
 
-test(
-  'prints examples, keeps its data over a restart, and deletes it with --fresh',
-  { tags: 'commands' },
-  async () => {
-    const folder = makeFolder();
-    const port = await freeBasePort();
-    const first = await new LauncherProcess(folder, '--port', String(port)).ready();
-    for (const url of urlsOf(port)) expect(first.output).toContain(url);
-    expect(first.output.match(/^ +curl /gm)).toHaveLength(3);
-    expect(first.output).toMatch(/replica \d +leads in ballot \d+\.\d/);
-    expect(statSync(path.join(folder, 'secret')).mode & 0o777).toBe(0o600);
-    expect(statSync(folder).mode & 0o777).toBe(0o700);
-    expect((await put(urlOf(port, 2), 'kept')).status).toBe(201);
-    const secret = readFileSync(path.join(folder, 'secret'), 'utf8');
-    expect(await first.end('SIGINT')).toBe(0);
-    expect(IDS.map((id) => first.pidOf(id))).toEqual([undefined, undefined, undefined]);
+test('prints examples, keeps its data over a restart, and deletes it with --fresh', async () => {
+  const folder = makeFolder();
+  const port = await freeBasePort();
+  const first = await new LauncherProcess(folder, '--port', String(port)).ready();
+  for (const url of urlsOf(port)) expect(first.output).toContain(url);
+  expect(first.output.match(/^ +curl /gm)).toHaveLength(3);
+  expect(first.output).toMatch(/replica \d +leads in ballot \d+\.\d/);
+  expect(statSync(path.join(folder, 'secret')).mode & 0o777).toBe(0o600);
+  expect(statSync(folder).mode & 0o777).toBe(0o700);
+  expect((await put(urlOf(port, 2), 'kept')).status).toBe(201);
+  const secret = readFileSync(path.join(folder, 'secret'), 'utf8');
+  expect(await first.end('SIGINT')).toBe(0);
+  expect(IDS.map((id) => first.pidOf(id))).toEqual([undefined, undefined, undefined]);
 
-    // The number of replicas and the ports are stored in the folder.
-    const second = await new LauncherProcess(folder).ready();
-    expect(await get(urlOf(port, 3))).toBe('kept');
-    expect(readFileSync(path.join(folder, 'secret'), 'utf8')).toBe(secret);
-    const other = await runScript('cluster', '--data', folder);
-    expect(other).toMatchObject({ status: 1, output: expect.stringContaining('another launcher') });
-    expect(await second.end('SIGTERM')).toBe(0);
-    const wrong = await runScript('cluster', '--data', folder, '--replicas', '5');
-    expect(wrong).toMatchObject({ status: 1, output: expect.stringContaining('--fresh') });
+  // The number of replicas and the ports are stored in the folder.
+  const second = await new LauncherProcess(folder).ready();
+  expect(await get(urlOf(port, 3))).toBe('kept');
+  expect(readFileSync(path.join(folder, 'secret'), 'utf8')).toBe(secret);
+  const other = await runScript('cluster', '--data', folder);
+  expect(other).toMatchObject({ status: 1, output: expect.stringContaining('another launcher') });
+  expect(await second.end('SIGTERM')).toBe(0);
+  const wrong = await runScript('cluster', '--data', folder, '--replicas', '5');
+  expect(wrong).toMatchObject({ status: 1, output: expect.stringContaining('--fresh') });
 
-    mkdirSync(path.join(folder, 'by-hand'));
-    writeFileSync(path.join(folder, 'notes'), 'mine');
-    const fresh = new LauncherProcess(folder, '--fresh', '--replicas', '1', '--port', String(port));
-    await fresh.ready();
-    expect((await fetch(`${urlOf(port, 1)}/v1/kv/key`)).status).toBe(404);
-    expect(existsSync(path.join(folder, 'by-hand'))).toBe(true);
-    expect(existsSync(path.join(folder, 'notes'))).toBe(true);
-    expect(existsSync(path.join(folder, 'replica-3'))).toBe(false);
-    expect(readFileSync(path.join(folder, 'secret'), 'utf8')).not.toBe(secret);
-  },
-);
+  mkdirSync(path.join(folder, 'by-hand'));
+  writeFileSync(path.join(folder, 'notes'), 'mine');
+  const fresh = new LauncherProcess(folder, '--fresh', '--replicas', '1', '--port', String(port));
+  await fresh.ready();
+  expect((await fetch(`${urlOf(port, 1)}/v1/kv/key`)).status).toBe(404);
+  expect(existsSync(path.join(folder, 'by-hand'))).toBe(true);
+  expect(existsSync(path.join(folder, 'notes'))).toBe(true);
+  expect(existsSync(path.join(folder, 'replica-3'))).toBe(false);
+  expect(readFileSync(path.join(folder, 'secret'), 'utf8')).not.toBe(secret);
+});
 
 test('restarts a replica that crashed, but not one that a fault killed', async () => {
   const folder = makeFolder();
@@ -95,7 +91,7 @@ test('restarts a replica that crashed, but not one that a fault killed', async (
   expect(await get(urlOf(port, leader))).toBe('before');
 });
 
-test('pauses and resumes replicas, and stops even a paused one', { tags: 'commands' }, async () => {
+test('pauses and resumes replicas, and stops even a paused one', async () => {
   const folder = makeFolder();
   const port = await freeBasePort();
   const launcher = await new LauncherProcess(folder, '--port', String(port)).ready();
@@ -120,30 +116,26 @@ test('pauses and resumes replicas, and stops even a paused one', { tags: 'comman
   expect((await fault('status')).output).toContain('no cluster is running');
 });
 
-test(
-  'replicas end when their launcher is killed, and the next launcher takes over',
-  { tags: 'commands' },
-  async () => {
-    const folder = makeFolder();
-    const port = await freeBasePort();
-    const first = await new LauncherProcess(folder, '--port', String(port)).ready();
-    await put(urlOf(port, 1), 'kept');
-    expect((await runScript('fault', 'pause', '2', '--data', folder)).status).toBe(0);
-    const pids = IDS.map((id) => first.pidOf(id) ?? 0);
-    onTestFinished(() => pids.filter(isAlive).forEach((pid) => process.kill(pid, 'SIGKILL')));
-    await first.end('SIGKILL');
-    await waitFor(() => (pids.filter(isAlive).length === 1 ? true : undefined), {
-      what: 'end of all replicas except the paused one',
-      limitMs: LIMIT_MS,
-    });
-    const second = await new LauncherProcess(folder).ready();
-    expect(second.output).toContain('an earlier launcher was killed');
-    expect(pids.filter(isAlive)).toEqual([]);
-    expect(await get(urlOf(port, 2))).toBe('kept');
-  },
-);
+test('replicas end when their launcher is killed, and the next launcher takes over', async () => {
+  const folder = makeFolder();
+  const port = await freeBasePort();
+  const first = await new LauncherProcess(folder, '--port', String(port)).ready();
+  await put(urlOf(port, 1), 'kept');
+  expect((await runScript('fault', 'pause', '2', '--data', folder)).status).toBe(0);
+  const pids = IDS.map((id) => first.pidOf(id) ?? 0);
+  onTestFinished(() => pids.filter(isAlive).forEach((pid) => process.kill(pid, 'SIGKILL')));
+  await first.end('SIGKILL');
+  await waitFor(() => (pids.filter(isAlive).length === 1 ? true : undefined), {
+    what: 'end of all replicas except the paused one',
+    limitMs: LIMIT_MS,
+  });
+  const second = await new LauncherProcess(folder).ready();
+  expect(second.output).toContain('an earlier launcher was killed');
+  expect(pids.filter(isAlive)).toEqual([]);
+  expect(await get(urlOf(port, 2))).toBe('kept');
+});
 
-test('reports what is wrong before it starts anything', { tags: 'commands' }, async () => {
+test('reports what is wrong before it starts anything', async () => {
   const folder = makeFolder();
   const port = await freeBasePort();
   const server = net.createServer().listen(port + 11, '127.0.0.1');

@@ -95,7 +95,7 @@ test('holders serve reads on both ports, and give their leases back when they st
 });
 
 // A leader stops trying to hand over after a second, which a busy machine may exceed.
-test('a holder that leads stops without stalling writes', { tags: 'cluster' }, async () => {
+test('a holder that leads stops without stalling writes', async () => {
   const cluster = await startCluster({ replicas: 3, etcd: true, settings: SETTINGS });
   const leader = await cluster.leader();
   const follower = cluster.replica((leader.id % 3) + 1);

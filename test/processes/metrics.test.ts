@@ -100,7 +100,6 @@ test('an election is counted and logged, and the old leader has the same sizes a
 
 test.skipIf(missing !== undefined)(
   'a slow disk is logged, and `synod health` names it',
-  { tags: 'cluster' },
   async () => {
     const slow = await layOutCluster({ replicas: 1 });
     const replica = slow.replica(1);
@@ -124,29 +123,22 @@ test.skipIf(missing !== undefined)(
   },
 );
 
-test(
-  'a write to a frozen leader is counted, and `synod health` names that replica',
-  { tags: 'cluster' },
-  async () => {
-    const frozen = await cluster().leader();
-    const others = await cluster().followers();
-    frozen.pause();
-    // The pause is the fault, and not a wait for something.
-    const paused = new Promise((done) => setTimeout(done, 3_500));
-    await Promise.all([
-      paused,
-      ...others.map(({ clientUrl }) => ask(`${clientUrl}/v1/kv/d`, 'PUT')),
-    ]);
-    frozen.resume();
-    const counts = await Promise.all(
-      others.map((one) => metric(one, 'synod_resubmitted_writes_total')),
-    );
-    expect(counts.some((count = 0) => count > 0)).toBe(true);
-    const command = new SynodCommand(cluster().replicas.map(({ clientUrl }) => clientUrl));
-    const isNamed = async () => {
-      const { stderr } = await command.run(['health']);
-      return stderr.includes(`the processor of replica ${frozen.id} is too slow`) || undefined;
-    };
-    expect(await waitFor(isNamed, { what: 'warning', limitMs })).toBe(true);
-  },
-);
+test('a write to a frozen leader is counted, and `synod health` names that replica', async () => {
+  const frozen = await cluster().leader();
+  const others = await cluster().followers();
+  frozen.pause();
+  // The pause is the fault, and not a wait for something.
+  const paused = new Promise((done) => setTimeout(done, 3_500));
+  await Promise.all([paused, ...others.map(({ clientUrl }) => ask(`${clientUrl}/v1/kv/d`, 'PUT'))]);
+  frozen.resume();
+  const counts = await Promise.all(
+    others.map((one) => metric(one, 'synod_resubmitted_writes_total')),
+  );
+  expect(counts.some((count = 0) => count > 0)).toBe(true);
+  const command = new SynodCommand(cluster().replicas.map(({ clientUrl }) => clientUrl));
+  const isNamed = async () => {
+    const { stderr } = await command.run(['health']);
+    return stderr.includes(`the processor of replica ${frozen.id} is too slow`) || undefined;
+  };
+  expect(await waitFor(isNamed, { what: 'warning', limitMs })).toBe(true);
+});

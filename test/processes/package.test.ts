@@ -204,7 +204,7 @@ test('only `start` and `cluster` need a Unix shell', () => {
   expect(steps.filter((step) => !/^(?:node|oxfmt)(?: [\w./=-]+)*$/.test(step))).toEqual([]);
 });
 
-test('npm would publish it', { tags: 'package' }, () => {
+test('npm would publish it', () => {
   expect(manifest).not.toHaveProperty('private');
   const { output, status } = run(
     'npm',
@@ -222,7 +222,7 @@ test('npm would publish it', { tags: 'package' }, () => {
   expect(output).not.toMatch(/auto-corrected|errors corrected/);
 });
 
-test('publint and attw find no mistakes', { tags: 'package' }, () => {
+test('publint and attw find no mistakes', () => {
   const tools = path.resolve('node_modules', '.bin');
   const lint = run(path.join(tools, 'publint'), 'run', tarball, '--strict');
   expect(lint).toEqual({ status: 0, output: expect.stringContaining('All good!') });

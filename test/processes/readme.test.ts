@@ -109,7 +109,7 @@ describe('the README', () => {
     expect((await sh(onPorts(lines[1] ?? '', port))).output).toMatch(/^hello/);
   });
 
-  test('each file in config/ starts a replica', { tags: 'commands' }, async () => {
+  test('each file in config/ starts a replica', async () => {
     const port = await freeBasePort();
     const folder = makeFolder();
     const members = IDS.map((id) => ({
@@ -134,23 +134,19 @@ describe('the README', () => {
     });
   });
 
-  test(
-    'the commands for Docker in docs/guide/containers.md work with a fake docker',
-    { tags: 'commands' },
-    async () => {
-      const { folder, port, urlOf } = clusterOf();
-      const { env, calls } = fakeDocker(folder, port);
-      await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
-      const [, more = ''] =
-        /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/containers.md', 'utf8')) ?? [];
-      for (const line of linesOf(more)) {
-        expect({ line, ...(await sh(line, env)) }).toMatchObject({ status: 0 });
-      }
-      expect(calls()[0]).toBe('compose up --wait');
-      expect(calls()).toContainEqual(expect.stringMatching(/^compose kill replica-[123]$/));
-      expect(calls().at(-1)).toBe('compose down');
-    },
-  );
+  test('the commands for Docker in docs/guide/containers.md work with a fake docker', async () => {
+    const { folder, port, urlOf } = clusterOf();
+    const { env, calls } = fakeDocker(folder, port);
+    await fetch(`${urlOf(1)}/v1/kv/greeting`, { method: 'PUT', body: 'hello' });
+    const [, more = ''] =
+      /^```sh docker\n([^]*?)^```$/m.exec(readFileSync('docs/guide/containers.md', 'utf8')) ?? [];
+    for (const line of linesOf(more)) {
+      expect({ line, ...(await sh(line, env)) }).toMatchObject({ status: 0 });
+    }
+    expect(calls()[0]).toBe('compose up --wait');
+    expect(calls()).toContainEqual(expect.stringMatching(/^compose kill replica-[123]$/));
+    expect(calls().at(-1)).toBe('compose down');
+  });
 });
 
 /** Runs the command in a process group that ends with the test. */

@@ -106,38 +106,34 @@ test('a wrong configuration is refused with the name of the setting and status 2
   expect(second.output).not.toContain('    at ');
 });
 
-test(
-  'a port in use, or the directory of another replica, is reported in one line',
-  { tags: 'cluster' },
-  async () => {
-    const folder = makeFolder();
-    const port = await freeBasePort();
-    const first = await new SingleReplica(folder, port).ready();
-    const samePort = new SingleReplica(makeFolder(), port);
-    expect(await samePort.child.ended).toBe(1);
-    expect(samePort.lines.at(-1)).toMatchObject({
-      level: 60,
-      msg: expect.stringMatching(/^cannot start: .*EADDRINUSE/),
-    });
-    const sameFolder = new SingleReplica(folder, await freeBasePort());
-    expect(await sameFolder.child.ended).toBe(1);
-    expect(sameFolder.lines.at(-1)).toMatchObject({
-      level: 60,
-      msg: expect.stringMatching(/^cannot start: .*in use by another process/),
-    });
-    first.signal('SIGTERM');
-    expect(await first.child.ended).toBe(0);
-    const members = [1, 2].map((id) => ({
-      id,
-      peerUrl: `http://127.0.0.1:${port + id}`,
-      clientUrl: `http://127.0.0.1:${port + 10 + id}`,
-    }));
-    const flags = ['--replica-id', '2', '--data-dir', folder, '--members', JSON.stringify(members)];
-    const stranger = await runProgram(process.execPath, [...MAIN, ...flags]);
-    expect(stranger.status).toBe(1);
-    expect(stranger.output).toContain('belongs to replica 1, but this is replica 2');
-  },
-);
+test('a port in use, or the directory of another replica, is reported in one line', async () => {
+  const folder = makeFolder();
+  const port = await freeBasePort();
+  const first = await new SingleReplica(folder, port).ready();
+  const samePort = new SingleReplica(makeFolder(), port);
+  expect(await samePort.child.ended).toBe(1);
+  expect(samePort.lines.at(-1)).toMatchObject({
+    level: 60,
+    msg: expect.stringMatching(/^cannot start: .*EADDRINUSE/),
+  });
+  const sameFolder = new SingleReplica(folder, await freeBasePort());
+  expect(await sameFolder.child.ended).toBe(1);
+  expect(sameFolder.lines.at(-1)).toMatchObject({
+    level: 60,
+    msg: expect.stringMatching(/^cannot start: .*in use by another process/),
+  });
+  first.signal('SIGTERM');
+  expect(await first.child.ended).toBe(0);
+  const members = [1, 2].map((id) => ({
+    id,
+    peerUrl: `http://127.0.0.1:${port + id}`,
+    clientUrl: `http://127.0.0.1:${port + 10 + id}`,
+  }));
+  const flags = ['--replica-id', '2', '--data-dir', folder, '--members', JSON.stringify(members)];
+  const stranger = await runProgram(process.execPath, [...MAIN, ...flags]);
+  expect(stranger.status).toBe(1);
+  expect(stranger.output).toContain('belongs to replica 1, but this is replica 2');
+});
 
 test('an open request is answered before the process ends', async () => {
   const replica = await (await startReplica()).ready();
@@ -165,16 +161,12 @@ test('a second signal ends the process at once', async () => {
   });
 });
 
-test(
-  'a client that never finishes its request cannot keep the process alive',
-  { tags: 'cluster' },
-  async () => {
-    const replica = await (await startReplica('--timing-close-ms', '2000')).ready();
-    await sendHalf(replica, '/v1/kv/never');
-    replica.signal('SIGTERM');
-    expect(await replica.child.ended).toBe(0);
-  },
-);
+test('a client that never finishes its request cannot keep the process alive', async () => {
+  const replica = await (await startReplica('--timing-close-ms', '2000')).ready();
+  await sendHalf(replica, '/v1/kv/never');
+  replica.signal('SIGTERM');
+  expect(await replica.child.ended).toBe(0);
+});
 
 test('too many connections leave enough open files for the database and for other clients', async () => {
   const folder = makeFolder();

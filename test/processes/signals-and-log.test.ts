@@ -27,7 +27,7 @@ test('a replica with a full log disk serves, counts dropped lines, and ends norm
   expect(await replica.child.ended).toBe(0);
 });
 
-test('a replica whose log is not read serves, and ends normally', { tags: 'cluster' }, async () => {
+test('a replica whose log is not read serves, and ends normally', async () => {
   const pipe = openPipe();
   fill(pipe.writer);
   const replica = new SingleReplica(makeFolder(), await freeBasePort(), {
@@ -39,35 +39,31 @@ test('a replica whose log is not read serves, and ends normally', { tags: 'clust
   expect(await replica.child.ended).toBe(0);
 });
 
-test(
-  'the audit reaches a reader that only begins to read during the shutdown',
-  { tags: 'cluster' },
-  async () => {
-    const [pipe, token, count] = [openPipe(), 'the-admin-token-of-this-test', 400];
-    const options = { logFile: pipe.path, env: { SYNOD_ADMIN_TOKEN: token } };
-    const replica = new SingleReplica(makeFolder(), await freeBasePort(), options);
-    const { clientUrl } = replica;
-    await waitFor(() => passesProbe(clientUrl), { what: 'ready replica', limitMs: LIMIT_MS });
-    const put = async (authorization: string): Promise<unknown> =>
-      (await fetch(`${clientUrl}/v1/kv/a`, { method: 'PUT', headers: { authorization } })).text();
-    for (let at = 0; at < count; at += 20) {
-      await Promise.all(Array.from({ length: 20 }, () => put(`Bearer ${token}`)));
-    }
-    for (let at = 0; at < 15; at += 1) await put('');
-    replica.signal('SIGTERM');
-    let text = '';
-    const isOver = (): boolean => (text += pipe.read()).includes('"shut down"');
-    await waitFor(isOver, { what: 'end of the log', limitMs: LIMIT_MS });
-    const lines = text
-      .trimEnd()
-      .split('\n')
-      .map((line) => JSON.parse(line));
-    const refused = lines.filter(({ outcome }) => outcome === 'refused');
-    expect(lines.filter(({ outcome }) => outcome === 'done')).toHaveLength(count);
-    expect(refused.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)).toBe(15);
-    expect(await replica.child.ended).toBe(0);
-  },
-);
+test('the audit reaches a reader that only begins to read during the shutdown', async () => {
+  const [pipe, token, count] = [openPipe(), 'the-admin-token-of-this-test', 400];
+  const options = { logFile: pipe.path, env: { SYNOD_ADMIN_TOKEN: token } };
+  const replica = new SingleReplica(makeFolder(), await freeBasePort(), options);
+  const { clientUrl } = replica;
+  await waitFor(() => passesProbe(clientUrl), { what: 'ready replica', limitMs: LIMIT_MS });
+  const put = async (authorization: string): Promise<unknown> =>
+    (await fetch(`${clientUrl}/v1/kv/a`, { method: 'PUT', headers: { authorization } })).text();
+  for (let at = 0; at < count; at += 20) {
+    await Promise.all(Array.from({ length: 20 }, () => put(`Bearer ${token}`)));
+  }
+  for (let at = 0; at < 15; at += 1) await put('');
+  replica.signal('SIGTERM');
+  let text = '';
+  const isOver = (): boolean => (text += pipe.read()).includes('"shut down"');
+  await waitFor(isOver, { what: 'end of the log', limitMs: LIMIT_MS });
+  const lines = text
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  const refused = lines.filter(({ outcome }) => outcome === 'refused');
+  expect(lines.filter(({ outcome }) => outcome === 'done')).toHaveLength(count);
+  expect(refused.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)).toBe(15);
+  expect(await replica.child.ended).toBe(0);
+});
 
 test('SIGHUP reloads the log level, unless the configuration is wrong', async () => {
   const file = path.join(makePlace(), 'config.json');

@@ -30,7 +30,7 @@ function post(url: string, json: object): Promise<Response> {
 }
 
 describe.each(Object.entries(FAILURES))('the leader', (how, fail) => {
-  test(`is ${how}`, { tags: how === 'killed' ? [] : ['cluster'] }, async () => {
+  test(`is ${how}`, async () => {
     const name = how.replace(' ', '-');
     const key = btoa(name);
     const leader = await cluster().leader();

@@ -48,7 +48,7 @@ describe.skipIf(straceMissing)('an answered PUT', () => {
     console.log(`${PUTS} PUTs: each synced by at least ${QUORUM} replicas, ${all} by all three`);
   });
 
-  it('does not count as synced if the replicas do not sync', { tags: 'cluster' }, async () => {
+  it('does not count as synced if the replicas do not sync', async () => {
     const counts = await countSyncs(buildMutant(SYNC_OFF));
     expect(counts).toHaveLength(PUTS);
     expect(counts.filter((count) => count >= QUORUM)).toEqual([]);

@@ -56,66 +56,59 @@ async function isWell(cluster: ReplicaCluster): Promise<void> {
   await waitFor(ask, { what: 'all members to reach each other', limitMs: LIMIT_MS });
 }
 
-test(
-  'a running cluster moves to TLS one replica at a time, and back, without lost writes',
-  { tags: 'cluster' },
-  async () => {
-    const cluster = await startCluster();
-    const folder = path.dirname(cluster.replica(1).plan.configFile);
-    await makeCertificates(folder, { hosts: ['127.0.0.1'] });
-    const files = {
-      certFile: path.join(folder, 'replica.crt'),
-      keyFile: path.join(folder, 'replica.key'),
-      caFile: path.join(folder, 'ca.crt'),
-    };
-    const both = { ...files, allowPlainText: true };
-    const peerBoth = { ...both, requireCertificate: true };
-    const clients = clientsOf(cluster);
-    const workload = new WriteWorkload(clients, 'tls/');
-    let isOver = false;
-    const working = Promise.all([workload.run(() => isOver), workload.run(() => isOver)]);
-    onTestFinished(() => {
-      isOver = true;
-    });
-    const move = async (scheme: string): Promise<void> => {
-      for (const { id } of cluster.replicas) {
-        const { clientUrl, peerUrl } = addressOf(cluster, id);
-        const address = {
-          peerUrl: peerUrl.replace('http:', scheme),
-          clientUrl: clientUrl.replace('http:', scheme),
-        };
-        await done(() => order(cluster, id, 'PUT', `members/${id}`, address));
-      }
-      await isWell(cluster);
-    };
-    const step = async (
-      tls: object,
-      change: (replica: ReplicaProcess) => unknown,
-    ): Promise<void> => {
-      for (const replica of cluster.replicas) {
-        configure(replica, { tls });
-        await change(replica);
-        await isWell(cluster);
-      }
-    };
-
-    await step({ client: both, peer: peerBoth }, restart);
-    await move('https:');
-    const peer = { ...peerBoth, allowPlainText: false };
-    await step({ client: both, peer }, (replica) => reload(replica, NEEDS_TLS));
-    await progress(workload);
-
-    await step({ client: both, peer: peerBoth }, (replica) => reload(replica, NO_ROUTE));
-    await move('http:');
-    await step({}, restart);
-    await progress(workload);
-
+test('a running cluster moves to TLS one replica at a time, and back, without lost writes', async () => {
+  const cluster = await startCluster();
+  const folder = path.dirname(cluster.replica(1).plan.configFile);
+  await makeCertificates(folder, { hosts: ['127.0.0.1'] });
+  const files = {
+    certFile: path.join(folder, 'replica.crt'),
+    keyFile: path.join(folder, 'replica.key'),
+    caFile: path.join(folder, 'ca.crt'),
+  };
+  const both = { ...files, allowPlainText: true };
+  const peerBoth = { ...both, requireCertificate: true };
+  const clients = clientsOf(cluster);
+  const workload = new WriteWorkload(clients, 'tls/');
+  let isOver = false;
+  const working = Promise.all([workload.run(() => isOver), workload.run(() => isOver)]);
+  onTestFinished(() => {
     isOver = true;
-    await working;
-    const leader = clientOf(clients, await cluster.leader());
-    expect(await findLosses(leader, workload.acknowledged)).toEqual([]);
-  },
-);
+  });
+  const move = async (scheme: string): Promise<void> => {
+    for (const { id } of cluster.replicas) {
+      const { clientUrl, peerUrl } = addressOf(cluster, id);
+      const address = {
+        peerUrl: peerUrl.replace('http:', scheme),
+        clientUrl: clientUrl.replace('http:', scheme),
+      };
+      await done(() => order(cluster, id, 'PUT', `members/${id}`, address));
+    }
+    await isWell(cluster);
+  };
+  const step = async (tls: object, change: (replica: ReplicaProcess) => unknown): Promise<void> => {
+    for (const replica of cluster.replicas) {
+      configure(replica, { tls });
+      await change(replica);
+      await isWell(cluster);
+    }
+  };
+
+  await step({ client: both, peer: peerBoth }, restart);
+  await move('https:');
+  const peer = { ...peerBoth, allowPlainText: false };
+  await step({ client: both, peer }, (replica) => reload(replica, NEEDS_TLS));
+  await progress(workload);
+
+  await step({ client: both, peer: peerBoth }, (replica) => reload(replica, NO_ROUTE));
+  await move('http:');
+  await step({}, restart);
+  await progress(workload);
+
+  isOver = true;
+  await working;
+  const leader = clientOf(clients, await cluster.leader());
+  expect(await findLosses(leader, workload.acknowledged)).toEqual([]);
+});
 
 /** When the certificate that a port shows expires, and the response to a request. */
 function ask(port: number, ca: Buffer): Promise<{ readonly until: string; readonly text: string }> {
@@ -144,41 +137,35 @@ function validTo(socket: object): unknown {
     : undefined;
 }
 
-test(
-  'a replica takes a new certificate on SIGHUP or by itself, and keeps the old one if the new is wrong',
-  { tags: 'cluster' },
-  async () => {
-    const folder = path.join(makeFolder(), '..');
-    const made = await makeCertificates(folder, { hosts: [], days: 3 });
-    expect(made.type).toBe('made');
-    const port = await freeBasePort();
-    const [certFile, keyFile] = ['replica.crt', 'replica.key'].map((name) =>
-      path.join(folder, name),
-    );
-    const flags = ['--tls-client-cert-file', certFile, '--tls-client-key-file', keyFile];
-    const replica = new SingleReplica(path.join(folder, 'data'), port, {
-      flags: flags.map(String),
-    });
-    await replica.says('leads in ballot');
-    const ca = readFileSync(path.join(folder, 'ca.crt'));
-    const first = await ask(port, ca);
-    expect(first.text).toContain('"ready"');
+test('a replica takes a new certificate on SIGHUP or by itself, and keeps the old one if the new is wrong', async () => {
+  const folder = path.join(makeFolder(), '..');
+  const made = await makeCertificates(folder, { hosts: [], days: 3 });
+  expect(made.type).toBe('made');
+  const port = await freeBasePort();
+  const [certFile, keyFile] = ['replica.crt', 'replica.key'].map((name) => path.join(folder, name));
+  const flags = ['--tls-client-cert-file', certFile, '--tls-client-key-file', keyFile];
+  const replica = new SingleReplica(path.join(folder, 'data'), port, {
+    flags: flags.map(String),
+  });
+  await replica.says('leads in ballot');
+  const ca = readFileSync(path.join(folder, 'ca.crt'));
+  const first = await ask(port, ca);
+  expect(first.text).toContain('"ready"');
 
-    writeFileSync(String(certFile), 'nonsense');
-    replica.signal('SIGHUP');
-    await replica.says('has no certificate in PEM format');
-    const second = await ask(port, ca);
-    expect(second.until).toBe(first.until);
-    expect(second.text).toContain('the port keeps its certificate');
+  writeFileSync(String(certFile), 'nonsense');
+  replica.signal('SIGHUP');
+  await replica.says('has no certificate in PEM format');
+  const second = await ask(port, ca);
+  expect(second.until).toBe(first.until);
+  expect(second.text).toContain('the port keeps its certificate');
 
-    await makeCertificates(folder, { hosts: [], days: 300, mayReplace: true });
-    await replica.says('tls.client: using the new certificate, valid until');
-    const third = await ask(port, ca);
-    expect(third.until).not.toBe(first.until);
-    expect(third.text).not.toContain('the port keeps its certificate');
-    expect(replica.wholeLog()).not.toContain('PRIVATE KEY');
-  },
-);
+  await makeCertificates(folder, { hosts: [], days: 300, mayReplace: true });
+  await replica.says('tls.client: using the new certificate, valid until');
+  const third = await ask(port, ca);
+  expect(third.until).not.toBe(first.until);
+  expect(third.text).not.toContain('the port keeps its certificate');
+  expect(replica.wholeLog()).not.toContain('PRIVATE KEY');
+});
 
 test('--check validates certificates, and a replica does not start without its key', async () => {
   const folder = path.join(makeFolder(), '..');
@@ -216,36 +203,32 @@ test('a client port that is open to other machines is reported once in the log, 
   expect(replica.wholeLog().split(text)).toHaveLength(2);
 });
 
-test(
-  'the secret of a running cluster is changed by writing it into the file of each replica',
-  { tags: 'cluster' },
-  async () => {
-    const cluster = await startCluster();
-    const clients = clientsOf(cluster);
-    const workload = new WriteWorkload(clients, 'secret/');
-    let isOver = false;
-    const working = workload.run(() => isOver);
-    onTestFinished(() => {
-      isOver = true;
-    });
-    for (const replica of cluster.replicas) {
-      const secretFile = path.join(path.dirname(replica.plan.configFile), `secret-${replica.id}`);
-      writeFileSync(secretFile, 'another secret for this test\n', { mode: 0o600 });
-      configure(replica, { secretFile });
-      replica.signal('SIGHUP');
-      await isWell(cluster);
-    }
-    for (const replica of cluster.replicas) {
-      const isOnlyNew = (): true | undefined =>
-        replica.wholeLog().includes('every replica uses the new secret') || undefined;
-      await waitFor(isOnlyNew, { what: 'the end of the old secret', limitMs: LIMIT_MS });
-    }
-    await isWell(cluster);
-    await progress(workload);
+test('the secret of a running cluster is changed by writing it into the file of each replica', async () => {
+  const cluster = await startCluster();
+  const clients = clientsOf(cluster);
+  const workload = new WriteWorkload(clients, 'secret/');
+  let isOver = false;
+  const working = workload.run(() => isOver);
+  onTestFinished(() => {
     isOver = true;
-    await working;
-    const leader = clientOf(clients, await cluster.leader());
-    expect(await findLosses(leader, workload.acknowledged)).toEqual([]);
-    expect(cluster.logTails()).not.toContain('has another secret');
-  },
-);
+  });
+  for (const replica of cluster.replicas) {
+    const secretFile = path.join(path.dirname(replica.plan.configFile), `secret-${replica.id}`);
+    writeFileSync(secretFile, 'another secret for this test\n', { mode: 0o600 });
+    configure(replica, { secretFile });
+    replica.signal('SIGHUP');
+    await isWell(cluster);
+  }
+  for (const replica of cluster.replicas) {
+    const isOnlyNew = (): true | undefined =>
+      replica.wholeLog().includes('every replica uses the new secret') || undefined;
+    await waitFor(isOnlyNew, { what: 'the end of the old secret', limitMs: LIMIT_MS });
+  }
+  await isWell(cluster);
+  await progress(workload);
+  isOver = true;
+  await working;
+  const leader = clientOf(clients, await cluster.leader());
+  expect(await findLosses(leader, workload.acknowledged)).toEqual([]);
+  expect(cluster.logTails()).not.toContain('has another secret');
+});

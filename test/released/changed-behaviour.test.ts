@@ -10,7 +10,7 @@
  *
  * Results of 0.4.0 that need a cluster to show:
  * - Leases that expired together shared one revision (test/etcd/watch/response-size.test.ts).
- * - A range delete was refused for the size of its values (test/replica/bulk-deletes.test.ts).
+ * - A range delete was refused for the size of its values (test/replica/heavy/bulk-deletes.test.ts).
  * - `Defragment` freed nothing (test/storage/engine/reclaimer.test.ts).
  * - A replica that had diverged served its own state again (test/host/diverged.test.ts).
  * - A follower that was far behind was ready (test/replica/reads/read-readiness.test.ts).
@@ -20,7 +20,7 @@
  * - A certificate outlasted its date and its CA (test/certificates/tls-server.test.ts). On the etcd
  *   port, one of no user got "user name is empty" (test/processes/client-certificates.test.ts).
  * - Any user listed all leases, any user could get a password, and the same password or a wider rule
- *   ended calls (test/etcd/auth/user-service.test.ts).
+ *   ended calls (test/etcd/heavy/user-service.test.ts).
  * - gRPC-Web was applied (test/etcd/listener/metadata.test.ts).
  * - `synod health` passed over two clusters (test/processes/embed.test.ts) and over a replica that was
  *   not ready, and `init --renew` served removed machines (test/processes/command-init.test.ts).
@@ -89,7 +89,7 @@
  *   (test/cli/undo-features.test.ts).
  *
  * Results of 0.6.0 on the etcd port:
- * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/listener/go-client.test.ts).
+ * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/heavy/go-client.test.ts).
  * - Half-closed streams without a watch used up the limit of streams (test/etcd/stream-consumers.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
@@ -242,7 +242,7 @@ test('synod import dropped a field that it did not know', async () => {
 });
 
 test('etcd port: any service was SERVING, and a stream under overload got `ResourceExhausted`', async () => {
-  // test/etcd/listener/go-client.test.ts has all codes.
+  // test/etcd/heavy/go-client.test.ts has all codes.
   const port = await servePort({ limits: { heldBodyBytes: 100 } });
   await expect(port.ask('Check', { service: 'x' })).rejects.toThrow('5 unknown service');
   expect((await port.post('/v3/watch', ' '.repeat(200))).status).toBe(503);

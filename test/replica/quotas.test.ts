@@ -48,15 +48,11 @@ test('above a lowered quota, keys can be overwritten, renamed, shrunk and delete
   ]);
 });
 
-test(
-  'one quota too many is refused, while the others can still change',
-  { tags: 'cluster' },
-  async () => {
-    const { apply } = await replicaAt(6);
-    for (let at = 0; at < MAX_QUOTAS; at += 1) await apply(quota(`${at}`));
-    expect(await apply(quota('more'), quota('7', { maxKeys: 1 }))).toMatchObject([
-      { type: 'tooManyQuotas' },
-      { type: 'quotaChanged' },
-    ]);
-  },
-);
+test('one quota too many is refused, while the others can still change', async () => {
+  const { apply } = await replicaAt(6);
+  for (let at = 0; at < MAX_QUOTAS; at += 1) await apply(quota(`${at}`));
+  expect(await apply(quota('more'), quota('7', { maxKeys: 1 }))).toMatchObject([
+    { type: 'tooManyQuotas' },
+    { type: 'quotaChanged' },
+  ]);
+});

@@ -142,58 +142,46 @@ test('builds only new or changed source, and explains what to run without a comp
   expect(checkout.start()).toEqual(refused);
 });
 
-test(
-  'after npm ci, builds where there is a compiler, and otherwise does nothing',
-  { tags: 'package' },
-  () => {
-    const { postprepare } = JSON.parse(readFileSync('package.json', 'utf8')).scripts;
-    expect(postprepare).toMatch(/scripts\/build\.mjs.* --if-possible$/);
-    const checkout = new Checkout();
-    checkout.writeSource('src/main.ts', 'first');
-    checkout.removePackages();
-    expect(checkout.start('--if-possible')).toEqual({ status: 0, said: '' });
-    checkout.installPackages();
-    expect(checkout.start('--if-possible').status).toBe(0);
-    expect(checkout.built).toContain('first');
-  },
-);
+test('after npm ci, builds where there is a compiler, and otherwise does nothing', () => {
+  const { postprepare } = JSON.parse(readFileSync('package.json', 'utf8')).scripts;
+  expect(postprepare).toMatch(/scripts\/build\.mjs.* --if-possible$/);
+  const checkout = new Checkout();
+  checkout.writeSource('src/main.ts', 'first');
+  checkout.removePackages();
+  expect(checkout.start('--if-possible')).toEqual({ status: 0, said: '' });
+  checkout.installPackages();
+  expect(checkout.start('--if-possible').status).toBe(0);
+  expect(checkout.built).toContain('first');
+});
 
-test(
-  'never mistakes a build of version 0.1.0 for its own after an upgrade or downgrade',
-  { tags: 'package' },
-  () => {
-    const checkout = new Checkout();
-    checkout.writeSource('src/main.ts', 'released');
-    checkout.buildAsBefore();
-    checkout.writeSource('src/main.ts', 'upgraded');
-    checkout.removePackages();
-    const refused = { status: 1, said: expect.stringContaining(ADVICE) };
-    expect(checkout.start()).toEqual(refused);
+test('never mistakes a build of version 0.1.0 for its own after an upgrade or downgrade', () => {
+  const checkout = new Checkout();
+  checkout.writeSource('src/main.ts', 'released');
+  checkout.buildAsBefore();
+  checkout.writeSource('src/main.ts', 'upgraded');
+  checkout.removePackages();
+  const refused = { status: 1, said: expect.stringContaining(ADVICE) };
+  expect(checkout.start()).toEqual(refused);
 
-    checkout.installPackages();
-    expect(checkout.start().status).toBe(0);
-    checkout.writeSource('src/main.ts', 'released');
-    checkout.buildAsBefore();
-    checkout.writeSource('src/main.ts', 'upgraded');
-    checkout.removePackages();
-    expect(checkout.start()).toEqual(refused);
-    checkout.installPackages();
-    expect(checkout.start().status).toBe(0);
-    expect(checkout.built).toContain('upgraded');
-  },
-);
+  checkout.installPackages();
+  expect(checkout.start().status).toBe(0);
+  checkout.writeSource('src/main.ts', 'released');
+  checkout.buildAsBefore();
+  checkout.writeSource('src/main.ts', 'upgraded');
+  checkout.removePackages();
+  expect(checkout.start()).toEqual(refused);
+  checkout.installPackages();
+  expect(checkout.start().status).toBe(0);
+  expect(checkout.built).toContain('upgraded');
+});
 
-test(
-  'a failed build does not leave the server of an earlier version behind',
-  { tags: 'package' },
-  () => {
-    const checkout = new Checkout();
-    checkout.writeSource('src/main.ts', 'first');
-    expect(checkout.start().status).toBe(0);
-    expect(checkout.hasBundle).toBe(true);
+test('a failed build does not leave the server of an earlier version behind', () => {
+  const checkout = new Checkout();
+  checkout.writeSource('src/main.ts', 'first');
+  expect(checkout.start().status).toBe(0);
+  expect(checkout.hasBundle).toBe(true);
 
-    checkout.breakBundler();
-    expect(checkout.start().status).toBe(1);
-    expect(checkout.hasBundle).toBe(false);
-  },
-);
+  checkout.breakBundler();
+  expect(checkout.start().status).toBe(1);
+  expect(checkout.hasBundle).toBe(false);
+});

@@ -12,14 +12,12 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { z } from 'zod';
-import config, { ISOLATED } from '../../vitest.config.ts';
+import { ISOLATED } from '../../vitest.config.ts';
+import { eventually } from '../support/until.ts';
 
 const PASSES = `test('passes', () => {});`;
-const TESTS = { name: 'tests', projects: ['own'], withoutTags: ['slow'] };
-const CONFIG = `export default { test: { projects: ['own', 'setup'].map((name) => ({
-  test: { name, globals: true, include: [\`test/\${name}/*\`], tags: [{ name: 'slow' }] },
-})) } };`;
+const TESTS = { name: 'tests', workers: 1, files: ['test/own/a.test.ts'] };
+const CONFIG = `export default { test: { globals: true } };`;
 
 function projectWith(files: Readonly<Record<string, string>>): string {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-suites-'));
@@ -56,14 +54,28 @@ function run(folder: string, suites: object, isStrict = false) {
 
 const shell = (line: string) => ({ name: 'tool', command: ['sh', '-c', line] });
 
-test('a tagged test runs once, in the suite of its tag, and each suite has its time', () => {
+test('each suite has its time in the summary, and each file in a list that is kept', () => {
   const folder = projectWith({
-    'test/own/a.test.ts': `${PASSES} test('b', { tags: 'slow' }, () => {});`,
+    'test/own/a.test.ts': `beforeAll(() => new Promise((done) => setTimeout(done, 1000))); ${PASSES}`,
   });
-  const slow = { steps: [{ name: 'tag', projects: ['own'], tag: 'slow' }] };
-  const ran = run(folder, { quick: { steps: [TESTS] }, slow }, true);
+  const ran = run(folder, { one: { steps: [shell('true')] }, two: { steps: [TESTS] } }, true);
   expect(ran).toMatchObject({ status: 0, last: '2 passed, 0 failed' });
-  expect(ran.stdout).toMatch(/^quick +1 +0 +0 +\d+\.\d\nslow +1 +0 +0 +\d+\.\d\ntotal +2 /m);
+  expect(ran.stdout).toMatch(/^one +1 +0 +0 +\d+\.\d\ntwo +1 +0 +0 +\d+\.\d\ntotal +2 /m);
+  const [file = ''] = /runs\/times\/\S+/.exec(ran.stdout) ?? [];
+  expect(readFileSync(path.join(folder, file), 'utf8')).toMatch(
+    /^[1-9]\d*\.\d\ttwo\ttest\/own\/a\.test\.ts$/m,
+  );
+});
+
+test.each([
+  [[], 'tests: no test ran'],
+  [[...TESTS.files, 'test/own/b.ts'], 'test/own/b.ts: it did not run'],
+])('the run fails if vitest would not run the files %j', (files, failure) => {
+  const folder = projectWith({ 'test/own/a.test.ts': PASSES });
+  expect(run(folder, { one: { steps: [{ ...TESTS, files }] } })).toMatchObject({
+    status: 1,
+    stdout: expect.stringContaining(`FAILED: ${failure}`),
+  });
 });
 
 test('a skip is named, and is a failure with --strict', () => {
@@ -108,6 +120,21 @@ test('a command that is killed fails, whatever it printed', () => {
   });
 });
 
+test('SIGTERM ends the step that is running', async () => {
+  const folder = projectWith({});
+  const steps = [shell('trap "touch ended; exit" TERM; kill $PPID; while sleep 0.1; do :; done')];
+  expect(run(folder, { one: { steps } }).status).toBeNull();
+  await eventually(() => readdirSync(folder).includes('ended'), 'the end of the step');
+});
+
+test('an option that npm has taken for itself is not lost silently', () => {
+  const args = ['run', '--silent', 'test:all', '--strict', 'no-suite'];
+  expect(spawnSync('npm', args, { encoding: 'utf8' })).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining('npm run test:all -- --strict'),
+  });
+});
+
 test('a background step runs beside earlier suites, and counts for its own', () => {
   const first = { steps: [shell('until [ -e begun ]; do sleep 0.1; done')] };
   const second = { background: [shell('touch begun; false')], steps: [] };
@@ -144,32 +171,26 @@ describe('the set-up', () => {
     });
   });
 
-  test('keeps a tool for the next run', () => {
+  test('keeps a tool in the home folder, for the next run', () => {
     const worksOnce = `#!/bin/sh -e
       mkdir used; mkdir -p "$5/bin"; echo 'echo "  s3 "' > "$5/bin/rclone"; chmod +x "$5/bin/rclone"`;
     const folder = projectWith({ 'bin/micromamba': worksOnce, ...TOO_OLD });
     const suites = { one: { tools: ['rclone'], steps } };
     expect([run(folder, suites).status, run(folder, suites).status]).toEqual([0, 0]);
+    expect(readdirSync(path.join(folder, '.cache/synod-tests/tools/bin'))).toEqual(['rclone']);
   });
 });
 
-test('each project and each tag of vitest belongs to a suite', () => {
-  const { stdout } = evaluate(`import { SUITES } from './scripts/check/suites.mjs';
-    console.log(JSON.stringify(Object.values(SUITES).flatMap((one) => [...one.steps, ...(one.background ?? [])])));`);
-  const steps = z
-    .array(z.object({ projects: z.array(z.string()).default([]), tag: z.string().optional() }))
-    .parse(JSON.parse(stdout));
-  const named = z.object({ name: z.string() });
-  const projects = z
-    .array(z.object({ test: named.extend({ tags: z.array(named) }) }))
-    .parse(config.test?.projects)
-    .map((project) => project.test);
-  expect(new Set(['setup', ...steps.flatMap((step) => (step.tag ? [] : step.projects))])).toEqual(
-    new Set(projects.map(({ name }) => name)),
-  );
-  expect(new Set(steps.flatMap(({ tag }) => tag ?? []))).toEqual(
-    new Set(projects.flatMap(({ tags }) => tags.map(({ name }) => name))),
-  );
+test('a whole run has each test file once, except those for Docker', () => {
+  const { stdout } = evaluate(`import { SUITES, USUAL } from './scripts/check/suites.mjs';
+    console.log(JSON.stringify(USUAL.flatMap((name) => {
+      const { background = [], steps } = SUITES[name];
+      return [...background, ...steps].flatMap(({ files = [] }) => files);
+    })));`);
+  const all = readdirSync('test', { recursive: true, encoding: 'utf8' })
+    .filter((name) => /^(?!docker\/|setup\/).*\.test\.ts$/.test(name))
+    .map((name) => `test/${name}`);
+  expect(JSON.parse(stdout).toSorted()).toEqual(all.toSorted());
 });
 
 test('an asynchronous test that counts or drains the fake timers has its own worker', () => {
@@ -188,9 +209,17 @@ test.each([
   ['--help', 0, /^usage: /],
   ['--lnog', 2, /unknown option "--lnog".* --long/],
   ['units', 2, /unknown suite "units".* unit,/],
-])('%s ends with status %i, and runs nothing', (word, expected, text) => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['scripts/check.mjs', word], {
-    encoding: 'utf8',
-  });
+  ['--since', 2, /--since needs one branch/],
+  ['--since a --since=b', 2, /--since needs one branch/],
+  ['--since HEAD core', 2, /--since chooses the suites/],
+  ['--since no-such-branch', 2, /--since: .*git/],
+])('%s ends with status %i, and runs nothing', (line, expected, text) => {
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    ['scripts/check.mjs', ...line.split(' ')],
+    {
+      encoding: 'utf8',
+    },
+  );
   expect([status, stdout + stderr]).toEqual([expected, expect.stringMatching(text)]);
 });

@@ -19,6 +19,8 @@ export function isolate(env: NodeJS.ProcessEnv, home: string): void {
   Object.assign(env, {
     HOME: home,
     TEST_CACHE,
+    // Go would compile its standard library again for each new home folder.
+    GOCACHE: path.join(TEST_CACHE, 'go-build'),
     // The contexts of whoever runs the tests must not send a command to their cluster.
     XDG_CONFIG_HOME: '/nonexistent',
     AWS_EC2_METADATA_DISABLED: 'true',

@@ -1,16 +1,23 @@
 /**
- * A vitest reporter that prints one line for each tenth of the test files, and then why tests were
- * skipped. A test gives its reason to `skip`, and a file logs it as `SKIPPED: reason`. The minimal
- * reporter hides both. A failure is named at once, because the full report can be an hour away.
+ * A vitest reporter that prints one line for each tenth of the test files, and names a failure at
+ * once. It then writes the results, the time of each file, and why tests were skipped to
+ * `--outputFile`. A test gives its reason to `skip`, and a file logs it as `SKIPPED: reason`.
  */
-import type { Reporter, TestCase } from 'vitest/node';
+import { writeFileSync } from 'node:fs';
+import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node';
 
 const CAUSE_CHARACTERS = 1_000;
 
 export default class ProgressReporter implements Reporter {
+  #file = '';
   #total = 0;
   #done = 0;
   readonly #reasons = new Set<string>();
+
+  onInit({ config: { outputFile } }: Vitest): void {
+    if (typeof outputFile !== 'string') throw new Error('this reporter needs --outputFile');
+    this.#file = outputFile;
+  }
 
   onTestRunStart(files: readonly unknown[]): void {
     this.#total = files.length;
@@ -34,7 +41,18 @@ export default class ProgressReporter implements Reporter {
     console.log(`${this.#done} of ${this.#total} test files, ${Math.round(process.uptime())} s`);
   }
 
-  onTestRunEnd(): void {
-    for (const reason of this.#reasons) console.log(`SKIPPED because ${reason}`);
+  onTestRunEnd(modules: readonly TestModule[]): void {
+    const tests = modules.flatMap(({ children, relativeModuleId }) =>
+      Array.from(children.allTests(), (test) => ({
+        title: `${relativeModuleId} > ${test.fullName}`,
+        status: test.result().state,
+        ms: test.diagnostic()?.duration ?? 0,
+      })),
+    );
+    const times = modules.map((module) => {
+      const { collectDuration, duration } = module.diagnostic();
+      return { name: module.relativeModuleId, ms: collectDuration + duration };
+    });
+    writeFileSync(this.#file, JSON.stringify({ reasons: [...this.#reasons], tests, times }));
   }
 }

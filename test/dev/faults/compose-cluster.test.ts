@@ -127,34 +127,30 @@ esac
   };
 }
 
-test(
-  'the first link fault opens the links and moves the members there; heal moves them back',
-  { tags: 'commands' },
-  async () => {
-    const cluster = composeCluster(CHECKOUT);
-    const lines: string[] = [];
-    const report = (line: string) => void lines.push(line);
-    await causeLinkFault(cluster, { type: 'cut', from: 2, to: 'leader' }, report);
-    expect(orders).toEqual(IDS.map((id) => `${id} to ${linked(id)}`));
-    expect(lines.at(-2)).toMatch(/^messages from replica 2 to replica 1 are lost/);
-    expect(lines.at(-1)).toBe('replica 1 leads; replicas 1, 2, 3 can serve clients');
-    expect(calls()).toContain('compose up --detach --no-deps --no-recreate --wait links');
-    expect(calls()).toContain(
-      'compose exec -T links node dist/scripts/links.js --door /tmp ask ' +
-        '{"do":"set","links":[{"from":2,"to":1,"rules":{"cut":true}}],"before":[]}',
-    );
-    expect(await statusLines(cluster)).toContain('link 2 -> 1  cut');
+test('the first link fault opens the links and moves the members there; heal moves them back', async () => {
+  const cluster = composeCluster(CHECKOUT);
+  const lines: string[] = [];
+  const report = (line: string) => void lines.push(line);
+  await causeLinkFault(cluster, { type: 'cut', from: 2, to: 'leader' }, report);
+  expect(orders).toEqual(IDS.map((id) => `${id} to ${linked(id)}`));
+  expect(lines.at(-2)).toMatch(/^messages from replica 2 to replica 1 are lost/);
+  expect(lines.at(-1)).toBe('replica 1 leads; replicas 1, 2, 3 can serve clients');
+  expect(calls()).toContain('compose up --detach --no-deps --no-recreate --wait links');
+  expect(calls()).toContain(
+    'compose exec -T links node dist/scripts/links.js --door /tmp ask ' +
+      '{"do":"set","links":[{"from":2,"to":1,"rules":{"cut":true}}],"before":[]}',
+  );
+  expect(await statusLines(cluster)).toContain('link 2 -> 1  cut');
 
-    // The links are in place, so no member moves again.
-    expect(await insertLinks(cluster)).toEqual([]);
-    expect(orders).toHaveLength(3);
+  // The links are in place, so no member moves again.
+  expect(await insertLinks(cluster)).toEqual([]);
+  expect(orders).toHaveLength(3);
 
-    await heal(cluster, report);
-    expect(orders.slice(3)).toEqual(IDS.map((id) => `${id} to ${direct(id)}`));
-    expect(lines.at(-1)).toBe('the replicas reach each other directly again');
-    expect(await statusLines(cluster)).not.toContain('link 2 -> 1  cut');
-  },
-);
+  await heal(cluster, report);
+  expect(orders.slice(3)).toEqual(IDS.map((id) => `${id} to ${direct(id)}`));
+  expect(lines.at(-1)).toBe('the replicas reach each other directly again');
+  expect(await statusLines(cluster)).not.toContain('link 2 -> 1  cut');
+});
 
 test('links are inserted despite a concurrent membership change, but not while a replica is down', async () => {
   const cluster = composeCluster(CHECKOUT);

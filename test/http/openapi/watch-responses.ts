@@ -1,16 +1,15 @@
-/**
- * Runs before each file of the API tests. It collects all responses, and checks at the end that all
- * of them are documented.
- */
-import { afterAll, beforeAll } from 'vitest';
-import { SeenResponses } from './seen-responses.ts';
+/** Runs before each test file. In `test/http`, it checks that all responses are documented. */
+import { resolve, sep } from 'node:path';
+import { beforeAll, expect } from 'vitest';
 
-const seen = new SeenResponses();
+const isOfHttp = () => expect.getState().testPath?.startsWith(resolve('test/http') + sep) === true;
 
-// In a hook, because a file whose tests are all skipped never reaches `afterAll`.
-beforeAll(() => seen.watch());
-
-afterAll(() => {
-  seen.leave();
-  if (seen.faults.length > 0) throw new Error(`not as documented: ${seen.faults.join('\n')}`);
+beforeAll(async () => {
+  if (!isOfHttp()) return undefined;
+  const seen = new (await import('./seen-responses.ts')).SeenResponses();
+  seen.watch();
+  return () => {
+    seen.leave();
+    if (seen.faults.length > 0) throw new Error(`not as documented: ${seen.faults.join('\n')}`);
+  };
 });

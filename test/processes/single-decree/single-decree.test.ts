@@ -46,7 +46,7 @@ describe('the four tests of the source', () => {
     }
   });
 
-  it('three proposers compete in three instances', { tags: 'cluster' }, async () => {
+  it('three proposers compete in three instances', async () => {
     const outcomes = await duel(await start({ ...ONE, proposers: 3 }));
     for (const { values, learned } of outcomes) {
       expect(learned).toEqual(Array(5).fill(learned[0]));
@@ -54,21 +54,17 @@ describe('the four tests of the source', () => {
     }
   });
 
-  it(
-    'three proposers compete in three instances while 30 % of the connections are dropped',
-    { tags: 'cluster' },
-    async () => {
-      const actors = await start({ ...ONE, proposers: 3, drop: 30 });
-      for (const { values, learned } of await duel(actors)) {
-        expect(learned).toEqual(Array(5).fill(learned[0]));
-        expect(values).toContain(learned[0]);
-      }
-      const { connections, dropped } = await actors.count();
-      expect(connections).toBeGreaterThan(50);
-      expect(dropped / connections).toBeGreaterThan(0.15);
-      expect(dropped / connections).toBeLessThan(0.45);
-    },
-  );
+  it('three proposers compete in three instances while 30 % of the connections are dropped', async () => {
+    const actors = await start({ ...ONE, proposers: 3, drop: 30 });
+    for (const { values, learned } of await duel(actors)) {
+      expect(learned).toEqual(Array(5).fill(learned[0]));
+      expect(values).toContain(learned[0]);
+    }
+    const { connections, dropped } = await actors.count();
+    expect(connections).toBeGreaterThan(50);
+    expect(dropped / connections).toBeGreaterThan(0.15);
+    expect(dropped / connections).toBeLessThan(0.45);
+  });
 });
 
 interface Outcome {

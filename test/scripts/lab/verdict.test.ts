@@ -1,4 +1,4 @@
-/** How the labs fail. Right repairs take longer to test, and are in test/search/lab.test.ts. */
+/** How the labs fail. Right repairs take longer to test, and are in test/search/commands/lab.test.ts. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -31,7 +31,7 @@ test.each([
   expect(await resultOf(lab, edited(lab, []))).toMatch(explanation);
 });
 
-test.each(WRONG)('lab %i fails if %s', { tags: 'commands' }, async (lab, _, edits, explanation) => {
+test.each(WRONG)('lab %i fails if %s', async (lab, _, edits, explanation) => {
   const result = await resultOf(lab, edited(lab, edits));
   expect(result).toContain(explanation);
   expect(Number(/FAILED at step (\d+)/.exec(result)?.[1])).toBeLessThan(40);

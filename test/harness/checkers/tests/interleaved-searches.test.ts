@@ -42,7 +42,7 @@ function read(key: string, value: unknown, process: number): HistoryEvent[] {
   ];
 }
 
-describe('a very hard key', { tags: 'search' }, () => {
+describe('a very hard key', () => {
   const hard = puzzle('hard', 0);
   const limits = { maxSteps: 1_000_000, maxMemoryBytes: DEFAULT_SEARCH_LIMITS.maxMemoryBytes };
 

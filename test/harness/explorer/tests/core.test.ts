@@ -18,13 +18,11 @@ import type { Tally } from '../../../../src/paxos/shared-votes/state.ts';
 import { CoreSystem } from '../core/core-system.ts';
 import { newMachine } from '../core/machine.ts';
 import { PREPARED_STATES } from '../core/prepared-states.ts';
-import { type CoreScope, DEFAULT_CORE_SCOPE } from '../core/scope.ts';
 import { explore, isClean } from '../explorer.ts';
 import {
   ALL_HOLD,
   ALL_VOTES,
   FIVE,
-  GRANT_AND_RIVAL,
   HOLDER_LEADS,
   LEASE_AND_CRASH,
   LEASE_AND_RIVAL,
@@ -36,19 +34,7 @@ import {
   SLOW_LEADER,
   TWO_HOLDERS,
 } from './follower-scopes.ts';
-
-const CALM: CoreScope = { ...DEFAULT_CORE_SCOPE, crashes: 0 };
-const ONE_SLOT: CoreScope = { ...CALM, slots: 1 };
-const STOP: CoreScope = { ...CALM, slots: 3, nextVoters: [1, 2] };
-const ONE_LEADER: CoreScope = { ...DEFAULT_CORE_SCOPE, proposers: 1 };
-const READ: CoreScope = { ...CALM, proposers: 1, reader: 3 };
-const FOUR = { replicas: 4, nonVoting: [4], nextVoters: [1, 2, 3, 4] };
-const COMES_BACK: CoreScope = { ...ONE_SLOT, proposers: 1, campaigns: 2, crashes: 1 };
-
-function outcomeOf(scope: CoreScope) {
-  const report = explore(new CoreSystem(scope));
-  return { violation: report.violation, isClean: isClean(report), states: report.states };
-}
+import { CALM, ONE_SLOT, STOP, READ, FOUR, COMES_BACK, outcomeOf } from './core-scopes.ts';
 
 describe('the core at small scope', () => {
   test.each([
@@ -74,18 +60,6 @@ describe('the core at small scope', () => {
     ['a read, where only all votes choose', { ...READ, phase2: 3 }, 27_645],
     ['four slots, one proposer', { ...CALM, slots: 4, proposers: 1 }, 236],
   ])('%s', (_, scope, states) => {
-    expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
-  });
-
-  test.each([
-    ['two slots', CALM, 89_910],
-    ['shared votes, a crash, and a read at a follower', { ...ONE_LEADER, reader: 3 }, 155_283],
-    ['shared votes, a crash, and a read at the leader', { ...ONE_LEADER, reader: 1 }, 183_840],
-    ['shared votes, where two of four choose', { ...READ, replicas: 4, phase2: 2 }, 118_845],
-    ['shared votes, and two proposers', { ...CALM, sharedVotes: true }, 173_144],
-    ['a stop, and two proposers', STOP, 139_167],
-    ['a read lease, and heartbeats of a replaced leader', GRANT_AND_RIVAL, 153_254],
-  ])('%s', { tags: 'search' }, (_, scope, states) => {
     expect(outcomeOf(scope)).toEqual({ violation: undefined, isClean: true, states });
   });
 

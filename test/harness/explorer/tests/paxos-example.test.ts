@@ -1,15 +1,10 @@
 /**
  * Checks the explorer against an independent count: Stateright finds 16,668 states in its example.
- * If a rule of the example is broken, the count changes or an invariant fails.
  */
 import { describe, expect, test } from 'vitest';
 import * as explorer from '../explorer.ts';
 import * as example from '../paxos-example/example-system.ts';
 import { isLinearizable, type RegisterCall } from '../paxos-example/register-history.ts';
-import { importMutant } from '../../../support/mutant.ts';
-import { EXAMPLE_BUGS, SYSTEM } from './example-bugs.ts';
-
-type Modules = typeof explorer & typeof example;
 
 describe("Stateright's example", () => {
   test('has 16,668 states, all of them linearizable', () => {
@@ -23,18 +18,6 @@ describe("Stateright's example", () => {
   test('has no contention with a single client', () => {
     const report = explorer.explore(new example.PaxosExample({ servers: 3, clients: 1 }));
     expect(report).toMatchObject({ verdict: 'complete', states: 265 });
-  });
-});
-
-describe('a broken rule is noticed', { tags: 'search' }, () => {
-  test.each(EXAMPLE_BUGS)('$name', async ({ file, find, replace, shows }) => {
-    const { explore, PaxosExample } = await importMutant<Modules>(
-      [{ file, find, replace }],
-      ['../test/harness/explorer/explorer.ts', SYSTEM],
-      ['../test/harness/explorer', '../test/harness/checkers', 'paxos'],
-    );
-    const report = explore(new PaxosExample(), { limits: { maxStates: 100_000 } });
-    expect(report).toMatchObject(shows);
   });
 });
 

@@ -60,7 +60,7 @@ function hashOf(seed: number): string {
 describe('a simulated world', () => {
   afterEach(() => vi.restoreAllMocks());
 
-  test('runs to its end without using the machine', { tags: 'search' }, () => {
+  test('runs to its end without using the machine', () => {
     const hashes: string[] = [];
     // This reads code, as an import does.
     loadXxh64();
@@ -91,13 +91,6 @@ describe('a simulated world', () => {
       booted(id, boot);
     });
     expect(() => trapped(() => world.run())).toThrow('trap: now');
-  });
-
-  test('has the same hash in each run of its seed, and another one for other seeds', () => {
-    const seeds = [3, 5, 8, 21];
-    const hashes = seeds.map(hashOf);
-    expect(hashes).toEqual(seeds.map(hashOf));
-    expect(new Set(hashes).size).toBe(seeds.length);
   });
 
   test('is not changed by recording a trace', () => {

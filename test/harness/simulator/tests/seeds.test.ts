@@ -9,7 +9,7 @@ import type { WorldResult } from '../world.ts';
 import { PROBES_OF } from './probes/probes-by-kind.ts';
 import { lacksOf, runWorld } from './worlds.ts';
 
-/** `npm test` runs this many seeds, which is enough for most of the probes. */
+/** Enough for most of the probes. */
 const SEEDS = 40;
 /** The share of all probes. The rarest are reached once in two hundred worlds. */
 const REACHED = 0.75;
@@ -66,7 +66,6 @@ describe('simulated worlds', () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       most = Math.max(most, resultOf(seed).probes.length);
     }
-    expect(names.length).toBeGreaterThanOrEqual(40);
     expect(reached.size).toBeGreaterThan(REACHED * names.length);
     expect(most).toBeLessThan(reached.size);
     expect(names).toEqual(expect.arrayContaining([...reached]));

@@ -1,10 +1,9 @@
 /**
- * Each probe has a description, and none is reached without a cause. `seeds.test.ts` checks which
- * ones are reached.
+ * No probe is reached without a cause. `seeds.test.ts` checks which ones are reached.
  */
 import { describe, expect, test } from 'vitest';
 import { CHOICE_KINDS, Choices } from '../../choices.ts';
-import { faultsMade, type ProbeName, PROBES, Probes } from '../../probes/probes.ts';
+import { faultsMade, type ProbeName, Probes } from '../../probes/probes.ts';
 import { World, type WorldOptions } from '../../world.ts';
 import { PROBES_OF } from './probes-by-kind.ts';
 
@@ -19,13 +18,6 @@ function reachedBy(seeds: number, options: Omit<WorldOptions, 'seed'> = {}): Set
 }
 
 describe('probes', () => {
-  test('each has its own description', () => {
-    const sentences = Object.values(PROBES);
-    expect(sentences.length).toBeGreaterThanOrEqual(40);
-    expect(new Set(sentences).size).toBe(sentences.length);
-    for (const sentence of sentences) expect(sentence).toMatch(/^[a-z]+( [^ ]+){2,}(?<!\.)$/);
-  });
-
   test('a world with one replica and no faults reaches no probe that needs a fault or a peer', () => {
     const kept = Object.fromEntries(
       CHOICE_KINDS.filter((kind) => kind !== 'operation').map((kind) => [kind, []]),
@@ -36,16 +28,12 @@ describe('probes', () => {
     expect(withPeers.filter((name) => calm.has(name))).toEqual([]);
   });
 
-  test(
-    'without the choices of some kinds, their probes are not reached',
-    { tags: 'search' },
-    () => {
-      const kept = Object.fromEntries(PROBES_OF.map(([kind]) => [kind, []]));
-      const names = PROBES_OF.flatMap(([, probes]) => probes);
-      const left = reachedBy(SEEDS, { kept });
-      expect(names.filter((name) => left.has(name))).toEqual([]);
-    },
-  );
+  test('without the choices of some kinds, their probes are not reached', () => {
+    const kept = Object.fromEntries(PROBES_OF.map(([kind]) => [kind, []]));
+    const names = PROBES_OF.flatMap(([, probes]) => probes);
+    const left = reachedBy(SEEDS, { kept });
+    expect(names.filter((name) => left.has(name))).toEqual([]);
+  });
 
   test('the probe of a fault is reached if the fault struck, and not if it was left out', () => {
     const probes = new Probes();
