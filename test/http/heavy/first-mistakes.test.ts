@@ -2,10 +2,10 @@
 import { exec } from 'node:child_process';
 import { promisify } from 'node:util';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { startStore, type StoreFixture } from '../client/store.ts';
-import { until } from '../support/until.ts';
-import { addToken, textOf, turnOn } from './access/tokens.ts';
-import { sendRaw } from './raw-client.ts';
+import { startStore, type StoreFixture } from '../../client/store.ts';
+import { until } from '../../support/until.ts';
+import { addToken, textOf, turnOn } from '../access/tokens.ts';
+import { sendRaw } from '../raw-client.ts';
 
 let http: StoreFixture;
 
