@@ -119,7 +119,7 @@ function readReport(file) {
   }
 }
 
-async function run({ isNice, isQuiet, name }, command) {
+async function run({ files, isNice, isQuiet, name }, command) {
   const [program, ...args] = isNice ? ['nice', '-n', '19', ...command] : command;
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   running.add(child);
@@ -134,6 +134,7 @@ async function run({ isNice, isQuiet, name }, command) {
   const status = await new Promise((resolve) => child.on('close', resolve));
   running.delete(child);
   const text = Buffer.concat(output).toString();
-  if (isQuiet && status !== 0) console.log(`=== output of ${name}\n${text}`);
+  // The command of a step with test files names them all, which is too long to print.
+  if (isQuiet && status !== 0) console.log(`$ ${files ? name : command.join(' ')}\n${text}`);
   return { isOk: status === 0, output: text };
 }
