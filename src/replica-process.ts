@@ -11,8 +11,8 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
-import type { Logger } from './api/logger.ts';
-import type { OtlpTracer } from './api/tracing/otlp-tracer.ts';
+import type { Logger } from './monitoring/logger.ts';
+import type { OtlpTracer } from './monitoring/tracing/otlp-tracer.ts';
 import { type Config, describeConfig, loadConfig, type RunnableConfig } from './config/config.ts';
 import { type ConfigSources, secretVariablesOf } from './config/setting-sources.ts';
 import { tracingOf } from './config/tracing-variables.ts';
@@ -181,7 +181,7 @@ async function openTracer(
   const warn = (text: string): void => logger.warn(text);
   for (const text of warnings) warn(text);
   if (settings === undefined) return undefined;
-  const { OtlpTracer } = await import('./api/tracing/otlp-tracer.ts');
+  const { OtlpTracer } = await import('./monitoring/tracing/otlp-tracer.ts');
   logger.info(`exporting spans to ${new URL(settings.url).origin}`);
   return new OtlpTracer({ settings, replicaId, version: versionOfThis(), warn });
 }

@@ -18,7 +18,10 @@ const { version } = createRequire(import.meta.url)('../../package.json');
 /** The folders of `test` that belong to each suite. All others belong to `unit`. */
 const FOLDERS = {
   check: ['house'],
-  core: 'paxos kv storage transport replica host api http etcd client cli failover'.split(' '),
+  core: [
+    ...'paxos kv storage transport repair replica host failover'.split(' '),
+    ...'monitoring api http etcd client cli'.split(' '),
+  ],
   processes: ['processes', 'commands'],
   cluster: ['cluster'],
   browser: ['browser'],

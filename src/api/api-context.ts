@@ -6,22 +6,30 @@ import type { ReplicaApi } from '../host/api.ts';
 import { AccessControl, type AccessOptions } from './access/access-control.ts';
 import { Audit, type AuditOptions } from './access/audit.ts';
 import { CatchUp } from './access/catch-up.ts';
-import { Capacity } from './capacity.ts';
-import { FairQueue } from './fair-queue.ts';
+import { Capacity } from './admission/capacity.ts';
+import { FairQueue } from './admission/fair-queue.ts';
 import type { ApiLimits } from './limits.ts';
-import { CallerLoads } from './metrics/caller-load.ts';
-import { CallerMetrics } from './metrics/caller-metrics.ts';
-import type { OnLimit } from './metrics/limit-warnings.ts';
-import { Metrics, MetricSet } from './metrics/metrics.ts';
-import { certificateMetrics, statusMetrics, type Validity } from './metrics/replica-metrics.ts';
-import { Traffic } from './metrics/traffic.ts';
+import { CallerLoads } from '../monitoring/metrics/caller-load.ts';
+import { CallerMetrics } from '../monitoring/metrics/caller-metrics.ts';
+import type { OnLimit } from '../monitoring/metrics/limit-warnings.ts';
+import { Metrics, MetricSet } from '../monitoring/metrics/metrics.ts';
+import {
+  certificateMetrics,
+  statusMetrics,
+  type Validity,
+} from '../monitoring/metrics/replica-metrics.ts';
+import { Traffic } from '../monitoring/metrics/traffic.ts';
 import { Outage } from './outage.ts';
-import { BackupAge } from './reports/backup-age.ts';
-import { historyMetrics } from './reports/history-age.ts';
-import { ClusterReports, NO_SOURCES, type ReportSources } from './reports/cluster-reports.ts';
-import { QuotaUsage } from './reports/quota-usage.ts';
+import { BackupAge } from '../monitoring/reports/backup-age.ts';
+import { historyMetrics } from '../monitoring/reports/history-age.ts';
+import {
+  ClusterReports,
+  NO_SOURCES,
+  type ReportSources,
+} from '../monitoring/reports/cluster-reports.ts';
+import { QuotaUsage } from '../monitoring/reports/quota-usage.ts';
 import { ResumePoints } from './resume-points.ts';
-import type { Tracer } from './tracing/request-trace.ts';
+import type { Tracer } from '../monitoring/tracing/request-trace.ts';
 
 export interface ApiContext {
   readonly access: AccessControl;

@@ -1,7 +1,9 @@
 /** Reads the chosen slots that an archive needs, as a log file (storage/log/log-file.ts). */
-import type { LeaderClock, LogEntry, LogRange, ReplicaApi } from '../host/api.ts';
+import type { ReplicaApi } from '../host/api.ts';
+import type { LogEntry, LogRange } from '../replica/log/log-entries.ts';
+import type { LeaderClock } from '../replica/reads/leader-clock.ts';
 import { type Command, commandBytes, type Slot } from '../paxos/command.ts';
-import { wallMsOf } from '../replica/applier.ts';
+import { wallMsOf } from '../replica/state/applier.ts';
 import { encodeLogFile } from '../storage/log/log-file.ts';
 
 export interface BackupLogRequest {

@@ -1,7 +1,8 @@
 /** Streams a backup to an HTTP or etcd client, with backpressure. */
-import type { Backup, ReplicaApi } from '../host/api.ts';
+import type { ReplicaApi } from '../host/api.ts';
+import type { Backup } from '../replica/state/backup.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
-import type { Capacity } from './capacity.ts';
+import type { Capacity } from './admission/capacity.ts';
 import type { ApiLimits } from './limits.ts';
 
 export interface BackupSink {

@@ -20,12 +20,12 @@ import type { Notice } from '../notices/notice.ts';
 import type { AccessControl } from './access/access-control.ts';
 import { expiryNotice, type KnownToken } from './access/known-token.ts';
 import type { AuditedRequest } from './access/audit.ts';
-import { auditedName, namesIn, namesInRefused } from './access/audited-names.ts';
+import { auditedName, namesIn, namesInRefused } from '../monitoring/audited-names.ts';
 import { missingRight, naming, type Right } from './access/rights.ts';
 import { writtenBytes } from './access/written-bytes.ts';
 import type { ApiContext } from './api-context.ts';
-import type { Tally } from './metrics/caller-load.ts';
-import type { RequestTrace } from './tracing/request-trace.ts';
+import type { Tally } from '../monitoring/metrics/caller-load.ts';
+import type { RequestTrace } from '../monitoring/tracing/request-trace.ts';
 
 /** Why a request is denied. `tokensUnknown` means that the tokens are not loaded yet. */
 export type Denial =

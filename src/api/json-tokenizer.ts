@@ -2,7 +2,7 @@
  * The JSON tokenizer for request bodies on both ports. It works in slices, so that a huge body does
  * not block the event loop. The parsers that use it enforce their own limits, including depth.
  */
-import type { Steps } from './turns.ts';
+import type { Steps } from './admission/turns.ts';
 
 /** Number of characters to parse between yields. */
 export const STEP_CHARS = 16_384;

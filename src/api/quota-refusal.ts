@@ -1,11 +1,6 @@
-/** How both ports name a quota, and explain a write that it has refused. */
+/** How both ports explain a write that a quota has refused. */
 import type { QuotaExceeded } from '../kv/answer.ts';
-import type { Key } from '../kv/key.ts';
-import { auditedName } from './access/audited-names.ts';
-
-export function quotaName(prefix: Key): string {
-  return prefix === '' ? 'the whole store' : JSON.stringify(auditedName(prefix));
-}
+import { quotaName } from '../monitoring/audited-names.ts';
 
 export function quotaRefusal({ actual, max, prefix, unit }: QuotaExceeded): string {
   return (

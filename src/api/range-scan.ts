@@ -7,11 +7,11 @@ import { readableParts, type Rules } from '../kv/access/rules.ts';
 import type { KeyRange } from '../kv/key-range.ts';
 import type { Key } from '../kv/key.ts';
 import type { Page, PageDone, PageQuery } from '../storage/state/state.ts';
-import type { Capacity } from './capacity.ts';
-import type { Deadline } from './deadline.ts';
+import type { Capacity } from './admission/capacity.ts';
+import type { Deadline } from './admission/deadline.ts';
 import { loadLeases } from './item-leases.ts';
-import { type Share, SMALL_BYTES } from './memory-budget.ts';
-import { memoryOf } from './memory-estimates.ts';
+import { type Share, SMALL_BYTES } from './admission/memory-budget.ts';
+import { memoryOf } from './admission/memory-estimates.ts';
 
 export interface ScanOptions {
   readonly capacity: Capacity;

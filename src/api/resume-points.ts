@@ -5,7 +5,7 @@
  * expect no such message, and rely on storage/engine/history-gap.ts instead.
  */
 import type { ReplicaApi } from '../host/api.ts';
-import type { Steps, Turns } from './turns.ts';
+import type { Steps, Turns } from './admission/turns.ts';
 
 export interface Resumable {
   /** The revision after which the client would resume its watch. */

@@ -7,7 +7,7 @@ import { assert } from '../paxos/assert.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { Replay } from '../recovery/replay.ts';
-import { commandsToApply, wallMsOf } from '../replica/applier.ts';
+import { commandsToApply, wallMsOf } from '../replica/state/applier.ts';
 import { fillState, flushState } from '../storage/directory/new-state.ts';
 import { flawsOf, repairState } from '../storage/directory/state-repair.ts';
 import type { Engine } from '../storage/engine/engine.ts';

@@ -1,5 +1,5 @@
 /** Deletes the files that an archive no longer needs to reach back as far as it should. */
-import type { LeaderClock } from '../host/api.ts';
+import type { LeaderClock } from '../replica/reads/leader-clock.ts';
 import { assert } from '../paxos/assert.ts';
 import { isComplete, type Piece } from './archive-names.ts';
 import type { Archive } from './archive.ts';

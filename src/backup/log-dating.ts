@@ -6,7 +6,7 @@
 import { ballotOfBatch } from '../kv/batch-codec.ts';
 import { type Ballot, isHigher, ZERO_BALLOT } from '../paxos/ballot.ts';
 import type { Command } from '../paxos/command.ts';
-import { wallMsOf } from '../replica/applier.ts';
+import { wallMsOf } from '../replica/state/applier.ts';
 
 /** The highest ballot so far, and the time of the last batch if that is known. */
 export interface Dating {

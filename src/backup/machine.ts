@@ -2,7 +2,7 @@
 import { pipeline } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { createGzip } from 'node:zlib';
-import type { Clock } from '../replica/ports.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 export interface Machine extends Clock {
   /** The wall clock. It names single backups, and decides nothing. */

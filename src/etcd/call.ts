@@ -8,8 +8,8 @@
  */
 import { mayPropose, type Right } from '../api/access/rights.ts';
 import type { Caller, Denial, Subject } from '../api/caller.ts';
-import type { Share } from '../api/memory-budget.ts';
-import type { Requester } from '../api/request-queues.ts';
+import type { Share } from '../api/admission/memory-budget.ts';
+import type { Requester } from '../api/admission/request-queues.ts';
 import { isAccessOperation } from '../kv/access/access-codec.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import type { Operation } from '../kv/operation.ts';

@@ -10,7 +10,7 @@ import {
   type MetricTable,
   MetricSet,
   type Renaming,
-} from '../api/metrics/metrics.ts';
+} from '../monitoring/metrics/metrics.ts';
 import { CODE } from './failures.ts';
 import type { Load } from './listener/load.ts';
 import type { PortContext } from './port-context.ts';

@@ -10,7 +10,7 @@ import {
 } from '../kv/access/users.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import { MAX_KEY_BYTES, SHORT_KEY_BYTES } from '../kv/key.ts';
-import { MEMORY_REFUSAL } from '../replica/memory-pressure.ts';
+import { MEMORY_REFUSAL } from '../replica/capacity/memory-pressure.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
 
 /** The status codes of gRPC. */

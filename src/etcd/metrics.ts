@@ -1,5 +1,5 @@
 /** The etcd port's metrics. Both client ports export them along with the replica's metrics. */
-import { gauge, type MetricTable } from '../api/metrics/metrics.ts';
+import { gauge, type MetricTable } from '../monitoring/metrics/metrics.ts';
 import type { Listener } from './listener/listener.ts';
 import type { Load } from './listener/load.ts';
 import type { PortContext } from './port-context.ts';

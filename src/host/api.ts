@@ -5,20 +5,19 @@
  */
 import type { Notice } from '../notices/notice.ts';
 import type {
-  NotDoneReason,
   ReadGrant,
   ReadOptions,
   TransferOutcome,
   WriteDone,
   WriteOptions,
 } from '../replica/outcomes.ts';
-import type { MemberStatus } from '../replica/peers.ts';
+import type { MemberStatus } from '../replica/peers/peers.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import type { Key } from '../kv/key.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { Quotas } from '../kv/quotas/quota.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
-import type { Command, Slot } from '../paxos/command.ts';
+import type { Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Epoch } from '../paxos/membership.ts';
 import type {
@@ -32,6 +31,9 @@ import type { EventReader } from './event-feed.ts';
 import type { HeldLock } from './watches/lock-waits.ts';
 import type { WatchOptions } from './watches/watch-index.ts';
 import type { Watch } from './watches/watches.ts';
+import type { LeaderClock } from '../replica/reads/leader-clock.ts';
+import type { BackupOutcome } from '../replica/state/backup.ts';
+import type { LogResult, LogRange } from '../replica/log/log-entries.ts';
 
 /** Items in the order of their keys. `next` is the first key that did not fit. */
 export type ItemPage = Extract<Page, { readonly type: 'page' }>;
@@ -66,12 +68,6 @@ export type StoreReader = Pick<
   | 'hash'
 > &
   Partial<Pick<State, 'lineage'>>;
-
-export interface LeaderClock {
-  readonly wallMs: number;
-  /** Cluster time (paxos/leadership/cluster-time.ts). At a follower, that of the last heartbeat. */
-  readonly clusterMs: number;
-}
 
 /** Progress of a snapshot transfer between two replicas. */
 export interface SnapshotTransfer {
@@ -110,49 +106,9 @@ export interface ReplicaStatus {
   readonly members: readonly MemberStatus[];
 }
 
-/** A backup: the state at one slot, in a checksummed format (storage/state/backup-file.ts). */
-export interface Backup {
-  readonly clusterId: string;
-  readonly slot: Slot;
-  /**
-   * Reads the backup's next chunk; `undefined` after the last one. Call it again only when `done`
-   * has been called, and never after an error.
-   */
-  next(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void;
-  /** Releases the backup. Must not be called while a chunk is being read. */
-  close(): void;
-}
-
-export type BackupOutcome =
-  | { readonly type: 'backup'; readonly backup: Backup }
-  | { readonly type: 'notDone'; readonly reason: NotDoneReason };
-
 export interface Leader {
   readonly id: ReplicaId;
   readonly clientUrl: string;
-}
-
-export interface LogEntry {
-  readonly slot: Slot;
-  readonly epoch: Epoch;
-  readonly ballot: Ballot;
-  readonly state: 'accepted' | 'chosen' | 'applied';
-  readonly command: Command;
-  /** The replicas that are known to have accepted this entry. */
-  readonly acceptedBy: readonly ReplicaId[];
-}
-
-export type LogResult =
-  /** Consecutive log entries in the requested range. The size limit or a gap may cut them short. */
-  | { readonly type: 'entries'; readonly entries: readonly LogEntry[] }
-  | { readonly type: 'compacted'; readonly oldestSlot: Slot }
-  | { readonly type: 'failed'; readonly error: Error };
-
-export interface LogRange {
-  readonly from: Slot;
-  /** The last slot of the range, inclusive. */
-  readonly to: Slot;
-  readonly maxBytes: number;
 }
 
 export interface ReplicaApi {

@@ -15,7 +15,8 @@ import {
 import type { ReplicaLimits } from '../replica/limits.ts';
 import { MessageSampler } from './message-sampler.ts';
 import type { StepWatchers } from '../replica/traces/step-watchers.ts';
-import type { Clock, ReplicaEvent, Scheduler } from '../replica/ports.ts';
+import type { ReplicaEvent } from '../replica/ports.ts';
+import type { Clock, Scheduler } from '../runtime/clock.ts';
 
 /** Receives the next events, or `undefined` if the reader fell behind and missed some. */
 export type EventsDone = (events: readonly TimedEvent[] | undefined) => void;

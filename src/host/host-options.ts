@@ -1,29 +1,24 @@
 /** The dependencies and settings that a replica's host is given for its whole lifetime. */
 import type { Notice } from '../notices/notice.ts';
-import { toError } from '../runtime/errors.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { ReplicaLimits } from '../replica/limits.ts';
-import type { SuspicionStore } from '../replica/lost-writes.ts';
-import type { ReadLeaseCheck } from '../replica/membership/membership-requests.ts';
-import type { OpenedStorage } from '../replica/opened-storage.ts';
 import type {
-  Clock,
-  DiskSpace,
+  DivergenceStore,
   MembershipStore,
-  Meter,
-  ReplicaEvent,
-  Scheduler,
-  StepWatcher,
-} from '../replica/ports.ts';
-import type { DivergenceMark } from '../storage/directory/directory-files.ts';
+  ReadmissionStore,
+  SuspicionStore,
+} from '../repair/ports.ts';
+import type { ReadLeaseCheck } from '../replica/membership/membership-requests.ts';
+import type { OpenedStorage } from '../storage/opened-storage.ts';
+import type { DiskSpace, Meter, ReplicaEvent, StepWatcher } from '../replica/ports.ts';
+import type { Clock, Scheduler } from '../runtime/clock.ts';
 import type { EngineOptions } from '../storage/engine/open-engine.ts';
 import type { State } from '../storage/state/state.ts';
 import type { Network } from '../transport/network.ts';
 import type { AccessMemory } from './access.ts';
 import type { GenesisStore, InitialMember } from './bootstrap.ts';
-import type { AskCapacity } from './migration-capacity.ts';
-import type { ReadmissionStore } from './readmission.ts';
+import type { AskCapacity } from '../replica/membership/migration-capacity.ts';
 import type { StagingArea } from './snapshots/snapshot-receiver.ts';
 
 /** Callback for opening storage. An error comes with `state` if only the log is damaged. */
@@ -32,19 +27,6 @@ export type StorageOpened = (
   storage?: OpenedStorage,
   state?: State,
 ) => void;
-
-/** The part of the data directory that records that this replica diverged from the cluster. */
-export interface DivergenceStore {
-  /** While this is set, the state must not be served. */
-  readonly marked: DivergenceMark | undefined;
-  /** The folder in which the diverged data is kept until an operator removes it. */
-  readonly keptIn: string | undefined;
-  /** Durably records the divergence; `unmark` durably clears it. Both throw if the disk fails. */
-  mark(mark: DivergenceMark): void;
-  unmark(): void;
-  /** Moves diverged data aside for an operator, leaving an empty state. Safe to repeat. */
-  setAside(done: (error: Error | undefined) => void): void;
-}
 
 interface HostDirectory
   extends GenesisStore, SuspicionStore, ReadmissionStore, MembershipStore, AccessMemory {
@@ -103,18 +85,6 @@ export interface HostOptions {
    */
   readonly onCopy?: (error: Error) => void;
   readonly onFatal: (error: Error) => void;
-}
-
-/** Runs a callback outside the replica loop, treating any exception as fatal. */
-export function runOrFail(
-  { onFatal }: { readonly onFatal: (error: Error) => void },
-  run: () => void,
-): void {
-  try {
-    run();
-  } catch (error) {
-    onFatal(toError(error));
-  }
 }
 
 /** Generates random hexadecimal digits. The count must be a multiple of 8. */

@@ -39,16 +39,10 @@ import {
   type SnapshotRequest,
   type KnownWrites,
 } from '../transport/network.ts';
-import type {
-  BackupOutcome,
-  Leader,
-  LeaderClock,
-  LogRange,
-  LogResult,
-  ReplicaApi,
-  ReplicaStatus,
-  StoreReader,
-} from './api.ts';
+import type { Leader, ReplicaApi, ReplicaStatus, StoreReader } from './api.ts';
+import { logEntries, type LogRange, type LogResult } from '../replica/log/log-entries.ts';
+import { type BackupOutcome, openBackup } from '../replica/state/backup.ts';
+import { type LeaderClock, readLeaderClock } from '../replica/reads/leader-clock.ts';
 import type {
   ReadGrant,
   ReadOptions,
@@ -57,20 +51,18 @@ import type {
   WriteOptions,
 } from '../replica/outcomes.ts';
 import { type Access, KnownAccess } from './access.ts';
-import { openBackup } from './backup.ts';
 import { Bootstrap } from './bootstrap.ts';
-import { divergedWarning } from './damaged-storage.ts';
+import { divergedWarning } from '../repair/damaged-storage.ts';
 import { EventFeed, type EventReader } from './event-feed.ts';
-import { GracefulShutdown, handOver } from './graceful-shutdown.ts';
-import { drawHex, type HostOptions, runOrFail } from './host-options.ts';
+import { GracefulShutdown, handOver } from '../replica/graceful-shutdown.ts';
+import { drawHex, type HostOptions } from './host-options.ts';
+import { runOrFail } from '../runtime/errors.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { type HeldLock, LockWaits } from './watches/lock-waits.ts';
-import { readLeaderClock } from './leader-clock.ts';
-import { logEntries } from './log-entries.ts';
-import { LOST_MS, MissedEpochs, runningReplica } from './missed-epochs.ts';
-import { startIfRoom } from './migration-capacity.ts';
-import { OwnAddress } from './own-address.ts';
-import { Readmission } from './readmission.ts';
+import { LOST_MS, MissedEpochs, type RunningReplica } from '../repair/missed-epochs.ts';
+import { startIfRoom } from '../replica/membership/migration-capacity.ts';
+import { OwnAddress } from '../repair/own-address.ts';
+import { Readmission } from '../repair/readmission.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 import { StepWatchers } from '../replica/traces/step-watchers.ts';
@@ -196,7 +188,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
         this.#lifecycle.snapshots.setMembership(membership);
         options.onMembership(membership);
       },
-      running: () => runningReplica(this.replica, options.directory, options.clock),
+      running: () => this.#running,
       onLeftBehind: (membership, verdict) => {
         if (verdict?.type !== 'prevails') return this.#lifecycle.continueFrom(membership);
         options.directory.noteMembership(membership);
@@ -423,9 +415,18 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   isLost(): boolean {
-    const { clock, directory } = this.#options;
-    if (this.#lifecycle.snapshots.isRebuilding) return true;
-    return (runningReplica(this.replica, directory, clock)?.leaderlessMs ?? 0) >= LOST_MS;
+    return this.#lifecycle.snapshots.isRebuilding || (this.#running?.leaderlessMs ?? 0) >= LOST_MS;
+  }
+
+  get #running(): RunningReplica | undefined {
+    if (this.replica === undefined) return undefined;
+    const { core, peers, suspicion } = this.replica;
+    return {
+      membership: core.membership,
+      chosenUpTo: core.learner.chosenUpTo,
+      isHeard: (id) => peers.isReachable(id),
+      leaderlessMs: suspicion ? 0 : peers.leaderlessMs(core, this.#options.clock.nowMs()),
+    };
   }
 
   knownWritesFor(peer: ReplicaId, messageType: string): KnownWrites {

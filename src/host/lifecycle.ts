@@ -13,18 +13,19 @@ import type { Slot } from '../paxos/command.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import { FIRST_EPOCH, isSameMembership, memberOf, type Membership } from '../paxos/membership.ts';
 import { assertReplaceable } from '../replica/invariants.ts';
-import { suspectIfLogIsShort } from '../replica/lost-writes.ts';
-import { findEpoch, firstGap, type OpenedStorage } from '../replica/opened-storage.ts';
+import { suspectIfLogIsShort } from '../repair/lost-writes.ts';
+import { findEpoch, firstGap, type OpenedStorage } from '../storage/opened-storage.ts';
 import { Replica } from '../replica/replica.ts';
 import type { StepWatchers } from '../replica/traces/step-watchers.ts';
 import { caught, StorageError } from '../storage/database/storage-error.ts';
 import { compareLineages, type Lineage } from '../storage/state/lineage.ts';
 import type { StateMeta } from '../storage/state/state-meta.ts';
-import { DamagedStorage } from './damaged-storage.ts';
-import { drawHex, type HostOptions, runOrFail } from './host-options.ts';
-import { missingState } from './missing-state.ts';
+import { DamagedStorage } from '../repair/damaged-storage.ts';
+import { drawHex, type HostOptions } from './host-options.ts';
+import { runOrFail } from '../runtime/errors.ts';
+import { missingState } from '../repair/missing-state.ts';
 import { ReplicaRun } from './replica-run.ts';
-import { startScrub } from './scrub.ts';
+import { startScrub } from '../repair/scrub.ts';
 import { Snapshots, type SnapshotsOptions } from './snapshots/snapshots.ts';
 
 export interface LifecycleOptions extends HostOptions {
@@ -265,7 +266,7 @@ export class Lifecycle {
 
   /**
    * Whether a snapshot may replace the state. If it has another timeline, a replica that can run
-   * leaves the decision to the majority (replica/forks.ts). One whose state is too old for its own
+   * leaves the decision to the majority (repair/forks.ts). One whose state is too old for its own
    * log cannot, and gives way.
    */
   #continuesTimeline({ store }: OpenedStorage, meta: StateMeta): boolean {

@@ -7,7 +7,8 @@ import type { CoreState } from '../paxos/core-state.ts';
 import type { Input } from '../paxos/effects.ts';
 import type { Message } from '../paxos/messages.ts';
 import type { StreamedEvent, MessagePassed } from './replica-events.ts';
-import type { Clock, StepWatcher } from '../replica/ports.ts';
+import type { StepWatcher } from '../replica/ports.ts';
+import type { Clock } from '../runtime/clock.ts';
 
 export interface MessageSamplerOptions {
   readonly clock: Clock;

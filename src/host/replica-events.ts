@@ -2,7 +2,6 @@
  * The events that a replica streams to clients of `/v1/events`: a superset of the events that it
  * logs. They never contain a key or a value.
  */
-import { notice, type Reasoned } from '../notices/notice.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { RoleName } from '../paxos/effects.ts';
@@ -10,7 +9,6 @@ import type { Epoch } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
 import type { RoleCause } from '../paxos/leadership/role-causes.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
-import { DamagedItemError } from '../storage/database/storage-error.ts';
 
 export type RoleEvent = Extract<ReplicaEvent, { type: 'role' }>;
 
@@ -82,10 +80,4 @@ export function electionOf(event: RoleEvent, before: RoleName): Election {
     why,
     reasonCode,
   };
-}
-
-/** Reports damage to the state. Only `reason`, which is for the process log, may name the key. */
-export function damageReport(damage: Error): Reasoned {
-  const detail = damage instanceof DamagedItemError ? damage.withoutKey : damage.message;
-  return { reason: damage.message, reasonCode: notice('state_unreadable', { detail }) };
 }

@@ -5,10 +5,11 @@
 import { type Notice, notice } from '../notices/notice.ts';
 import type { Slot } from '../paxos/command.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
-import type { OpenedStorage } from '../replica/opened-storage.ts';
+import type { OpenedStorage } from '../storage/opened-storage.ts';
 import type { Replica } from '../replica/replica.ts';
-import { type HostOptions, runOrFail } from './host-options.ts';
-import type { Scrub } from './scrub.ts';
+import type { HostOptions } from './host-options.ts';
+import { runOrFail } from '../runtime/errors.ts';
+import type { Scrub } from '../repair/scrub.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
 
 /** No-op disk timer, used while no replica is running. */

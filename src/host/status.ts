@@ -14,10 +14,10 @@ import { type CoreState, leaderOf } from '../paxos/core-state.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import type { QuorumReport } from '../transport/membership-request.ts';
 import type { Leader, ReplicaStatus, SnapshotTransfer } from './api.ts';
-import type { MemberStatus } from '../replica/peers.ts';
+import type { MemberStatus } from '../replica/peers/peers.ts';
 import { levelProblem, reportOf } from '../replica/membership/change-report.ts';
 import type { RoleStatus } from './replica-events.ts';
-import { memoryWarning, responseMemoryWarning } from '../replica/memory-pressure.ts';
+import { memoryWarning, responseMemoryWarning } from '../replica/capacity/memory-pressure.ts';
 import type { Replica } from '../replica/replica.ts';
 
 /** Whether the replica's state or disk keeps it from serving, so that another would do better. */

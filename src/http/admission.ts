@@ -9,7 +9,7 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { naming, type Right } from '../api/access/rights.ts';
 import { anyRules, Caller } from '../api/caller.ts';
-import { type RequestTrace, traceOf, traceParentIn } from '../api/tracing/request-trace.ts';
+import { type RequestTrace, traceOf, traceParentIn } from '../monitoring/tracing/request-trace.ts';
 import { hostsOfBrowser } from '../transport/browser-requests.ts';
 import { bearerOf, type RequestHeaders, scanHeaders } from './request/headers.ts';
 import { GuardedExchange, isAudited } from './access/guarded-exchange.ts';

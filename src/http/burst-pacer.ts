@@ -3,9 +3,9 @@
  * in one turn, and while those are parsed, no peer is heard and no earlier request is completed.
  */
 import type { IncomingMessage } from 'node:http';
-import type { Clock } from '../api/deadline.ts';
-import { FairQueue } from '../api/fair-queue.ts';
-import type { InFlight } from '../api/in-flight.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { FairQueue } from '../api/admission/fair-queue.ts';
+import type { InFlight } from '../api/admission/in-flight.ts';
 import { SAFE_METHODS } from './request/headers.ts';
 import type { RouteSpec } from './route-spec.ts';
 

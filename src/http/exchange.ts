@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Caller, Subject } from '../api/caller.ts';
-import type { Requester } from '../api/request-queues.ts';
+import type { Requester } from '../api/admission/request-queues.ts';
 import type { WriteTrace } from '../transport/write-trace.ts';
 import { isRefusedAccess, unauthorized } from './access/refusals.ts';
 import type { Caching, HttpContext } from './context.ts';

@@ -1,7 +1,7 @@
 /** Tracks the client port's responses. Clients that do not read theirs are disconnected. */
 import type { ServerResponse } from 'node:http';
-import type { MemoryBudget, Share } from '../api/memory-budget.ts';
-import type { Clock } from '../api/deadline.ts';
+import type { MemoryBudget, Share } from '../api/admission/memory-budget.ts';
+import type { Clock } from '../runtime/clock.ts';
 import type { HttpLimits } from './limits.ts';
 
 /**

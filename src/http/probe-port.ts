@@ -3,7 +3,7 @@
  * (admission.ts). It has its own connections, so clients cannot use them up.
  */
 import { AccessControl } from '../api/access/access-control.ts';
-import type { OnLimit } from '../api/metrics/limit-warnings.ts';
+import type { OnLimit } from '../monitoring/metrics/limit-warnings.ts';
 import { Outage } from '../api/outage.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import type { OnTlsFailure } from '../certificates/tls-failures.ts';

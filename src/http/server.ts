@@ -15,7 +15,7 @@ import { randomUUID } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { PacedRequest } from '../api/pipelining.ts';
+import { PacedRequest } from '../api/admission/pipelining.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import {
   addressOf,

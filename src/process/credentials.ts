@@ -5,7 +5,7 @@
  */
 import { stat } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Logger } from '../api/logger.ts';
+import type { Logger } from '../monitoring/logger.ts';
 import { firstToExpire } from '../certificates/validation.ts';
 import { readCertificate } from '../certificates/port-certificate.ts';
 import { PortTls } from '../certificates/port-tls.ts';

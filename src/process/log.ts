@@ -6,7 +6,7 @@ import { isatty } from 'node:tty';
 import { inspect } from 'node:util';
 // oxlint-disable-next-line no-restricted-imports
 import { pino } from 'pino';
-import type { Logger } from '../api/logger.ts';
+import type { Logger } from '../monitoring/logger.ts';
 import type { Config } from '../config/config.ts';
 import { complain, LogOutput, openStandardOutput } from './log-output.ts';
 import { nameAllSources } from './stack-traces.ts';

@@ -1,10 +1,10 @@
 /** The log lines for the events of a replica. They contain no keys and no values. */
 import { unreachable } from '../kv/unreachable.ts';
 import { formatBallot } from '../paxos/ballot.ts';
-import { diskWarning } from '../replica/disk-pressure.ts';
-import { memoryWarning, responseMemoryWarning } from '../replica/memory-pressure.ts';
+import { diskWarning } from '../replica/capacity/disk-pressure.ts';
+import { memoryWarning, responseMemoryWarning } from '../replica/capacity/memory-pressure.ts';
 import { SUSPECT_ADVICE } from '../notices/catalogue.ts';
-import type { LogFields } from '../api/logger.ts';
+import type { LogFields } from '../monitoring/logger.ts';
 import type { ReplicaEvent } from '../replica/ports.ts';
 import type { LinkChange } from '../transport/http-network.ts';
 

@@ -1,5 +1,5 @@
 /** Signal handling: SIGTERM and SIGINT stop the process, and SIGHUP reloads the configuration. */
-import { type Logger, setLogLevel } from '../api/logger.ts';
+import { type Logger, setLogLevel } from '../monitoring/logger.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import type { Credentials } from './credentials.ts';
 import { stopWatchingNpm } from './npm-parent.ts';

@@ -1,5 +1,5 @@
 /**
- * Finds surviving directories with different timelines (replica/forks.ts). A recovery would apply
+ * Finds surviving directories with different timelines (repair/forks.ts). A recovery would apply
  * the log of one to the state of the other, and so produce a state that never existed.
  */
 import { isAtLeast } from '../paxos/ballot.ts';

@@ -9,7 +9,7 @@ import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import type { Ballot } from '../paxos/ballot.ts';
 import type { Command } from '../paxos/command.ts';
-import { commandsToApply } from '../replica/applier.ts';
+import { commandsToApply } from '../replica/state/applier.ts';
 
 export class RepeatedWrites {
   readonly #applied = new Set<CommandId>();

@@ -8,7 +8,7 @@
  * many requests as there usually are, but only for a short time. With few clients, or with large
  * values, there is nothing to gain, and it does not wait at all.
  */
-import type { Scheduler } from './ports.ts';
+import type { Scheduler } from '../runtime/clock.ts';
 
 export interface Gathering {
   /** A batch is sent without delay once it has this many requests. */

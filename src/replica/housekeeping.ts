@@ -1,32 +1,32 @@
 /** What a replica does periodically: ticks of the core, deadlines, retries, and status messages. */
 import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { State } from '../storage/state/state.ts';
-import type { AccessBootstrap } from './access-bootstrap.ts';
-import type { DiskPressure } from './disk-pressure.ts';
-import { DiskProbe, type DiskSpeed, type DiskWaits } from './disk-stalls.ts';
-import type { Distances } from './distances.ts';
+import type { AccessBootstrap } from './writes/access-bootstrap.ts';
+import type { DiskPressure } from './capacity/disk-pressure.ts';
+import { DiskProbe, type DiskSpeed, type DiskWaits } from './capacity/disk-stalls.ts';
+import type { Distances } from './peers/distances.ts';
 import type { Expiry } from './writes/expiry.ts';
 import type { ResponseExpiry } from './writes/response-expiry.ts';
 import type { TokenExpiry } from './writes/token-expiry.ts';
 import type { RollCalls } from './membership/roll-calls.ts';
 import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
 import type { ReplicaLimits } from './limits.ts';
-import type { LogTrimmer } from './log-trimmer.ts';
+import type { LogTrimmer } from './log/log-trimmer.ts';
 import type { Loop } from './loop.ts';
 import type { MembershipChange } from './membership/membership-change.ts';
-import type { MemoryPressure } from './memory-pressure.ts';
-import type { AdaptiveTimeout } from './adaptive-timeout.ts';
-import type { Peers } from './peers.ts';
+import type { MemoryPressure } from './capacity/memory-pressure.ts';
+import type { AdaptiveTimeout } from './peers/adaptive-timeout.ts';
+import type { Peers } from './peers/peers.ts';
 import type { PendingReads } from './reads/pending-reads.ts';
 import type { PendingWrites } from './writes/pending-writes.ts';
-import type { Clock, Scheduler } from './ports.ts';
-import type { AutoRejoin } from './membership/auto-rejoin.ts';
+import type { Clock, Scheduler } from '../runtime/clock.ts';
+import type { AutoRejoin } from '../repair/auto-rejoin.ts';
 import type { PreferredLeader } from './membership/preferred-leader.ts';
 import type { Promotion } from './membership/promotion.ts';
 import type { ReadLease } from './reads/read-lease.ts';
 import type { ReadRoute } from './reads/read-route.ts';
 import { sweepRequests } from './request-sweep.ts';
-import type { SpaceRecovery } from './space-recovery.ts';
+import type { SpaceRecovery } from './capacity/space-recovery.ts';
 
 export interface HousekeepingOptions {
   readonly loop: Loop;

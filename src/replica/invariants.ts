@@ -27,7 +27,7 @@ import type { CoreState } from '../paxos/core-state.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';
 import type { State } from '../storage/state/state.ts';
 import type { Loop } from './loop.ts';
-import type { OpenedStorage } from './opened-storage.ts';
+import type { OpenedStorage } from '../storage/opened-storage.ts';
 
 /** Before a replica starts. The host first fetches a state that is too old (missing-state.ts). */
 export function assertStartable({ recovered, store }: OpenedStorage): void {

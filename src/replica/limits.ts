@@ -4,6 +4,7 @@ import { DEFAULT_IDEMPOTENCY_LIMITS, type IdempotencyLimits } from '../kv/idempo
 import { DEFAULT_LEASE_LIMITS, type LeaseLimits } from '../kv/leases/lease-operations.ts';
 import { type CoreLimits, DEFAULT_CORE_LIMITS } from '../paxos/core-limits.ts';
 import { DEFAULT_LOG_MARGINS, type LogMargins } from '../storage/log/trim-floor-keeper.ts';
+import type { ScrubLimits } from '../repair/scrub.ts';
 
 /** Limits for sending snapshots to peers and fetching snapshots from them. */
 export interface SnapshotLimits {
@@ -18,17 +19,6 @@ export interface SnapshotLimits {
   /** An unanswered snapshot request is retried after `retryMs`, at most `tries` times in a row. */
   readonly retryMs: number;
   readonly tries: number;
-}
-
-/** Limits for the scrub, which reads the whole state on disk to find damaged or missing records. */
-export interface ScrubLimits {
-  /** At start, the replica waits at most this long for the scrub before it serves requests. */
-  readonly waitMs: number;
-  /** The pause between two scrubs is 99 times the duration of the last one, within these bounds. */
-  readonly minPauseMs: number;
-  readonly maxPauseMs: number;
-  /** Bytes that the scrub reads per tick while the replica serves requests. */
-  readonly pieceBytes: number;
 }
 
 export interface ReplicaLimits {

@@ -19,11 +19,12 @@ import { unreachable } from '../paxos/assert.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
 import type { Network } from '../transport/network.ts';
-import { ChosenFetcher } from './chosen-fetcher.ts';
-import type { Forks } from './forks.ts';
-import { GroupCommit, type LogAppender } from './group-commit.ts';
+import { ChosenFetcher } from './log/chosen-fetcher.ts';
+import type { Forks } from '../repair/forks.ts';
+import { GroupCommit, type LogAppender } from './log/group-commit.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
-import type { Clock, Meter, Scheduler } from './ports.ts';
+import type { Meter } from './ports.ts';
+import type { Clock, Scheduler } from '../runtime/clock.ts';
 
 export interface RoleChange {
   readonly role: RoleName;

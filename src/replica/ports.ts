@@ -1,29 +1,12 @@
-/**
- * The replica loop's injected dependencies, which let the server and the simulator run the same
- * code: clock, scheduler, disk space and observers. The network and database interfaces are defined
- * in their own folders.
- */
+/** What a replica is given besides its clock, its network and its storage: disk space and observers. */
 import type { Reasoned } from '../notices/notice.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect, Input, RoleName } from '../paxos/effects.ts';
-import type { Level } from '../paxos/cluster-level.ts';
-import type { Incarnation, Membership } from '../paxos/membership.ts';
 import type { CapacityLevel, Message } from '../paxos/messages.ts';
 import type { RoleCause } from '../paxos/leadership/role-causes.ts';
 import type { DiskCapacity, HistoryCut } from '../storage/state/space-reclaimer.ts';
-
-export interface Clock {
-  /** Monotonic time in ms, with fractions. Not a wall clock. */
-  nowMs(): number;
-}
-
-export interface Scheduler {
-  /** Runs `run` soon, after events that have already arrived. */
-  defer(run: () => void): void;
-  /** Runs `run` every `intervalMs`. After a stall it runs once, not once for each missed time. */
-  every(intervalMs: number, run: () => void): () => void;
-}
+import type { RepairEvent } from '../repair/ports.ts';
 
 /** The free space on the data directory's disk, as last measured. */
 export interface DiskSpace extends DiskCapacity {
@@ -70,6 +53,7 @@ export type ReceiverFact =
 
 /** Events that an operator should see, one log line each. They never contain a key or a value. */
 export type ReplicaEvent =
+  | RepairEvent
   | {
       readonly type: 'role';
       readonly role: RoleName;
@@ -85,19 +69,9 @@ export type ReplicaEvent =
       readonly from: number;
       readonly isRemoved: boolean;
     }
-  | ({ readonly type: 'alarm'; readonly from: ReplicaId } & Reasoned)
   | { readonly type: 'caughtUp'; readonly chosenUpTo: number }
   | { readonly type: 'genesis'; readonly clusterId: string; readonly members: readonly ReplicaId[] }
-  | ({ readonly type: 'refused' } & Reasoned)
   | { readonly type: 'disk' | 'memory' | 'responseMemory'; readonly level: CapacityLevel }
-  /** This replica's state has diverged from the majority's. Reported again after its restart. */
-  | ({ readonly type: 'diverged' } & Reasoned)
-  /** The replica may have forgotten votes. Reported again at each start. */
-  | ({ readonly type: 'suspect' } & Reasoned)
-  /** The cluster has readmitted this suspect replica, which now restarts with an empty disk. */
-  | { readonly type: 'letIn'; readonly epoch: number }
-  /** The leader has refused to readmit this suspect replica, which keeps asking. */
-  | ({ readonly type: 'notLetIn' } & Reasoned)
   /** The log was trimmed past a damaged record, whose slot is already applied. */
   | { readonly type: 'cutDamaged'; readonly slot: number }
   /** The log above this slot is retained for a peer that is fetching a snapshot. */
@@ -105,8 +79,6 @@ export type ReplicaEvent =
   | { readonly type: 'logLetGo' }
   /** History was dropped early. Reported at most once a minute for each cause. */
   | ({ readonly type: 'historyCut' } & HistoryCut)
-  /** The state on the disk is damaged. It is moved aside, and a peer's state replaces it. */
-  | ({ readonly type: 'damagedState' } & Reasoned)
   /** The replica needs a peer's state at a slot above `above` before it can start. */
   | ({ readonly type: 'rebuilds'; readonly above: number } & Reasoned)
   /** Progress of a snapshot download. The slot is 0 until it is known. */
@@ -116,18 +88,3 @@ export type ReplicaEvent =
       readonly from: ReplicaId;
       readonly slot: number;
     };
-
-/** The part of the data directory that remembers memberships. */
-export interface MembershipStore {
-  readonly incarnation: Incarnation;
-  /** The latest recorded membership, or else the genesis. Used only to find peers to contact. */
-  readonly latest: Membership | undefined;
-  /** Records the latest known membership. Throws if the disk fails. */
-  noteMembership(membership: Membership): void;
-  /**
-   * Durably records the cluster level. Call it before writing any data of that level, so that a
-   * version that does not support it refuses to open the directory instead of reporting its log or
-   * state as damaged. Throws if the disk fails.
-   */
-  noteLevel(level: Level): void;
-}

@@ -7,3 +7,15 @@ export function messageOf(error: unknown): string {
 export function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
+
+/** Runs a callback that nothing else guards, and treats any exception as fatal. */
+export function runOrFail(
+  { onFatal }: { readonly onFatal: (error: Error) => void },
+  run: () => void,
+): void {
+  try {
+    run();
+  } catch (error) {
+    onFatal(toError(error));
+  }
+}

@@ -83,7 +83,7 @@ export interface KnownWrites {
   readonly history?: TimelineReport | undefined;
 }
 
-/** Which timeline the sender's log holds (replica/forks.ts). */
+/** Which timeline the sender's log holds (repair/forks.ts). */
 export interface TimelineReport {
   readonly lineage: Lineage;
   /** Whether the receiver has another timeline, and a majority of the voters has the sender's. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { CatchUp, MAX_WAITING_REQUESTS } from '../../src/api/access/catch-up.ts';
-import { FairQueue } from '../../src/api/fair-queue.ts';
+import { FairQueue } from '../../src/api/admission/fair-queue.ts';
 import type { ReadGrant } from '../../src/replica/outcomes.ts';
 
 const GRANTED: ReadGrant = {

@@ -22,7 +22,7 @@ import { lockService } from '../../src/etcd/locks/lock-service.ts';
 import { PortContext } from '../../src/etcd/port-context.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/etcd/protocol/methods.ts';
 import { watchService } from '../../src/etcd/watch/watch-stream.ts';
-import type { Share } from '../../src/api/memory-budget.ts';
+import type { Share } from '../../src/api/admission/memory-budget.ts';
 import type { Rules } from '../../src/kv/access/rules.ts';
 import type { CommandAnswer } from '../../src/kv/answer.ts';
 import type { Item } from '../../src/kv/item.ts';

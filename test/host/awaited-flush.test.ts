@@ -1,6 +1,6 @@
 /** Nobody waits for the flush interval, however long it is. */
 import { expect, test } from 'vitest';
-import type { BackupOutcome } from '../../src/host/api.ts';
+import type { BackupOutcome } from '../../src/replica/state/backup.ts';
 import { CalmWorld, Pending, put } from '../replica/calm-world.ts';
 
 function start(version?: string): CalmWorld {

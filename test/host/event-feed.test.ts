@@ -1,11 +1,8 @@
 /** The events that a replica streams to its readers. */
 import { describe, expect, test } from 'vitest';
 import { EventFeed, type EventReader } from '../../src/host/event-feed.ts';
-import {
-  damageReport,
-  type RoleStatus,
-  type StreamedEvent,
-} from '../../src/host/replica-events.ts';
+import type { RoleStatus, StreamedEvent } from '../../src/host/replica-events.ts';
+import { damageReport } from '../../src/repair/damaged-storage.ts';
 import { because, notice } from '../../src/notices/notice.ts';
 import { roleCause } from '../../src/paxos/leadership/role-causes.ts';
 import { StepWatchers } from '../../src/replica/traces/step-watchers.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Backup } from '../../src/host/api.ts';
+import type { Backup } from '../../src/replica/state/backup.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
 import { until } from '../support/until.ts';
 import { call, openSocket } from './raw-client.ts';

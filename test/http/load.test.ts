@@ -1,7 +1,7 @@
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { expect, test } from 'vitest';
-import { Capacity } from '../../src/api/capacity.ts';
+import { Capacity } from '../../src/api/admission/capacity.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import { UnsentResponses } from '../../src/http/load.ts';
 

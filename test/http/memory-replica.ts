@@ -2,16 +2,10 @@
  * The real applier and engine on a disk in memory (applied-log.ts), without Paxos. A test scripts
  * what the cluster would decide: the leader, the time, and requests that fail or hang.
  */
-import type {
-  Leader,
-  LogEntry,
-  LeaderClock,
-  LogRange,
-  LogResult,
-  ReplicaApi,
-  ReplicaStatus,
-  BackupOutcome,
-} from '../../src/host/api.ts';
+import type { Leader, ReplicaApi, ReplicaStatus } from '../../src/host/api.ts';
+import type { LogEntry, LogRange, LogResult } from '../../src/replica/log/log-entries.ts';
+import type { BackupOutcome } from '../../src/replica/state/backup.ts';
+import type { LeaderClock } from '../../src/replica/reads/leader-clock.ts';
 import {
   type Notice,
   notice,

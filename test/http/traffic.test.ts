@@ -1,6 +1,6 @@
 /** `GET /v1/traffic`, and the histograms behind it. */
 import { expect, onTestFinished, test } from 'vitest';
-import { Traffic } from '../../src/api/metrics/traffic.ts';
+import { Traffic } from '../../src/monitoring/metrics/traffic.ts';
 import { startHttp } from './http-fixture.ts';
 import { call } from './raw-client.ts';
 

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CATALOGUE } from '../../src/notices/catalogue.ts';
 import { notice, withNote } from '../../src/notices/notice.ts';
-import { inChinese } from '../../src/ui/cluster/notice-text.ts';
-import { CHINESE } from '../../src/ui/cluster/notices-chinese.ts';
+import { inChinese } from '../../src/ui/kit/notice-text.ts';
+import { CHINESE } from '../../src/ui/kit/notices-chinese.ts';
 
 function valuesByCode(texts: Readonly<Record<string, string>>) {
   return new Map(

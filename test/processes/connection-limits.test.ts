@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { PROBE_CONNECTIONS } from '../../src/api/probe-connections.ts';
+import { PROBE_CONNECTIONS } from '../../src/api/admission/probe-connections.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { sharedCluster, statusOf } from '../support/cluster.ts';

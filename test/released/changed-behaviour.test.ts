@@ -3,7 +3,7 @@
  * that relied on one of these responses has to change.
  *
  * Also: a replica that applied its log again served old values and accepted revoked tokens
- * (test/host/damaged-storage.test.ts, test/host/access.test.ts). A transfer of leadership to a
+ * (test/repair/damaged-storage.test.ts, test/host/access.test.ts). A transfer of leadership to a
  * replica that could not campaign was tried, and is now refused at once
  * (test/http/cluster-and-log.test.ts, test/etcd/cluster.test.ts). `synod access add` and `renew`
  * changed a token although they could not write `--output` (test/cli/access.test.ts).
@@ -12,7 +12,7 @@
  * - Leases that expired together shared one revision (test/etcd/watch/response-size.test.ts).
  * - A range delete was refused for the size of its values (test/replica/heavy/bulk-deletes.test.ts).
  * - `Defragment` freed nothing (test/storage/engine/reclaimer.test.ts).
- * - A replica that had diverged served its own state again (test/host/diverged.test.ts).
+ * - A replica that had diverged served its own state again (test/repair/diverged.test.ts).
  * - A follower that was far behind was ready (test/replica/reads/read-readiness.test.ts).
  * - A lock was released without aborting its signal, and `observe` showed a key that no holder of the
  *   lock stood behind (test/client/locks.test.ts).
@@ -36,8 +36,8 @@
  *   `etcdctl endpoint health --cluster` (test/cluster/sick-replica/synod.test.ts).
  * - A removed replica kept its clients' connections (test/http/removed-replica.test.ts), and failed
  *   gRPC calls that are now resent (test/etcd/listener/grpc-gate.test.ts).
- * - A burst was refused instead of queued (test/api/request-queues.test.ts).
- * - A state that came into doubt was still sent as a backup (test/host/backup.test.ts).
+ * - A burst was refused instead of queued (test/api/admission/request-queues.test.ts).
+ * - A state that came into doubt was still sent as a backup (test/replica/state/backup.test.ts).
  * - A replica that had diverged kept its watches open (test/cluster/copied-directory.test.ts).
  * - `--keep` and `--retain` deleted good backups, `--to TIME` restored the wrong moment, and a folder
  *   with several clusters was a source (test/harness/simulator/tests/backups.test.ts).

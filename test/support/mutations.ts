@@ -70,7 +70,7 @@ export const REFUSAL_IGNORES_STAMP: Mutation = {
 };
 
 export const APPLIES_OWN_TIME: Mutation = {
-  file: 'replica/applier.ts',
+  file: 'replica/state/applier.ts',
   find: 'timeMs,\n      wallMs',
   replace: 'timeMs: performance.now(), wallMs',
 };

@@ -10,7 +10,7 @@ import { keyFromText } from '../../kv/key.ts';
 import { rulesOfUser, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
-import type { Clock } from '../deadline.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { ExpiringTokens } from './expiring-tokens.ts';
 import type { KnownToken } from './known-token.ts';
 import { OwnNames } from './own-names.ts';

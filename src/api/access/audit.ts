@@ -3,7 +3,7 @@
  * Anybody can cause denials, so their entries are rate-limited, and the last one of each second
  * says how many were omitted. The limit is per token, so one token's flood cannot hide another's.
  */
-import type { WriteLine } from '../logger.ts';
+import type { WriteLine } from '../../monitoring/logger.ts';
 
 /** An audit log entry: who changed what, and when. It never contains values or token secrets. */
 export interface AuditEntry {

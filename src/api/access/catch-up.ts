@@ -7,7 +7,7 @@
  * their wait are bounded: a replica that cannot reach a leader decides from its own state.
  */
 import type { ReplicaApi } from '../../host/api.ts';
-import type { FairQueue } from '../fair-queue.ts';
+import type { FairQueue } from '../admission/fair-queue.ts';
 
 /** Timeout for catching up. Enough for two round trips on a link with 400 ms each way. */
 const DEADLINE_MS = 2000;

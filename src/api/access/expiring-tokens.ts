@@ -1,7 +1,7 @@
 /** Warns of tokens that clients use at this replica and that expire soon or have expired. */
 import type { ReplicaApi } from '../../host/api.ts';
 import { type Notice, notice } from '../../notices/notice.ts';
-import { gauge, type MetricTable } from '../metrics/metrics.ts';
+import { gauge, type MetricTable } from '../../monitoring/metrics/metrics.ts';
 import type { KnownToken } from './known-token.ts';
 
 interface Tokens {

@@ -4,7 +4,7 @@
  */
 import type { Rates } from '../../kv/access/rates.ts';
 import type { Token } from '../../kv/access/rules.ts';
-import type { Clock } from '../deadline.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 const MS_PER_S = 1000;
 

@@ -5,7 +5,7 @@ import { mayReadRange, type Rule, type Rules } from '../../kv/access/rules.ts';
 import { keyAfter, type KeyRange, prefixEnd } from '../../kv/key-range.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { type Notice, notice } from '../../notices/notice.ts';
-import { auditedName } from './audited-names.ts';
+import { auditedName } from '../../monitoring/audited-names.ts';
 
 /** A permission check that a request must pass, such as `mayReadLeases`. */
 export interface Right {

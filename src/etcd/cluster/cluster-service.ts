@@ -1,6 +1,6 @@
 /** etcd's Cluster service. It is read-only: membership changes go through Synod's client port. */
 import { anyRules } from '../../api/caller.ts';
-import type { MemberStatus } from '../../replica/peers.ts';
+import type { MemberStatus } from '../../replica/peers/peers.ts';
 import type { Call } from '../call.ts';
 import { ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';

@@ -5,7 +5,7 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { ETCD_OPERATIONS } from '../../levels/gates.ts';
-import type { MemberStatus } from '../../replica/peers.ts';
+import type { MemberStatus } from '../../replica/peers/peers.ts';
 import type { EtcdUrl, MemberEtcdUrl } from '../../transport/messages/probe-messages.ts';
 import type { EtcdReplica } from '../port-context.ts';
 import type { UrlFile } from './url-file.ts';

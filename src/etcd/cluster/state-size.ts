@@ -1,7 +1,7 @@
 /** The size of the state on the disk, which etcd's clients know as the size of the database. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Clock } from '../../api/deadline.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { stateNumberOf } from '../../storage/state/state-directories.ts';
 
 /** How long a measured size is cached. */

@@ -8,7 +8,7 @@
  * Frames are handled as they are read, never queued. Reading pauses if frames arrive too fast or
  * the client does not read the replies.
  */
-import { ChurnMap } from '../../replica/churn-map.ts';
+import { ChurnMap } from '../../runtime/churn-map.ts';
 import type { Head, Headers } from './fields.ts';
 import { FloodGuard } from './flood-guard.ts';
 import { FrameReader } from './frame-reader.ts';

@@ -1,7 +1,7 @@
 /** etcd's KV service. */
-import { auditedRange } from '../../api/access/audited-names.ts';
-import { RESULT_BYTES, returnsValues } from '../../api/memory-estimates.ts';
-import type { Steps } from '../../api/turns.ts';
+import { auditedRange } from '../../monitoring/audited-names.ts';
+import { RESULT_BYTES, returnsValues } from '../../api/admission/memory-estimates.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { mayPropose, mayReadAll } from '../../api/access/rights.ts';
 import {
   countParts,

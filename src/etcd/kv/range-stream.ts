@@ -5,7 +5,7 @@
  * The header, `count` and `more` come with the last keys, and no message follows them. Kubernetes
  * stops at the message that reaches its limit, and takes a further one to mean that more keys exist.
  */
-import { auditedRange } from '../../api/access/audited-names.ts';
+import { auditedRange } from '../../monitoring/audited-names.ts';
 import { RangeScan, type ScanStop } from '../../api/range-scan.ts';
 import { mayReadAll } from '../../api/access/rights.ts';
 import { withoutValue } from '../../kv/item.ts';

@@ -1,6 +1,6 @@
 /** Reads a key range directly from the store, without going through the replicated log. */
 import type { Walk } from '../../api/range-scan.ts';
-import { mapInSteps } from '../../api/turns.ts';
+import { mapInSteps } from '../../api/admission/turns.ts';
 import { withoutValue } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { ListSelection, passes, type Selected, sortInSteps } from '../../kv/list-selection.ts';

@@ -4,11 +4,11 @@
  */
 
 import type { Right } from '../../api/access/rights.ts';
-import { Deadline } from '../../api/deadline.ts';
-import { ENTRY_BYTES, SMALL_BYTES } from '../../api/memory-budget.ts';
-import { memoryOf } from '../../api/memory-estimates.ts';
+import { Deadline } from '../../api/admission/deadline.ts';
+import { ENTRY_BYTES, SMALL_BYTES } from '../../api/admission/memory-budget.ts';
+import { memoryOf } from '../../api/admission/memory-estimates.ts';
 import { RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';

@@ -1,5 +1,5 @@
 /** Turns a `Txn` request into a plan, with all validation that does not need the store. */
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import {
   type Action,
   ALL_ITEMS,

@@ -1,5 +1,5 @@
 /** Converts the state machine's transaction results to etcd responses. */
-import { mapInSteps, type Steps } from '../../api/turns.ts';
+import { mapInSteps, type Steps } from '../../api/admission/turns.ts';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { ListSelection } from '../../kv/list-selection.ts';

@@ -1,7 +1,7 @@
 /** etcd's Lease service. It shares its leases with Synod's `/v1/leases` API. */
 import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
 import type { Walk } from '../../api/range-scan.ts';
-import { mapInSteps } from '../../api/turns.ts';
+import { mapInSteps } from '../../api/admission/turns.ts';
 import { mayReadKey, mayReadLeases, mayUseLeases } from '../../kv/access/rules.ts';
 import type { Key } from '../../kv/key.ts';
 import {

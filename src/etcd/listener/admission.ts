@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { naming, type Right, WRITE_KEYS } from '../../api/access/rights.ts';
 import { anyRules, Caller, hasKeys, type Origin } from '../../api/caller.ts';
-import { traceOf, traceParentIn } from '../../api/tracing/request-trace.ts';
+import { traceOf, traceParentIn } from '../../monitoring/tracing/request-trace.ts';
 import {
   mayReadAccess,
   mayReadCluster,

@@ -2,9 +2,9 @@
  * Carries one call between a connection and its handler. This base class has what gRPC and JSON
  * share: request ordering, memory accounting, and backpressure and timeouts for slow clients.
  */
-import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
-import { Tally } from '../../api/metrics/caller-load.ts';
-import type { TrafficKind } from '../../api/metrics/traffic.ts';
+import { type Share, SMALL_BYTES } from '../../api/admission/memory-budget.ts';
+import { Tally } from '../../monitoring/metrics/caller-load.ts';
+import type { TrafficKind } from '../../monitoring/metrics/traffic.ts';
 import type { Call, CallHead, Wire } from '../call.ts';
 import { CODE, type Code, Failure, FAILURES, ofServer } from '../failures.ts';
 import type { StreamListener } from '../handlers.ts';

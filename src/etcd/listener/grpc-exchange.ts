@@ -1,6 +1,6 @@
 /** A gRPC call: an HTTP/2 stream of length-prefixed messages, with the status in its trailers. */
 import { gunzipSync } from 'node:zlib';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { CODE, Failure, FAILURES, ofServer, headerText } from '../failures.ts';
 import type { Headers } from '../http2/fields.ts';
 import { encodeHeaders } from '../http2/hpack.ts';

@@ -6,7 +6,7 @@
  * fault of its own. It stays open without a leader, as etcd does, and under load: both may affect
  * all replicas at once, and the clients would then have nowhere to go.
  */
-import type { Clock } from '../../api/deadline.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { ReplicaApi, ReplicaStatus } from '../../host/api.ts';
 import { hasOwnFault } from '../../host/status.ts';
 import { hasCode } from '../../notices/notice.ts';

@@ -1,6 +1,6 @@
 /** A JSON call, as in etcd's gateway: a POST that returns one object, or one object per line. */
 import { STATUS_CODES } from 'node:http';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { keepChunksApart } from '../../runtime/http-chunks.ts';
 import { CODE, Failure, FAILURES } from '../failures.ts';
 import { fromJson } from '../protocol/json-reader.ts';

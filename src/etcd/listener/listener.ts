@@ -6,9 +6,14 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { closeFlooded, isClosing, PacedRequest, pacePipelined } from '../../api/pipelining.ts';
+import {
+  closeFlooded,
+  isClosing,
+  PacedRequest,
+  pacePipelined,
+} from '../../api/admission/pipelining.ts';
 import { keepAddress } from '../../api/access/audit.ts';
-import { PROBE_CONNECTIONS, ProbeConnections } from '../../api/probe-connections.ts';
+import { PROBE_CONNECTIONS, ProbeConnections } from '../../api/admission/probe-connections.ts';
 import type { PortTls } from '../../certificates/port-tls.ts';
 import {
   addressOf,

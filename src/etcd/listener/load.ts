@@ -1,6 +1,6 @@
 /** Tracks the etcd port's open calls, their unsent responses, and call counters. */
-import type { Share } from '../../api/memory-budget.ts';
-import { ChurnSet } from '../../replica/churn-map.ts';
+import type { Share } from '../../api/admission/memory-budget.ts';
+import { ChurnSet } from '../../runtime/churn-map.ts';
 import type { Code } from '../failures.ts';
 import type { MethodName } from '../protocol/methods.ts';
 

@@ -2,8 +2,8 @@
  * The send queue of one call. Small messages are written immediately. Large ones are encoded
  * incrementally as the client reads, and count against the memory budget until fully read.
  */
-import { type Share, SMALL_BYTES } from '../../api/memory-budget.ts';
-import type { Turns } from '../../api/turns.ts';
+import { type Share, SMALL_BYTES } from '../../api/admission/memory-budget.ts';
+import type { Turns } from '../../api/admission/turns.ts';
 import type { Pieces } from '../protocol/pieces.ts';
 
 export interface OutboxOptions {

@@ -7,7 +7,7 @@
  * position. If the first call then deleted the key, two clients could hold the lock. So every call
  * rewrites the key, and deletes it only if it has not been written since.
  */
-import { auditedName } from '../../api/access/audited-names.ts';
+import { auditedName } from '../../monitoring/audited-names.ts';
 import { naming } from '../../api/access/rights.ts';
 import { mayUseLeases, mayWriteKey } from '../../kv/access/rules.ts';
 import type { CommandAnswer } from '../../kv/answer.ts';

@@ -1,6 +1,6 @@
 /** Reads and watches the queue of a lock or an election (queue-keys.ts) for a call that waits. */
 import type { Walk } from '../../api/range-scan.ts';
-import { auditedName } from '../../api/access/audited-names.ts';
+import { auditedName } from '../../monitoring/audited-names.ts';
 import type { Watched } from '../../host/watches/watch-index.ts';
 import type { WatchResult } from '../../host/watches/watches.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';

@@ -1,6 +1,6 @@
 /** Encodes and decodes etcd messages in the protobuf binary format, for gRPC. */
 import protobuf from 'protobufjs/light.js';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import {
   ENUMS,
   type Field,

@@ -4,7 +4,7 @@
  * half a second for a request with the maximum number of fields and no repeated names.
  */
 import { STEP_CHARS } from '../../api/json-tokenizer.ts';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { JsonTokens } from './json-tokens.ts';
 import { ENUM_NAMES, type NamedField, namedFieldsOf } from './json.ts';
 import { type Field, MESSAGES, type MessageName, type Incoming } from './messages.ts';

@@ -1,7 +1,7 @@
 /** Adapts the JSON tokenizer to the etcd port: counts fields, and throws `BadRequest`. */
 import { StringDecoder } from 'node:string_decoder';
 import { JsonTokenizer } from '../../api/json-tokenizer.ts';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
 
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/;

@@ -2,8 +2,8 @@
  * Encodes a large message incrementally, to limit memory use and avoid blocking the event loop. The
  * concatenated pieces equal the output of binary.ts or json.ts for the whole message.
  */
-import { ENTRY_BYTES } from '../../api/memory-budget.ts';
-import type { Steps } from '../../api/turns.ts';
+import { ENTRY_BYTES } from '../../api/admission/memory-budget.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { binaryCodecOf, PREFIX_BYTES } from './binary.ts';
 import { toJson } from './json.ts';
 import { type Field, MESSAGES, type MessageName } from './messages.ts';

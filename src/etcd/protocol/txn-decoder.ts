@@ -3,7 +3,7 @@
  * repeated, so any run of consecutive fields can be decoded as a transaction of its own.
  */
 import protobuf from 'protobufjs/light.js';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { binaryCodecOf, SIZED } from './binary.ts';
 import { type Incoming, MESSAGES } from './messages.ts';
 

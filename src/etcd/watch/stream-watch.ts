@@ -2,9 +2,9 @@
  * A single watch within a watch stream. It pulls more changes only after sending the previous ones.
  * If a slow client leaves no room to buffer them, they are dropped and read again later.
  */
-import { mapInSteps } from '../../api/turns.ts';
-import { SMALL_BYTES } from '../../api/memory-budget.ts';
-import { memoryOfChanges } from '../../api/memory-estimates.ts';
+import { mapInSteps } from '../../api/admission/turns.ts';
+import { SMALL_BYTES } from '../../api/admission/memory-budget.ts';
+import { memoryOfChanges } from '../../api/admission/memory-estimates.ts';
 import type { Watch, WatchedChanges, WatchResult } from '../../host/watches/watches.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { FAILURES } from '../failures.ts';

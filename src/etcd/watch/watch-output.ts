@@ -1,5 +1,5 @@
 /** The output side of a watch stream, shared by all watches on that stream. */
-import type { Share } from '../../api/memory-budget.ts';
+import type { Share } from '../../api/admission/memory-budget.ts';
 import type { CallOf } from '../handlers.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import type { Call } from '../call.ts';

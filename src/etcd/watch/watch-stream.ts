@@ -5,9 +5,9 @@
  * watch reflects every write and compaction that any member has acknowledged. Without a leader it
  * uses the local state, as etcd does. Clients can opt out of that by sending `hasleader`.
  */
-import { auditedRange } from '../../api/access/audited-names.ts';
+import { auditedRange } from '../../monitoring/audited-names.ts';
 import { mayReadAll, type Right } from '../../api/access/rights.ts';
-import { mapInSteps } from '../../api/turns.ts';
+import { mapInSteps } from '../../api/admission/turns.ts';
 import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { CODE, Failure, FAILURES, notDone } from '../failures.ts';

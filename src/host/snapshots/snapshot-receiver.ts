@@ -3,7 +3,8 @@
  * Progress is stored with the chunks, so a transfer can resume after a lost connection or a
  * restart. Invalid data is discarded, and the transfer starts again.
  */
-import type { Clock, DiskSpace, ReceiverFact } from '../../replica/ports.ts';
+import type { DiskSpace, ReceiverFact } from '../../replica/ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';

@@ -21,7 +21,7 @@ import type { WatchScan } from '../../storage/database/scans.ts';
 import type { SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
 import type { SendingFact } from '../replica-events.ts';
 import type { SnapshotLimits } from '../../replica/limits.ts';
-import type { Clock } from '../../replica/ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 export interface SnapshotSenderOptions {
   /** Opens a consistent view of the state; `undefined` if there is no state yet. */

@@ -15,13 +15,9 @@ import type { Network, SnapshotResponse, SnapshotRequest } from '../../transport
 import type { SnapshotTransfer } from '../api.ts';
 import type { SendingFact } from '../replica-events.ts';
 import type { ReplicaLimits } from '../../replica/limits.ts';
-import type {
-  Clock,
-  DiskSpace,
-  MembershipStore,
-  ReplicaEvent,
-  Scheduler,
-} from '../../replica/ports.ts';
+import type { DiskSpace, ReplicaEvent } from '../../replica/ports.ts';
+import type { MembershipStore } from '../../repair/ports.ts';
+import type { Clock, Scheduler } from '../../runtime/clock.ts';
 import { SnapshotReceiver, type StagingArea } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 

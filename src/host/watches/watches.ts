@@ -16,7 +16,7 @@
 import { MAX_CHANGED_KEYS } from '../../kv/apply-context.ts';
 import { type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { ReplicaLimits } from '../../replica/limits.ts';
-import type { Scheduler } from '../../replica/ports.ts';
+import type { Scheduler } from '../../runtime/clock.ts';
 import {
   bytesOf,
   type ChangedItem,

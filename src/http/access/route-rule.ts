@@ -3,7 +3,7 @@
  * check the rest themselves: reads omit what the token may not read (further-rights.ts), and writes
  * are checked as a whole (request/write.ts).
  */
-import { auditedName, auditedRange } from '../../api/access/audited-names.ts';
+import { auditedName, auditedRange } from '../../monitoring/audited-names.ts';
 import { hasKeys } from '../../api/caller.ts';
 import {
   mayReadAccess,

@@ -1,7 +1,7 @@
 /** Cluster-wide routes: status, leadership transfer, compaction and membership. */
 import type { FastifyInstance } from 'fastify';
-import { NAMED_CALLERS } from '../../api/metrics/load-rows.ts';
-import { loadIn, type MemberReport } from '../../api/reports/cluster-reports.ts';
+import { NAMED_CALLERS } from '../../monitoring/metrics/load-rows.ts';
+import { loadIn, type MemberReport } from '../../monitoring/reports/cluster-reports.ts';
 import { successorRefusal, successorWarnings } from '../../api/successor.ts';
 import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';

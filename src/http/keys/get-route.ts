@@ -1,7 +1,7 @@
 /** `GET` and `HEAD /v1/kv/{key}`: returns the raw value, or with `?meta` the item as JSON. */
-import { Deadline } from '../../api/deadline.ts';
+import { Deadline } from '../../api/admission/deadline.ts';
 import { loadLeases } from '../../api/item-leases.ts';
-import { SMALL_BYTES } from '../../api/memory-budget.ts';
+import { SMALL_BYTES } from '../../api/admission/memory-budget.ts';
 import { isMet } from '../../kv/apply.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter } from '../../kv/key-range.ts';

@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
 import { withRight } from '../access/further-rights.ts';
 import { lacksRight } from '../access/refusals.ts';
-import { Deadline } from '../../api/deadline.ts';
+import { Deadline } from '../../api/admission/deadline.ts';
 import { mayReadKey, mayReadLock, mayUseLeases } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
 import {

@@ -1,6 +1,6 @@
 /** Responds to `GET /v1/kv` with one page of a list, or with the number of its keys. */
-import type { Deadline } from '../../api/deadline.ts';
-import type { Steps } from '../../api/turns.ts';
+import type { Deadline } from '../../api/admission/deadline.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import type { ItemPage } from '../../host/api.ts';
 import type { Item } from '../../kv/item.ts';
 import { hasPrefix, isInRange, keyAfter, type KeyRange, prefixEnd } from '../../kv/key-range.ts';

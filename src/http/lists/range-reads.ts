@@ -1,5 +1,5 @@
 /** Runs range scans (api/range-scan.ts) for HTTP requests. */
-import type { Deadline } from '../../api/deadline.ts';
+import type { Deadline } from '../../api/admission/deadline.ts';
 import { RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
 import type { Rules } from '../../kv/access/rules.ts';
 import type { HttpExchange } from '../exchange.ts';

@@ -1,6 +1,6 @@
 /** Ranges of keys: lists, counts and deletions. All pages of a list show the same revision. */
 import type { FastifyInstance } from 'fastify';
-import { Deadline } from '../../api/deadline.ts';
+import { Deadline } from '../../api/admission/deadline.ts';
 import type { ListOptions } from '../../kv/list-selection.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import { readableHeader } from '../access/readable-part.ts';

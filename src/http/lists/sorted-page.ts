@@ -2,8 +2,8 @@
  * Builds one page of a list with a custom sort order. The store is indexed only by key, so each
  * page scans the whole range and keeps the first entries that sort after the previous page.
  */
-import { ENTRY_BYTES } from '../../api/memory-budget.ts';
-import type { Steps } from '../../api/turns.ts';
+import { ENTRY_BYTES } from '../../api/admission/memory-budget.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { withoutValue } from '../../kv/item.ts';
 import {
   compareInOrder,

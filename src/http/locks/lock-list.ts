@@ -1,5 +1,5 @@
 /** `GET /v1/locks`: one page of the locks that are held, in the order of their names. */
-import { Deadline } from '../../api/deadline.ts';
+import { Deadline } from '../../api/admission/deadline.ts';
 import { mayReadLock } from '../../kv/access/rules.ts';
 import type { Key } from '../../kv/key.ts';
 import { prefixEnd } from '../../kv/key-range.ts';

@@ -1,5 +1,5 @@
 /** Entries of the log as JSON, for `GET /v1/log`. */
-import type { LogEntry } from '../../host/api.ts';
+import type { LogEntry } from '../../replica/log/log-entries.ts';
 import { ballotOfBatch, decodeBatch } from '../../kv/batch-codec.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import {

@@ -1,6 +1,6 @@
 /** `GET /v1/log?from=&to=` and `GET /v1/log/{slot}`: read this replica's copy of the Paxos log. */
 import type { FastifyInstance } from 'fastify';
-import type { LogEntry, LogRange, LogResult } from '../../host/api.ts';
+import type { LogEntry, LogRange, LogResult } from '../../replica/log/log-entries.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { HttpExchange } from '../exchange.ts';

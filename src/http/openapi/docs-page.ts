@@ -1,6 +1,6 @@
 /** `/docs`: the OpenAPI document as a single HTML page, which loads no other files. */
 import { createHash } from 'node:crypto';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { DOCS_SCRIPT } from './docs-script.ts';
 import type {
   ContentJson,

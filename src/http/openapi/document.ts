@@ -1,5 +1,5 @@
 /** Generates `/openapi.json` from the routes and from the schemas that check their requests. */
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { runToEnd } from '../../kv/pausable.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { isPublic } from '../access/route-rule.ts';

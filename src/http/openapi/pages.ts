@@ -1,5 +1,5 @@
 /** `/openapi.json` and `/docs`, ready to be served. */
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import type { ApiPages, HttpOptions } from '../context.ts';
 import type { HttpExchange } from '../exchange.ts';
 import type { Route } from '../route-spec.ts';

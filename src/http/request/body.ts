@@ -1,6 +1,6 @@
 /** Reads the body of a request, and checks JSON against the schema of the route. */
 import type { z } from 'zod';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { describeValue, quoteName, quoteText } from './quoting.ts';

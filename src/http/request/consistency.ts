@@ -1,6 +1,6 @@
 /** Parses and enforces read consistency: `?consistency=`, `Min-Revision` and `Max-Staleness`. */
-import { timedRead } from '../../api/request-queues.ts';
-import type { LeaderClock } from '../../host/api.ts';
+import { timedRead } from '../../api/admission/request-queues.ts';
+import type { LeaderClock } from '../../replica/reads/leader-clock.ts';
 import type { Granted, NotDoneReason, ReadOptions } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';

@@ -1,6 +1,6 @@
 /** An incremental JSON parser that yields periodically and reports precise syntax errors. */
 import { JsonTokenizer } from '../../api/json-tokenizer.ts';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { quoteName } from './quoting.ts';
 
 export interface JsonLimits {

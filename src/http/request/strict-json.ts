@@ -8,7 +8,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { endOfPlainString, endOfString, parsed, SCANNED_CHARS } from '../../api/json-tokenizer.ts';
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import { runToEnd } from '../../kv/pausable.ts';
 import { Problem } from '../problem.ts';
 import {

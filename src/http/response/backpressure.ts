@@ -1,6 +1,6 @@
-/** Makes a request whose response may be large wait for memory (api/memory-budget.ts). */
-import { Deadline } from '../../api/deadline.ts';
-import { RESULT_BYTES, returnsValues } from '../../api/memory-estimates.ts';
+/** Makes a request whose response may be large wait for memory (api/admission/memory-budget.ts). */
+import { Deadline } from '../../api/admission/deadline.ts';
+import { RESULT_BYTES, returnsValues } from '../../api/admission/memory-estimates.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { write } from '../request/write.ts';

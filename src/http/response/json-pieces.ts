@@ -1,5 +1,5 @@
 /** Builds large JSON responses in chunks, which backpressure.ts sends. */
-import type { Steps } from '../../api/turns.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 
 /** Nested strings to concatenate. Generators among them are evaluated lazily. */
 export type Texts = string | Iterable<Texts>;

@@ -26,7 +26,7 @@ import {
   TEAMS,
 } from '../../levels/gates.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
-import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/memory-pressure.ts';
+import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { longestKeyOf } from '../../kv/long-keys.ts';

@@ -1,5 +1,5 @@
 /** The client port's metrics. All ports export them together with the replica's metrics. */
-import { counter, gauge, labelled, type MetricTable } from '../../api/metrics/metrics.ts';
+import { counter, gauge, labelled, type MetricTable } from '../../monitoring/metrics/metrics.ts';
 import type { HttpContext } from '../context.ts';
 
 export function metricsOf(context: HttpContext): MetricTable {

@@ -1,5 +1,5 @@
 /** `GET /v1/changes`: the revisions that changed a range of keys, newest first, page by page. */
-import { Deadline } from '../../api/deadline.ts';
+import { Deadline } from '../../api/admission/deadline.ts';
 import type { StoreReader } from '../../host/api.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';

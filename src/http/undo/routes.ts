@@ -1,6 +1,6 @@
 /** Read-only routes for `synod undo` and `synod rollback`, which write via normal transactions. */
 import type { FastifyInstance } from 'fastify';
-import type { LeaderClock } from '../../host/api.ts';
+import type { LeaderClock } from '../../replica/reads/leader-clock.ts';
 import { WALL_CLOCK } from '../../levels/gates.ts';
 import type { DatedRevision } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';

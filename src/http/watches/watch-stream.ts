@@ -6,9 +6,9 @@
  * Only the last event of a revision has an `id`. A client that is disconnected in the middle of a
  * revision therefore gets the whole revision again.
  */
-import { mapInSteps } from '../../api/turns.ts';
+import { mapInSteps } from '../../api/admission/turns.ts';
 import type { Resumable } from '../../api/resume-points.ts';
-import { memoryOfChanges } from '../../api/memory-estimates.ts';
+import { memoryOfChanges } from '../../api/admission/memory-estimates.ts';
 import { mayReadKey } from '../../kv/access/rules.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';
 import type { Watch } from '../../host/watches/watches.ts';

@@ -1,7 +1,7 @@
 /**
  * The effective timeouts. `leaderTimeoutTicks` is the minimum time that a replica waits. With each
  * tick the driver says how much longer to wait, because it has seen that the machine or the network
- * is slow (replica/adaptive-timeout.ts). Safety depends on none of this. Read leases do depend on
+ * is slow (replica/peers/adaptive-timeout.ts). Safety depends on none of this. Read leases do depend on
  * time, so they never use these timeouts.
  */
 import type { CoreState } from '../core-state.ts';

@@ -10,7 +10,7 @@ import type {
   Probed,
   QuorumReport,
 } from '../../transport/membership-request.ts';
-import type { MemberStatus } from '../peers.ts';
+import type { MemberStatus } from '../peers/peers.ts';
 import { firstVersionOf, newestLevelOf } from './level-versions.ts';
 
 /** Clock skew that causes a warning. Skew is safe, but makes replicas' logs hard to compare. */

@@ -8,7 +8,7 @@ import { answersLeader } from '../../paxos/leadership/election.ts';
 import { isHarderToElect, isPhase1Quorum } from '../../paxos/membership.ts';
 import type { QuorumReport } from '../../transport/membership-request.ts';
 import type { Loop } from '../loop.ts';
-import type { MemberStatus, Peers } from '../peers.ts';
+import type { MemberStatus, Peers } from '../peers/peers.ts';
 import { reportOf } from './change-report.ts';
 import type { RollCall, RollCalls } from './roll-calls.ts';
 

@@ -6,8 +6,8 @@ import { isVoter } from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type { Loop, RoleChange } from '../loop.ts';
 import type { TransferOutcome } from '../outcomes.ts';
-import type { MemberStatus, Peers } from '../peers.ts';
-import type { Clock } from '../ports.ts';
+import type { MemberStatus, Peers } from '../peers/peers.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { ElectionCheck } from './election-check.ts';
 
 /**

@@ -3,7 +3,7 @@ import { notice, type Refusal, refusal } from '../../notices/notice.ts';
 import { canStop } from '../../paxos/reconfiguration/epochs.ts';
 import { isSameMembership, type Membership, successorProblem } from '../../paxos/membership.ts';
 import type { MembershipNotDone } from '../../transport/membership-request.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Loop, RoleChange } from '../loop.ts';
 
 export type ChangeOutcome =

@@ -27,13 +27,13 @@ import type {
   Probed,
 } from '../../transport/membership-request.ts';
 import { checkChange, levelProblem, reportOf, toleratedBy } from './change-report.ts';
-import type { Distances } from '../distances.ts';
+import type { Distances } from '../peers/distances.ts';
 import type { ElectionCheck } from './election-check.ts';
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
 import { planChange, upgradeProblem } from './membership-plan.ts';
-import type { MemberStatus, Peers } from '../peers.ts';
-import type { Clock } from '../ports.ts';
+import type { MemberStatus, Peers } from '../peers/peers.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { RollCalls } from './roll-calls.ts';
 
 /** Time subtracted from a forwarded request's deadline, to let the response travel back. */

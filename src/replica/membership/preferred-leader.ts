@@ -9,7 +9,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { memberOf } from '../../paxos/membership.ts';
 import type { Loop } from '../loop.ts';
-import type { MemberStatus, Peers } from '../peers.ts';
+import type { MemberStatus, Peers } from '../peers/peers.ts';
 import type { ElectionCheck } from './election-check.ts';
 import { bestSuccessor } from './leadership-transfer.ts';
 import type { MembershipChange } from './membership-change.ts';

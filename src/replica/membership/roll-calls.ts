@@ -8,7 +8,7 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Leader } from '../../paxos/core-state.ts';
 import type { Loop } from '../loop.ts';
 import type { WriteOptions } from '../outcomes.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /** Shorter than an operator waits for a response, so that what was refused does not happen later. */
 const ROLL_CALL_MS = 3_000;

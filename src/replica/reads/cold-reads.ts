@@ -7,7 +7,7 @@
  * state is as new as its read index requires, and older than its response.
  */
 import type { Key } from '../../kv/key.ts';
-import { ChurnSet } from '../churn-map.ts';
+import { ChurnSet } from '../../runtime/churn-map.ts';
 import type { State } from '../../storage/state/state.ts';
 
 /**

@@ -17,7 +17,7 @@ import { holdsLeaderLease } from '../../paxos/leader-lease/holding.ts';
 import { maxUnnoticedPauseMs } from '../../paxos/reads/clock-drift.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 export interface ReadLeaseOptions {
   readonly loop: Pick<Loop, 'core' | 'input'>;

@@ -3,7 +3,7 @@
  * too long, it also asks the leader, which may reach voters that the follower does not.
  */
 import { canCollectRead } from '../../paxos/reads/quorum-reads.ts';
-import type { Distances } from '../distances.ts';
+import type { Distances } from '../peers/distances.ts';
 import type { Loop } from '../loop.ts';
 
 /** How long a follower waits for its own quorum, in round trips to the leader. */

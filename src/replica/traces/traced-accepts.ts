@@ -10,7 +10,8 @@ import type { Trace } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
 import type { Loop } from '../loop.ts';
 import type { StepWatchers } from './step-watchers.ts';
-import type { Clock, StepWatcher } from '../ports.ts';
+import type { StepWatcher } from '../ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 export interface TracedAcceptsOptions {
   readonly loop: Loop;

@@ -3,7 +3,7 @@ import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { AcceptedTrace, LearnedTrace, WriteTrace } from '../../transport/write-trace.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 
 /** The position of a traced write in the log. */
 export interface TracedPlace {

@@ -22,7 +22,8 @@ import type { WriteTrace } from '../../transport/write-trace.ts';
 import type { WriteDone, WriteOutcome } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';
 import type { StepWatchers } from './step-watchers.ts';
-import type { Clock, StepWatcher } from '../ports.ts';
+import type { StepWatcher } from '../ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { TracedAccepts } from './traced-accepts.ts';
 import { TracedWrite } from './traced-write.ts';
 

@@ -12,7 +12,7 @@ import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { WriteOptions } from '../outcomes.ts';
 import type { Loop } from '../loop.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import { ExpiryBatches } from './expiry-batches.ts';
 
 export type DueStore = Pick<State, 'ballot' | 'itemToReplace' | 'keys' | 'load'>;

@@ -12,7 +12,7 @@ import type { CommandId } from '../../kv/command-id.ts';
 import { assert } from '../../paxos/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { ChurnMap } from '../churn-map.ts';
+import { ChurnMap } from '../../runtime/churn-map.ts';
 import type { NotDoneReason, WriteOutcome, WriteTimer } from '../outcomes.ts';
 import type { Meter } from '../ports.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';

@@ -19,7 +19,7 @@ import { BatchTiming, WRITE_BATCHING } from '../batch-timing.ts';
 import { commandId } from './forward-filter.ts';
 import { Forwarding, type ForwardingOptions } from './forwarding.ts';
 import type { RoleChange } from '../loop.ts';
-import type { Scheduler } from '../ports.ts';
+import type { Scheduler } from '../../runtime/clock.ts';
 import type { Attempt, PendingWrite } from './pending-writes.ts';
 import { type LeaseStore, RenewalBatching } from './renewal-batching.ts';
 import { isSameStamp, markOf, type Stamp, stampOf } from './stamp.ts';

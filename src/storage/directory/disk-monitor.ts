@@ -1,7 +1,7 @@
 /**
  * Measures the free space of the disk that holds a data directory. Below the soft watermark the
  * level is `low` and the operator is warned. Below the hard one it is `full`, and the cluster
- * accepts no more writes that need space (replica/disk-pressure.ts).
+ * accepts no more writes that need space (replica/capacity/disk-pressure.ts).
  *
  * It keeps two reserve files (reserve-file.ts). The one for deletes counts as free space, so deleting
  * it does not change the level. The startup reserve does not, because a running replica cannot

@@ -19,7 +19,7 @@ export const VIEWS: readonly View[] = [
     name: 'cluster',
     group: 'cluster',
     label: { en: 'Overview', 'zh-CN': '概览' },
-    load: async () => (await import('../cluster/overview.tsx')).Overview,
+    load: async () => (await import('../overview/overview.tsx')).Overview,
   },
   {
     name: 'members',

@@ -6,15 +6,15 @@ import { MAINTENANCE } from '../../client/routes/maintenance.ts';
 import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
-import { useAction } from '../cluster/action.ts';
-import { Command } from '../cluster/command.tsx';
-import { client } from '../cluster/connection.ts';
+import { useAction } from '../kit/action.ts';
+import { Command } from '../kit/command.tsx';
+import { client } from '../kit/connection.ts';
 import { shellWord } from '../../client/shell-words.ts';
-import { UiError } from '../cluster/explain.ts';
-import { Failure } from '../cluster/failure.tsx';
-import { Screen, WRITE_CLUSTER } from '../cluster/screen.tsx';
-import { ShownRequest } from '../cluster/shown-request.tsx';
-import { sizeText } from '../cluster/size.ts';
+import { UiError } from '../kit/explain.ts';
+import { Failure } from '../kit/failure.tsx';
+import { Screen, WRITE_CLUSTER } from '../kit/screen.tsx';
+import { ShownRequest } from '../kit/shown-request.tsx';
+import { sizeText } from '../kit/size.ts';
 
 const TEXT = texts(
   {

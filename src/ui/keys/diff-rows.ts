@@ -1,6 +1,6 @@
 /** Computes a line diff of two values. The output is bounded, however large the values are. */
 import { diffArrays } from 'diff';
-import { plainTextOf } from '../cluster/plain-text.ts';
+import { plainTextOf } from '../kit/plain-text.ts';
 import { formatJson, isMeantAsJson } from './json-text.ts';
 import { hexLines } from './value-text.ts';
 

@@ -4,7 +4,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
 import { linkTo, route } from '../app/route.ts';
-import { lostAtMs } from '../cluster/connection.ts';
+import { lostAtMs } from '../kit/connection.ts';
 import { Folders, linkToPrefix } from './key-links.tsx';
 import { keyParameter, keyText, nameWithin } from './key-name.ts';
 import { isCutOff } from './quorum.tsx';

@@ -3,12 +3,12 @@ import type { JSX } from 'preact';
 import type { ChangesPage } from '../../client/routes/kv.ts';
 import { MAINTENANCE } from '../../client/routes/maintenance.ts';
 import { language, texts } from '../app/language.ts';
-import { may, rights } from '../cluster/access.ts';
-import { durationText, momentText } from '../cluster/clock.ts';
-import { client } from '../cluster/connection.ts';
-import { useReading } from '../cluster/reading.ts';
-import { READ_CLUSTER } from '../cluster/screen.tsx';
-import { sizeText } from '../cluster/size.ts';
+import { may, rights } from '../kit/access.ts';
+import { durationText, momentText } from '../kit/clock.ts';
+import { client } from '../kit/connection.ts';
+import { useReading } from '../kit/reading.ts';
+import { READ_CLUSTER } from '../kit/screen.tsx';
+import { sizeText } from '../kit/size.ts';
 
 const TEXT = texts(
   {

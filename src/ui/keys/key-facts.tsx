@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks';
 import type { Item } from '../../client/item.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
-import { durationText, nowMs } from '../cluster/clock.ts';
+import { durationText, nowMs } from '../kit/clock.ts';
 
 const TEXT = texts(
   {

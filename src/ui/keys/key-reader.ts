@@ -6,9 +6,9 @@ import { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { KV } from '../../client/routes/kv.ts';
 import { linkTo, route } from '../app/route.ts';
-import { client } from '../cluster/connection.ts';
-import { seekOtherReplica } from '../cluster/other-replica.ts';
-import { whileVisible } from '../cluster/visibility.ts';
+import { client } from '../kit/connection.ts';
+import { seekOtherReplica } from '../kit/other-replica.ts';
+import { whileVisible } from '../kit/visibility.ts';
 import { hasDrafts } from './edits.tsx';
 import { readOptions } from './quorum.tsx';
 

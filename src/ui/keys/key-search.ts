@@ -15,7 +15,7 @@ import {
   type RangeOptions,
   type RangePage,
 } from '../../client/routes/kv.ts';
-import { client } from '../cluster/connection.ts';
+import { client } from '../kit/connection.ts';
 import { byteString, keyIn, keyOf, keyOfItem, keyParameter, keyText } from './key-name.ts';
 import { partPattern } from './part-pattern.ts';
 

@@ -2,7 +2,7 @@
 import type { Key } from '../../client/names.ts';
 import type { Call, Traced } from '../../client/routes/call.ts';
 import { KV } from '../../client/routes/kv.ts';
-import type { ShownCall } from '../cluster/curl.ts';
+import type { ShownCall } from '../kit/curl.ts';
 
 export interface Put {
   readonly key: Key;

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { route } from '../app/route.ts';
-import { Screen } from '../cluster/screen.tsx';
+import { Screen } from '../kit/screen.tsx';
 import { FolderHistory } from './folder-history.tsx';
 import { KeyList } from './key-list.tsx';
 import { byteString, keyIn, keyText } from './key-name.ts';

@@ -6,9 +6,9 @@ import { useEffect } from 'preact/hooks';
 import { pause } from '../../client/cutoff.ts';
 import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
-import { client } from '../cluster/connection.ts';
-import { type Reading, useReading } from '../cluster/reading.ts';
-import { whileVisible } from '../cluster/visibility.ts';
+import { client } from '../kit/connection.ts';
+import { type Reading, useReading } from '../kit/reading.ts';
+import { whileVisible } from '../kit/visibility.ts';
 
 export interface FolderState {
   readonly revision: number;

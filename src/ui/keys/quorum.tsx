@@ -9,11 +9,11 @@ import type { ReadOptions } from '../../client/options.ts';
 import { MAINTENANCE } from '../../client/routes/maintenance.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
-import { may } from '../cluster/access.ts';
-import { client } from '../cluster/connection.ts';
-import { OtherReplicas } from '../cluster/lost-replica.tsx';
-import { READ_CLUSTER } from '../cluster/screen.tsx';
-import { whileVisible } from '../cluster/visibility.ts';
+import { may } from '../kit/access.ts';
+import { client } from '../kit/connection.ts';
+import { OtherReplicas } from '../kit/lost-replica.tsx';
+import { READ_CLUSTER } from '../kit/screen.tsx';
+import { whileVisible } from '../kit/visibility.ts';
 
 const TEXT = texts(
   {

@@ -9,8 +9,8 @@ import type { Key } from '../../client/names.ts';
 import { get } from '../../client/routes/call.ts';
 import { rangeQuery, type RevisionSummary } from '../../client/routes/kv.ts';
 import { WatchEvent } from '../../client/watch.ts';
-import { client } from '../cluster/connection.ts';
-import { plainTextOf } from '../cluster/plain-text.ts';
+import { client } from '../kit/connection.ts';
+import { plainTextOf } from '../kit/plain-text.ts';
 import { byteString, keyOf, keyOfItem } from './key-name.ts';
 import { previewOf } from './value-text.ts';
 

@@ -5,8 +5,8 @@ import { shellWord } from '../../client/shell-words.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { Outcome } from '../app/outcome.tsx';
-import { Command } from '../cluster/command.tsx';
-import { Failure } from '../cluster/failure.tsx';
+import { Command } from '../kit/command.tsx';
+import { Failure } from '../kit/failure.tsx';
 import { keysText } from './folder-counts.ts';
 import type { Line, Tally, Undo } from './undo-run.ts';
 

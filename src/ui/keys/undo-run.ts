@@ -12,7 +12,7 @@ import {
   undoSteps,
   writeBatch,
 } from '../../client/undo.ts';
-import { send } from '../cluster/connection.ts';
+import { send } from '../kit/connection.ts';
 import { byteString, keyOfItem, keyText } from './key-name.ts';
 import { previewOf } from './value-text.ts';
 

@@ -1,6 +1,6 @@
 /** Converts values to and from editable text or hex. Unedited bytes round-trip unchanged. */
 import { bytesOf } from '../../client/bytes.ts';
-import { plainTextOf } from '../cluster/plain-text.ts';
+import { plainTextOf } from '../kit/plain-text.ts';
 
 /** A key's value in the form in which it is being edited. */
 export type Draft = Entered & {

@@ -4,13 +4,13 @@ import type { CallerLoad, LoadCounts } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { linkTo, route } from '../app/route.ts';
-import { rights } from '../cluster/access.ts';
-import { client } from '../cluster/connection.ts';
-import { countText } from '../cluster/figures.tsx';
-import { useReading } from '../cluster/reading.ts';
-import { ReadingState } from '../cluster/reading-state.tsx';
-import { READ_ACCESS, Screen } from '../cluster/screen.tsx';
-import { sizeText } from '../cluster/size.ts';
+import { rights } from '../kit/access.ts';
+import { client } from '../kit/connection.ts';
+import { countText } from '../kit/figures.tsx';
+import { useReading } from '../kit/reading.ts';
+import { ReadingState } from '../kit/reading-state.tsx';
+import { READ_ACCESS, Screen } from '../kit/screen.tsx';
+import { sizeText } from '../kit/size.ts';
 
 const TEXT = texts(
   {

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
-import { may } from '../cluster/access.ts';
+import { may } from '../kit/access.ts';
 
 const TEXT = texts({ lease: 'Lease' }, { lease: '租约' });
 

@@ -4,7 +4,7 @@ import type { Call } from '../../client/routes/call.ts';
 import { type LeaseJson, LEASES, type LockJson, LOCKS } from '../../client/routes/leases.ts';
 import { unreachable } from '../../paxos/assert.ts';
 import { texts } from '../app/language.ts';
-import { durationText } from '../cluster/clock.ts';
+import { durationText } from '../kit/clock.ts';
 
 export type LeaseChange =
   | { readonly type: 'grant' }

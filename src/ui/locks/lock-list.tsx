@@ -6,11 +6,11 @@ import { durationMs } from '../../client/item.ts';
 import type { ListedLock } from '../../client/routes/leases.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
-import { durationText } from '../cluster/clock.ts';
-import { client } from '../cluster/connection.ts';
-import { CursorPages, FIRST_PAGE } from '../cluster/cursor-pages.tsx';
-import { useReading } from '../cluster/reading.ts';
-import { ReadingState } from '../cluster/reading-state.tsx';
+import { durationText } from '../kit/clock.ts';
+import { client } from '../kit/connection.ts';
+import { CursorPages, FIRST_PAGE } from '../kit/cursor-pages.tsx';
+import { useReading } from '../kit/reading.ts';
+import { ReadingState } from '../kit/reading-state.tsx';
 import { keyText } from '../keys/key-name.ts';
 import { Holder } from './holder.tsx';
 

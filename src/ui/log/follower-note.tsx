@@ -4,8 +4,8 @@
  */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
-import { live } from '../cluster/live.ts';
-import { webUiAt } from '../cluster/replica-url.ts';
+import { live } from '../kit/live.ts';
+import { webUiAt } from '../kit/replica-url.ts';
 
 const TEXT = texts(
   {

@@ -4,9 +4,9 @@ import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
-import { client } from '../cluster/connection.ts';
-import { Failure } from '../cluster/failure.tsx';
-import { live } from '../cluster/live.ts';
+import { client } from '../kit/connection.ts';
+import { Failure } from '../kit/failure.tsx';
+import { live } from '../kit/live.ts';
 import { type LogSlot, missingRange, type SlotRange, withNews } from './log-slot.ts';
 import { LogTable } from './log-table.tsx';
 

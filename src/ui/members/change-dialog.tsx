@@ -6,9 +6,9 @@ import type { ChangeReport, ClusterStatus } from '../../client/routes/cluster.ts
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
-import { useAction } from '../cluster/action.ts';
-import { ChangeForm } from '../cluster/change-form.tsx';
-import { send } from '../cluster/connection.ts';
+import { useAction } from '../kit/action.ts';
+import { ChangeForm } from '../kit/change-form.tsx';
+import { send } from '../kit/connection.ts';
 import { DryRunReport } from './change-report.tsx';
 import { CHANGE_TEXT } from './change-texts.ts';
 import {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { ChangeReport, QuorumReport } from '../../client/routes/cluster.ts';
 import { warningsIn } from '../../notices/older-replicas.ts';
 import { texts } from '../app/language.ts';
-import { noticeSentence } from '../cluster/explain.ts';
+import { noticeSentence } from '../kit/explain.ts';
 
 const TEXT = texts(
   {

@@ -3,7 +3,7 @@ import { fromBase64 } from '../../client/bytes.ts';
 import type { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
-import { countText } from '../cluster/figures.tsx';
+import { countText } from '../kit/figures.tsx';
 import { keyText } from '../keys/key-name.ts';
 
 const TEXT = texts(

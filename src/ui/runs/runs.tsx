@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
-import { Command } from '../cluster/command.tsx';
+import { Command } from '../kit/command.tsx';
 import { attempt, openFiles, openRun, openSample } from './open-run.ts';
 import { RunViewer } from './run-viewer.tsx';
 

@@ -5,8 +5,8 @@ import type { Rates } from '../../client/routes/auth.ts';
 import { parseCount, parseLimit, parseSize } from '../app/amounts.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
-import { countText } from '../cluster/figures.tsx';
-import { sizeText } from '../cluster/size.ts';
+import { countText } from '../kit/figures.tsx';
+import { sizeText } from '../kit/size.ts';
 
 const TEXT = texts(
   {

@@ -3,7 +3,7 @@ import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
-import { type Part, PARTS, type Rule } from '../cluster/rules.ts';
+import { type Part, PARTS, type Rule } from '../kit/rules.ts';
 
 const TEXT = texts(
   {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { durationMs } from '../../client/item.ts';
 import type { ListedToken } from '../../client/routes/auth.ts';
 import { texts } from '../app/language.ts';
-import { durationText } from '../cluster/clock.ts';
+import { durationText } from '../kit/clock.ts';
 
 const TEXT = texts(
   { never: 'never expires', expired: 'expired', old: (time: string) => `old secret: ${time}` },

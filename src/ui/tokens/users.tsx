@@ -4,11 +4,11 @@ import type { JSX } from 'preact';
 import { AUTH, type EtcdUser } from '../../client/routes/auth.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { texts } from '../app/language.ts';
-import { useAction } from '../cluster/action.ts';
-import { ChangeForm } from '../cluster/change-form.tsx';
-import { client, send } from '../cluster/connection.ts';
-import { useReading } from '../cluster/reading.ts';
-import { ReadingState } from '../cluster/reading-state.tsx';
+import { useAction } from '../kit/action.ts';
+import { ChangeForm } from '../kit/change-form.tsx';
+import { client, send } from '../kit/connection.ts';
+import { useReading } from '../kit/reading.ts';
+import { ReadingState } from '../kit/reading-state.tsx';
 import { parseRates, RateCells, RateFields, RateHeads, typedRates } from './rates.tsx';
 
 const TEXT = texts(

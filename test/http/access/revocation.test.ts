@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ADMIN_RULES } from '../../../src/kv/access/rules.ts';
 import { lockOf } from '../../../src/kv/leases/lease-draft.ts';
-import type { Backup } from '../../../src/host/api.ts';
+import type { Backup } from '../../../src/replica/state/backup.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { until } from '../../support/until.ts';
 import { call, openSocket } from '../raw-client.ts';

@@ -13,7 +13,7 @@ import { exampleTarget } from '../../../src/http/openapi/document.ts';
 import type { Route } from '../../../src/http/route-spec.ts';
 import type { RequestedLifetime } from '../../../src/kv/lifetime.ts';
 import type { ChangeReport } from '../../../src/transport/membership-request.ts';
-import type { Backup } from '../../../src/host/api.ts';
+import type { Backup } from '../../../src/replica/state/backup.ts';
 import { addToken, bearer, turnOn } from '../access/tokens.ts';
 import { CLUSTER_ID, type MemoryReplica } from '../memory-replica.ts';
 

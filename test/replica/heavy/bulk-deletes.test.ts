@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { rangeOfPrefix } from '../../../src/kv/key-range.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
 import type { Action } from '../../../src/kv/transactions/transaction.ts';
-import { outgrowsDisk } from '../../../src/replica/delete-capacity.ts';
+import { outgrowsDisk } from '../../../src/replica/capacity/delete-capacity.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import type { Changes } from '../../../src/storage/state/state.ts';
 import { flush } from '../../storage/calls.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import { DEFAULT_IDEMPOTENCY_LIMITS, HASH_BYTES } from '../../../src/kv/idempotency.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
-import type { MemoryShares } from '../../../src/replica/memory-shares.ts';
+import type { MemoryShares } from '../../../src/replica/capacity/memory-shares.ts';
 import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
 import { CalmWorld, Pending, put } from '../calm-world.ts';
 

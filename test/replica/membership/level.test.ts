@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { levelOf, NEWEST_LEVEL } from '../../../src/paxos/cluster-level.ts';
 import { levelProblem } from '../../../src/replica/membership/change-report.ts';
-import type { MemberStatus } from '../../../src/replica/peers.ts';
+import type { MemberStatus } from '../../../src/replica/peers/peers.ts';
 import { levelWarning } from '../../../src/host/status.ts';
 import { firstVersionOf, newestLevelOf } from '../../../src/replica/membership/level-versions.ts';
 import type { MembershipOutcome } from '../../../src/transport/membership-request.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { keyMemoryOf } from '../../../src/config/memory-limit.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../src/kv/idempotency.ts';
 import { candidateRecords } from '../../../src/kv/responses/generations.ts';
-import { memorySharesOf } from '../../../src/replica/memory-shares.ts';
+import { memorySharesOf } from '../../../src/replica/capacity/memory-shares.ts';
 import type { Entry } from '../../../src/storage/database/database.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { importEntry } from '../../../src/storage/engine/engine-stream.ts';

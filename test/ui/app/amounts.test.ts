@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { apiDuration, parseCount, parseSize } from '../../../src/ui/app/amounts.ts';
-import { sizeText } from '../../../src/ui/cluster/size.ts';
+import { sizeText } from '../../../src/ui/kit/size.ts';
 
 const REFUSED = [
   '',

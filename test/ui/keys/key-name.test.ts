@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { KV } from '../../../src/client/routes/kv.ts';
-import { readableTarget } from '../../../src/ui/cluster/curl.ts';
+import { readableTarget } from '../../../src/ui/kit/curl.ts';
 import { keyIn, keyParameter, keyText } from '../../../src/ui/keys/key-name.ts';
 
 test.each(['a/b', 'a//b', '/a', 'a/', 'a/../b', './a', 'a?b#c%2F d+', '键'])(

@@ -13,7 +13,7 @@ export const BACKUPS: readonly Mutant[] = [
     expected: ['B1'],
     mutations: [
       {
-        file: 'host/leader-clock.ts',
+        file: 'replica/reads/leader-clock.ts',
         find: 'confirm(probed?.wallMs)',
         replace: 'confirm(probed && options.wallMs())',
       },

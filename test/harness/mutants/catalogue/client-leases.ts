@@ -10,12 +10,12 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I12', 'I14', 'I24'],
     mutations: [
       {
-        file: 'replica/applier.ts',
+        file: 'replica/state/applier.ts',
         find: 'readonly onFailed: (error: Error) => void;',
         replace: 'readonly onFailed: (error: Error) => void;\n  readonly clockMs?: () => number;',
       },
       {
-        file: 'replica/applier.ts',
+        file: 'replica/state/applier.ts',
         find: 'const { quotas, revision, timeMs } = work;',
         replace:
           'const { quotas, revision } = work;\n    const timeMs = this.#options.clockMs?.() ?? 0;',

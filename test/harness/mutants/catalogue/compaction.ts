@@ -24,7 +24,7 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I18'],
     mutations: [
       {
-        file: 'replica/log-trimmer.ts',
+        file: 'replica/log/log-trimmer.ts',
         find: 'const upTo = loop.commit.settledUpTo(store.durablyApplied);',
         replace: 'const upTo = loop.commit.settledUpTo(loop.core.learner.appliedUpTo);',
       },
@@ -122,7 +122,7 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['L1', 'L5'],
     mutations: [
       {
-        file: 'replica/serve-chosen.ts',
+        file: 'replica/log/serve-chosen.ts',
         find: "    done({ type: 'trimmed', floor });",
         replace: "    done({ type: 'chosenSlots', chosenUpTo, proposals: [] });",
       },
@@ -136,7 +136,7 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I19'],
     mutations: [
       {
-        file: 'replica/serve-chosen.ts',
+        file: 'replica/log/serve-chosen.ts',
         find: '  if (request.from <= floor) {',
         replace: '  if (request.from < 0) {',
       },
@@ -205,7 +205,7 @@ export const COMPACTION: readonly Mutant[] = [
     expected: ['I11', 'I18', 'I19', 'L1'],
     mutations: [
       {
-        file: 'host/missing-state.ts',
+        file: 'repair/missing-state.ts',
         find: 'if (durablyApplied < Math.max(base, floor)) {',
         replace: 'if (floor < 0) {',
       },

@@ -55,12 +55,12 @@ ${APPENDED}
     expected: ['I1', 'I4', 'I5', 'I7', 'I9', 'I21'],
     mutations: [
       {
-        file: 'replica/lost-writes.ts',
+        file: 'repair/lost-writes.ts',
         find: '  if (sequence >= witnessed) return;',
         replace: '  if (sequence >= 0 * witnessed) return;',
       },
       {
-        file: 'replica/lost-writes.ts',
+        file: 'repair/lost-writes.ts',
         find: 'if (witnessed <= durableSequence || directory.suspicion !== undefined) return;',
         replace: 'if (durableSequence >= 0 || directory.suspicion !== undefined) return;',
       },

@@ -10,7 +10,7 @@ export const DISKS: readonly Mutant[] = [
     expected: ['L1'],
     mutations: [
       {
-        file: 'replica/disk-pressure.ts',
+        file: 'replica/capacity/disk-pressure.ts',
         find: "    if (diskSpace.level === 'full' && !this.#isGrowthRefused) this.#handOver();",
         replace: "    if (diskSpace.level === 'full' && this.#isGrowthRefused) this.#handOver();",
       },
@@ -40,7 +40,7 @@ export const DISKS: readonly Mutant[] = [
     expected: ['L1', 'L4', 'L5'],
     mutations: [
       {
-        file: 'host/damaged-storage.ts',
+        file: 'repair/damaged-storage.ts',
         find: 'if (membership !== undefined) this.#offerState(state, membership);',
         replace: 'if (membership?.epoch === 0) this.#offerState(state, membership);',
       },

@@ -71,7 +71,7 @@ export const DURABILITY: readonly Mutant[] = [
     expected: ['I4', 'I5', 'I6'],
     mutations: [
       {
-        file: 'replica/group-commit.ts',
+        file: 'replica/log/group-commit.ts',
         find: 'if (this.isBusy || (this.#records.length === 0 && !this.#isProbed)) return;',
         replace: 'if (this.#records.length === 0 && !this.#isProbed) return;',
       },

@@ -76,7 +76,7 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I20'],
     mutations: [
       {
-        file: 'replica/opened-storage.ts',
+        file: 'storage/opened-storage.ts',
         find: '  return resolveEpochs(begin, Math.max(chosenUpTo, store.appliedUpTo), proposals);',
         replace: `  return begin.epochFrom + chosenUpTo < 0
     ? resolveEpochs(begin, chosenUpTo, proposals)
@@ -143,7 +143,7 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I11', 'I12', 'I20', 'L5'],
     mutations: [
       {
-        file: 'host/missing-state.ts',
+        file: 'repair/missing-state.ts',
         find: 'if (epoch >= genesis.epoch) return undefined;',
         replace: 'if (epoch >= 1) return undefined;',
       },

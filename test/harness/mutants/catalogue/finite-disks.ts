@@ -37,7 +37,7 @@ export const FINITE_DISKS: readonly Mutant[] = [
     expected: ['L1'],
     mutations: [
       {
-        file: 'replica/space-recovery.ts',
+        file: 'replica/capacity/space-recovery.ts',
         find: 'if (spareBytes < headroomBytes) this',
         replace: "if (this.#options.diskSpace.level === 'full') this",
       },

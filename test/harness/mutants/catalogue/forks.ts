@@ -26,7 +26,7 @@ export const FORKS: readonly Mutant[] = [
     expected: ['I31'],
     mutations: [
       {
-        file: 'replica/forks.ts',
+        file: 'repair/forks.ts',
         find: 'return holders.length >= majorities(voters.length).phase1;',
         replace:
           'return [...this.#rivals.keys()].every((id) => (this.#heard.get(id)?.lineage?.slot ?? 0) < (this.#lineage?.slot ?? 0));',
@@ -41,7 +41,7 @@ export const FORKS: readonly Mutant[] = [
     expected: ['I31', 'L1'],
     mutations: [
       {
-        file: 'host/damaged-storage.ts',
+        file: 'repair/damaged-storage.ts',
         find: 'if (epoch === undefined)',
         replace: 'if (epoch === undefined || slot > 0)',
       },
@@ -55,7 +55,7 @@ export const FORKS: readonly Mutant[] = [
     expected: ['I31'],
     mutations: [
       {
-        file: 'host/damaged-storage.ts',
+        file: 'repair/damaged-storage.ts',
         find: "return { type: 'promised', epoch, ballot };",
         replace: "return { type: 'promised', epoch, ballot: { ...ballot, round: 1 } };",
       },
@@ -69,7 +69,7 @@ export const FORKS: readonly Mutant[] = [
     expected: ['I31'],
     mutations: [
       {
-        file: 'host/damaged-storage.ts',
+        file: 'repair/damaged-storage.ts',
         find: 'run.end(restartServer);',
         replace: 'this.abandonTimeline(mark);',
       },
@@ -112,7 +112,7 @@ export const FORKS: readonly Mutant[] = [
     plan: { features: ['forks'], replicas: 3, limits: DEFAULT_REPLICA_LIMITS },
     mutations: [
       {
-        file: 'replica/forks.ts',
+        file: 'repair/forks.ts',
         find: 'if (lineage === undefined) return proposals;',
         replace: 'if (proposals.length > 0) return proposals;',
       },

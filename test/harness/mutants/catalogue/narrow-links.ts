@@ -9,7 +9,7 @@ export const NARROW_LINKS: readonly Mutant[] = [
     expected: ['L5'],
     mutations: [
       {
-        file: 'replica/chosen-fetcher.ts',
+        file: 'replica/log/chosen-fetcher.ts',
         find: "      this.#wanted = [request];\n      hasBegun = true;\n      post(() => ({ type: 'fetchProgress', from: to }));",
         replace: '      hasBegun = true;',
       },

@@ -10,12 +10,12 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['I6'],
     mutations: [
       {
-        file: 'replica/group-commit.ts',
+        file: 'replica/log/group-commit.ts',
         find: '    this.#held = held.filter(({ after }) => after > upTo);',
         replace: '    this.#held = [];',
       },
       {
-        file: 'replica/group-commit.ts',
+        file: 'replica/log/group-commit.ts',
         find: 'for (const { after, release } of held) if (after <= upTo) release();',
         replace: 'for (const { release } of held) release();',
       },
@@ -177,7 +177,7 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['I11'],
     mutations: [
       {
-        file: 'replica/serve-chosen.ts',
+        file: 'replica/log/serve-chosen.ts',
         find: 'slot <= core.learner.chosenUpTo; slot += 1',
         replace: 'slot <= core.acceptor.highestSlot; slot += 1',
       },
@@ -191,7 +191,7 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['I11'],
     mutations: [
       {
-        file: 'replica/serve-chosen.ts',
+        file: 'replica/log/serve-chosen.ts',
         find: 'const durableUpTo = loop.commit.settledUpTo(appliedUpTo, request.from);',
         replace: 'const durableUpTo = appliedUpTo;',
       },
@@ -254,12 +254,12 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['L1', 'L4', 'L5'],
     mutations: [
       {
-        file: 'host/readmission.ts',
+        file: 'repair/readmission.ts',
         find: ' || named === directory.incarnation) return false;',
         replace: ') return false;',
       },
       {
-        file: 'host/readmission.ts',
+        file: 'repair/readmission.ts',
         find: 'named !== directory.nextIncarnation()',
         replace: "named === ''",
       },
@@ -291,7 +291,7 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['L4'],
     mutations: [
       {
-        file: 'host/readmission.ts',
+        file: 'repair/readmission.ts',
         find: '    if (this.#isAsking || nowMs - this.#askedAtMs < ASK_MS) return;',
         replace: '    if (this.#isAsking || this.#asked > 0 || nowMs < ASK_MS) return;',
       },
@@ -315,7 +315,7 @@ export const REPLICA: readonly Mutant[] = [
     priority: 'P1',
     title: 'a new membership is not sent to members that are silent',
     expected: ['L1', 'L4', 'L5'],
-    mutations: [{ file: 'host/missed-epochs.ts', find: '      this.#show();\n', replace: '' }],
+    mutations: [{ file: 'repair/missed-epochs.ts', find: '      this.#show();\n', replace: '' }],
     plan: { directed: 'peersReplaced' },
     hints: [1],
   },

@@ -10,7 +10,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     expected: ['I12', 'I14'],
     mutations: [
       {
-        file: 'replica/applier.ts',
+        file: 'replica/state/applier.ts',
         find: 'isHigher(mark, ballot) ? []',
         replace: 'isHigher(ballot, ballot) && mark.round > 0 ? []',
       },

@@ -10,7 +10,7 @@ export const STORAGE: readonly Mutant[] = [
     expected: ['I13', 'I18'],
     mutations: [
       {
-        file: 'replica/state-flusher.ts',
+        file: 'replica/state/state-flusher.ts',
         find: 'return loop.commit.settledUpTo(store.appliedUpTo) >= store.appliedUpTo;',
         replace: 'return loop.commit.settledUpTo(store.appliedUpTo) >= 0;',
       },
@@ -73,7 +73,7 @@ export class Replica {`,
     expected: ['I14', 'I16'],
     mutations: [
       {
-        file: 'replica/applier.ts',
+        file: 'replica/state/applier.ts',
         find: 'for (const { id, answer } of work.answers) onAnswer(id, slot, answer);',
         replace: `for (const { id, answer } of work.answers) {
       const isPrev = answer.type === 'put' && answer.prev !== undefined;
@@ -91,7 +91,7 @@ export class Replica {`,
     expected: ['I12', 'I14', 'I16'],
     mutations: [
       {
-        file: 'replica/applier.ts',
+        file: 'replica/state/applier.ts',
         find: '      yield readBytes ?? COMMAND_BYTES;\n',
         replace: `      yield readBytes ?? COMMAND_BYTES;
       if (work.answers.at(-1)?.answer.type === 'conditionFailed') break;
@@ -107,7 +107,7 @@ export class Replica {`,
     expected: ['I12', 'I14', 'I16'],
     mutations: [
       {
-        file: 'replica/slot-work.ts',
+        file: 'replica/state/slot-work.ts',
         find: 'changed ?? undefined',
         replace: 'this.#store.itemToReplace(key)',
       },

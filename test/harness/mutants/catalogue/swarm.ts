@@ -25,7 +25,7 @@ export const SWARM: readonly Mutant[] = [
     expected: ['I31', 'L1'],
     mutations: [
       {
-        file: 'replica/forks.ts',
+        file: 'repair/forks.ts',
         find: 'const voters = votersOf(core().membership);',
         replace: 'const voters = core().membership.members;',
       },
@@ -94,7 +94,7 @@ export const SWARM: readonly Mutant[] = [
     expected: ['I31'],
     mutations: [
       {
-        file: 'replica/forks.ts',
+        file: 'repair/forks.ts',
         find: 'if (!report.hasMajority || this.#hasMajority(slot))',
         replace: 'if (this.#hasMajority(slot))',
       },
@@ -122,7 +122,9 @@ export const SWARM: readonly Mutant[] = [
     priority: 'P0',
     title: 'a backup waits for the next regular flush',
     expected: ['B5'],
-    mutations: [{ file: 'host/backup.ts', find: 'replica.flusher.expedite(upTo);', replace: '' }],
+    mutations: [
+      { file: 'replica/state/backup.ts', find: 'replica.flusher.expedite(upTo);', replace: '' },
+    ],
     plan: { features: ['backups'], replicas: 1 },
     hints: [12],
   },

@@ -9,7 +9,7 @@ export const UNATTENDED_MEMBERS: readonly Mutant[] = [
     expected: ['I9'],
     mutations: [
       {
-        file: 'replica/membership/auto-rejoin.ts',
+        file: 'repair/auto-rejoin.ts',
         find: ' && one.appliedUpTo >= slot',
         replace: ' && slot >= 0',
       },
@@ -24,7 +24,7 @@ export const UNATTENDED_MEMBERS: readonly Mutant[] = [
     expected: ['L4'],
     mutations: [
       {
-        file: 'replica/membership/auto-rejoin.ts',
+        file: 'repair/auto-rejoin.ts',
         find: 'else this.#probe(member);',
         replace: "else if (member.role === 'voter') this.#probe(member);",
       },
@@ -39,7 +39,7 @@ export const UNATTENDED_MEMBERS: readonly Mutant[] = [
     expected: ['L4'],
     mutations: [
       {
-        file: 'host/readmission.ts',
+        file: 'repair/readmission.ts',
         find: 'directory.markOutdated()',
         replace: 'directory.incarnation',
       },

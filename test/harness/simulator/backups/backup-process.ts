@@ -1,6 +1,6 @@
 /** One `synod backup` process: its machine, and its connections to the cluster and the destination. */
 import { readBackupLog } from '../../../../src/api/backup-log.ts';
-import { BackupAge } from '../../../../src/api/reports/backup-age.ts';
+import { BackupAge } from '../../../../src/monitoring/reports/backup-age.ts';
 import { BackupError } from '../../../../src/backup/backup-error.ts';
 import type { Feed, GoodBackup } from '../../../../src/backup/cluster-feed.ts';
 import type { WatchOptions } from '../../../../src/backup/destination-watch.ts';

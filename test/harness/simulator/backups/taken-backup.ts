@@ -1,5 +1,5 @@
 /** Takes a backup from a replica, as `GET /v1/snapshot` does, and decodes its keys. */
-import type { Backup } from '../../../../src/host/api.ts';
+import type { Backup } from '../../../../src/replica/state/backup.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import { isSystemKey } from '../../../../src/kv/system-records.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';

@@ -1,6 +1,6 @@
 /**
  * Directed worlds in which a replica is down for so long that it knows none of its peers when it
- * comes back (host/missed-epochs.ts). Like every member, it must catch up once the world heals.
+ * comes back (repair/missed-epochs.ts). Like every member, it must catch up once the world heals.
  */
 import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../../src/storage/log/trim-floor-keeper.ts';

@@ -1,6 +1,6 @@
 /** Opens the log and the state on a simulated disk, in the same order as a server. */
 import type { StorageOpened } from '../../../../src/host/host-options.ts';
-import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
+import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import type { LogIdentity } from '../../../../src/storage/log/log-records.ts';
 import {
   type LogOpened,

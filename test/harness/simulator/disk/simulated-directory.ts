@@ -8,10 +8,12 @@ import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { FIRST_LEVEL, type Level, levelOf } from '../../../../src/paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../../../../src/paxos/membership.ts';
 import type { GenesisStore } from '../../../../src/host/bootstrap.ts';
-import type { DivergenceStore } from '../../../../src/host/host-options.ts';
-import type { MembershipStore } from '../../../../src/replica/ports.ts';
-import type { ReadmissionStore } from '../../../../src/host/readmission.ts';
-import type { SuspicionStore } from '../../../../src/replica/lost-writes.ts';
+import type {
+  DivergenceStore,
+  MembershipStore,
+  ReadmissionStore,
+  SuspicionStore,
+} from '../../../../src/repair/ports.ts';
 import {
   type GenesisStored,
   judgeGenesis,

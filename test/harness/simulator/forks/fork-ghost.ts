@@ -4,7 +4,7 @@
  */
 import type { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
+import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import type { ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
 import { asBuffer } from '../../../../src/storage/database/bytes.ts';
 import type { State } from '../../../../src/storage/state/state.ts';

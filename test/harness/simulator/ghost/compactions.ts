@@ -7,7 +7,7 @@ import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { LogRecord } from '../../../../src/paxos/effects.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
-import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
+import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import type { Probes } from '../probes/probes.ts';
 import { violate } from './invariant.ts';
 

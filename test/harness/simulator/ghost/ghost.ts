@@ -8,10 +8,11 @@ import type { Command, EpochProposal, Slot } from '../../../../src/paxos/command
 import type { LogRecord } from '../../../../src/paxos/effects.ts';
 import { levelOf } from '../../../../src/paxos/cluster-level.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
-import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
+import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../../src/replica/limits.ts';
-import type { Clock, ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
+import type { ReplicaEvent, StepWatcher } from '../../../../src/replica/ports.ts';
+import type { Clock } from '../../../../src/runtime/clock.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type { MemoryDatabase } from '../../memory-storage/memory-database.ts';
 import { caught, DamagedStateError } from '../../../../src/storage/database/storage-error.ts';

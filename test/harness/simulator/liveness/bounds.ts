@@ -18,7 +18,7 @@
  *   20 ms a slot  to read, transfer, write and apply it alone, on a healed network and disk; if
  *                 acceptors have memory for one open slot only, the time between two proposals of it
  */
-import { ASK_MS } from '../../../../src/host/readmission.ts';
+import { ASK_MS } from '../../../../src/repair/readmission.ts';
 import type { Plan } from '../plan/plan.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../../src/storage/log/trim-floor-keeper.ts';
 

@@ -2,7 +2,7 @@
 import { isSame, type ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { ReplicaEvent } from '../../../../src/replica/ports.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
-import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
+import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
 import type { ForwardedOutcome, PeerMessage } from '../../../../src/transport/messages/messages.ts';
 import type { ProbeName, Probes } from './probes.ts';

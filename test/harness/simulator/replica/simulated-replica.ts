@@ -10,7 +10,7 @@ import { levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import { LONG_ITEMS } from '../../../../src/levels/gates.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
 import { firstVersionOf } from '../../../../src/replica/membership/level-versions.ts';
-import type { OpenedStorage } from '../../../../src/replica/opened-storage.ts';
+import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
 import type { MigrationOptions } from '../../../../src/storage/legacy-store/migration/migration.ts';
 import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
@@ -34,11 +34,8 @@ import { check, violate } from '../ghost/invariant.ts';
 import { problemInLongItems } from '../ghost/long-items.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Plan } from '../plan/plan.ts';
-import {
-  DEFAULT_REPLICA_LIMITS,
-  type ScrubLimits,
-  type SnapshotLimits,
-} from '../../../../src/replica/limits.ts';
+import { DEFAULT_REPLICA_LIMITS, type SnapshotLimits } from '../../../../src/replica/limits.ts';
+import type { ScrubLimits } from '../../../../src/repair/scrub.ts';
 import { UNBOUNDED } from '../plan/replica-limits.ts';
 import { leaseMsOf, limitsOf } from '../plan/special-worlds.ts';
 import type { Probes } from '../probes/probes.ts';

@@ -4,7 +4,7 @@
  * each once, and then it handles what has arrived, in order. After `end`, nothing of this life runs
  * any more.
  */
-import type { Scheduler } from '../../../../src/replica/ports.ts';
+import type { Scheduler } from '../../../../src/runtime/clock.ts';
 import type { ReplicaClock } from './replica-clock.ts';
 import type { VirtualTime } from './virtual-time.ts';
 

@@ -3,7 +3,7 @@
  * forward, and freeze together with its machine. It never goes back, and it keeps running when the
  * process ends. The wall clock follows true time even while the machine is frozen, and may be set.
  */
-import type { Clock } from '../../../../src/replica/ports.ts';
+import type { Clock } from '../../../../src/runtime/clock.ts';
 
 export class ReplicaClock implements Clock {
   /** The sum of all its jumps. */

@@ -2,7 +2,7 @@
  * Virtual time. Events run in the order of their time, and in the order of their creation if that
  * is equal.
  */
-import type { Clock } from '../../../../src/replica/ports.ts';
+import type { Clock } from '../../../../src/runtime/clock.ts';
 
 interface Event {
   readonly atMs: number;

@@ -1,0 +1,128 @@
+/**
+ * The leader's part of the setting `autoRejoin`. It probes the address of each silent member. If an
+ * empty replica answers there, it readmits the member under that replica's incarnation.
+ *
+ * The lost disk may have held one of the votes for any slot. So the leader first waits until a
+ * quorum of the current voters, without that member, has applied its log. With a majority lost
+ * there is no such quorum, and nothing is replaced.
+ */
+import { type Notice, notice, refusal } from '../notices/notice.ts';
+import { reasonIn } from '../notices/older-replicas.ts';
+import type { ReplicaId } from '../paxos/ballot.ts';
+import type { Slot } from '../paxos/command.ts';
+import type { Member } from '../paxos/membership.ts';
+import type {
+  MembershipOutcome,
+  MembershipRequest,
+  Probed,
+} from '../transport/membership-request.ts';
+import type { Network } from '../transport/network.ts';
+import type { RepairEvent } from './ports.ts';
+import type { CoreState } from '../paxos/core-state.ts';
+
+const PROBE_EVERY_MS = 1_000;
+const DEADLINE_MS = 5_000;
+
+export interface KnownMember {
+  readonly role: string;
+  readonly reachable: boolean;
+  readonly appliedUpTo: Slot;
+}
+
+export interface AutoRejoinOptions {
+  readonly loop: { readonly core: CoreState; post(event: () => void): void };
+  readonly peers: {
+    isReachable(id: ReplicaId): boolean;
+    members(core: CoreState): readonly KnownMember[];
+  };
+  readonly network: Pick<Network, 'probe'>;
+  readonly change: { readonly isIdle: boolean };
+  readonly membershipRequests: {
+    executeProbed(
+      request: MembershipRequest,
+      probed: Probed,
+      done: (outcome: MembershipOutcome) => void,
+    ): void;
+  };
+  readonly observe: (event: RepairEvent) => void;
+}
+
+/** A silent member, as the leader found it. */
+interface Absence {
+  /** The end of the leader's log when an empty replica first answered in its place. */
+  logEnd: Slot | undefined;
+  isProbing: boolean;
+  refusal: string | undefined;
+}
+
+export class AutoRejoin {
+  readonly #options: AutoRejoinOptions;
+  readonly #absences = new Map<ReplicaId, Absence>();
+  #probedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: AutoRejoinOptions) {
+    this.#options = options;
+  }
+
+  /** Call it at each change of role, which every new epoch brings too. */
+  onRole(): void {
+    this.#absences.clear();
+  }
+
+  tick(nowMs: number): void {
+    const { loop, peers } = this.#options;
+    const { membership, role, self } = loop.core;
+    if (role.name !== 'leader' || nowMs - this.#probedAtMs < PROBE_EVERY_MS) return;
+    this.#probedAtMs = nowMs;
+    for (const member of membership.members) {
+      if (member.id === self || peers.isReachable(member.id)) this.#absences.delete(member.id);
+      else this.#probe(member);
+    }
+  }
+
+  #probe(member: Member): void {
+    const { loop, network } = this.#options;
+    const fresh = { logEnd: undefined, isProbing: false, refusal: undefined };
+    const absence: Absence = this.#absences.get(member.id) ?? fresh;
+    if (absence.isProbing) return;
+    absence.isProbing = true;
+    this.#absences.set(member.id, absence);
+    network.probe(member, (probed) => {
+      loop.post(() => {
+        absence.isProbing = false;
+        const isCurrent = this.#absences.get(member.id) === absence;
+        const isEmpty = probed?.clusterId === '' && probed.incarnation !== member.incarnation;
+        if (isCurrent && isEmpty) this.#readmit(member, probed, absence);
+      });
+    });
+  }
+
+  #readmit({ id, incarnation }: Member, probed: Probed, absence: Absence): void {
+    const { change, loop, membershipRequests, observe, peers } = this.#options;
+    const { membership, role } = loop.core;
+    if (role.name !== 'leader' || !change.isIdle || peers.isReachable(id)) return;
+    absence.logEnd ??= role.nextSlot - 1;
+    const report = (cause: Notice): void => {
+      if (cause.text === absence.refusal) return;
+      absence.refusal = cause.text;
+      observe(refusal(notice('rejoin_refused', { replica: id, cause })));
+    };
+    const needed = Math.max(membership.quorums.phase1, membership.quorums.phase2);
+    const able = this.#votersAt(0);
+    if (able < needed) return report(notice('rejoin_lacks_voters', { needed, able }));
+    if (this.#votersAt(absence.logEnd) < needed) return;
+    const order = { type: 'readmit', id, from: incarnation, to: probed.incarnation } as const;
+    const request = { order, dryRun: false, remainingMs: DEADLINE_MS };
+    membershipRequests.executeProbed(request, probed, (outcome) => {
+      if (outcome.type === 'refused') report(reasonIn(outcome));
+    });
+  }
+
+  /** Counts the voters that answer, and have applied this slot. */
+  #votersAt(slot: Slot): number {
+    const { loop, peers } = this.#options;
+    return peers
+      .members(loop.core)
+      .filter((one) => one.reachable && one.role === 'voter' && one.appliedUpTo >= slot).length;
+  }
+}

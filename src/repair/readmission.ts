@@ -1,0 +1,166 @@
+/**
+ * Lets a suspect replica (one that may have forgotten votes) rejoin without an operator. It must
+ * never vote again under its current incarnation (data directory identity), so it asks the leader
+ * to add it under a new one, as an operator would after the loss of a disk. The leader agrees if it
+ * can reach a quorum of the other replicas.
+ *
+ * The replica asks only after a peer has reached it at its member address. Otherwise a process
+ * started on a copy of the data directory would evict the original (own-address.ts).
+ *
+ * As soon as any member sends a membership that names the new incarnation, the replica restarts
+ * with an empty log and state, and fetches the state from a peer. Until that has arrived it keeps
+ * its old data, which may be all that is left if the other replicas do not come back.
+ *
+ * With `autoRejoin`, a replica also rejoins like this if it is outdated: its member has had another
+ * data directory in the meantime. Peers ignore its requests, so it waits for the leader's probe
+ * (repair/auto-rejoin.ts). Its old data stays until an operator deletes it. Without
+ * `autoRejoin`, it only warns.
+ */
+import { because, type Notice, notice, refusal } from '../notices/notice.ts';
+import { reasonIn } from '../notices/older-replicas.ts';
+import type { ReplicaId } from '../paxos/ballot.ts';
+import { type Epoch, type Membership, memberOf } from '../paxos/membership.ts';
+import type { Network } from '../transport/network.ts';
+import type { Clock } from '../runtime/clock.ts';
+import type { ReadmissionStore, RepairEvent } from './ports.ts';
+
+export interface ReadmissionOptions {
+  readonly self: ReplicaId;
+  readonly directory: ReadmissionStore;
+  readonly autoRejoin?: boolean;
+  readonly network: Network;
+  readonly clock: Clock;
+  /** The latest membership that this replica knows; `undefined` if it knows none yet. */
+  readonly membership: () => Membership | undefined;
+  readonly leader: () => ReplicaId | undefined;
+  readonly isReached: () => boolean;
+  readonly observe: (event: RepairEvent) => void;
+  /** Called once the replica is readmitted. The process must then restart it. */
+  readonly restartServer: () => void;
+}
+
+/** The retry interval and timeout of a readmission request to the leader. */
+export const ASK_MS = 1_000;
+const MEMBERSHIP_REQUEST_MS = 5_000;
+/** Warn the operator if no peer has reached this replica this long after it announced itself. */
+const UNREACHED_MS = 5_000;
+
+export class Readmission {
+  readonly #options: ReadmissionOptions;
+  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #introducedAtMs: number | undefined;
+  #isAsking = false;
+  #asked = 0;
+  #refusal: string | undefined;
+  #hasRejoined = false;
+  /** An epoch in which this member has another data directory; 0 if none is known. */
+  #outdatedIn: Epoch = 0;
+  /** The same without `autoRejoin`, when only an operator can help. */
+  #replacedIn: Epoch = 0;
+
+  constructor(options: ReadmissionOptions) {
+    this.#options = options;
+  }
+
+  get isOutdated(): boolean {
+    return this.#outdatedIn > 0 && this.#outdatedIn >= (this.#options.membership()?.epoch ?? 0);
+  }
+
+  get warning(): Notice | undefined {
+    const { membership, self } = this.#options;
+    if (this.#replacedIn <= (membership()?.epoch ?? 0)) return undefined;
+    return notice('directory_outdated', { replica: self });
+  }
+
+  /** Resends messages that may have been lost. */
+  tick(): void {
+    const { clock, directory, membership } = this.#options;
+    const known = membership();
+    if (directory.suspicion === undefined || known === undefined || this.#hasRejoined) return;
+    const others = known.members.map(({ id }) => id).filter((id) => id !== this.#options.self);
+    this.#introduce(others);
+    const nowMs = clock.nowMs();
+    this.#introducedAtMs ??= nowMs;
+    if (!this.#options.isReached()) {
+      if (nowMs - this.#introducedAtMs >= UNREACHED_MS && others.length > 0)
+        this.#report(notice('address_unreached'));
+      return;
+    }
+    if (this.#isAsking || nowMs - this.#askedAtMs < ASK_MS) return;
+    this.#askedAtMs = nowMs;
+    this.#ask(others);
+  }
+
+  /** Whether the received membership readmits this replica. If so, the replica restarts. */
+  takes(membership: Membership): boolean {
+    const { autoRejoin = false, directory, observe, restartServer, self } = this.#options;
+    if (this.#hasRejoined) return false;
+    const known = this.#options.membership();
+    if (known === undefined || membership.clusterId !== known.clusterId) return false;
+    const named = memberOf(membership, self)?.incarnation;
+    if (named === undefined || named === directory.incarnation) return false;
+    const isReplaced = autoRejoin && membership.epoch >= known.epoch;
+    const mayRejoin = directory.suspicion !== undefined || isReplaced;
+    if (!mayRejoin || named !== directory.nextIncarnation()) {
+      if (isReplaced) this.#noteOutdated(membership.epoch);
+      else this.#warnIfOutdated(known, membership.epoch);
+      return isReplaced;
+    }
+    directory.storeReadmission(membership);
+    this.#hasRejoined = true;
+    observe({ type: 'letIn', epoch: membership.epoch });
+    restartServer();
+    return true;
+  }
+
+  #noteOutdated(epoch: Epoch): void {
+    const { directory, observe, self } = this.#options;
+    if (!this.isOutdated) {
+      const folder = directory.markOutdated();
+      observe(refusal(notice('rejoining_without_data', { replica: self, epoch, folder })));
+    }
+    this.#outdatedIn = Math.max(this.#outdatedIn, epoch);
+  }
+
+  #warnIfOutdated(known: Membership, epoch: Epoch): void {
+    const { directory, observe, self } = this.#options;
+    // A new member that replays older epochs may hear of its predecessor.
+    if (memberOf(known, self)?.incarnation !== directory.incarnation) return;
+    if (this.#replacedIn > known.epoch) return;
+    this.#replacedIn = epoch;
+    const reason = this.warning;
+    if (reason !== undefined) observe(refusal(reason));
+  }
+
+  /** Announces this replica's new identity. Peers reply once their membership includes it. */
+  #introduce(others: readonly ReplicaId[]): void {
+    const { directory, network } = this.#options;
+    const message = { type: 'introduce', incarnation: directory.nextIncarnation() } as const;
+    for (const id of others) network.send(id, message);
+  }
+
+  /** Requests readmission from the leader, or from each peer in turn if no leader is known. */
+  #ask(others: readonly ReplicaId[]): void {
+    const { directory, leader, network, self } = this.#options;
+    const to = leader() ?? others[this.#asked % others.length];
+    this.#asked += 1;
+    if (to === undefined || to === self) return;
+    this.#isAsking = true;
+    const from = directory.incarnation;
+    const order = { type: 'readmit', id: self, from, to: directory.nextIncarnation() } as const;
+    network.sendMembershipRequest(
+      to,
+      { order, dryRun: false, remainingMs: MEMBERSHIP_REQUEST_MS },
+      (outcome) => {
+        this.#isAsking = false;
+        if (outcome?.type === 'refused') this.#report(reasonIn(outcome));
+      },
+    );
+  }
+
+  #report(reason: Notice): void {
+    if (reason.text === this.#refusal) return;
+    this.#refusal = reason.text;
+    this.#options.observe({ type: 'notLetIn', ...because(reason) });
+  }
+}

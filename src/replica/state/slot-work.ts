@@ -1,0 +1,146 @@
+/** Buffers the changes made by one slot's commands before they are applied to the store. */
+import type { AccessState } from '../../kv/access/access-records.ts';
+import type { CommandAnswer } from '../../kv/answer.ts';
+import type { Write, Writes } from '../../kv/apply-context.ts';
+import type { CommandId } from '../../kv/command-id.ts';
+import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../../kv/deferred-writes.ts';
+import type { Item } from '../../kv/item.ts';
+import type { KeyRange } from '../../kv/key-range.ts';
+import type { Key } from '../../kv/key.ts';
+import { Pace, type Pausable } from '../../kv/pausable.ts';
+import type { QuotaTable } from '../../kv/quotas/quota-table.ts';
+import { expanded } from '../../kv/range-deletes/bulk-deletes.ts';
+import { RangeTombstones } from '../../kv/range-deletes/range-tombstones.ts';
+import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
+import type { State } from '../../storage/state/state.ts';
+
+export type StoreBeforeSlot = Pick<
+  State,
+  'revision' | 'waiting' | 'itemToReplace' | 'isInMemory' | 'index'
+>;
+
+export class SlotWork {
+  readonly timeMs: number;
+  revision: number;
+  readonly #store: StoreBeforeSlot;
+  /** The items that this slot has changed so far; `null` for a deleted key. */
+  readonly changes = new Map<Key, Item | null>();
+  /** Ranges deleted in this slot, which hide the store's keys. `changes` takes precedence. */
+  readonly tombstones = new RangeTombstones();
+  readonly revisions: { revision: number; writes: Writes }[] = [];
+  readonly answers: { id: CommandId; answer: CommandAnswer }[] = [];
+  /** System keys that were written. */
+  readonly system: Key[] = [];
+  /** Writes deferred until the next revision, from this slot and earlier ones. */
+  waiting: DeferredWrites;
+  /** The writes that this slot alone has deferred until the next revision. */
+  noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
+  access: AccessState;
+  readonly quotas: QuotaTable;
+  isCompaction = false;
+  /** The slot's last command skips updating `changes`, since no later command would read it. */
+  isLastCommand = false;
+
+  constructor(timeMs: number, store: StoreBeforeSlot, access: AccessState, quotas: QuotaTable) {
+    this.quotas = quotas;
+    this.#store = store;
+    this.access = access;
+    this.waiting = store.waiting;
+    for (const [key, item] of this.waiting.writes) this.changes.set(key, item ?? null);
+    this.timeMs = timeMs;
+    this.revision = store.revision;
+  }
+
+  /** What the key holds after the earlier commands of the slot. */
+  item(key: Key): Item | undefined {
+    // Skip an empty map, because a lookup would still hash the whole key.
+    const changed = this.changes.size === 0 ? undefined : this.changes.get(key);
+    if (changed !== undefined) return changed ?? undefined;
+    return this.tombstones.hides(key) ? undefined : this.#store.itemToReplace(key);
+  }
+
+  isInMemory(key: Key): boolean {
+    return this.changes.has(key) || this.#store.isInMemory(key);
+  }
+
+  minKeysIn({ end = END_OF_KEYS, start }: KeyRange): number {
+    if (!this.tombstones.isEmpty) return 0;
+    return (this.#store.index?.count(start, end) ?? 0) - this.changes.size;
+  }
+
+  /** Creates a new revision from these writes, unless there are none. */
+  add(own: readonly Write[]): void {
+    for (const write of this.#begin(own)) this.#change(write);
+  }
+
+  /** Creates a revision like `add`, but yields periodically and supports bulk deletes. */
+  *addSteps(own: readonly Write[]): Pausable<void> {
+    const pace = new Pace();
+    const hasBulk = own.some(({ bulk }) => bulk !== undefined);
+    if (hasBulk && !this.isLastCommand) yield* this.#hideRanges(own);
+    for (const write of this.#begin(own, hasBulk)) {
+      if (write.bulk === undefined) this.#change(write);
+      pace.add(0);
+      if (pace.isPauseDue) yield pace.take();
+    }
+  }
+
+  /** Hides the keys in bulk-deleted ranges, including keys written earlier in the same slot. */
+  *#hideRanges(writes: readonly Write[]): Pausable<void> {
+    const added = new RangeTombstones();
+    for (const { bulk } of writes) {
+      if (bulk === undefined) continue;
+      added.add(bulk.range);
+      this.tombstones.add(bulk.range);
+    }
+    const pace = new Pace();
+    for (const key of this.changes.keys()) {
+      if (added.hides(key)) this.changes.delete(key);
+      pace.add(0);
+      if (pace.isPauseDue) yield pace.take();
+    }
+  }
+
+  /** Starts a new revision and returns all of its writes, including the deferred ones. */
+  #begin(own: readonly Write[], hasBulk = false): readonly Write[] {
+    if (own.length === 0) return own;
+    const writes = withDeferred(own, this.waiting);
+    this.waiting = NO_DEFERRED_WRITES;
+    if (this.noted.answers > 0) this.noted = { answers: 0, writes: [] };
+    this.revision += 1;
+    this.revisions.push({ revision: this.revision, writes: hasBulk ? expanded(writes) : writes });
+    return writes;
+  }
+
+  #change(write: Write): void {
+    const { item, key } = write;
+    if (!this.isLastCommand) this.changes.set(key, item ?? null);
+    if (!isSystemKey(key)) return;
+    if (item !== undefined) this.system.push(key);
+    this.quotas.update(write);
+  }
+
+  /** Defers writes to the next revision, instead of creating a revision just for them. */
+  note(writes: readonly Write[]): void {
+    const all = new Map(this.waiting.writes);
+    for (const { item, key } of writes) {
+      this.changes.set(key, item ?? null);
+      all.set(key, item);
+    }
+    this.noted.writes.push(...writes);
+    this.noted.answers += 1;
+    this.waiting = { answers: this.waiting.answers + 1, writes: all };
+  }
+
+  /** The keys that this slot changed and that still exist. */
+  *written(): Generator<Key> {
+    for (const [key, item] of this.changes) if (item !== null) yield key;
+  }
+
+  /** How many keys this slot has deleted and not recreated. */
+  get deleted(): number {
+    let count = 0;
+    for (const item of this.changes.values()) if (item === null) count += 1;
+    return count;
+  }
+}
