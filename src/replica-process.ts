@@ -31,7 +31,8 @@ import { maxConnectionsOf } from './config/connection-limit.ts';
 import { memoryWarningsAtStart } from './config/memory-warnings.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
-import { openServer, type Server, type ServerOptions } from './server.ts';
+import { openServer, type Server } from './server.ts';
+import type { ServerOptions } from './server-parts.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 
 /** Maximum duration of an immediate exit, even if the disk hangs. */

@@ -53,8 +53,8 @@ export interface HostOptions {
   /** Passes the membership to the network layer before the replica starts. */
   readonly onMembership: (membership: Membership) => void;
   readonly network: Network;
-  /** Returns warnings and advice for the operator, for example about incompatible peers. */
-  readonly peerWarnings?: () => readonly Notice[];
+  /** The warnings that do not come from the replica, for example about incompatible peers. */
+  readonly serverWarnings?: () => readonly Notice[];
   /** Asks whether a member has room to migrate its storage. If absent, that check is skipped. */
   readonly askCapacity?: AskCapacity;
   /** Whether this replica has an admin token, which turns on access control for the cluster. */

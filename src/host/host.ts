@@ -223,7 +223,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
   /** The running replica; `undefined` if its state may have diverged and must not be served. */
   get #serving(): Replica | undefined {
     const { replica } = this;
-    return replica?.divergence.isInDoubt(leaderOf(replica.core)) === true ? undefined : replica;
+    return replica?.repair.divergence.isInDoubt(leaderOf(replica.core)) === true
+      ? undefined
+      : replica;
   }
 
   get replica(): Replica | undefined {
@@ -251,8 +253,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
       this.#access.warning,
       divergedWarning(this.replicaId, this.#options.directory.diverged),
     ];
-    const peerWarnings = this.#options.peerWarnings?.() ?? [];
-    const warnings = [...peerWarnings, ...own.filter((warning) => warning !== undefined)];
+    const serverWarnings = this.#options.serverWarnings?.() ?? [];
+    const warnings = [...serverWarnings, ...own.filter((warning) => warning !== undefined)];
     if (replica === undefined) {
       const reason = this.#bootstrap.waitsFor ?? this.#lifecycle.waitsFor;
       return startingStatus(this.replicaId, this.#options.directory.genesis, reason, {
@@ -313,7 +315,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
 
   transferLeadership(to: ReplicaId, done: (outcome: TransferOutcome) => void): void {
     const request = { to, deadlineMs: TRANSFER_MS, done };
-    if (this.replica !== undefined) this.replica.leadershipTransfer.start(request);
+    if (this.replica !== undefined) this.replica.members.leadershipTransfer.start(request);
     else done({ type: 'notApplied', reason: 'notReady' });
   }
 
@@ -370,12 +372,12 @@ export class Host implements ReplicaApi, NetworkHandlers {
   }
 
   watch(options: WatchOptions): Watch {
-    this.replica?.announcements.subscribe('watcher');
+    this.replica?.requests.announcements.subscribe('watcher');
     return this.#watches.open(options);
   }
 
   awaitLock(name: Key, waiter: CommandId, done: (held: HeldLock) => void): () => void {
-    this.replica?.announcements.subscribe('watcher');
+    this.replica?.requests.announcements.subscribe('watcher');
     return this.#lockWaits.add(name, waiter, done);
   }
 
@@ -395,7 +397,7 @@ export class Host implements ReplicaApi, NetworkHandlers {
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void {
     this.#address.isReached = true;
     if (!isBootstrap(message)) return this.replica?.onMessage(from, message, knownWrites);
-    const forks = this.replica?.forks;
+    const forks = this.replica?.repair.forks;
     // A suspect with a damaged log only introduces itself, but its state counts in a fork.
     if (message.type === 'introduce') forks?.admits(from, knownWrites.history, message);
     else if (forks?.isRival(from) === true) return;
@@ -405,9 +407,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
   #receiveBootstrap(from: ReplicaId, message: BootstrapMessage, history?: TimelineReport): void {
     if (message.type !== 'genesis') return this.#bootstrap.receive(from, message);
     const { membership } = message;
-    const { core, forks } = this.replica ?? {};
+    const { core, repair } = this.replica ?? {};
     const isOurs = membership.clusterId === core?.membership.clusterId;
-    const verdict = forks?.judgeEpoch(from, membership.epoch, isOurs ? history : undefined);
+    const verdict = repair?.forks.judgeEpoch(from, membership.epoch, isOurs ? history : undefined);
     if (verdict?.type === 'ignored') return;
     const isTaken =
       this.#readmission.takes(membership) || this.#missedEpochs.takes(membership, verdict);
@@ -432,9 +434,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
   knownWritesFor(peer: ReplicaId, messageType: string): KnownWrites {
     const { replica } = this;
     if (replica !== undefined) {
-      const known = replica.lostWrites.knownWritesFor(peer);
+      const known = replica.repair.lostWrites.knownWritesFor(peer);
       return messageType === 'genesis'
-        ? { ...known, history: replica.forks.epochReportFor(peer) }
+        ? { ...known, history: replica.repair.forks.epochReportFor(peer) }
         : known;
     }
     const lineage = this.#lifecycle.offeredLineage;
@@ -495,7 +497,9 @@ export class Host implements ReplicaApi, NetworkHandlers {
   ): void {
     if (this.replica === undefined) return done({ type: 'notApplied', reason: 'notReady' });
     const level = levelOf(this.replica.core.membership);
-    this.replica.membershipRequests.execute(request, (outcome) => done(codedFor(level, outcome)));
+    this.replica.members.membershipRequests.execute(request, (outcome) =>
+      done(codedFor(level, outcome)),
+    );
   }
 
   /**

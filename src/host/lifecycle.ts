@@ -169,7 +169,7 @@ export class Lifecycle {
     const { replica, storage } = this.#run;
     if (replica === undefined || storage === undefined || genesis === undefined) return;
     if (this.#contradicted !== undefined && isSameMembership(later, this.#contradicted)) return;
-    this.#leftBehind = { later, lineage: replica.forks.lineage };
+    this.#leftBehind = { later, lineage: replica.repair.forks.lineage };
     directory.noteMembership(later);
     const reason = notice('missed_epoch', { epoch: later.epoch });
     this.#run.waitsFor = reason;
@@ -270,7 +270,7 @@ export class Lifecycle {
    * log cannot, and gives way.
    */
   #continuesTimeline({ store }: OpenedStorage, meta: StateMeta): boolean {
-    if (this.replica !== undefined) return !this.replica.forks.contradicts(meta.lineage);
+    if (this.replica !== undefined) return !this.replica.repair.forks.contradicts(meta.lineage);
     const comparison = compareLineages(this.#leftBehind?.lineage ?? store.lineage, meta.lineage);
     if (comparison.type !== 'forked') return true;
     if (this.#leftBehind !== undefined) {

@@ -44,10 +44,10 @@ export function runningStatus(
   const warnings = [
     ...host.warnings,
     peers.missingVoters(core),
-    replica.diskPressure.warning,
-    memoryWarning(replica.memoryPressure.level),
-    responseMemoryWarning(replica.memoryPressure.responseLevel),
-    replica.divergence.warning,
+    replica.health.diskPressure.warning,
+    memoryWarning(replica.health.memoryPressure.level),
+    responseMemoryWarning(replica.health.memoryPressure.responseLevel),
+    replica.repair.divergence.warning,
     upgradeWarning(replica),
   ];
   return {
@@ -110,10 +110,10 @@ function reasonsOf(
   const reasons: Notice[] = [];
   if (!core.isNamed) reasons.push(notice('removed', { epoch: core.membership.epoch }));
   if (suspicion !== undefined) reasons.push(notice('suspect', { cause: suspicion }));
-  if (replica.divergence.isInDoubt(host.leader)) reasons.push(notice('in_doubt'));
+  if (replica.repair.divergence.isInDoubt(host.leader)) reasons.push(notice('in_doubt'));
   if (host.isClosed) reasons.push(notice('closing'));
   else if (replica.isStopped) reasons.push(notice('stopped'));
-  if (replica.diskSpeed.isHung) reasons.push(notice('disk_hung'));
+  if (replica.health.diskSpeed.isHung) reasons.push(notice('disk_hung'));
   if (host.leader === undefined) reasons.push(notice('no_leader'));
   if (isFetchingSnapshot(core) && core.role.name !== 'leader')
     reasons.push(notice('too_far_behind'));
@@ -186,7 +186,7 @@ export interface BriefStatus {
   readonly extraTimeoutMs: number;
 }
 
-export function briefStatusOf({ core, adaptiveTimeout }: Replica): BriefStatus {
+export function briefStatusOf({ core, health }: Replica): BriefStatus {
   const { election, membership, role } = core;
   const followed = election.leader === undefined ? undefined : election.heard;
   const leaderRound = (role.name === 'leader' ? role.ballot : followed)?.round;
@@ -195,7 +195,7 @@ export function briefStatusOf({ core, adaptiveTimeout }: Replica): BriefStatus {
     clusterId,
     level: levelOf(membership),
     leaderRound,
-    extraTimeoutMs: adaptiveTimeout.extraMs,
+    extraTimeoutMs: health.adaptiveTimeout.extraMs,
   };
 }
 

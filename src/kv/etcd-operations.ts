@@ -1,10 +1,8 @@
 /**
- * Detects operations that need cluster level 3 (levels/gates.ts). Older replicas cannot
+ * Detects transactions that need cluster level 3 (levels/gates.ts). Older replicas cannot
  * decode them, so they must stay out of the log below that level.
  */
-import { MAX_TTL_MS } from './lifetime.ts';
 import { needsWholeRange } from './list-selection.ts';
-import type { Operation } from './operation.ts';
 import {
   type Action,
   type Guard,
@@ -17,15 +15,7 @@ import { unreachable } from './unreachable.ts';
 /** Maximum range actions in a transaction, counting both branches, below cluster level 3. */
 const MAX_BASIC_RANGES = 16;
 
-export function isEtcdOperation(operation: Operation): boolean {
-  if (operation.type === 'transaction') return isEtcdTransaction(operation);
-  if (operation.type === 'leaseGrant') {
-    return operation.lease !== undefined || operation.ttlMs > MAX_TTL_MS;
-  }
-  return operation.type === 'compact' || operation.type === 'firstRevision';
-}
-
-function isEtcdTransaction({ guards, otherwise = [], whenMet }: Transaction): boolean {
+export function isEtcdTransaction({ guards, otherwise = [], whenMet }: Transaction): boolean {
   const actions = [...whenMet, ...otherwise];
   return (
     guards.some(isEtcdGuard) ||

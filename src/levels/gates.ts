@@ -1,5 +1,6 @@
 /**
- * What each cluster level turns on. The gates of the protocol are in paxos/cluster-level.ts.
+ * What each cluster level turns on. The gates of the protocol are in paxos/cluster-level.ts, and
+ * those of operations in operation-levels.ts.
  *
  *   1  everything that version 0.1.0 does
  *   2  - heartbeats carry the cluster time (paxos/leadership/cluster-time.ts)
@@ -8,7 +9,7 @@
  *      - access control for the whole cluster (kv/access)
  *      - members may have a `peerUrl` with TLS
  *      - large items have a record of their own on the disk (storage/legacy-store/long-items.ts)
- *   3  the operations that etcd's clients need (kv/etcd-operations.ts)
+ *   3  the operations that etcd's clients need
  *   4  - the state engine replaces the legacy store, and log records have XXH64 checksums
  *      - writes are resubmitted after a leader change, and a handover does not wait for open slots
  *      - heartbeats have a second connection, and large message bodies their own MAC
@@ -30,7 +31,7 @@
  *   7  - recorded requests between replicas cannot be replayed (transport/replay-guard.ts)
  *      - backups are recorded by destination
  *      - warnings, reasons and refusals keep their codes between replicas (notices)
- *      - leases have owners, tokens a rate in bytes, and users both rates (kv/team-operations.ts)
+ *      - leases have owners, tokens a rate in bytes, and users both rates
  *      - the membership remembers the operator's quorum sizes while a voter rejoins
  *
  * To add a level, list it here, raise `NEWEST_LEVEL`, and name its version in
@@ -111,8 +112,8 @@ export const CHALLENGES: Level = 7;
 /** From this cluster level on, the state records the last backup of each scheduled destination. */
 export const BACKUP_DESTINATIONS: Level = 7;
 /**
- * From this cluster level on, leases have owners, expired tokens make room for new ones, and the
- * log may hold the operations of kv/team-operations.ts.
+ * From this cluster level on, leases have owners, expired tokens make room for new ones, and
+ * tokens and users have more limits.
  */
 export const TEAM_ISOLATION: Level = 7;
 /** From this cluster level on, messages and `suspect.json` have codes beside their texts. */

@@ -36,7 +36,9 @@ export interface LostWriteDetectorOptions {
   readonly self: ReplicaId;
   readonly log: AcceptorLog;
   readonly directory: SuspicionStore & { readonly incarnation: Incarnation };
-  readonly loop: { readonly core: CoreState; suspect(): void };
+  readonly core: () => CoreState;
+  /** Stops the core from voting. */
+  readonly suspect: () => void;
   readonly forks: Pick<Forks, 'reportFor'>;
   readonly observe: (event: RepairEvent) => void;
 }
@@ -78,9 +80,9 @@ export class LostWriteDetector {
   }
 
   #incarnationOf(id: ReplicaId): Incarnation | undefined {
-    const { directory, loop, self } = this.#options;
+    const { core, directory, self } = this.#options;
     if (id === self) return directory.incarnation;
-    return memberOf(loop.core.membership, id)?.incarnation;
+    return memberOf(core().membership, id)?.incarnation;
   }
 
   /**
@@ -97,13 +99,13 @@ export class LostWriteDetector {
   }
 
   #compare(from: ReplicaId, witnessed: number): void {
-    const { directory, log, loop } = this.#options;
+    const { directory, log, suspect } = this.#options;
     const { durableSequence } = log;
     if (witnessed <= durableSequence || directory.suspicion !== undefined) return;
     directory.storeSuspicion(
       notice('log_behind_peer', { sequence: durableSequence, replica: from, witnessed }),
     );
-    loop.suspect();
+    suspect();
     this.#report();
   }
 

@@ -45,7 +45,7 @@ export function handOver(options: HandOverOptions, done: () => void): () => void
     const attemptEnded = (): void => {
       isWaiting = false;
     };
-    replica.leadershipTransfer.start({
+    replica.members.leadershipTransfer.start({
       to,
       deadlineMs: ATTEMPT_MS,
       isLeaving: true,
@@ -105,7 +105,7 @@ export class GracefulShutdown {
     const { reads, requests } = replica.waiting;
     // If the whole cluster is stopping, no leader will come to finish the pending requests.
     const isWorthWaiting = reads + requests > 0 && !replica.isLongLeaderless;
-    if (isWorthWaiting || replica.readLease.isOwed || this.#isFlushing) return;
+    if (isWorthWaiting || replica.requests.readLease.isOwed || this.#isFlushing) return;
     this.#isFlushing = true;
     replica.flusher.flushBeforeClose(() => this.#end());
   }

@@ -1,58 +1,19 @@
 /** What a replica does periodically: ticks of the core, deadlines, retries, and status messages. */
 import { isPhase2Quorum } from '../paxos/membership.ts';
 import type { State } from '../storage/state/state.ts';
-import type { AccessBootstrap } from './writes/access-bootstrap.ts';
-import type { DiskPressure } from './capacity/disk-pressure.ts';
-import { DiskProbe, type DiskSpeed, type DiskWaits } from './capacity/disk-stalls.ts';
-import type { Distances } from './peers/distances.ts';
-import type { Expiry } from './writes/expiry.ts';
-import type { ResponseExpiry } from './writes/response-expiry.ts';
-import type { TokenExpiry } from './writes/token-expiry.ts';
-import type { RollCalls } from './membership/roll-calls.ts';
-import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
+import { DiskProbe, type DiskWaits } from './capacity/disk-stalls.ts';
 import type { ReplicaLimits } from './limits.ts';
 import type { LogTrimmer } from './log/log-trimmer.ts';
 import type { Loop } from './loop.ts';
-import type { MembershipChange } from './membership/membership-change.ts';
-import type { MemoryPressure } from './capacity/memory-pressure.ts';
-import type { AdaptiveTimeout } from './peers/adaptive-timeout.ts';
-import type { Peers } from './peers/peers.ts';
-import type { PendingReads } from './reads/pending-reads.ts';
-import type { PendingWrites } from './writes/pending-writes.ts';
 import type { Clock, Scheduler } from '../runtime/clock.ts';
-import type { AutoRejoin } from '../repair/auto-rejoin.ts';
-import type { PreferredLeader } from './membership/preferred-leader.ts';
-import type { Promotion } from './membership/promotion.ts';
-import type { ReadLease } from './reads/read-lease.ts';
-import type { ReadRoute } from './reads/read-route.ts';
 import { sweepRequests } from './request-sweep.ts';
-import type { SpaceRecovery } from './capacity/space-recovery.ts';
+import type { HealthParts, LeaderWrites, MembershipParts, RequestParts } from './wiring.ts';
 
-export interface HousekeepingOptions {
+export interface HousekeepingOptions
+  extends RequestParts, HealthParts, MembershipParts, LeaderWrites {
   readonly loop: Loop;
   readonly diskWaits: DiskWaits;
-  readonly diskSpeed: DiskSpeed;
-  readonly adaptiveTimeout: AdaptiveTimeout;
-  readonly writes: PendingWrites;
-  readonly reads: PendingReads;
-  readonly readLease: ReadLease;
-  readonly readRoute: ReadRoute;
-  readonly distances: Distances;
-  readonly leadershipTransfer: LeadershipTransfer;
-  readonly rollCalls: RollCalls;
   readonly trimmer: LogTrimmer;
-  readonly change: MembershipChange;
-  readonly promotion: Promotion;
-  readonly preferredLeader: PreferredLeader;
-  readonly autoRejoin: AutoRejoin | undefined;
-  readonly peers: Peers;
-  readonly diskPressure: DiskPressure;
-  readonly spaceRecovery: SpaceRecovery;
-  readonly memoryPressure: MemoryPressure;
-  readonly expiry: Expiry;
-  readonly responseExpiry: ResponseExpiry;
-  readonly tokenExpiry: TokenExpiry;
-  readonly accessBootstrap: AccessBootstrap;
   readonly store: State;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -96,13 +57,13 @@ export class Housekeeping {
     this.#diskProbe = new DiskProbe({ loop, afterMs: limits.diskTimeoutMs });
   }
 
-  /** Starts the tick timer. Returns a function that stops it. */
-  start(): () => void {
+  start(): void {
     this.#setPace(BUSY);
-    return () => {
-      this.#stopTicks();
-      this.#options.store.reclaimer?.stop();
-    };
+  }
+
+  stop(): void {
+    this.#stopTicks();
+    this.#options.store.reclaimer?.stop();
   }
 
   /**

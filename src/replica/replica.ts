@@ -2,31 +2,17 @@
  * One running replica: the loop around the Paxos core, the clients' commands on their way through
  * the log, reads, and the store. It reacts to events from its ports and awaits nothing.
  */
-import { isAccessOperation } from '../kv/access/access-codec.ts';
-import { setsExpiry } from '../kv/access/access-operations.ts';
 import type { AccessState } from '../kv/access/access-records.ts';
-import { isEtcdOperation } from '../kv/etcd-operations.ts';
 import { withoutLongKeys } from '../kv/long-keys.ts';
 import { grows, type Operation } from '../kv/operation.ts';
-import { isQuotaOperation, type Quotas } from '../kv/quotas/quota.ts';
-import { isTeamOperation } from '../kv/team-operations.ts';
+import type { Quotas } from '../kv/quotas/quota.ts';
 import type { Notice } from '../notices/notice.ts';
 import { noticeOfText } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { peekClusterTimeMs } from '../paxos/leadership/cluster-time.ts';
 import type { Slot } from '../paxos/command.ts';
-import {
-  ACCESS_CONTROL,
-  BACKUP_DESTINATIONS,
-  BACKUP_RECORD,
-  ETCD_OPERATIONS,
-  LOCK_TICKETS,
-  LONG_KEYS,
-  TEAM_ISOLATION,
-  TEAMS,
-  USERS_AND_ROLES,
-} from '../levels/gates.ts';
+import { LONG_KEYS } from '../levels/gates.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
@@ -36,33 +22,15 @@ import type { State } from '../storage/state/state.ts';
 import type { PeerMessage } from '../transport/messages/messages.ts';
 import type { ChosenResponse, ChosenRequest, KnownWrites } from '../transport/network.ts';
 import type { NotDoneReason, ReadGrant, ReadOptions, WriteDone, WriteOptions } from './outcomes.ts';
-import type { Announcements } from './peers/announcements.ts';
 import { Applier } from './state/applier.ts';
-import { Distances } from './peers/distances.ts';
-import type { Divergence } from '../repair/divergence.ts';
-import type { DiskPressure } from './capacity/disk-pressure.ts';
 import { waitsForLeader } from './request-sweep.ts';
-import { type DiskSpeed, DiskWaits } from './capacity/disk-stalls.ts';
-import type { Expiry } from './writes/expiry.ts';
-import type { Forks } from '../repair/forks.ts';
+import { DiskWaits } from './capacity/disk-stalls.ts';
 import { Housekeeping } from './housekeeping.ts';
-import type { ElectionCheck } from './membership/election-check.ts';
 import { newestLevelOf } from './membership/level-versions.ts';
-import type { LeadershipTransfer } from './membership/leadership-transfer.ts';
 import { LogTrimmer } from './log/log-trimmer.ts';
 import { Loop, type RoleChange } from './loop.ts';
-import { type Sender, LostWriteDetector } from '../repair/lost-writes.ts';
-import type { MembershipChange } from './membership/membership-change.ts';
-import type { MembershipRequests } from './membership/membership-requests.ts';
-import type { MemoryPressure } from './capacity/memory-pressure.ts';
-import type { AdaptiveTimeout } from './peers/adaptive-timeout.ts';
+import type { Sender } from '../repair/lost-writes.ts';
 import type { Peers } from './peers/peers.ts';
-import type { PendingReads } from './reads/pending-reads.ts';
-import type { PendingWrites } from './writes/pending-writes.ts';
-import type { AutoRejoin } from '../repair/auto-rejoin.ts';
-import type { Proposer } from './writes/proposer.ts';
-import { ReadLease } from './reads/read-lease.ts';
-import type { ReadRoute } from './reads/read-route.ts';
 import { type ReplicaOptions, startCoreFromStorage } from './replica-options.ts';
 import { type ChosenReads, readableAt, serveChosen } from './log/serve-chosen.ts';
 import { StateFlusher } from './state/state-flusher.ts';
@@ -71,63 +39,45 @@ import {
   type HealthParts,
   type LeaderWrites,
   type MembershipParts,
+  type RepairParts,
+  type RequestParts,
   wireHealth,
-  wireHistoryChecks,
   wireLeaderWrites,
   wireMembership,
+  wireRepair,
   wireRequests,
 } from './wiring.ts';
+import { levelNeededBy } from '../levels/operation-levels.ts';
 
 export class Replica {
   readonly store: State;
-  readonly peers: Peers;
-  readonly announcements: Announcements;
-  readonly divergence: Divergence;
-  readonly forks: Forks;
-  readonly diskPressure: DiskPressure;
-  readonly memoryPressure: MemoryPressure;
+  readonly repair: RepairParts;
+  readonly requests: RequestParts;
+  readonly health: HealthParts;
+  readonly members: MembershipParts;
   readonly diskWaits = new DiskWaits();
-  readonly diskSpeed: DiskSpeed;
-  readonly adaptiveTimeout: AdaptiveTimeout;
   readonly flusher: StateFlusher;
-  readonly leadershipTransfer: LeadershipTransfer;
-  readonly lostWrites: LostWriteDetector;
-  readonly membershipRequests: MembershipRequests;
-  readonly readLease: ReadLease;
-  readonly change: MembershipChange;
   readonly trimmer: LogTrimmer;
   readonly #options: ReplicaOptions;
   readonly #loop: Loop;
-  readonly #distances: Distances;
-  readonly #writes: PendingWrites;
-  readonly #proposer: Proposer;
-  readonly #reads: PendingReads;
   readonly #chosenReads: ChosenReads = new Map();
   readonly #applier: Applier;
-  readonly #expiry: Expiry;
-  readonly #autoRejoin: AutoRejoin | undefined;
-  readonly #electionCheck: ElectionCheck;
+  readonly #leaderWrites: LeaderWrites;
   readonly #housekeeping: Housekeeping;
-  readonly #stopTicks: () => void;
   /** When the last slot was applied, by the monotonic clock. */
   #appliedAtMs: number;
   #isClosing = false;
 
   constructor(options: ReplicaOptions) {
-    const { clock, directory, limits, log, observe, self, store, wallMs } = options;
+    const { clock, store } = options;
     const write = this.write.bind(this);
-    const distances = new Distances(limits.distantMs);
     this.#options = options;
-    this.#distances = distances;
     this.store = store;
-
-    const { divergence, forks } = wireHistoryChecks(options, {
+    this.repair = wireRepair(options, {
       core: () => this.core,
       validMs: () => this.peers.silentMs,
+      suspect: () => this.#loop.suspect(),
     });
-    this.forks = forks;
-    this.divergence = divergence;
-
     const { core, effects } = startCoreFromStorage(options);
     this.#useLevelOf(core.membership);
     const loop = this.#createLoop(core);
@@ -135,55 +85,35 @@ export class Replica {
     store.onDamage = (error) => loop.fail(error);
     this.#applier = this.#createApplier();
     this.#appliedAtMs = clock.nowMs();
-
-    const { announcements, proposer, readRoute, reads, writes } = wireRequests(options, {
+    this.requests = wireRequests(options, {
       loop,
-      distances,
       capacityRefusal: (command) => this.#capacityRefusal(command.operation, command),
-      sendStatus: () => this.peers.sendStatus(this.core, store.revision, this.diskSpeed.slowMs),
+      sendStatus: () =>
+        this.peers.sendStatus(this.core, store.revision, this.health.diskSpeed.slowMs),
     });
-    this.#writes = writes;
-    this.#proposer = proposer;
-    this.#reads = reads;
-    this.announcements = announcements;
-    this.readLease = new ReadLease({ loop, store, clock, wallMs });
-
-    const health = wireHealth(options, {
-      loop,
-      announcements,
-      distances,
-      divergence,
-      forks,
-      write,
-    });
-    this.peers = health.peers;
-    this.diskSpeed = health.diskSpeed;
-    this.diskPressure = health.diskPressure;
-    this.memoryPressure = health.memoryPressure;
-    this.adaptiveTimeout = health.adaptiveTimeout;
-    this.lostWrites = new LostWriteDetector({ self, log, directory, loop, forks, observe });
-
-    const { electionCheck, peers, rollCalls } = health;
-    this.#electionCheck = electionCheck;
-    const members = wireMembership(options, { loop, distances, peers, rollCalls, electionCheck });
-    this.leadershipTransfer = members.leadershipTransfer;
-    this.change = members.change;
-    this.membershipRequests = members.membershipRequests;
-    this.#autoRejoin = members.autoRejoin;
-
+    this.health = wireHealth(options, { ...this.requests, ...this.repair, loop, write });
+    this.members = wireMembership(options, { ...this.requests, ...this.health, loop });
     loop.begin(effects);
-    this.flusher = this.#createFlusher(health);
-    this.trimmer = this.#createTrimmer(health);
-    const leaderWrites = wireLeaderWrites(options, { loop, access: () => this.access, write });
-    this.#expiry = leaderWrites.expiry;
-    this.#housekeeping = this.#createHousekeeping({ health, members, leaderWrites, readRoute });
-    this.#stopTicks = this.#housekeeping.start();
+    this.flusher = this.#createFlusher(this.health);
+    this.trimmer = new LogTrimmer({ ...options, ...this.health, loop });
+    this.#leaderWrites = wireLeaderWrites(options, { loop, access: () => this.access, write });
+    this.#housekeeping = new Housekeeping({
+      ...options,
+      ...this.requests,
+      ...this.health,
+      ...this.members,
+      ...this.#leaderWrites,
+      loop,
+      diskWaits: this.diskWaits,
+      trimmer: this.trimmer,
+    });
+    this.#housekeeping.start();
   }
 
   #createLoop(core: CoreState): Loop {
     const options = this.#options;
     const { clock, fetchSnapshot, limits, log, meter, network, scheduler, stepWatchers } = options;
-    const { forks } = this;
+    const { forks } = this.repair;
     return new Loop({
       log,
       network,
@@ -201,15 +131,15 @@ export class Replica {
           this.#applier.push(slot, command, forks.lineage);
         },
         onRole: (change) => this.#onRole(change),
-        onReadIndexed: (nonce, readIndex) => this.#reads.indexed(nonce, readIndex),
-        onReadRefused: (nonce) => this.#reads.refused(nonce),
+        onReadIndexed: (nonce, readIndex) => this.requests.reads.indexed(nonce, readIndex),
+        onReadRefused: (nonce) => this.requests.reads.refused(nonce),
         onEpochEnded: (slot, membership) => this.#onEpochEnded(slot, membership),
         onStop: (membership) => options.directory.noteLevel(levelOf(membership)),
         onAlarm: (from, reason) =>
           options.observe({ type: 'alarm', from, reason, reasonCode: noticeOfText(reason) }),
         onEventsEnd: () => this.#apply(),
         onTurnEnd: () => this.#onTurnEnd(),
-        onWriteFailed: (error) => this.lostWrites.writeFailed(error),
+        onWriteFailed: (error) => this.repair.lostWrites.writeFailed(error),
         onFatal: (error) => options.onFatal(error),
       },
     });
@@ -227,16 +157,16 @@ export class Replica {
       store,
       limits,
       defer: (resume) => this.#loop.post(resume),
-      onAnswer: (id, slot, answer) => this.#writes.applied(id, slot, answer),
+      onAnswer: (id, slot, answer) => this.requests.writes.applied(id, slot, answer),
       onApplied: (upTo, system) => {
         assertApplied(upTo, this.core, store);
         this.#appliedAtMs = clock.nowMs();
         // After a crash, local reads are checked against the rights on disk until a peer is heard.
         if (this.access !== access) this.flusher.expedite(upTo);
         access = this.access;
-        this.#proposer.onApplied();
-        for (const key of system) this.#expiry.wrote(key);
-        this.divergence.applied(upTo, store.hash);
+        this.requests.proposer.onApplied();
+        for (const key of system) this.#leaderWrites.expiry.wrote(key);
+        this.repair.divergence.applied(upTo, store.hash);
         this.#loop.input({ type: 'applied', upTo, timeMs: store.timeMs });
         options.onApplied(system);
       },
@@ -259,67 +189,20 @@ export class Replica {
         store.reclaimer?.isDefragmenting === true ||
         (store.migration !== undefined && store.hasPendingWork),
       isMemoryShort: () => memoryPressure.level !== 'ok' || memoryPressure.responseLevel !== 'ok',
-      onFlushed: () => this.divergence.flushed(store),
-    });
-  }
-
-  #createTrimmer({ spaceRecovery }: HealthParts): LogTrimmer {
-    const { diskSpace, limits, log, observe, recovered, store } = this.#options;
-    return new LogTrimmer({
-      loop: this.#loop,
-      log,
-      store,
-      limits,
-      diskSpace,
-      spaceRecovery,
-      recovered,
-      observe,
-    });
-  }
-
-  /** Housekeeping drives every part that acts on time, which includes two whole groups. */
-  #createHousekeeping(parts: {
-    readonly health: HealthParts;
-    readonly members: MembershipParts;
-    readonly leaderWrites: LeaderWrites;
-    readonly readRoute: ReadRoute;
-  }): Housekeeping {
-    const { clock, limits, scheduler, store } = this.#options;
-    const { autoRejoin, change, leadershipTransfer, preferredLeader, promotion } = parts.members;
-    return new Housekeeping({
-      loop: this.#loop,
-      store,
-      clock,
-      scheduler,
-      limits,
-      diskWaits: this.diskWaits,
-      writes: this.#writes,
-      reads: this.#reads,
-      readLease: this.readLease,
-      readRoute: parts.readRoute,
-      distances: this.#distances,
-      trimmer: this.trimmer,
-      leadershipTransfer,
-      change,
-      promotion,
-      preferredLeader,
-      autoRejoin,
-      ...parts.health,
-      ...parts.leaderWrites,
+      onFlushed: () => this.repair.divergence.flushed(store),
     });
   }
 
   /** Submits an operation to the replicated log. `done` is called once, with the outcome. */
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
-    const reason =
-      this.#refusal(options) ??
-      this.#capacityRefusal(operation, options) ??
-      this.#levelRefusal(operation);
+    const reason = this.#refusal(options) ?? this.#capacityRefusal(operation, options);
     if (reason !== undefined) return done({ type: 'notApplied', reason });
-    const hasLongKeys = levelOf(this.core.membership) >= LONG_KEYS;
-    const allowed = hasLongKeys ? operation : withoutLongKeys(operation, options.fence);
+    const level = levelOf(this.core.membership);
+    if (level < levelNeededBy(operation))
+      return done({ type: 'notApplied', reason: 'levelTooLow' });
+    const allowed = level >= LONG_KEYS ? operation : withoutLongKeys(operation, options.fence);
     if (allowed === undefined) return done({ type: 'notApplied', reason: 'longKey' });
-    this.#proposer.add(allowed, options, done);
+    this.requests.proposer.add(allowed, options, done);
     this.#loop.wake();
   }
 
@@ -345,9 +228,9 @@ export class Replica {
     const nowMs = this.#options.clock.nowMs();
     const deadlineAtMs = nowMs + options.deadlineMs;
     if (consistency === 'local') {
-      if (minRevision > this.store.revision) this.announcements.subscribe('request');
+      if (minRevision > this.store.revision) this.requests.announcements.subscribe('request');
       const settle = this.peers.withStaleness(this.#loop, done);
-      return this.#reads.addLocal({
+      return this.requests.reads.addLocal({
         consistency,
         keys,
         minRevision,
@@ -356,7 +239,8 @@ export class Replica {
         settle,
       });
     }
-    const readIndex = consistency === 'lease' ? this.readLease.readIndex(minRevision) : undefined;
+    const readIndex =
+      consistency === 'lease' ? this.requests.readLease.readIndex(minRevision) : undefined;
     if (readIndex !== undefined) {
       const request = {
         consistency,
@@ -366,9 +250,9 @@ export class Replica {
         requiresLeader,
         settle: done,
       };
-      return this.#reads.addLeased(request, readIndex, nowMs);
+      return this.requests.reads.addLeased(request, readIndex, nowMs);
     }
-    this.#reads.add({
+    this.requests.reads.add({
       consistency: 'linearizable',
       keys,
       minRevision,
@@ -392,7 +276,7 @@ export class Replica {
   }
 
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void {
-    const sender = this.lostWrites.senderOf(from);
+    const sender = this.repair.lostWrites.senderOf(from);
     this.#loop.post(() => {
       this.#housekeeping.beforeMessage();
       this.#receive(sender, message, knownWrites);
@@ -403,20 +287,20 @@ export class Replica {
   #receive(sender: Sender, message: PeerMessage, knownWrites: KnownWrites): void {
     const nowMs = this.#options.clock.nowMs();
     if (message.type === 'status') this.peers.noteVersion(sender.id, message.version);
-    if (!this.forks.admits(sender.id, knownWrites.history, message)) return;
-    this.lostWrites.hear(sender, knownWrites, message);
+    if (!this.repair.forks.admits(sender.id, knownWrites.history, message)) return;
+    this.repair.lostWrites.hear(sender, knownWrites, message);
     const from = sender.id;
     switch (message.type) {
       case 'forward':
-        return this.#proposer.forwarding.receiveForward(from, message, nowMs);
+        return this.requests.proposer.forwarding.receiveForward(from, message, nowMs);
       case 'forwarded':
-        return this.#proposer.forwarding.receiveForwarded(from, message);
+        return this.requests.proposer.forwarding.receiveForwarded(from, message);
       case 'trace':
-        return this.#proposer.traces.receiveTrace(from, message);
+        return this.requests.proposer.traces.receiveTrace(from, message);
       case 'traced':
-        return this.#proposer.traces.receiveTraced(from, message);
+        return this.requests.proposer.traces.receiveTraced(from, message);
       case 'handOver':
-        return this.#electionCheck.whenElectable(() =>
+        return this.health.electionCheck.whenElectable(() =>
           this.#loop.input({ type: 'message', from, message }),
         );
       case 'introduce':
@@ -426,17 +310,17 @@ export class Replica {
         return undefined;
       default:
         this.peers.note(from, message);
-        if (message.type === 'status') this.announcements.hear(from, message);
-        this.#distances.hear(this.core, nowMs, from, message);
-        this.adaptiveTimeout.hear(this.core, nowMs, from, message);
+        if (message.type === 'status') this.requests.announcements.hear(from, message);
+        this.requests.distances.hear(this.core, nowMs, from, message);
+        this.health.adaptiveTimeout.hear(this.core, nowMs, from, message);
         return this.#loop.input({ type: 'message', from, message });
     }
   }
 
   onLinkClosed(peer: ReplicaId): void {
     this.#loop.post(() => {
-      this.adaptiveTimeout.linkClosed(peer);
-      this.forks.linkClosed(peer);
+      this.health.adaptiveTimeout.linkClosed(peer);
+      this.repair.forks.linkClosed(peer);
       this.#loop.input({ type: 'linkClosed', peer });
     });
   }
@@ -451,7 +335,7 @@ export class Replica {
     const parts = { loop: this.#loop, log, diskWaits: this.diskWaits, trimmer: this.trimmer };
     const level = by === undefined ? NEWEST_LEVEL : this.#levelKnownBy(by);
     serveChosen({ ...parts, reads: this.#chosenReads, nowMs: clock.nowMs() }, request, (answer) => {
-      const { lineage } = this.forks;
+      const { lineage } = this.repair.forks;
       done(readableAt(level, answer, lineage && lineageFor(lineage, request.from - 1)));
     });
   }
@@ -477,6 +361,10 @@ export class Replica {
 
   get quotas(): Quotas {
     return this.#applier.quotas;
+  }
+
+  get peers(): Peers {
+    return this.health.peers;
   }
 
   get core(): Loop['core'] {
@@ -509,12 +397,12 @@ export class Replica {
 
   /** How many commands and reads are waiting for their answers. */
   get waiting(): { readonly requests: number; readonly reads: number } {
-    return { requests: this.#writes.size, reads: this.#reads.size };
+    return { requests: this.requests.writes.size, reads: this.requests.reads.size };
   }
 
   /** How many times this replica has resubmitted a client's write after a leader change. */
   get resubmittedWrites(): number {
-    return this.#writes.resubmitted;
+    return this.requests.writes.resubmitted;
   }
 
   /**
@@ -522,7 +410,7 @@ export class Replica {
    * waiting still get their answers.
    */
   beginClosing(): void {
-    if (this.readLease.isOwed) {
+    if (this.requests.readLease.isOwed) {
       this.#loop.post(() => this.#loop.input({ type: 'returnLease' }));
     }
     this.#isClosing = true;
@@ -531,15 +419,15 @@ export class Replica {
   /** Stops permanently. Requests that are still waiting end as `unknown` or `notApplied`. */
   close(why: NotDoneReason = 'closing'): void {
     this.#isClosing = true;
-    this.#stopTicks();
-    this.#writes.close(why);
-    this.#reads.refuse(why, () => true);
+    this.#housekeeping.stop();
+    this.requests.writes.close(why);
+    this.requests.reads.refuse(why, () => true);
     this.#loop.stop();
-    this.#proposer.traces.close();
-    this.#proposer.timedSlots.close();
-    this.leadershipTransfer.close();
-    this.membershipRequests.close();
-    this.change.close();
+    this.requests.proposer.traces.close();
+    this.requests.proposer.timedSlots.close();
+    this.members.leadershipTransfer.close();
+    this.members.membershipRequests.close();
+    this.members.change.close();
   }
 
   /** Called before the next epoch sends or proposes anything. */
@@ -547,9 +435,9 @@ export class Replica {
     this.#options.onMembership(membership);
     this.#useLevelOf(membership);
     this.log.keepKnown(membership.members.map(({ id }) => id));
-    this.divergence.setMembership(membership);
-    this.#proposer.onEpochEnded();
-    this.change.onEpochEnded(membership);
+    this.repair.divergence.setMembership(membership);
+    this.requests.proposer.onEpochEnded();
+    this.members.change.onEpochEnded(membership);
     const { epoch } = membership;
     this.#options.observe({ type: 'epoch', epoch, from: slot + 1, isRemoved: !this.core.isNamed });
   }
@@ -560,11 +448,11 @@ export class Replica {
   }
 
   #onRole(change: RoleChange): void {
-    this.#proposer.onRole(change);
-    this.#reads.onLeaderChanged(this.core.learner.chosenUpTo);
-    this.leadershipTransfer.onRole(change);
-    this.change.onRole(change);
-    this.#autoRejoin?.onRole();
+    this.requests.proposer.onRole(change);
+    this.requests.reads.onLeaderChanged(this.core.learner.chosenUpTo);
+    this.members.leadershipTransfer.onRole(change);
+    this.members.change.onRole(change);
+    this.members.autoRejoin?.onRole();
     this.#options.observe({ ...change, type: 'role' });
   }
 
@@ -573,17 +461,17 @@ export class Replica {
     const { pendingBytes } = store;
     this.#applier.run();
     this.#loop.noteCommand(store.pendingBytes - pendingBytes);
-    this.#reads.applied();
+    this.requests.reads.applied();
   }
 
   #onTurnEnd(): void {
     assertCoreInStep(this.#loop, this.log, this.#applier.backlog);
     assertRecoverable(this.log, this.store);
     const nowMs = this.#options.clock.nowMs();
-    this.#proposer.run(nowMs);
-    this.change.run();
-    this.announcements.run(nowMs);
-    this.#reads.startConfirmation(nowMs);
+    this.requests.proposer.run(nowMs);
+    this.members.change.run();
+    this.requests.announcements.run(nowMs);
+    this.requests.reads.startConfirmation(nowMs);
     this.flusher.run();
     this.#housekeeping.onTurnEnd();
   }
@@ -592,24 +480,9 @@ export class Replica {
     operation: Operation,
     { idempotency }: Pick<WriteOptions, 'idempotency'>,
   ): NotDoneReason | undefined {
-    if (this.diskPressure.isGrowthRefused && grows(operation)) return 'diskFull';
-    if (this.diskPressure.refusesDelete(operation, this.store)) return 'diskFull';
-    return this.memoryPressure.refusal(operation, idempotency);
-  }
-
-  #levelRefusal(operation: Operation): NotDoneReason | undefined {
-    const level = levelOf(this.core.membership);
-    if (level < ACCESS_CONTROL && isAccessOperation(operation)) return 'levelTooLow';
-    if (level < TEAMS && isAccessOperation(operation) && setsExpiry(operation))
-      return 'levelTooLow';
-    if (level < USERS_AND_ROLES && operation.type === 'usersChange') return 'levelTooLow';
-    if (level < BACKUP_DESTINATIONS && 'destination' in operation) return 'levelTooLow';
-    if (level < BACKUP_RECORD && operation.type === 'recordBackup') return 'levelTooLow';
-    if (level < TEAMS && isQuotaOperation(operation)) return 'levelTooLow';
-    if (level < TEAM_ISOLATION && isTeamOperation(operation)) return 'levelTooLow';
-    if (level < LOCK_TICKETS && operation.type === 'lockAcquire' && operation.ticket)
-      return 'levelTooLow';
-    return level < ETCD_OPERATIONS && isEtcdOperation(operation) ? 'levelTooLow' : undefined;
+    if (this.health.diskPressure.isGrowthRefused && grows(operation)) return 'diskFull';
+    if (this.health.diskPressure.refusesDelete(operation, this.store)) return 'diskFull';
+    return this.health.memoryPressure.refusal(operation, idempotency);
   }
 
   /** Why new requests are refused at the moment; `undefined` if they are accepted. */

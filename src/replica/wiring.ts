@@ -1,4 +1,4 @@
-/** Builds the parts of a replica in groups, and gives each part what it uses and nothing else. */
+/** Builds the parts of a replica in groups. */
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { CoreState } from '../paxos/core-state.ts';
@@ -7,7 +7,7 @@ import type { WriteDone, WriteOptions } from './outcomes.ts';
 import { AccessBootstrap } from './writes/access-bootstrap.ts';
 import { Announcements } from './peers/announcements.ts';
 import { BatchTiming, READ_BATCHING } from './batch-timing.ts';
-import type { Distances } from './peers/distances.ts';
+import { Distances } from './peers/distances.ts';
 import { Divergence } from '../repair/divergence.ts';
 import { DiskPressure } from './capacity/disk-pressure.ts';
 import { DiskSpeed } from './capacity/disk-stalls.ts';
@@ -33,16 +33,28 @@ import { TokenExpiry } from './writes/token-expiry.ts';
 import { ReadRoute } from './reads/read-route.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { SpaceRecovery } from './capacity/space-recovery.ts';
+import { LostWriteDetector } from '../repair/lost-writes.ts';
+import { ReadLease } from './reads/read-lease.ts';
 
 type Write = (operation: Operation, options: WriteOptions, done: WriteDone) => void;
 
 /** The checks that this replica's log and state are those of the majority. */
-export function wireHistoryChecks(
+export interface RepairParts {
+  readonly forks: Forks;
+  readonly divergence: Divergence;
+  readonly lostWrites: LostWriteDetector;
+}
+
+export function wireRepair(
   options: ReplicaOptions,
-  uses: { readonly core: () => CoreState; readonly validMs: () => number },
-): { readonly forks: Forks; readonly divergence: Divergence } {
-  const { clock, directory, epoch, observe, onWrongState, self, store } = options;
-  const { core, validMs } = uses;
+  uses: {
+    readonly core: () => CoreState;
+    readonly validMs: () => number;
+    readonly suspect: () => void;
+  },
+): RepairParts {
+  const { clock, directory, epoch, log, observe, onWrongState, self, store } = options;
+  const { core, suspect, validMs } = uses;
   const level = levelOf(store.epoch.membership ?? directory.genesis ?? {});
   const start = { lineage: store.lineage, level };
   const forks = new Forks({ self, start, core, clock, validMs, observe, onLost: onWrongState });
@@ -53,7 +65,8 @@ export function wireHistoryChecks(
     start: { slot: store.appliedUpTo, hash: store.hash },
     onDiverged: (reason, slot) => onWrongState(reason, { slot }),
   });
-  return { forks, divergence };
+  const lostWrites = new LostWriteDetector({ self, log, directory, core, suspect, forks, observe });
+  return { forks, divergence, lostWrites };
 }
 
 /** Clients' writes and reads, from their arrival to their answer. */
@@ -62,6 +75,8 @@ export interface RequestParts {
   readonly proposer: Proposer;
   readonly reads: PendingReads;
   readonly readRoute: ReadRoute;
+  readonly readLease: ReadLease;
+  readonly distances: Distances;
   readonly announcements: Announcements;
 }
 
@@ -69,13 +84,13 @@ export function wireRequests(
   options: ReplicaOptions,
   uses: {
     readonly loop: Loop;
-    readonly distances: Distances;
     readonly capacityRefusal: ProposerOptions['capacityRefusal'];
     readonly sendStatus: () => void;
   },
 ): RequestParts {
   const { bootNonce, clock, limits, network, scheduler, stepWatchers, store, wallMs } = options;
-  const { capacityRefusal, distances, loop, sendStatus } = uses;
+  const { capacityRefusal, loop, sendStatus } = uses;
+  const distances = new Distances(limits.distantMs);
   const onLimit = options.meter?.onLimit;
   const writes = new PendingWrites(limits, onLimit);
   const readRoute = new ReadRoute(loop, distances, limits.tickMs);
@@ -109,7 +124,8 @@ export function wireRequests(
     capacityRefusal,
     learnersFor: (origins, nowMs) => announcements.learnersFor(origins, nowMs),
   });
-  return { writes, proposer, reads, readRoute, announcements };
+  const readLease = new ReadLease({ loop, store, clock, wallMs });
+  return { writes, proposer, reads, readRoute, readLease, distances, announcements };
 }
 
 /** The condition of this replica's memory and disk, and of its peers. */

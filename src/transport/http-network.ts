@@ -79,21 +79,6 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly findAddresses?: FindAddresses;
 }
 
-/** Opens the peer network. Resolves once the port is listening; peers connect in the background. */
-export async function openHttpNetwork(options: HttpNetworkOptions): Promise<HttpNetwork> {
-  const { host, port } = options.listen;
-  if (options.secret === undefined && !isLoopback(host)) {
-    throw new Error(
-      `the peers have no secret, so the peer port may only listen on loopback, not on ${host}. ` +
-        'Configure the same secret for all replicas.',
-    );
-  }
-  const network = new HttpNetwork(options);
-  await network.listen(host, port);
-  network.setPeers(options.peers);
-  return network;
-}
-
 export class HttpNetwork implements Network {
   readonly #options: HttpNetworkOptions;
   readonly #directory: PeerDirectory;
@@ -108,7 +93,6 @@ export class HttpNetwork implements Network {
   #port = 0;
   #isClosed = false;
 
-  /** Do not call this constructor directly: use `openHttpNetwork`. */
   constructor(options: HttpNetworkOptions) {
     this.#options = options;
     const { findAddresses, handlers, random, timers, tls } = options;
@@ -183,8 +167,17 @@ export class HttpNetwork implements Network {
     });
   }
 
-  async listen(host: string, port: number): Promise<void> {
-    this.#port = await this.#server.listen(host, port);
+  /** Resolves once the port is listening. Peers connect in the background. */
+  async open(): Promise<void> {
+    const { listen, peers, secret } = this.#options;
+    if (secret === undefined && !isLoopback(listen.host)) {
+      throw new Error(
+        `the peers have no secret, so the peer port may only listen on loopback, not on ${listen.host}. ` +
+          'Configure the same secret for all replicas.',
+      );
+    }
+    this.#port = await this.#server.listen(listen.host, listen.port);
+    this.setPeers(peers);
   }
 
   /** The port number that the peer server listens on. */

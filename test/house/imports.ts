@@ -5,8 +5,8 @@ import { importsOf, type SourceFile } from './source.ts';
 /** The folders in order. A folder may only import from those before it. */
 export const ORDER = [
   'src/paxos',
-  'src/levels',
   'src/kv',
+  'src/levels',
   'src/runtime',
   'src/notices',
   'src/config',

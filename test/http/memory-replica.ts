@@ -23,13 +23,10 @@ import type {
 } from '../../src/replica/outcomes.ts';
 import { ADMIN } from '../../src/kv/access/rules.ts';
 import type { Quotas } from '../../src/kv/quotas/quota.ts';
-import { isTeamOperation } from '../../src/kv/team-operations.ts';
 import type { CommandId } from '../../src/kv/command-id.ts';
-import { isEtcdOperation } from '../../src/kv/etcd-operations.ts';
 import type { Key } from '../../src/kv/key.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import type { Command, Slot } from '../../src/paxos/command.ts';
-import { ETCD_OPERATIONS, TEAM_ISOLATION } from '../../src/levels/gates.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import type {
   RequestedChange,
@@ -49,6 +46,7 @@ import type { StateOptions } from '../../src/storage/state/state-options.ts';
 import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import { open } from '../storage/engine/engines.ts';
 import { AppliedLog, BALLOT } from './applied-log.ts';
+import { levelNeededBy } from '../../src/levels/operation-levels.ts';
 
 const MEMBERS = [1, 2, 3];
 
@@ -191,9 +189,7 @@ export class MemoryReplica implements ReplicaApi {
   }
 
   #levelRefusal(operation: Operation): WriteOutcome | undefined {
-    const isRefused =
-      (this.level < ETCD_OPERATIONS && isEtcdOperation(operation)) ||
-      (this.level < TEAM_ISOLATION && isTeamOperation(operation));
+    const isRefused = this.level < levelNeededBy(operation);
     return isRefused ? { type: 'notApplied', reason: 'levelTooLow' } : undefined;
   }
 

@@ -7,7 +7,7 @@ function contradicted(by: 'the leader' | 'both peers') {
   world.answered(world.write(world.leader, put('key')));
   world.runMs(2_000);
   const [id = 0, other = 0] = world.followers;
-  const { divergence } = world.host(id).replica ?? {};
+  const { divergence } = world.host(id).replica?.repair ?? {};
   if (divergence === undefined) throw new Error('no replica');
   const { hash, slot } = divergence.latest;
   const report = (digit: string) => ({ slot, hash: digit.repeat(hash.length) });

@@ -94,7 +94,10 @@ test('a peer that has sent no lineage is told enough to see the fork', () => {
   const { world } = forked(1);
   world.replica(1).start();
   world.runMs(500);
-  const [voter, reader] = [world.host(1).replica?.forks, world.host(4).replica?.forks];
+  const [voter, reader] = [
+    world.host(1).replica?.repair.forks,
+    world.host(4).replica?.repair.forks,
+  ];
   reader?.admits(1, undefined, { type: 'epochEnded', epoch: 1, slot: 1 });
   expect(voter?.contradicts(reader?.reportFor(1)?.lineage)).toBe(true);
 });
@@ -103,9 +106,9 @@ test('a message is ignored if its lineage was cut for a slot that the receiver n
   const { world } = forked(1);
   world.replica(1).start();
   world.runMs(500);
-  const whole = world.host(4).replica?.forks.lineage;
+  const whole = world.host(4).replica?.repair.forks.lineage;
   assert(whole);
   const report = { lineage: lineageFor(whole, whole.slot), hasMajority: false };
   const message = { type: 'epochEnded', epoch: 1, slot: 1 } as const;
-  expect(world.host(1).replica?.forks.admits(2, report, message)).toBe(false);
+  expect(world.host(1).replica?.repair.forks.admits(2, report, message)).toBe(false);
 });

@@ -53,7 +53,7 @@ test.each(CASES)('both sides see the fork (%i and %i writes before)', (first, se
   const { world } = forked(first, second);
   for (const id of [1, 3]) world.replica(id).start();
   world.runMs(5_000);
-  expect([1, 3].map((id) => world.host(id).replica?.forks.rivals)).toEqual([[3], [1]]);
+  expect([1, 3].map((id) => world.host(id).replica?.repair.forks.rivals)).toEqual([[3], [1]]);
 });
 
 test.each(CASES)('the minority gives way (%i and %i writes before)', (first, second) => {
@@ -72,7 +72,7 @@ test('a fork, and not the setting `members`, is blamed for the missing leader', 
   world.until(() => warning()?.code === 'members_ignored', 'warning', 60_000);
   world.replica(3).start();
   world.runMs(5_000);
-  expect(world.host(1).replica?.forks.warning?.code).toBe('log_forked');
+  expect(world.host(1).replica?.repair.forks.warning?.code).toBe('log_forked');
   expect(warning()).toBeUndefined();
 });
 

@@ -47,6 +47,7 @@ function statusOf(known: readonly Known[]): PeerMessage {
   };
 }
 
+const on = (loop: LoopBench['loop']) => ({ core: () => loop.core, suspect: () => loop.suspect() });
 const OWN = { forks: { reportFor: () => undefined }, self: 3 };
 
 class Mark implements SuspicionStore {
@@ -74,7 +75,7 @@ beforeEach(() => {
   events = [];
   const { log, loop } = bench;
   const observe = (event: ReplicaEvent): void => void events.push(event);
-  lostWrites = new LostWriteDetector({ ...OWN, log, directory: mark, loop, observe });
+  lostWrites = new LostWriteDetector({ ...OWN, log, directory: mark, ...on(loop), observe });
 });
 
 describe('a replica tells its peers', () => {
@@ -184,7 +185,9 @@ describe('when the log is opened', () => {
     mark.storeSuspicion(notice('log_damaged', { detail: 'an old reason' }));
     const { log, loop } = bench;
     const observe = (event: ReplicaEvent): void => void events.push(event);
-    expect(new LostWriteDetector({ ...OWN, log, directory: mark, loop, observe })).toBeDefined();
+    expect(
+      new LostWriteDetector({ ...OWN, log, directory: mark, ...on(loop), observe }),
+    ).toBeDefined();
     expect(events).toMatchObject([{ type: 'suspect', reason: 'an old reason' }]);
   });
 });

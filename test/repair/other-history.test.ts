@@ -24,13 +24,14 @@ test.each([
   }
   const { replica } = world.host(id);
   assert(replica);
-  const { forks, store } = replica;
+  const { store } = replica;
+  const { forks } = replica.repair;
   const { appliedUpTo } = store;
   // Its log gets one more slot, and the messages of both sides have nothing to compare.
   forks.chosen(appliedUpTo + 1, { type: 'noop', timeMs: 0, ballot: { round: 99, leader: id } });
   for (const { host } of world.replicas) {
     assert(host?.replica);
-    vi.spyOn(host.replica.forks, 'reportFor').mockReturnValue(undefined);
+    vi.spyOn(host.replica.repair.forks, 'reportFor').mockReturnValue(undefined);
   }
   const contradicts = vi.spyOn(forks, 'contradicts');
   world.network.cut([]);

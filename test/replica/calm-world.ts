@@ -180,7 +180,7 @@ export class CalmWorld {
     const epoch = before.epoch + 1;
     const members = before.members.map((member) => ({ ...member, ...fieldsOf(member.id) }));
     const membership = { ...before, epoch, members, quorums: quorums ?? before.quorums };
-    replica.change.start({ membership, deadlineMs: 5_000, done: () => undefined });
+    replica.members.change.start({ membership, deadlineMs: 5_000, done: () => undefined });
     this.until(() => replica.core.membership.epoch === epoch, 'new epoch');
     this.answered(this.write(leader, put('epoch'), 5_000));
   }
@@ -189,10 +189,11 @@ export class CalmWorld {
   contradict(id: ReplicaId): void {
     const { replica } = this.host(id);
     if (replica === undefined) throw new Error(`replica ${id} has no state`);
-    const { slot, hash } = replica.divergence.latest;
+    const { slot, hash } = replica.repair.divergence.latest;
     // A hash of another length belongs to the other kind of store, and is not compared.
     const other = { slot, hash: 'f'.repeat(hash.length) };
-    for (const { id: peer } of this.replicas) if (peer !== id) replica.divergence.hear(peer, other);
+    for (const { id: peer } of this.replicas)
+      if (peer !== id) replica.repair.divergence.hear(peer, other);
   }
 
   /** A read finds this replica's state damaged, so the same host builds a new one. */

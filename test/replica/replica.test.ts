@@ -13,7 +13,7 @@ test('late heartbeats raise the reported election timeout, and are named as its 
   const world = new CalmWorld().start();
   world.runMs(3_000);
   const [follower = 0] = world.followers;
-  const { adaptiveTimeout } = replicaOf(world, follower);
+  const { adaptiveTimeout } = replicaOf(world, follower).health;
   const { timeoutMs, cause } = adaptiveTimeout;
   expect(cause).toBeUndefined();
   world.replica(world.leader).pause(0.7 * timeoutMs);
@@ -79,7 +79,8 @@ test('lock tickets are refused below level 5', () => {
 
 test('at level 4, a leader that is short of memory advances cluster time so that history ages', () => {
   const world = new CalmWorld(3, {}, 0, '0.4.0').start();
-  const { store, memoryPressure } = replicaOf(world);
+  const { store } = replicaOf(world);
+  const { memoryPressure } = replicaOf(world).health;
   const { timeMs, revision } = store;
   world.runMs(3_000);
   expect(store.timeMs).toBe(timeMs);

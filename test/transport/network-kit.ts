@@ -3,11 +3,7 @@ import { Buffer } from 'node:buffer';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
 import type { FindAddresses } from '../../src/transport/address-book.ts';
 import { majorities, type Membership } from '../../src/paxos/membership.ts';
-import {
-  openHttpNetwork,
-  type HttpNetwork,
-  type LinkChange,
-} from '../../src/transport/http-network.ts';
+import { HttpNetwork, type LinkChange } from '../../src/transport/http-network.ts';
 import type { TransportLimits } from '../../src/transport/limits.ts';
 import type { PeerWarning } from '../../src/transport/peer-warnings.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
@@ -61,7 +57,7 @@ export class Station {
   }
 
   async open(options: StationOptions = {}): Promise<void> {
-    this.#network = await openHttpNetwork({
+    const network = new HttpNetwork({
       self: { replicaId: this.id, incarnation: incarnationOf(this.id, options.life) },
       secret: 'secret' in options ? options.secret : SECRET,
       previousSecret: options.previousSecret,
@@ -86,6 +82,8 @@ export class Station {
       ...(options.limits === undefined ? {} : { limits: options.limits }),
       ...(options.findAddresses === undefined ? {} : { findAddresses: options.findAddresses }),
     });
+    await network.open();
+    this.#network = network;
   }
 
   get url(): string {

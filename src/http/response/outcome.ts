@@ -13,28 +13,17 @@ import type {
 } from '../../kv/answer.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { isAccessOperation } from '../../kv/access/access-codec.ts';
-import { setsExpiry } from '../../kv/access/access-operations.ts';
 import type { Operation } from '../../kv/operation.ts';
-import {
-  ACCESS_CONTROL,
-  BACKUP_DESTINATIONS,
-  BACKUP_RECORD,
-  ETCD_OPERATIONS,
-  LOCK_TICKETS,
-  LONG_KEYS,
-  TEAM_ISOLATION,
-  TEAMS,
-} from '../../levels/gates.ts';
+import { ETCD_OPERATIONS, LONG_KEYS } from '../../levels/gates.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { longestKeyOf } from '../../kv/long-keys.ts';
 import { unreachable } from '../../kv/unreachable.ts';
-import { isQuotaOperation } from '../../kv/quotas/quota.ts';
-import { isTeamOperation } from '../../kv/team-operations.ts';
 import { destinationRefusal } from '../backups/refusals.ts';
 import { noQuota, quotaExceeded, tooManyQuotas } from '../quotas/refusals.ts';
+import { levelNeededBy } from '../../levels/operation-levels.ts';
 
 /** Error code and message for each reason why a request was definitely not applied. */
 const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> = {
@@ -162,26 +151,11 @@ export function replyOf(outcome: WriteOutcome, operation?: Operation): WriteRepl
 
 function notApplied(reason: NotDoneReason, operation: Operation | undefined): Problem {
   if (reason === 'longKey' && operation !== undefined) return longKeyProblem(operation);
-  const isOfAccess = operation !== undefined && isAccessOperation(operation);
-  if (reason === 'levelTooLow' && operation?.type === 'lockAcquire')
-    return new Problem('level_too_low', needsLevel(LOCK_TICKETS));
-  if (reason === 'levelTooLow' && operation?.type === 'recordBackup')
-    return new Problem(
-      'level_too_low',
-      needsLevel(operation.destination ? BACKUP_DESTINATIONS : BACKUP_RECORD),
-    );
-  if (reason === 'levelTooLow' && operation !== undefined && isQuotaOperation(operation))
-    return new Problem(
-      'level_too_low',
-      needsLevel(isTeamOperation(operation) ? TEAM_ISOLATION : TEAMS),
-    );
-  if (reason !== 'levelTooLow' || !isOfAccess) return notDone(reason);
-  const level = isTeamOperation(operation)
-    ? TEAM_ISOLATION
-    : setsExpiry(operation)
-      ? TEAMS
-      : ACCESS_CONTROL;
-  return problemOf('access_refused', notice('upgrade_needed', { level }, needsLevel(level)));
+  if (reason !== 'levelTooLow' || operation === undefined) return notDone(reason);
+  const level = levelNeededBy(operation);
+  return isAccessOperation(operation)
+    ? problemOf('access_refused', notice('upgrade_needed', { level }, needsLevel(level)))
+    : new Problem('level_too_low', needsLevel(level));
 }
 
 /** Has the code that the same place of a request gets for a key that no cluster level allows. */

@@ -93,7 +93,9 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
     synod_leader_timeout_seconds: gauge(
       'Adaptive election timeout: how long this replica waits for a silent leader.',
       () =>
-        host.replica === undefined ? undefined : host.replica.adaptiveTimeout.timeoutMs / MS_PER_S,
+        host.replica === undefined
+          ? undefined
+          : host.replica.health.adaptiveTimeout.timeoutMs / MS_PER_S,
     ),
     synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size?.keys),
     synod_data_bytes: gauge(
@@ -107,23 +109,23 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
     ),
     synod_key_memory_bytes: gauge(
       'Memory used by keys, including deleted keys that are still in the history.',
-      () => host.replica?.memoryPressure.shares.keyBytes,
+      () => host.replica?.health.memoryPressure.shares.keyBytes,
     ),
     synod_key_memory_limit_bytes: gauge(
       'Memory limit for keys. New keys are refused at 90% of it.',
-      () => host.replica?.memoryPressure.limitBytes,
+      () => host.replica?.health.memoryPressure.limitBytes,
     ),
     synod_stored_responses: gauge(
       'Responses that are stored for retries with an Idempotency-Key.',
-      () => host.replica?.memoryPressure.shares.responses,
+      () => host.replica?.health.memoryPressure.shares.responses,
     ),
     synod_response_memory_bytes: gauge(
       'Memory used by stored responses.',
-      () => host.replica?.memoryPressure.shares.responseBytes,
+      () => host.replica?.health.memoryPressure.shares.responseBytes,
     ),
     synod_response_memory_limit_bytes: gauge(
       'Memory limit for stored responses. Above it, puts with a new Idempotency-Key are refused.',
-      () => host.replica?.memoryPressure.shares.responseLimitBytes,
+      () => host.replica?.health.memoryPressure.shares.responseLimitBytes,
     ),
     synod_log_bytes: gauge(
       'Size of the records in the log. An estimate of their disk space.',

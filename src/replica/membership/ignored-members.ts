@@ -14,7 +14,7 @@ export function ignoredMembersWarning(
   replica: Replica | undefined,
 ): Notice | undefined {
   if (replica?.isLongLeaderless !== true || leaderOf(replica.core) !== undefined) return undefined;
-  if (replica.forks.rivals.length > 0 || !replica.core.isNamed) return undefined;
+  if (replica.repair.forks.rivals.length > 0 || !replica.core.isNamed) return undefined;
   const { members } = replica.core.membership;
   const stored = addressesOf(members);
   if (stored === addressesOf(configured)) return undefined;

@@ -39,7 +39,8 @@ export function startIfRoom(
   request: MembershipRequest,
   done: (outcome: MembershipOutcome) => void,
 ): void {
-  const { core, membershipRequests, peers } = replica;
+  const { core, peers } = replica;
+  const { membershipRequests } = replica.members;
   const { order } = request;
   const members = peers.members(core);
   const isMove =

@@ -82,8 +82,8 @@ function waitForDisk(
 }
 
 /** Peers compare their hashes after a delay, so a doubt may concern a state that is being read. */
-function isInDoubt({ core, divergence }: Replica): boolean {
-  return divergence.isInDoubt(leaderOf(core));
+function isInDoubt({ core, repair }: Replica): boolean {
+  return repair.divergence.isInDoubt(leaderOf(core));
 }
 
 function begin({ clock, replica }: BackupOptions): BackupOutcome {

@@ -33,7 +33,7 @@ async function holder() {
   const { revision } = await client.put('a', '1');
   await client.put('a', '2');
   await client.cluster.setReadLease(id);
-  cluster.until(() => host.replica?.readLease.isHeld === true, 'the lease');
+  cluster.until(() => host.replica?.requests.readLease.isHeld === true, 'the lease');
   if (host.replica === undefined) throw new Error('the replica does not run');
   const read = vi.spyOn(host.replica, 'read');
   const tokenFile = path.join(temporaryFolder(), 'token');

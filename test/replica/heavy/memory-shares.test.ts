@@ -58,7 +58,7 @@ function repeatUntilRefused(world: CalmWorld, operation: Operation): void {
 }
 
 function sharesOf(world: CalmWorld): MemoryShares[] {
-  return world.replicas.flatMap(({ host }) => host?.replica?.memoryPressure.shares ?? []);
+  return world.replicas.flatMap(({ host }) => host?.replica?.health.memoryPressure.shares ?? []);
 }
 
 test('writes to a drained queue are never refused, because history is dropped', () => {

@@ -160,7 +160,9 @@ test('a follower subscribes to announcements only while something waits there', 
   const { follower, other, world } = start();
   const subscriptions = (): unknown[] => {
     world.runMs(5_000);
-    return [follower, other].map((id) => world.host(id).replica?.announcements.subscription);
+    return [follower, other].map(
+      (id) => world.host(id).replica?.requests.announcements.subscription,
+    );
   };
   const watched = { type: 'key', key: 'a' } as const;
   const watch = world.host(follower).watch({ watched, after: 0, withBefore: false });
@@ -279,7 +281,7 @@ test('a lease read sees a write that only a follower knows to be chosen', () => 
   const { follower, leader, world } = start(3, 300);
   world.answered(world.write(follower, put('a')));
   expect(world.host(leader).store.revision).toBe(0);
-  expect(world.host(leader).replica?.readLease.isHeld).toBe(true);
+  expect(world.host(leader).replica?.requests.readLease.isHeld).toBe(true);
   const read = world.read(leader, { consistency: 'lease' });
   expect(world.answered(read)).toMatchObject([{ type: 'granted', revision: 1 }]);
 });

@@ -143,7 +143,7 @@ describe('an upgrade', () => {
     const [follower = 0, other = 0] = world.followers;
     upgrade(world, [world.replica(follower), world.replica(other)]);
     world.host(leader).changeMembership({ type: 'remove', id: leader }, false, () => undefined);
-    world.until(() => world.host(leader).replica?.change.isIdle === false, 'the stop');
+    world.until(() => world.host(leader).replica?.members.change.isIdle === false, 'the stop');
     // The follower is still waiting for the leader's version when it learns of the removal.
     world.network.cut([[follower, leader]]);
     expect(order(world, follower, false)).toEqual({ type: 'notApplied', reason: 'noLeader' });

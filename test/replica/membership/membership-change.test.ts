@@ -18,7 +18,7 @@ function nextOf(world: CalmWorld, voters: readonly ReplicaId[]): Membership {
 function change(world: CalmWorld, membership: Membership, at = world.leader) {
   const pending = new Pending<ChangeOutcome>();
   const done = (outcome: ChangeOutcome): void => pending.settle(outcome);
-  world.host(at).replica?.change.start({ membership, deadlineMs: 2_000, done });
+  world.host(at).replica?.members.change.start({ membership, deadlineMs: 2_000, done });
   return pending;
 }
 
@@ -178,7 +178,7 @@ function stuckChanges() {
   for (const id of world.followers) world.replica(id).pause(5_000);
   const both = [change(world, next), change(world, next)] as const;
   world.runMs(5);
-  return { world, both, changes: world.host(world.leader).replica?.change };
+  return { world, both, changes: world.host(world.leader).replica?.members.change };
 }
 
 describe('a proposed change may still happen, but a queued one will not,', () => {

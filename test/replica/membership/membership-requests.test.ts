@@ -328,7 +328,7 @@ test('a read lease is turned off and on while its member is dead, and repeats ch
   };
   const on = { type: 'changed', report: { epoch: 2, warnings: [] } };
   expect([set(1_000), set(1_000)]).toMatchObject([on, on]);
-  expect(world.host(id).replica?.readLease.isHeld).toBe(true);
+  expect(world.host(id).replica?.requests.readLease.isHeld).toBe(true);
   world.replica(id).crash();
   const off = { type: 'changed', report: { epoch: 3, warnings: [] } };
   expect([set(0), set(0)]).toMatchObject([off, off]);

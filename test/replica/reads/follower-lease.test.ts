@@ -23,7 +23,9 @@ test('every replica reports who holds a lease, and holders stay subscribed', () 
   world.replica(other).crash();
   world.runMs(3_000);
   expect(holders()).toBe(2);
-  expect(world.host(follower).replica?.announcements.subscription).toEqual({ subscribed: true });
+  expect(world.host(follower).replica?.requests.announcements.subscription).toEqual({
+    subscribed: true,
+  });
 });
 
 test('a read of any key waits for an open slot, and is still a lease read', () => {
@@ -99,7 +101,7 @@ test.each([300, 1_000, 3_000])('a hung disk stalls writes for one lease of %i ms
 
 test('a holder gets no lease while its disk hangs, even if no write follows', () => {
   const { leader, other, world } = start(250);
-  const isHeld = (): boolean => world.host(other).replica?.readLease.isHeld === true;
+  const isHeld = (): boolean => world.host(other).replica?.requests.readLease.isHeld === true;
   world.replica(other).hangDisk(3_000);
   world.write(leader, put('a'));
   world.runMs(250);

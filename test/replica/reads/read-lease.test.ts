@@ -17,7 +17,7 @@ function start(): CalmWorld {
 }
 
 function isHeld(world: CalmWorld, id: ReplicaId): boolean {
-  return world.host(id).replica?.readLease.isHeld ?? false;
+  return world.host(id).replica?.requests.readLease.isHeld ?? false;
 }
 
 /** The consistency of an answer that comes at once; `none` if the read has to wait. */

@@ -19,7 +19,7 @@ function follower() {
   };
   /** Each peer reports a hash of its own, so that no state has a majority. */
   const doubt = (): void => {
-    const { divergence } = host.replica ?? assert.fail('no replica');
+    const { divergence } = host.replica?.repair ?? assert.fail('no replica');
     const { hash, slot } = divergence.latest;
     for (const { id: peer } of world.replicas) {
       if (peer !== id) divergence.hear(peer, { slot, hash: `${peer}`.repeat(hash.length) });

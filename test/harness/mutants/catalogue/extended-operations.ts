@@ -147,8 +147,8 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/replica.ts',
-        find: 'return level < ETCD_OPERATIONS && isEtcdOperation',
-        replace: 'return level < ACCESS_CONTROL && isEtcdOperation',
+        find: 'level < levelNeededBy(operation)',
+        replace: 'level < levelNeededBy(operation) && levelNeededBy(operation) !== 3',
       },
     ],
     hints: [50],
@@ -160,9 +160,9 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     expected: ['I27'],
     mutations: [
       {
-        file: 'kv/etcd-operations.ts',
-        find: 'return operation.lease !== undefined || operation.ttlMs > MAX_TTL_MS;',
-        replace: 'return operation.ttlMs > MAX_TTL_MS;',
+        file: 'levels/operation-levels.ts',
+        find: 'lease === undefined && ttlMs',
+        replace: 'ttlMs',
       },
     ],
     hints: [50],

@@ -13,8 +13,8 @@ export const FORKS: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/replica.ts',
-        find: 'if (!this.forks.admits(sender.id, knownWrites.history, message)) return;',
-        replace: 'this.forks.admits(sender.id, knownWrites.history, message);',
+        find: 'if (!this.repair.forks.admits(sender.id, knownWrites.history, message)) return;',
+        replace: 'this.repair.forks.admits(sender.id, knownWrites.history, message);',
       },
     ],
     hints: [1],

@@ -220,7 +220,11 @@ export const REPLICA: readonly Mutant[] = [
       'a membership request that waits for another replica is never answered if its own shuts down',
     expected: ['L2'],
     mutations: [
-      { file: 'replica/replica.ts', find: '    this.membershipRequests.close();\n', replace: '' },
+      {
+        file: 'replica/replica.ts',
+        find: '    this.members.membershipRequests.close();\n',
+        replace: '',
+      },
     ],
     plan: {
       ...CHANGING_MEMBERS,
@@ -275,10 +279,10 @@ export const REPLICA: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/replica.ts',
-        find: `    const sender = this.lostWrites.senderOf(from);
+        find: `    const sender = this.repair.lostWrites.senderOf(from);
     this.#loop.post(() => {`,
         replace: `    this.#loop.post(() => {
-      const sender = this.lostWrites.senderOf(from);`,
+      const sender = this.repair.lostWrites.senderOf(from);`,
       },
     ],
     plan: { directed: 'interruptedRejoining' },

@@ -41,8 +41,8 @@ export const STORAGE: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/replica.ts',
-        find: 'this.#proposer.add(allowed, options, done);',
-        replace: 'this.#proposer.add(decided(allowed, this.store), options, done);',
+        find: 'this.requests.proposer.add(allowed, options, done);',
+        replace: 'this.requests.proposer.add(decided(allowed, this.store), options, done);',
       },
       {
         file: 'replica/replica.ts',
@@ -59,8 +59,9 @@ export class Replica {`,
       },
       {
         file: 'replica/replica.ts',
-        find: "import { Applier } from './applier.ts';",
-        replace: "import { isMet } from '../kv/apply.ts';\nimport { Applier } from './applier.ts';",
+        find: "import { Applier } from './state/applier.ts';",
+        replace:
+          "import { isMet } from '../kv/apply.ts';\nimport { Applier } from './state/applier.ts';",
       },
     ],
     hints: [2],

@@ -151,7 +151,7 @@ export class Calls {
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     const ended = this.patient.begin(at, deadlineMs);
     // The lease counts when the read arrives. The answer may then wait for the disk.
-    const hasLease = consistency === 'lease' && host.replica?.readLease.isHeld === true;
+    const hasLease = consistency === 'lease' && host.replica?.requests.readLease.isHeld === true;
     if (hasLease) this.#options.ghost.leases.checkOnlyHolder(at.id);
     host.read({ consistency, minRevision, deadlineMs, requiresLeader, keys: [key] }, (grant) => {
       this.open -= 1;

@@ -29,7 +29,7 @@ function replacedAfter(strike: Strike): DirectedWorld {
       director.handOver(replicas, holder);
       director.until(
         'the leader has a lease',
-        () => holder.host?.replica?.readLease.isHeld === true,
+        () => holder.host?.replica?.requests.readLease.isHeld === true,
       );
       strike(holder, others, director);
       director.isolate(holder);

@@ -61,7 +61,10 @@ export const WALL_CLOCK_SET_BACK: DirectedWorld = {
   run(director) {
     const { replicas } = director.world;
     const former = director.settle(replicas);
-    director.until('the leader has a lease', () => former.host?.replica?.readLease.isHeld === true);
+    director.until(
+      'the leader has a lease',
+      () => former.host?.replica?.requests.readLease.isHeld === true,
+    );
     former.clock.setWall(-SET_BACK_MS);
     former.pause(Number.POSITIVE_INFINITY);
     director.write(director.settle(without(replicas, former)));

@@ -170,7 +170,11 @@ export function startVoterChange(
     });
   const { intendedQuorums: _, ...membership } = replica.core.membership;
   const record = { ...membership, epoch: membership.epoch + 1, members: next, quorums };
-  replica.change.start({ membership: record, deadlineMs: DEADLINE_MS, done: () => undefined });
+  replica.members.change.start({
+    membership: record,
+    deadlineMs: DEADLINE_MS,
+    done: () => undefined,
+  });
 }
 
 /** The chance that a member is named as a holder, and that named holders are replaced. */
@@ -195,7 +199,11 @@ export function drawHolders(
         return holders.has(member.id) ? { readLeaseMs, ...member } : member;
       });
       const next = { ...membership, epoch: membership.epoch + 1, members };
-      replica.change.start({ membership: next, deadlineMs: DEADLINE_MS, done: () => undefined });
+      replica.members.change.start({
+        membership: next,
+        deadlineMs: DEADLINE_MS,
+        done: () => undefined,
+      });
     }
   };
 }

@@ -66,7 +66,7 @@ export class FollowerReads {
 
   #checkLease(id: ReplicaId): void {
     const replica = this.#replicas.get(id)?.();
-    const readIndex = replica?.readLease.readIndex(0);
+    const readIndex = replica?.requests.readLease.readIndex(0);
     if (replica === undefined || readIndex === undefined) return;
     if (replica.core.role.name !== 'leader') this.#probes.reached('followerHeldLease');
     if (readIndex >= this.#deliveredUpTo) return;

@@ -15,7 +15,7 @@ type Elected = Pick<CoreState, 'role'> & {
 };
 
 interface Holder {
-  readonly readLease: { readonly isHeld: boolean };
+  readonly requests: { readonly readLease: { readonly isHeld: boolean } };
   readonly core: Elected;
 }
 
@@ -38,7 +38,7 @@ export class Leases {
     const hadOne = this.#held.get(id);
     this.#held.delete(id);
     if (role.name !== 'leader' || role.leaderLease === undefined) return;
-    if (this.#holders.get(id)?.()?.readLease.isHeld === true) {
+    if (this.#holders.get(id)?.()?.requests.readLease.isHeld === true) {
       this.#held.set(id, role);
       this.checkOnlyHolder(id);
     } else if (hadOne !== undefined && isSame(hadOne.ballot, role.ballot)) {
@@ -66,7 +66,7 @@ export class Leases {
   }
 
   #check(id: ReplicaId, other: ReplicaId, holder: Holder | undefined): void {
-    if (holder?.readLease.isHeld !== true || isNamed(other, holder)) return;
+    if (holder?.requests.readLease.isHeld !== true || isNamed(other, holder)) return;
     violate(
       'I17: only one replica holds a read lease',
       `replica ${id}, while replica ${other} has one`,

@@ -36,7 +36,7 @@ function story() {
   const holders: Holders = new Map(
     [1, 2].map((id) => {
       const core = { role: leaderOf(id), membership: { epoch: 2 } };
-      return [id, () => ({ readLease: { isHeld: holding.has(id) }, core })];
+      return [id, () => ({ requests: { readLease: { isHeld: holding.has(id) } }, core })];
     }),
   );
   const probes = new Probes();

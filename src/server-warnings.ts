@@ -1,0 +1,91 @@
+/** The warnings of a server beside those of its replica, and their lines in the log. */
+import type { ApiContext } from './api/api-context.ts';
+import type { Logger } from './monitoring/logger.ts';
+import type { Monitor } from './monitoring/metrics/monitor.ts';
+import { MissingLeases } from './monitoring/reports/missing-leases.ts';
+import { historyWarnings } from './monitoring/reports/history-age.ts';
+import { ignoredMembersWarning } from './replica/membership/ignored-members.ts';
+import type { Config } from './config/config.ts';
+import { type Notice, textsOf } from './notices/notice.ts';
+import type { Host } from './host/host.ts';
+import { memoryWarnings } from './config/memory-warnings.ts';
+import type { Credentials } from './process/credentials.ts';
+import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
+import type { HttpNetwork } from './transport/http-network.ts';
+import type { ReplicaStatus } from './host/api.ts';
+
+interface Settings {
+  readonly config: Config;
+  readonly credentials: Credentials;
+  readonly adminToken: string | undefined;
+  readonly logger: Logger;
+}
+
+interface Sources {
+  readonly api: ApiContext;
+  readonly host: Host;
+  readonly monitor: Monitor;
+  readonly network: HttpNetwork;
+}
+
+export class ServerWarnings {
+  readonly #settings: Settings;
+  readonly #sources: Sources;
+  readonly #ofMemory: readonly Notice[];
+  readonly #missingLeases = new MissingLeases();
+  #logged: readonly string[] = [];
+  #hasLoggedPorts = false;
+
+  constructor(settings: Settings, sources: Sources) {
+    this.#settings = settings;
+    this.#sources = sources;
+    this.#ofMemory = memoryWarnings(settings.config.limits);
+  }
+
+  get all(): readonly Notice[] {
+    const { monitor, network } = this.#sources;
+    return [
+      ...this.#openPorts,
+      ...this.#ofMemory,
+      ...this.#settings.credentials.warnings,
+      ...network.warnings(),
+      ...monitor.warnings,
+      ...this.#reviewed,
+    ];
+  }
+
+  /** Logs the new warnings of those sources that do not log their own. */
+  review(status: ReplicaStatus, nowMs: number): void {
+    this.#missingLeases.review(status, nowMs);
+    this.#sources.api.quotaUsage.review();
+    const texts = textsOf(this.#reviewed);
+    for (const text of texts) if (!this.#logged.includes(text)) this.#settings.logger.warn(text);
+    this.#logged = texts;
+  }
+
+  /** Call it once the replica has a role. Only then is it known whether access control is on. */
+  logOpenPorts(): void {
+    if (this.#hasLoggedPorts) return;
+    this.#hasLoggedPorts = true;
+    for (const { text } of this.#openPorts) this.#settings.logger.warn(text);
+  }
+
+  get #openPorts(): readonly Notice[] {
+    const { adminToken, config } = this.#settings;
+    // Another replica with an admin token may have turned on access control for the cluster.
+    const isOn = adminToken !== undefined || this.#sources.host.access().isOn;
+    return [openPortWarning(config, isOn) ?? [], openEtcdPortWarning(config, isOn) ?? []].flat();
+  }
+
+  get #reviewed(): readonly Notice[] {
+    const { api, host } = this.#sources;
+    return [
+      ignoredMembersWarning(this.#settings.config.members, host.replica) ?? [],
+      api.backupAge.warnings,
+      historyWarnings(host),
+      api.quotaUsage.warnings,
+      api.access.expiring.warnings,
+      this.#missingLeases.warnings,
+    ].flat();
+  }
+}
