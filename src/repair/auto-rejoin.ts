@@ -1,10 +1,6 @@
 /**
  * The leader's part of the setting `autoRejoin`. It probes the address of each silent member. If an
  * empty replica answers there, it readmits the member under that replica's incarnation.
- *
- * The lost disk may have held one of the votes for any slot. So the leader first waits until a
- * quorum of the current voters, without that member, has applied its log. With a majority lost
- * there is no such quorum, and nothing is replaced.
  */
 import { type Notice, notice, refusal } from '../notices/notice.ts';
 import { reasonIn } from '../notices/older-replicas.ts';
@@ -19,15 +15,10 @@ import type {
 import type { Network } from '../transport/network.ts';
 import type { RepairEvent } from './ports.ts';
 import type { CoreState } from '../paxos/core-state.ts';
+import { judgeEmptyReplica, type KnownMember } from './rejoin-rules.ts';
 
 const PROBE_EVERY_MS = 1_000;
 const DEADLINE_MS = 5_000;
-
-export interface KnownMember {
-  readonly role: string;
-  readonly reachable: boolean;
-  readonly appliedUpTo: Slot;
-}
 
 export interface AutoRejoinOptions {
   readonly loop: { readonly core: CoreState; post(event: () => void): void };
@@ -107,22 +98,13 @@ export class AutoRejoin {
       absence.refusal = cause.text;
       observe(refusal(notice('rejoin_refused', { replica: id, cause })));
     };
-    const needed = Math.max(membership.quorums.phase1, membership.quorums.phase2);
-    const able = this.#votersAt(0);
-    if (able < needed) return report(notice('rejoin_lacks_voters', { needed, able }));
-    if (this.#votersAt(absence.logEnd) < needed) return;
+    const verdict = judgeEmptyReplica(membership, peers.members(loop.core), absence.logEnd);
+    if (verdict === 'wait') return;
+    if (verdict !== 'readmit') return report(notice('rejoin_lacks_voters', verdict));
     const order = { type: 'readmit', id, from: incarnation, to: probed.incarnation } as const;
     const request = { order, dryRun: false, remainingMs: DEADLINE_MS };
     membershipRequests.executeProbed(request, probed, (outcome) => {
       if (outcome.type === 'refused') report(reasonIn(outcome));
     });
-  }
-
-  /** Counts the voters that answer, and have applied this slot. */
-  #votersAt(slot: Slot): number {
-    const { loop, peers } = this.#options;
-    return peers
-      .members(loop.core)
-      .filter((one) => one.reachable && one.role === 'voter' && one.appliedUpTo >= slot).length;
   }
 }

@@ -14,14 +14,13 @@
 import { because, type Notice, notice, type Reasoned, withNote } from '../notices/notice.ts';
 import { Disagreement } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { type Epoch, latestOf, type Membership } from '../paxos/membership.ts';
+import { latestOf, type Membership } from '../paxos/membership.ts';
 import {
   DamagedItemError,
   DamagedStateError,
   isLogDamage,
 } from '../storage/database/storage-error.ts';
 import type { DivergenceMark } from '../storage/directory/directory-files.ts';
-import type { PromiseRecord, RecoveredLog } from '../storage/log/acceptor-log.ts';
 import type { Lineage } from '../storage/state/lineage.ts';
 import type { State } from '../storage/state/state.ts';
 import type { DivergenceStore, RepairEvent, SuspicionStore } from './ports.ts';
@@ -30,6 +29,7 @@ import { type Scrub, type ScrubSurroundings, startScrub } from './scrub.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { OpenedStorage } from '../storage/opened-storage.ts';
 import type { StateDirectories } from '../storage/state/state-directories.ts';
+import { keptPromise } from './fork-rules.ts';
 
 /** The replica's current run (host/replica-run.ts). */
 interface Run {
@@ -219,17 +219,6 @@ export class DamagedStorage {
       },
     });
   }
-}
-
-/**
- * The promise that the loser of a fork keeps in the majority's epoch. Ballots of different epochs
- * cannot be compared, so one that moves to another epoch is above all that the log has seen.
- */
-function keptPromise(log: RecoveredLog, latest: Epoch, self: ReplicaId): PromiseRecord {
-  const epoch = Math.min(log.epoch, latest);
-  const isHighest = epoch === log.epoch && log.promised.round === log.highestRound;
-  const ballot = isHighest ? log.promised : { round: log.highestRound + 1, leader: self };
-  return { type: 'promised', epoch, ballot };
 }
 
 /** Reports damage to the state. Only `reason`, which is for the process log, may name the key. */

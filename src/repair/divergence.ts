@@ -16,8 +16,9 @@
 import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
-import { majorities, type Membership, memberOf, votersOf } from '../paxos/membership.ts';
+import { type Membership, memberOf, votersOf } from '../paxos/membership.ts';
 import type { Forks } from './forks.ts';
+import { type Agreement, isMajority, isStateInDoubt } from './fork-rules.ts';
 
 /** How many of the last applied slots keep their hashes. */
 const KEPT_SLOTS = 4096;
@@ -87,16 +88,16 @@ export class Divergence {
     return report;
   }
 
-  /**
-   * Whether this replica's state is in doubt: its timeline is, or it differs from a majority of the
-   * voters, or it differs from the leader and no majority agrees with it.
-   */
+  /** Whether this replica's timeline or its state is in doubt. */
   isInDoubt(leader: ReplicaId | undefined): boolean {
     if (this.#options.forks.isInDoubt) return true;
     if (this.#differing.size === 0) return false;
-    if (this.#isMajority((id) => this.#differing.has(id))) return true;
-    if (leader === undefined || !this.#differing.has(leader)) return false;
-    return !this.#isMajority((id) => id === this.#options.self || this.#agreeing.has(id));
+    const agreementOf = ({ id }: { readonly id: ReplicaId }): Agreement => {
+      if (this.#differing.has(id)) return 'differs';
+      return id === this.#options.self || this.#agreeing.has(id) ? 'agrees' : 'unknown';
+    };
+    const ofLeader = leader === undefined ? 'unknown' : agreementOf({ id: leader });
+    return isStateInDoubt(votersOf(this.#membership).map(agreementOf), ofLeader);
   }
 
   /** The operator's warning about divergence; `undefined` if no peer's state is known to differ. */
@@ -177,17 +178,12 @@ export class Divergence {
   /** Calls `onDiverged` if a majority reports this hash, which differs from this replica's. */
   #judge({ slot, hash }: HashedSlot): void {
     const { onDiverged, self } = this.#options;
-    const isOutvoted = this.#isMajority((id) => {
+    const isOutvoted = isMajority(votersOf(this.#membership), ({ id }) => {
       return id !== self && this.#differing.get(id)?.get(slot) === hash;
     });
     if (this.#isDiverged || !isOutvoted) return;
     this.#isDiverged = true;
     onDiverged(this.#difference(), slot);
-  }
-
-  #isMajority(counts: (id: ReplicaId) => boolean): boolean {
-    const voters = votersOf(this.#membership);
-    return voters.filter(({ id }) => counts(id)).length >= majorities(voters.length).phase1;
   }
 }
 

@@ -1,23 +1,15 @@
 /**
- * Keeps replicas with different timelines apart, and decides which timeline continues. Paxos cannot
- * fork, unless a voter is reset to an old copy and forms a quorum with peers that missed the same
- * writes. docs/internals/protocol.md, "When the log forks", has the argument.
- *
- * - Every message, catch-up response and snapshot carries its sender's lineage. If that contradicts
- *   ours, the rest is ignored, so no vote or slot crosses from one timeline to the other.
- * - A vote that contradicts a peer's chosen slot is evidence too, and then joins the lineage.
- *   Until its older votes are compared, a replica votes for no change of the members.
- * - A replica that sees a majority of the voters on its side of the fork says so to the other side.
- *   A suspect counts: it has forgotten votes, but it still holds a timeline.
- * - A replica without such a majority serves no clients, and gives way to a peer that has one.
+ * Keeps replicas with different timelines apart: it remembers what each peer has said about its
+ * own, and applies fork-rules.ts to every message, catch-up response and snapshot.
+ * docs/internals/protocol.md, "When the log forks", has the argument.
  */
 import { because, type Notice, notice } from '../notices/notice.ts';
-import { isAtLeast, isSame, type ReplicaId } from '../paxos/ballot.ts';
+import type { ReplicaId } from '../paxos/ballot.ts';
 import { HISTORY_HASHES } from '../levels/gates.ts';
 import { type Level, levelOf } from '../paxos/cluster-level.ts';
-import { type Command, type EpochProposal, isSameCommand, type Slot } from '../paxos/command.ts';
+import type { Command, EpochProposal, Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
-import { type Epoch, FIRST_EPOCH, majorities, memberOf, votersOf } from '../paxos/membership.ts';
+import { type Epoch, FIRST_EPOCH, memberOf, votersOf } from '../paxos/membership.ts';
 import type { DivergenceMark } from '../storage/directory/directory-files.ts';
 import {
   compareLineages,
@@ -31,6 +23,14 @@ import type { PeerMessage } from '../transport/messages/messages.ts';
 import type { TimelineReport } from '../transport/network.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { RepairEvent } from './ports.ts';
+import {
+  forkSlotOf,
+  holdsMajority,
+  isReused,
+  mustCompareFirst,
+  mustGiveWay,
+  voteAgainst,
+} from './fork-rules.ts';
 
 export interface ForksOptions {
   readonly self: ReplicaId;
@@ -121,18 +121,15 @@ export class Forks {
     return compareLineages(this.#lineage, lineage).type === 'forked';
   }
 
-  /**
-   * The slots of a catch-up response that may be learned. By P2 (PMS 2.2), a vote in the same or a
-   * higher ballot has the chosen command, so one that has not belongs to another timeline.
-   */
+  /** The slots of a catch-up response that may be learned. */
   learnable(proposals: readonly EpochProposal[], lineage?: Lineage): readonly EpochProposal[] {
     if (this.contradicts(lineage)) return [];
     if (lineage === undefined) return proposals;
-    const { learner } = this.#options.core();
+    const core = this.#options.core();
     for (const [at, proposal] of proposals.entries()) {
-      const vote = this.#otherVote(proposal);
-      if (vote === undefined || !isAtLeast(vote.ballot, proposal.ballot)) continue;
-      if (proposal.slot !== learner.chosenUpTo + 1) return proposals.slice(0, at);
+      const vote = voteAgainst(core, proposal);
+      if (vote === undefined) continue;
+      if (proposal.slot !== core.learner.chosenUpTo + 1) return proposals.slice(0, at);
       this.#compared = lineageAfter(this.#lineage, proposal.slot, vote.command);
       return compareLineages(this.#compared, lineage).type === 'forked' ? [] : proposals;
     }
@@ -163,7 +160,13 @@ export class Forks {
 
   /** Judges the timeline that came with a peer's membership. Without one, nothing contradicts. */
   judgeEpoch(from: ReplicaId, epoch: Epoch, report: TimelineReport | undefined): EpochVerdict {
-    const slot = report && this.#forkSlot(epoch, report.lineage);
+    const { learner, membership } = this.#options.core();
+    const own = {
+      lineage: this.#compared,
+      epoch: membership.epoch,
+      chosenUpTo: learner.chosenUpTo,
+    };
+    const slot = report && forkSlotOf(own, epoch, report.lineage);
     if (report === undefined || slot === undefined) return { type: 'compatible' };
     if (!this.#shownRivals.has(from)) this.#raiseAlarm(from, slot);
     this.#shownRivals.add(from);
@@ -173,16 +176,6 @@ export class Forks {
       type: 'prevails',
       giveWay: () => this.#giveWay(difference, report.lineage.slot, epoch),
     };
-  }
-
-  #forkSlot(epoch: Epoch, lineage: Lineage): Slot | undefined {
-    const comparison = compareLineages(this.#compared, lineage);
-    if (comparison.type === 'forked') return comparison.slot;
-    // In one timeline, a later epoch has a longer log. This finds forks older than the lineages.
-    const { learner, membership } = this.#options.core();
-    return epoch > membership.epoch && lineage.slot <= learner.chosenUpTo
-      ? lineage.slot
-      : undefined;
   }
 
   /** Compares timelines with a message's sender. Returns false if the message must be ignored. */
@@ -197,14 +190,16 @@ export class Forks {
     if (report === undefined || comparison.type !== 'forked') {
       this.#rivals.delete(from);
       if (report === undefined || message.type !== 'accept') return true;
-      return this.#mayVote(from, message) && !this.#mustCompareFirst(message, report.lineage);
+      return this.#mayVote(from, message, report.lineage);
     }
     const { slot } = comparison;
     if (before === undefined) this.#raiseAlarm(from, slot);
     const claimedAtMs = report.hasMajority ? Math.min(before?.claimedAtMs ?? atMs, atMs) : Infinity;
     this.#rivals.set(from, { slot, claimedAtMs });
-    // A claim may rest on what a peer said before it was reset. Such a claim ends within `validMs`.
-    if (message.type === 'status' && atMs - claimedAtMs > validMs() && !this.#hasMajority(slot)) {
+    if (
+      message.type === 'status' &&
+      mustGiveWay(atMs - claimedAtMs, validMs(), this.#hasMajority(slot))
+    ) {
       const difference = notice('log_differs_from_majority', { replica: from, slot });
       this.#giveWay(difference, report.lineage.slot, message.epoch);
     }
@@ -217,33 +212,11 @@ export class Forks {
     this.#rivals.delete(peer);
   }
 
-  /** False if a reset leader reuses a ballot, or a chosen slot. Lineages differ once it succeeds. */
-  #mayVote(from: ReplicaId, proposal: EpochProposal): boolean {
-    const vote = this.#otherVote(proposal);
-    if (vote === undefined || !isAtLeast(proposal.ballot, vote.ballot)) return true;
-    const isOpen = proposal.slot > this.#options.core().learner.chosenUpTo;
-    if (isOpen && !isSame(vote.ballot, proposal.ballot)) return true;
+  #mayVote(from: ReplicaId, proposal: EpochProposal, sender: Lineage): boolean {
+    const core = this.#options.core();
+    if (!isReused(core, proposal)) return !mustCompareFirst(core, proposal, sender.slot);
     this.#raiseAlarm(from, proposal.slot);
     return false;
-  }
-
-  /**
-   * A stop can take a voter's disk out of the membership, and with it the majority that decides a
-   * fork. So it gets no vote while an older vote here, which may show a fork, is not yet compared
-   * with the sender's chosen slot. Catching up does that, and the leader repeats its proposal.
-   */
-  #mustCompareFirst({ ballot, command }: EpochProposal, sender: Lineage): boolean {
-    if (command.type !== 'stop') return false;
-    const { acceptor, learner } = this.#options.core();
-    return [...acceptor.accepted].some(([slot, vote]) => {
-      return slot > learner.chosenUpTo && slot <= sender.slot && !isSame(vote.ballot, ballot);
-    });
-  }
-
-  /** This replica's vote in a proposal's slot, if it is for another command. */
-  #otherVote({ command, epoch, slot }: EpochProposal): Omit<EpochProposal, 'slot'> | undefined {
-    const vote = this.#options.core().acceptor.accepted.get(slot);
-    return vote?.epoch === epoch && !isSameCommand(vote.command, command) ? vote : undefined;
   }
 
   #raiseAlarm(from: ReplicaId, slot: Slot): void {
@@ -256,17 +229,12 @@ export class Forks {
     this.#options.onLost(difference, { slot, epoch });
   }
 
-  /** Whether a majority of the voters has our timeline up to this slot. */
   #hasMajority(slot: Slot): boolean {
     const { core, self } = this.#options;
-    const voters = votersOf(core().membership);
-    const holders = voters.filter(({ id }) => {
-      const lineage = id === self ? this.#compared : this.#recent(id)?.lineage;
-      return (
-        (lineage?.slot ?? 0) >= slot && compareLineages(this.#compared, lineage).type === 'same'
-      );
-    });
-    return holders.length >= majorities(voters.length).phase1;
+    const voters = votersOf(core().membership).map(({ id }) =>
+      id === self ? this.#compared : this.#recent(id)?.lineage,
+    );
+    return holdsMajority(this.#compared, voters, slot);
   }
 
   #currentRivals(): (readonly [ReplicaId, Rival])[] {

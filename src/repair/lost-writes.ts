@@ -4,9 +4,6 @@
  * once was, the replica may have forgotten votes, and becomes a suspect
  * (paxos/lost-votes/suspect.ts). The directory records that durably before anything else happens,
  * and never forgets it.
- *
- * Replicas only ever report durable writes. So while a disk works correctly, its log is never
- * behind what the peers remember of it.
  */
 import { because, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
@@ -18,11 +15,12 @@ import type { KnownWrites } from '../transport/network.ts';
 import type { Forks } from './forks.ts';
 import type { RepairEvent, SuspicionStore } from './ports.ts';
 import type { CoreState } from '../paxos/core-state.ts';
+import { hasLostWrites } from './rejoin-rules.ts';
 
 /** Marks the replica as suspect if its log is shorter than the separately stored durable length. */
 export function suspectIfLogIsShort(directory: SuspicionStore, recovered: RecoveredLog): void {
   const { sequence, witnessed } = recovered;
-  if (sequence >= witnessed) return;
+  if (!hasLostWrites(sequence, witnessed)) return;
   directory.storeSuspicion(notice('log_behind_witness', { sequence, witnessed }));
 }
 
@@ -101,7 +99,7 @@ export class LostWriteDetector {
   #compare(from: ReplicaId, witnessed: number): void {
     const { directory, log, suspect } = this.#options;
     const { durableSequence } = log;
-    if (witnessed <= durableSequence || directory.suspicion !== undefined) return;
+    if (!hasLostWrites(durableSequence, witnessed) || directory.suspicion !== undefined) return;
     directory.storeSuspicion(
       notice('log_behind_peer', { sequence: durableSequence, replica: from, witnessed }),
     );

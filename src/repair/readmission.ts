@@ -19,10 +19,11 @@
 import { because, type Notice, notice, refusal } from '../notices/notice.ts';
 import { reasonIn } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { type Epoch, type Membership, memberOf } from '../paxos/membership.ts';
+import type { Epoch, Membership } from '../paxos/membership.ts';
 import type { Network } from '../transport/network.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { ReadmissionStore, RepairEvent } from './ports.ts';
+import { judgeMembership } from './rejoin-rules.ts';
 
 export interface ReadmissionOptions {
   readonly self: ReplicaId;
@@ -94,18 +95,14 @@ export class Readmission {
   /** Whether the received membership readmits this replica. If so, the replica restarts. */
   takes(membership: Membership): boolean {
     const { autoRejoin = false, directory, observe, restartServer, self } = this.#options;
-    if (this.#hasRejoined) return false;
     const known = this.#options.membership();
-    if (known === undefined || membership.clusterId !== known.clusterId) return false;
-    const named = memberOf(membership, self)?.incarnation;
-    if (named === undefined || named === directory.incarnation) return false;
-    const isReplaced = autoRejoin && membership.epoch >= known.epoch;
-    const mayRejoin = directory.suspicion !== undefined || isReplaced;
-    if (!mayRejoin || named !== directory.nextIncarnation()) {
-      if (isReplaced) this.#noteOutdated(membership.epoch);
-      else this.#warnIfOutdated(known, membership.epoch);
-      return isReplaced;
-    }
+    if (this.#hasRejoined || known === undefined) return false;
+    const { incarnation, suspicion } = directory;
+    const standing = { self, incarnation, isSuspect: suspicion !== undefined, autoRejoin, known };
+    const verdict = judgeMembership(standing, membership, () => directory.nextIncarnation());
+    if (verdict === 'outdated') this.#noteOutdated(membership.epoch);
+    if (verdict === 'replaced') this.#noteReplaced(known, membership.epoch);
+    if (verdict !== 'readmitted') return verdict === 'outdated';
     directory.storeReadmission(membership);
     this.#hasRejoined = true;
     observe({ type: 'letIn', epoch: membership.epoch });
@@ -122,14 +119,11 @@ export class Readmission {
     this.#outdatedIn = Math.max(this.#outdatedIn, epoch);
   }
 
-  #warnIfOutdated(known: Membership, epoch: Epoch): void {
-    const { directory, observe, self } = this.#options;
-    // A new member that replays older epochs may hear of its predecessor.
-    if (memberOf(known, self)?.incarnation !== directory.incarnation) return;
+  #noteReplaced(known: Membership, epoch: Epoch): void {
     if (this.#replacedIn > known.epoch) return;
     this.#replacedIn = epoch;
     const reason = this.warning;
-    if (reason !== undefined) observe(refusal(reason));
+    if (reason !== undefined) this.#options.observe(refusal(reason));
   }
 
   /** Announces this replica's new identity. Peers reply once their membership includes it. */

@@ -3,7 +3,7 @@
  * pending requests finish, and writes the state to the disk. Only then does it stop.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { bestSuccessor } from './membership/leadership-transfer.ts';
+import { bestSuccessor } from './membership/successor-rules.ts';
 import type { Clock, Scheduler } from '../runtime/clock.ts';
 import type { Replica } from './replica.ts';
 
@@ -38,7 +38,10 @@ export function handOver(options: HandOverOptions, done: () => void): () => void
     // Wait for the successor's election: shutting down now would compete with it for CPU and disk.
     if (isWaiting) return false;
     if (core.role.name !== 'leader') return true;
-    const to = bestSuccessor(core, peers, ({ id }) => !asked.has(id));
+    const to = bestSuccessor(
+      core,
+      peers.members(core).filter(({ id }) => !asked.has(id)),
+    );
     if (to === undefined) return true;
     asked.add(to);
     isWaiting = true;

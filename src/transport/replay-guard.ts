@@ -16,28 +16,10 @@ import type { PeerDirectory } from './peer-directory.ts';
 import type { RefusalReason } from './refusal.ts';
 import { CHALLENGE_HEADER } from './routes.ts';
 import type { Envelope } from './signed-frame.ts';
-
-/**
- * A `hello` replaces the sender's stream, a handover that has failed would begin again, and a fetch
- * holds back the log or ends the sender's snapshot. The other requests only read, and the other
- * messages are idempotent or, like `forward`, filtered by the replica.
- */
-const SINGLE_USE: ReadonlySet<string> = new Set([
-  'hello',
-  'handOver',
-  'takeOver',
-  'order',
-  'fetchChosen',
-  'fetchSnapshot',
-]);
+import { afterSerial, judgeRun, SINGLE_USE, type UsedSerials } from './replay-rules.ts';
 
 const CHALLENGE = /^[0-9a-f]{32}$/;
 const SERIAL_DIGITS = 12;
-/** How many later frames may overtake a frame on other connections. */
-export const REMEMBERED_SERIALS = 256;
-/** How many processes of one peer are remembered before it gets a new challenge. */
-export const REMEMBERED_RUNS = 16;
-
 /** The sender's side: the challenges that the peers gave in response to its streams. */
 export class Challenges {
   readonly #byPeer = new Map<ReplicaId, string>();
@@ -69,8 +51,8 @@ export class Challenges {
 
 interface Challenged {
   challenge: string;
-  /** The used serials, keyed by challenge and run. All serials up to `floor` count as used. */
-  readonly runs: Map<string, { floor: number; readonly serials: Set<number> }>;
+  /** Keyed by challenge and run. */
+  readonly runs: Map<string, UsedSerials>;
 }
 
 /** The receiver's side. Give it only frames with a valid MAC. */
@@ -102,15 +84,18 @@ export class ReplayGuard {
       const isNeeded = directory.needsChallenges && directory.isExpected(from, fromIncarnation);
       return isNeeded ? 'wrongChallenge' : undefined;
     }
-    const used = runOf(this.#senderOf(frame), once.slice(0, -SERIAL_DIGITS));
-    if (used === undefined) return 'wrongChallenge';
-    const serial = Number.parseInt(once.slice(-SERIAL_DIGITS), 16);
-    if (serial <= used.floor || used.serials.has(serial)) return 'replayed';
-    used.serials.add(serial);
-    if (used.serials.size > REMEMBERED_SERIALS) {
-      used.floor = Math.min(...used.serials);
-      used.serials.delete(used.floor);
+    const sender = this.#senderOf(frame);
+    const name = once.slice(0, -SERIAL_DIGITS);
+    const verdict = judgeRun(sender.challenge, sender.runs, name);
+    if (verdict === 'wrongChallenge') return verdict;
+    if (verdict === 'evicting') {
+      sender.runs.clear();
+      sender.challenge = newChallenge();
     }
+    const serial = Number.parseInt(once.slice(-SERIAL_DIGITS), 16);
+    const used = afterSerial(sender.runs.get(name) ?? { floor: 0, serials: [] }, serial);
+    if (used === undefined) return 'replayed';
+    sender.runs.set(name, used);
     return undefined;
   }
 
@@ -119,19 +104,6 @@ export class ReplayGuard {
     this.#senders.set(from, sender);
     return sender;
   }
-}
-
-/** A new run needs the current challenge, which changes whenever runs are forgotten. */
-function runOf(sender: Challenged, name: string) {
-  const { challenge, runs } = sender;
-  if (!runs.has(name) && name.startsWith(challenge)) {
-    if (runs.size >= REMEMBERED_RUNS) {
-      runs.clear();
-      sender.challenge = newChallenge();
-    }
-    runs.set(name, { floor: 0, serials: new Set() });
-  }
-  return runs.get(name);
 }
 
 function newChallenge(): string {

@@ -15,7 +15,7 @@ import { isNotice, notice, warningFields } from '../../src/notices/notice.ts';
 import { ZERO_BALLOT } from '../../src/paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { majorities, type Membership, votersOf } from '../../src/paxos/membership.ts';
-import { reportOf } from '../../src/replica/membership/change-report.ts';
+import { reportOf } from '../../src/replica/membership/change-rules.ts';
 import { planChange } from '../../src/replica/membership/membership-plan.ts';
 import type { RequestedChange } from '../../src/transport/membership-request.ts';
 import { randomFrom } from '../harness/checkers/tests/stories.ts';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { bestSuccessor } from '../../src/replica/membership/leadership-transfer.ts';
+import { bestSuccessor } from '../../src/replica/membership/successor-rules.ts';
 import type { Replica } from '../../src/replica/replica.ts';
 import { CalmWorld, put } from './calm-world.ts';
 
@@ -51,8 +51,8 @@ test('only a leader has a successor', () => {
   const world = new CalmWorld().start();
   world.runMs(1_000);
   const [leader, follower] = [replicaOf(world), replicaOf(world, world.followers[0])];
-  expect(world.followers).toContain(bestSuccessor(leader.core, leader.peers, () => true));
-  expect(bestSuccessor(follower.core, follower.peers, () => true)).toBeUndefined();
+  expect(world.followers).toContain(bestSuccessor(leader.core, leader.peers.members(leader.core)));
+  expect(bestSuccessor(follower.core, follower.peers.members(follower.core))).toBeUndefined();
 });
 
 test('users cannot be changed below level 4', () => {

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
 import { CHALLENGES } from '../../src/levels/gates.ts';
 import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';
-import { REMEMBERED_RUNS, REMEMBERED_SERIALS } from '../../src/transport/replay-guard.ts';
+import { REMEMBERED_RUNS, REMEMBERED_SERIALS } from '../../src/transport/replay-rules.ts';
 import * as routes from '../../src/transport/routes.ts';
 import { until } from '../support/until.ts';
 import { Cluster, heartbeat, membershipOf, Station } from './network-kit.ts';

@@ -7,7 +7,7 @@ import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { electionRefusal } from '../../replica/membership/election-check.ts';
+import { electionRefusal } from '../../replica/membership/successor-rules.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpContext } from '../context.ts';

@@ -20,7 +20,7 @@ import type { State } from '../../storage/state/state.ts';
 import { outgrowsDisk } from './delete-capacity.ts';
 import type { Loop } from '../loop.ts';
 import type { ElectionCheck } from '../membership/election-check.ts';
-import { bestSuccessor, hasVoted, needsSnapshot } from '../membership/leadership-transfer.ts';
+import { bestSuccessor, hasVoted, needsSnapshot } from '../membership/successor-rules.ts';
 import type { MemberStatus, Peers } from '../peers/peers.ts';
 import type { DiskSpace, ReplicaEvent } from '../ports.ts';
 
@@ -110,7 +110,7 @@ export class DiskPressure {
       hasVoted(loop.core, member) &&
       !needsSnapshot(loop.core, member) &&
       !this.#asked.has(member.id);
-    const to = bestSuccessor(loop.core, peers, isCandidate);
+    const to = bestSuccessor(loop.core, peers.members(loop.core).filter(isCandidate));
     if (to !== undefined) {
       electionCheck.whenElectable(() => {
         this.#asked.add(to);

@@ -3,7 +3,7 @@ import { type Notice, notice, warningFields } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
-import { type Membership, memberOf, votersOf } from '../../paxos/membership.ts';
+import { type Membership, memberOf } from '../../paxos/membership.ts';
 import type {
   ChangeReport,
   RequestedChange,
@@ -12,6 +12,7 @@ import type {
 } from '../../transport/membership-request.ts';
 import type { MemberStatus } from '../peers/peers.ts';
 import { firstVersionOf, newestLevelOf } from './level-versions.ts';
+import { promotionRefusal, quorumRefusal, reportOf } from './change-rules.ts';
 
 /** Clock skew that causes a warning. Skew is safe, but makes replicas' logs hard to compare. */
 const MAX_SKEW_MS = 1_000;
@@ -34,23 +35,18 @@ export interface CheckedChange {
 /** Checks a membership change. Returns its report, or why it is refused. */
 export function checkChange(change: CheckedChange): ChangeReport | Notice {
   const { core, members, next, order, probed, stalled } = change;
+  const promoted = members.find(({ id }) => order.type === 'promote' && id === order.id);
   const refusal =
     probedProblem(change, probed) ??
-    promotionProblem(change) ??
+    (promoted && promotionRefusal(promoted, core.limits.openSlots)) ??
     (order.type === 'level' ? levelProblem(members, order.level) : undefined);
   if (refusal !== undefined) return refusal;
   const canVote = ({ id }: MemberStatus): boolean => !stalled.includes(id);
   const answering = order.type === 'move' ? moved(change, order.id) : members;
   const before = reportOf(core.membership, members.filter(canVote));
   const after = reportOf(next, answering.filter(canVote));
-  const needed = Math.max(next.quorums.phase1, next.quorums.phase2);
-  if (after.reachable.length < needed) {
-    return notice('cluster_would_stop', {
-      voters: after.voters,
-      reachable: after.reachable,
-      needed,
-    });
-  }
+  const stops = quorumRefusal(after);
+  if (stops !== undefined) return stops;
   const warnings = [
     ...probedWarnings(change, probed),
     ...quorumWarnings(change, after),
@@ -63,28 +59,6 @@ export function checkChange(change: CheckedChange): ChangeReport | Notice {
 /** Member statuses, where replica `id` counts as reachable only if its new address responded. */
 function moved({ members, probed }: CheckedChange, id: ReplicaId): readonly MemberStatus[] {
   return members.map((one) => (one.id === id ? { ...one, reachable: probed !== undefined } : one));
-}
-
-/** The voters and quorums of this membership, and which voters are reachable. */
-export function reportOf(membership: Membership, members: readonly MemberStatus[]): QuorumReport {
-  const voters = votersOf(membership).map(({ id }) => id);
-  const others = membership.members.filter(({ role }) => role !== 'voter');
-  const { phase1, phase2 } = membership.quorums;
-  const isHeard = (id: ReplicaId): boolean =>
-    members.some((one) => one.id === id && one.reachable && one.role !== 'suspect');
-  return {
-    voters,
-    nonVoting: others.map(({ id }) => id),
-    quorums: { phase1, phase2 },
-    reachable: voters.filter(isHeard),
-    tolerates: toleratedBy(membership),
-  };
-}
-
-/** How many voters may fail while the others can still elect a leader and write. */
-export function toleratedBy(membership: Membership): number {
-  const { phase1, phase2 } = membership.quorums;
-  return votersOf(membership).length - Math.max(phase1, phase2);
 }
 
 /** The id of the replica that joins the cluster or changes its address. */
@@ -146,20 +120,6 @@ export function levelProblem(members: readonly MemberStatus[], level: Level): No
     },
     `${runs.join(', ')}; upgrade to version ${neededVersion} or later first`,
   );
-}
-
-/** Why a joining replica cannot become a voter yet. It should catch up before it starts voting. */
-function promotionProblem({ core, members, order }: CheckedChange): Notice | undefined {
-  if (order.type !== 'promote') return undefined;
-  const { id } = order;
-  const member = members.find((one) => one.id === id);
-  if (member?.role === 'suspect') {
-    return notice('member_suspect', { replica: id });
-  }
-  if (member?.reachable !== true) return notice('member_unreachable', { replica: id });
-  const { openSlots } = core.limits;
-  if (member.lag <= openSlots) return undefined;
-  return notice('member_behind', { replica: id, lag: member.lag, maxLag: openSlots });
 }
 
 function probedWarnings(

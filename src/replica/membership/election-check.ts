@@ -2,15 +2,15 @@
  * Keeps a leader from giving up its ballot while no election could succeed. If phase 1 needs more
  * voters than phase 2, a cluster can write long after it has lost the means to elect.
  */
-import { type Notice, notice } from '../../notices/notice.ts';
+import type { Notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { answersLeader } from '../../paxos/leadership/election.ts';
 import { isHarderToElect, isPhase1Quorum } from '../../paxos/membership.ts';
-import type { QuorumReport } from '../../transport/membership-request.ts';
 import type { Loop } from '../loop.ts';
 import type { MemberStatus, Peers } from '../peers/peers.ts';
-import { reportOf } from './change-report.ts';
+import { reportOf } from './change-rules.ts';
 import type { RollCall, RollCalls } from './roll-calls.ts';
+import { electionRefusal } from './successor-rules.ts';
 
 export interface ElectionCheckOptions {
   readonly loop: Loop;
@@ -73,11 +73,4 @@ export class ElectionCheck {
   get isIdle(): boolean {
     return this.#pending === undefined;
   }
-}
-
-/** Why a handover would leave a working cluster without a leader, if it would. */
-export function electionRefusal(report: QuorumReport): Notice | undefined {
-  const { quorums, reachable } = report;
-  if (!isHarderToElect(report) || reachable.length >= quorums.phase1) return undefined;
-  return notice('election_impossible', { needed: quorums.phase1, able: reachable.length });
 }

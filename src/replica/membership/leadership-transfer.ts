@@ -1,51 +1,13 @@
-/** Leadership transfer: picks the best successor, and handles an operator's transfer request. */
+/** Handles a request to transfer the leadership, at any replica. */
 import { notice, refusal } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { type CoreState, leaderOf } from '../../paxos/core-state.ts';
+import { leaderOf } from '../../paxos/core-state.ts';
 import { isVoter } from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type { Loop, RoleChange } from '../loop.ts';
 import type { TransferOutcome } from '../outcomes.ts';
-import type { MemberStatus, Peers } from '../peers/peers.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { ElectionCheck } from './election-check.ts';
-
-/**
- * Picks the best successor among the reachable voters that pass `isCandidate`. In this
- * order, it prefers voters that need no snapshot, that accepted the last chosen slot (so their
- * disk is responsive), that have free disk space, that have a high priority and are not far
- * behind, and that have applied the most slots.
- */
-export function bestSuccessor(
-  core: CoreState,
-  peers: Peers,
-  isCandidate: (member: MemberStatus) => boolean,
-): ReplicaId | undefined {
-  if (core.role.name !== 'leader') return undefined;
-  const able = peers
-    .members(core)
-    .filter(({ id, role, reachable }) => id !== core.self && role === 'voter' && reachable)
-    .filter(isCandidate);
-  const rank = ({ lag, priority }: MemberStatus): number =>
-    lag <= core.limits.openSlots ? priority : 0;
-  const order = (a: MemberStatus, b: MemberStatus): number =>
-    Number(needsSnapshot(core, a)) - Number(needsSnapshot(core, b)) ||
-    Number(hasVoted(core, b)) - Number(hasVoted(core, a)) ||
-    Number(b.disk !== 'full') - Number(a.disk !== 'full') ||
-    rank(b) - rank(a) ||
-    b.appliedUpTo - a.appliedUpTo;
-  return able.toSorted(order)[0]?.id;
-}
-
-/** Whether this leader has received the member's vote for the last chosen slot. */
-export function hasVoted({ learner, role }: CoreState, { id }: MemberStatus): boolean {
-  return role.name === 'leader' && role.recentVotes.get(learner.chosenUpTo)?.has(id) === true;
-}
-
-/** Whether the member is behind the trimmed log. It still votes, but does not campaign. */
-export function needsSnapshot({ acceptor }: CoreState, { chosenUpTo }: MemberStatus): boolean {
-  return chosenUpTo < acceptor.floor;
-}
 
 export interface TransferRequest {
   readonly to: ReplicaId;

@@ -15,8 +15,6 @@ import {
   isHarderToElect,
   memberOf,
   type Membership,
-  isVoter,
-  votersOf,
 } from '../../paxos/membership.ts';
 import type { Network } from '../../transport/network.ts';
 import type {
@@ -26,7 +24,8 @@ import type {
   MembershipRequest,
   Probed,
 } from '../../transport/membership-request.ts';
-import { checkChange, levelProblem, reportOf, toleratedBy } from './change-report.ts';
+import { checkChange, levelProblem } from './change-report.ts';
+import { needsRollCall, reportOf, stayingVoters, toleratedBy } from './change-rules.ts';
 import type { Distances } from '../peers/distances.ts';
 import type { ElectionCheck } from './election-check.ts';
 import type { Loop } from '../loop.ts';
@@ -302,18 +301,6 @@ export class MembershipRequests {
       wallMs: wallMs(),
     });
   }
-}
-
-/** Whether the next epoch needs voters beyond those that choosing its stop shows to be there. */
-function needsRollCall(present: Membership, next: Membership): boolean {
-  const mayMissStop = votersOf(present).length - present.quorums.phase2;
-  return Math.min(mayMissStop, stayingVoters(present, next).length) > toleratedBy(next);
-}
-
-function stayingVoters(present: Membership, next: Membership): readonly ReplicaId[] {
-  return votersOf(next)
-    .map(({ id }) => id)
-    .filter((id) => isVoter(present, id));
 }
 
 function isInEffect(membership: Membership, order: RequestedChange): boolean {

@@ -11,7 +11,7 @@ import { memberOf } from '../../paxos/membership.ts';
 import type { Loop } from '../loop.ts';
 import type { MemberStatus, Peers } from '../peers/peers.ts';
 import type { ElectionCheck } from './election-check.ts';
-import { bestSuccessor } from './leadership-transfer.ts';
+import { bestSuccessor, isFitToLead } from './successor-rules.ts';
 import type { MembershipChange } from './membership-change.ts';
 
 /** Longer than a graceful shutdown, so that a leader that stops does not get leadership back. */
@@ -49,14 +49,18 @@ export class PreferredLeader {
     const isOutranked = core.membership.members.some(({ priority = 0 }) => priority > own);
     if (core.role.name !== 'leader' || !isOutranked) return this.#healthySinceMs.clear();
     this.#chosen = [...this.#chosen.slice(-LAG_STATUSES), core.learner.chosenUpTo];
-    const healthy = peers.members(core).filter((one) => one.priority > own && this.#isHealthy(one));
+    const isFit = (one: MemberStatus): boolean =>
+      isFitToLead(one, this.#chosen[0] ?? 0, peers.slowDiskMsOf(one.id) === 0);
+    const healthy = peers.members(core).filter((one) => one.priority > own && isFit(one));
     const sinceMs = (id: ReplicaId): number => this.#healthySinceMs.get(id) ?? nowMs;
     this.#healthySinceMs = new Map(healthy.map(({ id }) => [id, sinceMs(id)]));
     if (core.role.transfer !== undefined || !change.isIdle) return;
     const steady = healthy.filter(({ id }) => nowMs - sinceMs(id) >= this.#waitMs(id, nowMs));
     const top = Math.max(...steady.map(({ priority }) => priority));
-    const best = new Set(steady.filter(({ priority }) => priority === top).map(({ id }) => id));
-    const to = bestSuccessor(core, peers, ({ id }) => best.has(id));
+    const to = bestSuccessor(
+      core,
+      steady.filter(({ priority }) => priority === top),
+    );
     if (to === undefined || !electionCheck.isIdle) return;
     electionCheck.whenElectable(() => this.#handOver(to, nowMs));
   }
@@ -66,13 +70,6 @@ export class PreferredLeader {
     this.#backoffs.set(to, { atMs: nowMs, waitMs });
     this.#healthySinceMs.clear();
     this.#options.loop.input({ type: 'transfer', to });
-  }
-
-  #isHealthy({ appliedUpTo, disk, id, memory, reachable, role }: MemberStatus): boolean {
-    const hasRoom = disk !== 'full' && memory !== 'full';
-    const isCaughtUp = appliedUpTo >= (this.#chosen[0] ?? 0);
-    const hasFastDisk = this.#options.peers.slowDiskMsOf(id) === 0;
-    return role === 'voter' && reachable && hasRoom && hasFastDisk && isCaughtUp;
   }
 
   #waitMs(id: ReplicaId, nowMs: number): number {

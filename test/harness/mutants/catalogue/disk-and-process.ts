@@ -55,14 +55,9 @@ ${APPENDED}
     expected: ['I1', 'I4', 'I5', 'I7', 'I9', 'I21'],
     mutations: [
       {
-        file: 'repair/lost-writes.ts',
-        find: '  if (sequence >= witnessed) return;',
-        replace: '  if (sequence >= 0 * witnessed) return;',
-      },
-      {
-        file: 'repair/lost-writes.ts',
-        find: 'if (witnessed <= durableSequence || directory.suspicion !== undefined) return;',
-        replace: 'if (durableSequence >= 0 || directory.suspicion !== undefined) return;',
+        file: 'repair/rejoin-rules.ts',
+        find: 'return sequence < witnessed;',
+        replace: 'return false;',
       },
     ],
     hints: [7],

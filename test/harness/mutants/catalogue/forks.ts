@@ -27,7 +27,7 @@ export const FORKS: readonly Mutant[] = [
     mutations: [
       {
         file: 'repair/forks.ts',
-        find: 'return holders.length >= majorities(voters.length).phase1;',
+        find: 'return holdsMajority(this.#compared, voters, slot);',
         replace:
           'return [...this.#rivals.keys()].every((id) => (this.#heard.get(id)?.lineage?.slot ?? 0) < (this.#lineage?.slot ?? 0));',
       },
@@ -55,7 +55,7 @@ export const FORKS: readonly Mutant[] = [
     expected: ['I31'],
     mutations: [
       {
-        file: 'repair/damaged-storage.ts',
+        file: 'repair/fork-rules.ts',
         find: "return { type: 'promised', epoch, ballot };",
         replace: "return { type: 'promised', epoch, ballot: { ...ballot, round: 1 } };",
       },

@@ -258,14 +258,14 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['L1', 'L4', 'L5'],
     mutations: [
       {
-        file: 'repair/readmission.ts',
-        find: ' || named === directory.incarnation) return false;',
-        replace: ') return false;',
+        file: 'repair/rejoin-rules.ts',
+        find: ' || named === incarnation) return undefined;',
+        replace: ') return undefined;',
       },
       {
-        file: 'repair/readmission.ts',
-        find: 'named !== directory.nextIncarnation()',
-        replace: "named === ''",
+        file: 'repair/rejoin-rules.ts',
+        find: 'named === nextIncarnation()',
+        replace: "named !== ''",
       },
     ],
     hints: [7],

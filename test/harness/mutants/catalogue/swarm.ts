@@ -26,8 +26,8 @@ export const SWARM: readonly Mutant[] = [
     mutations: [
       {
         file: 'repair/forks.ts',
-        find: 'const voters = votersOf(core().membership);',
-        replace: 'const voters = core().membership.members;',
+        find: 'votersOf(core().membership)',
+        replace: 'core().membership.members',
       },
     ],
     plan: { features: ['nonVoters', 'forks'] },

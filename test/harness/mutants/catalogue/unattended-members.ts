@@ -9,9 +9,9 @@ export const UNATTENDED_MEMBERS: readonly Mutant[] = [
     expected: ['I9'],
     mutations: [
       {
-        file: 'repair/auto-rejoin.ts',
-        find: ' && one.appliedUpTo >= slot',
-        replace: ' && slot >= 0',
+        file: 'repair/rejoin-rules.ts',
+        find: 'appliedUpTo >= logEnd',
+        replace: 'appliedUpTo >= 0',
       },
     ],
     plan: { directed: 'emptyBesideLaggard' },
