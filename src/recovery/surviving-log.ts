@@ -11,7 +11,7 @@ import type { LevelDatabase } from '../storage/database/level-database.ts';
 import type { LogIdentity } from '../storage/log/log-records.ts';
 import { type LogEvidence, readLogEvidence } from '../storage/log/log-evidence.ts';
 import { openAcceptorLog } from '../storage/log/log-recovery.ts';
-import type { Witness } from '../storage/log/witness.ts';
+import { NO_WITNESS, type Witness } from '../storage/log/witness.ts';
 import { openWitnessFile } from '../storage/log/witness-file.ts';
 import { copyReadableBlocks } from './database-copy.ts';
 
@@ -57,12 +57,11 @@ export async function readWitness(
   incarnation: string,
 ): Promise<Witness> {
   const copy = join(scratch, 'witness');
-  if (!existsSync(join(root, 'witness'))) return { found: undefined, note: () => undefined };
+  if (!existsSync(join(root, 'witness'))) return NO_WITNESS;
   await copyReadableBlocks(join(root, 'witness'), copy);
   const file = openWitnessFile(copy, { incarnation, onFailed: () => undefined });
-  const { found } = file;
   await file.close();
-  return { found, note: () => undefined };
+  return { ...NO_WITNESS, found: file.found, foundChosen: file.foundChosen };
 }
 
 /** Reads a surviving replica's votes. If its log is intact, skips leftovers of trimmed slots. */

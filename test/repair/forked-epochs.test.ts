@@ -31,7 +31,7 @@ function forked(secondWrites: number, version?: string, change?: (world: CalmWor
     for (const id of VOTERS) world.replica(id).start();
     world.untilReady(VOTERS);
     write(world, SECOND, secondWrites);
-    for (const id of VOTERS) world.replica(id).crash();
+    for (const id of VOTERS) world.replica(id).crash('kill');
   }
   world.replica(4).start();
   return { world, ghost };

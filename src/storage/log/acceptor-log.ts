@@ -46,7 +46,7 @@ import type { TrimRequest, TrimFloorKeeper } from './trim-floor-keeper.ts';
 import { caught, DamagedRecordError, StorageError } from '../database/storage-error.ts';
 import { scanRange } from '../database/scans.ts';
 import { encodeFloor, type FloorFound, floorKey, NO_FLOOR, type TrimFloor } from './trim-floor.ts';
-import type { Witness } from './witness.ts';
+import type { ChosenMark, Witness } from './witness.ts';
 
 export interface LogBatch {
   /** The records to append, in order. If two are for the same slot, the later one wins. */
@@ -74,7 +74,7 @@ export interface RecoveredLog {
   readonly promised: Ballot;
   /** The highest ballot round promised or accepted in any epoch. */
   readonly highestRound: number;
-  /** All slots up to this one are chosen, according to the last batch. 0 in a new log. */
+  /** All slots up to this one are chosen, according to the last batch or the witness. 0 in a new log. */
   readonly chosenUpTo: Slot;
   /**
    * The accepted proposals of all epochs in ascending order, above both the requested start slot
@@ -113,6 +113,8 @@ export class AcceptorLog {
   #sequence: number;
   #durableSequence: number;
   #previous: Buffer;
+  /** The checksum of the last durable batch, and the last slot that is recorded as chosen. */
+  #recorded: ChosenMark;
   #promised: Ballot;
   #totalBytes: number;
   #timeMs: number;
@@ -131,6 +133,7 @@ export class AcceptorLog {
     this.#sequence = position.sequence;
     this.#durableSequence = position.sequence;
     this.#previous = position.previous;
+    this.#recorded = { after: position.previous, upTo: position.chosenUpTo };
     this.#promised = position.promised;
     this.#unlistedUpTo = position.unlistedUpTo;
     this.#starts = new EpochStarts(position.starts);
@@ -194,9 +197,19 @@ export class AcceptorLog {
     this.#addChainRecord({ chosenUpTo: batch.chosenUpTo, floor: floor.slot }, writes, entries);
     this.#database.write(writes, { sync: true }, (error) => {
       this.#state = error === undefined ? 'ready' : 'failed';
-      if (error === undefined) this.#noteDurable();
+      if (error === undefined) this.#noteDurable(batch.chosenUpTo);
       done(error);
     });
+  }
+
+  /**
+   * Records chosen slots that no batch has yet, without a sync. Otherwise the last write before a
+   * crash would look like an open vote, which a fork replaces silently. Its vote must be durable.
+   */
+  noteChosen(upTo: Slot): void {
+    if (upTo <= this.#recorded.upTo) return;
+    this.#recorded = { after: this.#recorded.after, upTo };
+    this.#witness.noteChosen(this.#recorded);
   }
 
   /** The trim floor: slots up to this one are deleted or being deleted. 0 if never trimmed. */
@@ -259,7 +272,8 @@ export class AcceptorLog {
   }
 
   /** Marks a batch durable, before any message that depends on it is sent. Does not block. */
-  #noteDurable(): void {
+  #noteDurable(chosenUpTo: Slot): void {
+    this.#recorded = { after: this.#previous, upTo: chosenUpTo };
     this.#durableSequence = this.#sequence;
     this.#witness.note(this.#sequence);
     this.#floor.durable();
@@ -372,6 +386,7 @@ function sizeOf(writes: readonly DatabaseWrite[]): number {
 export interface LogPosition {
   readonly epoch: Epoch;
   readonly sequence: number;
+  readonly chosenUpTo: Slot;
   readonly previous: Buffer;
   readonly promised: Ballot;
   readonly highestSlot: Slot;

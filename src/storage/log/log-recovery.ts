@@ -213,6 +213,7 @@ class LogOpening {
     return new AcceptorLog(database, parts, {
       epoch: this.#epoch,
       sequence: this.#last?.record.sequence ?? 0,
+      chosenUpTo: this.#chosenUpTo,
       previous: this.#last?.checksum ?? NO_PREVIOUS,
       promised: this.#promised.in(this.#epoch),
       highestSlot: this.#highestSlot,
@@ -224,13 +225,24 @@ class LogOpening {
     });
   }
 
+  get #chosenUpTo(): Slot {
+    if (this.#last === undefined) return 0;
+    const { checksum, record } = this.#last;
+    // A mark may have been made while the last batch was written, unless that has dropped the votes.
+    const ends =
+      record.sequence > this.#floor.sequence + 1 ? [checksum, record.previous] : [checksum];
+    const marks = this.witness.foundChosen.filter(({ after }) =>
+      ends.some((end) => end.equals(after)),
+    );
+    return Math.max(record.chosenUpTo, ...marks.map(({ upTo }) => upTo));
+  }
+
   recovered(): RecoveredLog {
-    const chosenUpTo = this.#last?.record.chosenUpTo ?? 0;
     return {
       epoch: this.#epoch,
       promised: this.#promised.in(this.#epoch),
       highestRound: this.#promised.highestRound,
-      chosenUpTo,
+      chosenUpTo: this.#chosenUpTo,
       proposals: this.#proposals,
       floor: this.#floor.slot,
       base: this.#base,

@@ -8,6 +8,8 @@
  *   8    the batch's sequence number, 8 bytes, big-endian
  *   16   16 bytes of SHA-256 over the data directory's id and the preceding bytes
  *
+ * A `ChosenMark` follows, with a checksum of its own. Versions up to 0.7.0 ignore it.
+ *
  * Writes run in a worker thread, one at a time with a pause after each, so the cost under load is
  * not noticeable. Only the latest number that arrived meanwhile is written next. A killed process
  * can lose the numbers of the last pause; `close` loses none.
@@ -19,7 +21,7 @@ import type { Incarnation } from '../../paxos/membership.ts';
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import { syncDirectory } from '../directory/durable-file.ts';
 import { isMediaError, StorageError } from '../database/storage-error.ts';
-import type { Witness } from './witness.ts';
+import type { ChosenMark, Witness } from './witness.ts';
 
 const OWNER_ONLY = 0o600;
 const MAGIC = Buffer.from('synod-w1', 'latin1');
@@ -27,6 +29,7 @@ const SEQUENCE_AT = MAGIC.length;
 const CHECKSUM_AT = SEQUENCE_AT + UINT64_BYTES;
 const CHECKSUM_BYTES = 16;
 const HALF_BYTES = CHECKSUM_AT + CHECKSUM_BYTES;
+const MARK_BYTES = UINT64_BYTES + 2 * CHECKSUM_BYTES;
 /** Each half of the witness file has its own page, so that no disk write touches both. */
 const PAGE_BYTES = 4096;
 /** Pause between writes to the witness file, each of which costs about 30 us of CPU time. */
@@ -44,36 +47,36 @@ export interface WitnessFileOptions {
  */
 export function openWitnessFile(path: string, options: WitnessFileOptions): WitnessFile {
   const { file, isNew } = openOrCreate(path);
-  const halves = isNew ? [undefined, undefined] : readHalves(file, options.incarnation);
-  const found = halves.map((half) => (half === 'unreadable' ? undefined : half));
-  if (!halves.includes('unreadable')) return new WitnessFile(file, options, found);
+  const halves = isNew ? [] : [readHalf(file, 0), readHalf(file, 1)];
+  if (!halves.includes(undefined)) return new WitnessFile(file, options, halves);
   closeSync(file);
   rmSync(path);
-  return new WitnessFile(create(path), options, found);
+  return new WitnessFile(create(path), options, halves);
 }
 
 export class WitnessFile implements Witness {
   readonly found: number | undefined;
+  readonly foundChosen: readonly ChosenMark[];
   readonly #file: number;
   readonly #options: WitnessFileOptions;
-  readonly #half = Buffer.alloc(HALF_BYTES);
+  readonly #half = Buffer.alloc(HALF_BYTES + MARK_BYTES);
   /** Which half of the witness file is written next. */
   #next: 0 | 1;
   #highest: number;
-  /** The last sequence number written, or being written, to the witness file. */
-  #written: number;
+  /** Whether there is news for the next write. */
+  #isDirty = false;
   #state: 'idle' | 'writing' | 'pausing' | 'failed' | 'closed' = 'idle';
   #pause: NodeJS.Timeout | undefined;
   #onIdle: (() => void) | undefined;
 
   /** Do not construct a witness file directly; use `openWitnessFile`. */
-  constructor(file: number, options: WitnessFileOptions, halves: readonly (number | undefined)[]) {
+  constructor(file: number, options: WitnessFileOptions, halves: readonly (Buffer | undefined)[]) {
     this.#file = file;
     this.#options = options;
-    const [first, second] = halves;
+    const [first, second] = halves.map((half) => half && sequenceIn(half, options.incarnation));
+    this.foundChosen = halves.flatMap((half) => (half && markIn(half, options.incarnation)) ?? []);
     this.found = first === undefined && second === undefined ? undefined : max(first, second);
     this.#highest = max(first, second);
-    this.#written = this.#highest;
     this.#next = (first ?? -1) > (second ?? -1) ? 1 : 0;
   }
 
@@ -85,6 +88,16 @@ export class WitnessFile implements Witness {
   note(sequence: number): void {
     if (sequence <= this.#highest) return;
     this.#highest = sequence;
+    this.#writeSoon();
+  }
+
+  noteChosen({ after, upTo }: ChosenMark): void {
+    after.copy(this.#half, writeUint64(this.#half, upTo, HALF_BYTES));
+    this.#writeSoon();
+  }
+
+  #writeSoon(): void {
+    this.#isDirty = true;
     if (this.#state === 'idle') this.#write();
   }
 
@@ -92,7 +105,7 @@ export class WitnessFile implements Witness {
   close(): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
-        if (this.#written < this.#highest && this.#state !== 'failed') this.#write();
+        if (this.#isDirty && this.#state !== 'failed') this.#write();
         if (this.#state === 'writing') return;
         clearTimeout(this.#pause);
         this.#state = 'closed';
@@ -106,12 +119,16 @@ export class WitnessFile implements Witness {
 
   #write(): void {
     this.#state = 'writing';
-    this.#written = this.#highest;
-    fillHalf(this.#half, this.#written, this.#options.incarnation);
+    this.#isDirty = false;
+    // A copy, because the next mark may arrive during the write.
+    const half = Buffer.from(this.#half);
+    writeUint64(half, this.#highest, MAGIC.copy(half));
+    for (const part of partsOf(half))
+      checksumOf(part, this.#options.incarnation).copy(part, part.length - CHECKSUM_BYTES);
     const at = this.#next * PAGE_BYTES;
     this.#next = this.#next === 0 ? 1 : 0;
-    write(this.#file, this.#half, 0, HALF_BYTES, at, (error, written) => {
-      if (error === null && written === HALF_BYTES) this.#onWritten();
+    write(this.#file, half, 0, half.length, at, (error, written) => {
+      if (error === null && written === half.length) this.#onWritten();
       else this.#onFailed(error);
       this.#onIdle?.();
     });
@@ -121,7 +138,7 @@ export class WitnessFile implements Witness {
     this.#state = 'pausing';
     this.#pause = setTimeout(() => {
       this.#state = 'idle';
-      if (this.#written < this.#highest) this.#write();
+      if (this.#isDirty) this.#write();
     }, PAUSE_MS);
     this.#pause.unref();
   }
@@ -152,29 +169,40 @@ function create(path: string): number {
   return file;
 }
 
-/** Reads the sequence number in each half of the file; `undefined` if missing or damaged. */
-function readHalves(file: number, incarnation: Incarnation): (number | 'unreadable' | undefined)[] {
-  return [0, 1].map((half) => {
-    const bytes = Buffer.alloc(HALF_BYTES);
-    try {
-      if (readSync(file, bytes, 0, HALF_BYTES, half * PAGE_BYTES) < HALF_BYTES) return undefined;
-    } catch (error) {
-      if (isMediaError(error)) return 'unreadable';
-      throw error;
-    }
-    const sequence = readUint64(bytes, SEQUENCE_AT);
-    const expected = Buffer.alloc(HALF_BYTES);
-    if (!Number.isSafeInteger(sequence)) return undefined;
-    fillHalf(expected, sequence, incarnation);
-    return expected.equals(bytes) ? sequence : undefined;
-  });
+/** Returns `undefined` for a bad sector. */
+function readHalf(file: number, half: 0 | 1): Buffer | undefined {
+  const bytes = Buffer.alloc(HALF_BYTES + MARK_BYTES);
+  try {
+    readSync(file, bytes, 0, bytes.length, half * PAGE_BYTES);
+    return bytes;
+  } catch (error) {
+    if (isMediaError(error)) return undefined;
+    throw error;
+  }
 }
 
-function fillHalf(half: Buffer, sequence: number, incarnation: Incarnation): void {
-  MAGIC.copy(half);
-  writeUint64(half, sequence, SEQUENCE_AT);
-  const bound = Buffer.concat([Buffer.from(incarnation, 'hex'), half.subarray(0, CHECKSUM_AT)]);
-  half.write(hash('sha256', bound, 'binary').slice(0, CHECKSUM_BYTES), CHECKSUM_AT, 'latin1');
+function sequenceIn(half: Buffer, incarnation: Incarnation): number | undefined {
+  return isIntact(partsOf(half)[0], incarnation) ? readUint64(half, SEQUENCE_AT) : undefined;
+}
+
+function markIn(half: Buffer, incarnation: Incarnation): ChosenMark | undefined {
+  const [, mark] = partsOf(half);
+  if (!isIntact(mark, incarnation)) return undefined;
+  return { upTo: readUint64(mark, 0), after: mark.subarray(UINT64_BYTES, -CHECKSUM_BYTES) };
+}
+
+/** The sequence number and the mark. Each ends with its checksum. */
+function partsOf(half: Buffer): readonly [Buffer, Buffer] {
+  return [half.subarray(0, HALF_BYTES), half.subarray(HALF_BYTES)];
+}
+
+function isIntact(part: Buffer, incarnation: Incarnation): boolean {
+  return checksumOf(part, incarnation).equals(part.subarray(-CHECKSUM_BYTES));
+}
+
+function checksumOf(part: Buffer, incarnation: Incarnation): Buffer {
+  const bound = Buffer.concat([Buffer.from(incarnation, 'hex'), part.subarray(0, -CHECKSUM_BYTES)]);
+  return hash('sha256', bound, 'buffer').subarray(0, CHECKSUM_BYTES);
 }
 
 function max(first = 0, second = 0): number {

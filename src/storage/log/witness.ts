@@ -7,11 +7,29 @@
  * hold any number written to it, or none. So it can lag behind the log, but is never ahead unless
  * the disk has lost fsynced data.
  */
+import type { Slot } from '../../paxos/command.ts';
+
 export interface Witness {
+  /** The marks that it had when it was opened. */
+  readonly foundChosen: readonly ChosenMark[];
+  /** Does not block. */
+  noteChosen(mark: ChosenMark): void;
   /** The sequence number in the witness file when it was opened, or `undefined` if it had none. */
   readonly found: number | undefined;
   /** Records that all batches up to this sequence number are durable. Does not block. */
   note(sequence: number): void;
 }
 
-export const NO_WITNESS: Witness = { found: undefined, note: () => undefined };
+/** Slots that were chosen after the log's last batch, which could not say so itself. */
+export interface ChosenMark {
+  readonly upTo: Slot;
+  /** The checksum of that batch's chain record. In any other log the mark means nothing. */
+  readonly after: Buffer;
+}
+
+export const NO_WITNESS: Witness = {
+  foundChosen: [],
+  noteChosen: () => undefined,
+  found: undefined,
+  note: () => undefined,
+};

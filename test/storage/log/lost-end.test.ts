@@ -12,6 +12,7 @@ import { openLevelDatabase } from '../../../src/storage/database/level-database.
 import { asWriteError, DiskFullError } from '../../../src/storage/database/storage-error.ts';
 import { append, openLog } from '../calls.ts';
 import { accepted, IDENTITY } from '../records.ts';
+import { NO_WITNESS } from '../../../src/storage/log/witness.ts';
 
 describe("a log on LevelDB whose newest file's end is gone", () => {
   let root: string;
@@ -71,7 +72,7 @@ describe('a witness', () => {
       for (let end = ends.shift(); end !== undefined; end = ends.shift()) end();
     };
     const told: number[] = [];
-    const witness = { found: undefined, note: (sequence: number) => void told.push(sequence) };
+    const witness = { ...NO_WITNESS, note: (sequence: number) => void told.push(sequence) };
     const opening = openLog(database, IDENTITY, 0, { witness });
     settle();
     const { log } = await opening;
@@ -159,5 +160,46 @@ describe('a failed write', () => {
     expect(asWriteError(new Error(quota))).toBeInstanceOf(DiskFullError);
     const broken = new Error('IO error: /d/log/000003.log: Input/output error');
     expect(asWriteError(broken)).toBe(broken);
+  });
+});
+
+describe('slots that were chosen after the last batch', () => {
+  /** The log has votes for slots 1 and 2, and knows only from its witness that they are chosen. */
+  async function marked() {
+    const [database, witness] = [new MemoryDatabase(), new MemoryWitness()];
+    const { log } = await openLog(database, IDENTITY, 0, { witness });
+    await append(log, { records: [accepted(1), accepted(2)], chosenUpTo: 0 });
+    await append(log, { records: [accepted(3)], chosenUpTo: 0 });
+    log.noteChosen(2);
+    const chosenIn = async (opened: MemoryDatabase): Promise<number> => {
+      witness.crash(() => true);
+      return (await openLog(opened, IDENTITY, 0, { witness })).recovered.chosenUpTo;
+    };
+    return { database, log, chosenIn };
+  }
+
+  it('are known after a restart', async () => {
+    const { chosenIn, database } = await marked();
+    expect(await chosenIn(database)).toBe(2);
+  });
+
+  it('are known if a batch was being written meanwhile', async () => {
+    const { chosenIn, database, log } = await marked();
+    await append(log, { records: [accepted(4)], chosenUpTo: 1 });
+    expect(await chosenIn(database)).toBe(2);
+  });
+
+  it('are forgotten with the votes of a lost fork', async () => {
+    const { chosenIn, database, log } = await marked();
+    const promise = { type: 'promised', epoch: 1, ballot: { round: 9, leader: 1 } } as const;
+    await new Promise((done) => log.dropVotes(promise, 5, done));
+    expect(await chosenIn(database)).toBe(0);
+  });
+
+  it('mean nothing in another log of the same length', async () => {
+    const [{ chosenIn }, other] = [await marked(), new MemoryDatabase()];
+    const { log } = await openLog(other, IDENTITY);
+    for (const slot of [1, 2]) await append(log, { records: [accepted(slot)], chosenUpTo: 0 });
+    expect(await chosenIn(other)).toBe(0);
   });
 });

@@ -147,3 +147,20 @@ describe('the witness of a log', () => {
     ]);
   });
 });
+
+it('keeps a mark of chosen slots, and loses only that if it is damaged', async () => {
+  const mark = { upTo: 2 ** 40, after: Buffer.alloc(16, 7) };
+  const witness = open();
+  witness.noteChosen(mark);
+  witness.note(5);
+  await witness.close();
+  const reopened = async (incarnation?: string): Promise<WitnessFile> => {
+    const again = open(incarnation);
+    await again.close();
+    return again;
+  };
+  expect(await reopened()).toMatchObject({ found: 5, foundChosen: [mark, mark] });
+  expect((await reopened('0'.repeat(32))).foundChosen).toEqual([]);
+  edit((bytes) => [0, PAGE_BYTES].forEach((page) => bytes.writeUInt8(1, page + HALF_BYTES + 7)));
+  expect(await reopened()).toMatchObject({ found: 5, foundChosen: [] });
+});
