@@ -21,6 +21,9 @@ import type { EtcdReplica, PortContext } from './port-context.ts';
 import type { Outgoing } from './protocol/messages.ts';
 import type { MethodName } from './protocol/methods.ts';
 
+/** How long a serializable read waits for a revision that this replica has not reached. */
+const UNDER_WAY_MS = 1_000;
+
 /** The transport underneath a call: gRPC or JSON. */
 export interface Wire<Response> {
   readonly share: Share;
@@ -260,14 +263,14 @@ export class Call<Response = never> implements Requester {
    * revoked.
    */
   read(
-    options: Pick<ReadOptions, 'consistency' | 'keys'>,
+    options: Pick<ReadOptions, 'consistency' | 'keys'> & { readonly revision?: number | undefined },
     right: Right,
     done: (revision: number) => void,
   ): void {
     if (!this.caller.has(right))
       return this.withRight(right, () => this.read(options, right, done));
     if (this.#isLongLived) this.caller.needs(right);
-    const { consistency, keys } = options;
+    const { consistency, keys, revision = 0 } = options;
     const { deadlineMs, needsLeader: requiresLeader } = this;
     const wanted = { consistency, keys, deadlineMs, requiresLeader };
     const onGrant = (grant: ReadGrant): void => {
@@ -282,7 +285,16 @@ export class Call<Response = never> implements Requester {
       }
     };
     const isUrgent = consistency === 'local' || this.method === 'LeaseKeepAlive';
-    if (isUrgent) this.replica.read(wanted, onGrant);
+    if (consistency === 'local' && revision > this.replica.store.revision) {
+      // Another replica may have shown that revision a moment ago. A quorum knows, if one answers.
+      const briefMs = Math.min(deadlineMs / 2, UNDER_WAY_MS);
+      const latest = {
+        consistency: 'linearizable',
+        deadlineMs: briefMs,
+        requiresLeader: true,
+      } as const;
+      this.replica.read(latest, () => this.replica.read(wanted, onGrant));
+    } else if (isUrgent) this.replica.read(wanted, onGrant);
     else this.port.api.capacity.queues.read(this, wanted, onGrant);
   }
 

@@ -70,6 +70,12 @@ test('its revision can be read, watched and compacted at every replica, on both 
       post(etcd(replica, 'kv/range'), { key: KEY, revision }).then((range) =>
         expect(range).toMatchObject({ kvs: [{ mod_revision: `${revision}` }] }),
       ),
+      post(etcd(replica, 'kv/range'), { key: KEY, revision, serializable: true }).then((range) =>
+        expect(range).toMatchObject({ kvs: [{ mod_revision: `${revision}` }] }),
+      ),
+      post(etcd(replica, 'kv/range'), { key: KEY, revision: 999, serializable: true }).then(
+        (range) => expect(JSON.stringify(range)).toContain('future revision'),
+      ),
       follow(`${replica.clientUrl}/v1/watch?key=a&since=${revision}`),
       follow(etcd(replica, 'watch'), {
         method: 'POST',

@@ -68,6 +68,7 @@ function range(request: RequestOf<'Range'>, call: CallOf<'Range'>): void {
   respondByReading(call, {
     consistency: request.serializable ? 'local' : latest,
     keys: query.key === undefined || query.revision > 0 ? undefined : [query.key],
+    revision: query.revision,
     right: mayReadAll(query.range),
     work: (reading) => readRange(query, { reading, header: call.header(reading.revision) }),
   });
@@ -124,6 +125,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
     call.asksFor(() => operation);
     return respondByReading(call, {
       consistency: isLocal ? 'local' : call.port.api.defaultConsistency,
+      revision: Math.max(0, ...ranges.map(({ query }) => query.revision)),
       right: mayPropose({ operation }),
       work(reading) {
         const header = call.header(reading.revision);

@@ -30,7 +30,10 @@ export function rangeStream(request: RequestOf<'RangeStream'>, call: CallOf<'Ran
     return call.fail(NEEDS_ALL_KEYS);
   call.asksFor(() => [auditedRange(query.range)]);
   call.read(
-    { consistency: request.serializable ? 'local' : call.port.api.defaultConsistency },
+    {
+      consistency: request.serializable ? 'local' : call.port.api.defaultConsistency,
+      revision: query.revision,
+    },
     mayReadAll(query.range),
     (latest) => {
       if (query.revision > latest) call.fail(FAILURES.futureRevision);

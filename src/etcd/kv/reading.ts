@@ -27,6 +27,8 @@ export interface ReadRequest<Response> {
   readonly right: Right;
   /** Keys to load into memory before the read starts. Any other uncached key costs a disk scan. */
   readonly keys?: ReadOptions['keys'];
+  /** The highest revision that the request names. */
+  readonly revision?: number;
   readonly work: (reading: Reading) => Work<Response>;
 }
 
