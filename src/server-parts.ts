@@ -35,6 +35,7 @@ import type { EtcdUrl, MigrationCapacity } from './transport/messages/probe-mess
 import type { Figures } from './transport/messages/report-schema.ts';
 import { SYSTEM_TIMERS } from './transport/timers.ts';
 import { ServerWarnings } from './server-warnings.ts';
+import { limitsFor } from './transport/limits.ts';
 
 export interface ServerOptions {
   readonly config: Config;
@@ -213,7 +214,10 @@ function buildNetwork(parts: Parts): HttpNetwork {
     },
     timers: { ...SYSTEM_TIMERS, afterAbout: CHORES.after },
     random: Math.random,
-    limits: { queueBytes: config.limits.peerQueueBytes },
+    limits: {
+      ...limitsFor(config.timing.leaderTimeoutMs),
+      queueBytes: config.limits.peerQueueBytes,
+    },
   });
 }
 

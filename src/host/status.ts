@@ -68,20 +68,8 @@ export function runningStatus(
     revision: store.revision,
     floor: core.acceptor.floor,
     transfers: host.transfers,
-    members: withClusterLag(core, peers.members(core), leader),
+    members: peers.members(core),
   };
-}
-
-/** Counts lag from the cluster's last chosen slot, which a replica that is behind does not have. */
-function withClusterLag(
-  { learner }: CoreState,
-  members: readonly MemberStatus[],
-  leader: ReplicaId | undefined,
-): readonly MemberStatus[] {
-  const trusted = members.filter(({ id, reachable }) => reachable && id === (leader ?? id));
-  const told = trusted.map(({ chosenUpTo }) => chosenUpTo);
-  const goal = Math.max(learner.chosenUpTo, learner.announced.upTo, ...told);
-  return members.map((member) => ({ ...member, lag: Math.max(0, goal - member.appliedUpTo) }));
 }
 
 /** Warns until an upgrade has raised the cluster level and migrated this replica's state. */

@@ -7,10 +7,11 @@ import { reasonIn } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Member } from '../paxos/membership.ts';
-import type {
-  MembershipOutcome,
-  MembershipRequest,
-  Probed,
+import {
+  type MembershipOutcome,
+  type MembershipRequest,
+  type Probed,
+  UNATTENDED_MS,
 } from '../transport/membership-request.ts';
 import type { Network } from '../transport/network.ts';
 import type { RepairEvent } from './ports.ts';
@@ -18,7 +19,6 @@ import type { CoreState } from '../paxos/core-state.ts';
 import { judgeEmptyReplica, type KnownMember } from './rejoin-rules.ts';
 
 const PROBE_EVERY_MS = 1_000;
-const DEADLINE_MS = 5_000;
 
 export interface AutoRejoinOptions {
   readonly loop: { readonly core: CoreState; post(event: () => void): void };
@@ -102,7 +102,7 @@ export class AutoRejoin {
     if (verdict === 'wait') return;
     if (verdict !== 'readmit') return report(notice('rejoin_lacks_voters', verdict));
     const order = { type: 'readmit', id, from: incarnation, to: probed.incarnation } as const;
-    const request = { order, dryRun: false, remainingMs: DEADLINE_MS };
+    const request = { order, dryRun: false, remainingMs: UNATTENDED_MS };
     membershipRequests.executeProbed(request, probed, (outcome) => {
       if (outcome.type === 'refused') report(reasonIn(outcome));
     });

@@ -24,6 +24,7 @@ import type { Network } from '../transport/network.ts';
 import type { Clock } from '../runtime/clock.ts';
 import type { ReadmissionStore, RepairEvent } from './ports.ts';
 import { judgeMembership } from './rejoin-rules.ts';
+import { UNATTENDED_MS } from '../transport/membership-request.ts';
 
 export interface ReadmissionOptions {
   readonly self: ReplicaId;
@@ -40,9 +41,8 @@ export interface ReadmissionOptions {
   readonly restartServer: () => void;
 }
 
-/** The retry interval and timeout of a readmission request to the leader. */
+/** The retry interval of a readmission request to the leader. */
 export const ASK_MS = 1_000;
-const MEMBERSHIP_REQUEST_MS = 5_000;
 /** Warn the operator if no peer has reached this replica this long after it announced itself. */
 const UNREACHED_MS = 5_000;
 
@@ -144,7 +144,7 @@ export class Readmission {
     const order = { type: 'readmit', id: self, from, to: directory.nextIncarnation() } as const;
     network.sendMembershipRequest(
       to,
-      { order, dryRun: false, remainingMs: MEMBERSHIP_REQUEST_MS },
+      { order, dryRun: false, remainingMs: UNATTENDED_MS },
       (outcome) => {
         this.#isAsking = false;
         if (outcome?.type === 'refused') this.#report(reasonIn(outcome));

@@ -48,6 +48,7 @@ import {
   wireRequests,
 } from './wiring.ts';
 import { levelNeededBy } from '../levels/operation-levels.ts';
+import { WaitingAccepts } from './log/waiting-accepts.ts';
 
 export class Replica {
   readonly store: State;
@@ -61,6 +62,7 @@ export class Replica {
   readonly #options: ReplicaOptions;
   readonly #loop: Loop;
   readonly #chosenReads: ChosenReads = new Map();
+  readonly #waitingAccepts = new WaitingAccepts();
   readonly #applier: Applier;
   readonly #leaderWrites: LeaderWrites;
   readonly #housekeeping: Housekeeping;
@@ -168,6 +170,7 @@ export class Replica {
         for (const key of system) this.#leaderWrites.expiry.wrote(key);
         this.repair.divergence.applied(upTo, store.hash);
         this.#loop.input({ type: 'applied', upTo, timeMs: store.timeMs });
+        this.#waitingAccepts.applied(this.#loop);
         options.onApplied(system);
       },
       onFailed: (error) => this.#loop.fail(error),
@@ -309,11 +312,16 @@ export class Replica {
       case 'genesisRefused':
         return undefined;
       default:
-        this.peers.note(from, message);
+        this.peers.note(this.core, from, message);
+        if (message.type === 'accepted') this.health.rollCalls.hear(from, message);
         if (message.type === 'status') this.requests.announcements.hear(from, message);
         this.requests.distances.hear(this.core, nowMs, from, message);
         this.health.adaptiveTimeout.hear(this.core, nowMs, from, message);
-        return this.#loop.input({ type: 'message', from, message });
+        this.#loop.input({ type: 'message', from, message });
+        if (message.type !== 'accept') return undefined;
+        return this.#waitingAccepts.keepIfDropped(this.#loop, message, () =>
+          this.#receive(sender, message, knownWrites),
+        );
     }
   }
 
@@ -473,6 +481,7 @@ export class Replica {
     this.requests.announcements.run(nowMs);
     this.requests.reads.startConfirmation(nowMs);
     this.flusher.run();
+    this.log.noteChosen(this.#loop.commit.settledUpTo(this.core.learner.chosenUpTo));
     this.#housekeeping.onTurnEnd();
   }
 

@@ -96,7 +96,8 @@ export function wireRequests(
   const readRoute = new ReadRoute(loop, distances, limits.tickMs);
   const reads = new PendingReads({
     onLimit,
-    ask: (nonce) => readRoute.ask(nonce, clock.nowMs()),
+    ask: (nonce, isRetry) =>
+      isRetry ? loop.input({ type: 'read', nonce }) : readRoute.ask(nonce, clock.nowMs()),
     position: store,
     loading: { store, loop },
     timing: new BatchTiming(READ_BATCHING, scheduler, () => loop.wake()),
@@ -181,7 +182,7 @@ export function wireHealth(
     memory: memoryPressure,
     adaptiveTimeout,
   });
-  const rollCalls = new RollCalls({ loop, clock, write });
+  const rollCalls = new RollCalls({ loop, clock, tickMs: limits.tickMs, write });
   const electionCheck = new ElectionCheck({ loop, peers, diskSpeed, rollCalls });
   const diskPressure = new DiskPressure({ loop, peers, electionCheck, diskSpace, observe });
   return {

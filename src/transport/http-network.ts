@@ -73,7 +73,7 @@ export interface HttpNetworkOptions extends PeerSecrets {
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly limits?: Partial<TransportLimits>;
-  /** How much the adaptive leader timeout currently exceeds its minimum. */
+  /** How much the adaptive leader timeout exceeds its minimum. Not called before `open`. */
   readonly extraMs?: () => number;
   /** Overrides the default host name resolver. */
   readonly findAddresses?: FindAddresses;
@@ -96,7 +96,7 @@ export class HttpNetwork implements Network {
   constructor(options: HttpNetworkOptions) {
     this.#options = options;
     const { findAddresses, handlers, random, timers, tls } = options;
-    const limits = limitsOf(options);
+    const limits = limitsOf(options, () => (this.#port === 0 ? 0 : (options.extraMs?.() ?? 0)));
     const directory = new PeerDirectory(
       options.self,
       (peer, type) => handlers.knownWritesFor(peer, type),
@@ -307,14 +307,14 @@ export class HttpNetwork implements Network {
   }
 }
 
-function limitsOf(options: HttpNetworkOptions): TransportLimits {
+function limitsOf(options: HttpNetworkOptions, extraMs: () => number): TransportLimits {
   const limits = { ...DEFAULT_LIMITS, ...options.limits };
   return {
     ...limits,
     // Extend the idle timeout along with the adaptive leader timeout, because closing the
     // leader's stream sooner would trigger an election.
     get silentPeriods() {
-      return limits.silentPeriods + Math.floor((options.extraMs?.() ?? 0) / limits.keepAliveMs);
+      return limits.silentPeriods + Math.floor(extraMs() / limits.keepAliveMs);
     },
   };
 }

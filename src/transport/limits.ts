@@ -71,6 +71,15 @@ export const DEFAULT_LIMITS: TransportLimits = {
   drainMs: 250,
 };
 
+/** A raised election timeout says that links are slow. Shorter timeouts would fail on every try. */
+export function limitsFor(leaderTimeoutMs: number): TransportLimits {
+  const factor = Math.max(1, leaderTimeoutMs / DEFAULT_LIMITS.handshakeMs);
+  const timeouts = (['handshakeMs', 'headersMs', 'fetchMs', 'probeMs', 'reportMs'] as const).map(
+    (name) => [name, Math.round(factor * DEFAULT_LIMITS[name])],
+  );
+  return { ...DEFAULT_LIMITS, ...Object.fromEntries(timeouts) };
+}
+
 /** Maximum command size: the 4 MiB ceiling of `slotBytes`, plus room for batch overhead. */
 export const MAX_COMMAND_BYTES = 5 * MIB;
 export const MAX_VALUE_BYTES = 5 * MIB;

@@ -104,3 +104,6 @@ export type MembershipOutcome =
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The change may have happened, or may still happen. */
   | { readonly type: 'unknown'; readonly reason: 'deadline' | 'steppedDown' | 'leaderLost' };
+
+/** The deadline of a change that no operator waits for. It is long enough for the slowest links. */
+export const UNATTENDED_MS = 60_000;

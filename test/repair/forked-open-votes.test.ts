@@ -4,7 +4,7 @@
  */
 import { assert, expect, test, vi } from 'vitest';
 import { notice } from '../../src/notices/notice.ts';
-import { ForkGhost, SECOND } from '../harness/simulator/forks/fork-ghost.ts';
+import { FIRST, ForkGhost, SECOND } from '../harness/simulator/forks/fork-ghost.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 
 const [RESET, LOSER, WINNER] = [1, 2, 3];
@@ -69,6 +69,49 @@ test('a suspect keeps its disk until the loser has given way', () => {
   // Enough for a readmission. After 2 s without a leader, the loser would take a snapshot instead.
   world.runMs(1_500);
   allowFetching();
+  expectSecondHistory(world, [RESET, LOSER, WINNER]);
+  expect([...ghost.losers]).toEqual([LOSER]);
+});
+
+test('the reset voter is not removed until the loser has given way', () => {
+  const { ghost, world } = forkInOpenVotes();
+  // The loser must promise the winners' ballot, or it would not answer a roll call anyway.
+  for (const id of [RESET, WINNER, RESET, WINNER]) {
+    world.host(id).transferLeadership(id, () => undefined);
+    world.runMs(500);
+  }
+  const allowFetching = startWithoutFetching(world);
+  world.runMs(500);
+  expect(world.order({ type: 'remove', id: RESET }).type).toBe('refused');
+  allowFetching();
+  expectSecondHistory(world, [RESET, LOSER, WINNER]);
+  expect([...ghost.losers]).toEqual([LOSER]);
+  world.runMs(1_000);
+  expect(world.order({ type: 'remove', id: RESET }).type).toBe('changed');
+});
+
+test.each([
+  ['kill', 100],
+  ['power', 5_200],
+] as const)('a write is not dropped silently after a %s %i ms later', (kind, quietMs) => {
+  const world = new CalmWorld(3, {}, 0, undefined, { features: ['forks'] }).start();
+  const { ghost } = world;
+  assert(ghost instanceof ForkGhost);
+  world.replica(WINNER).crash();
+  world.host(LOSER).transferLeadership(LOSER, () => undefined);
+  world.runMs(6_000);
+  const reset = world.replica(RESET).snapshotVolume();
+  expect(world.answered(world.write(LOSER, put(FIRST)))).toMatchObject([{ type: 'applied' }]);
+  world.runMs(quietMs);
+  for (const id of [RESET, LOSER]) world.replica(id).crash(kind);
+  reset();
+  for (const id of [RESET, WINNER]) world.replica(id).start();
+  world.untilReady([RESET, WINNER]);
+  // A `NOOP` and this batch are chosen in a higher ballot, so open votes would just be replaced.
+  world.answered(world.write(WINNER, put(SECOND)));
+  ghost.mayLose = [LOSER];
+  world.replica(LOSER).start();
+  world.runMs(5_000);
   expectSecondHistory(world, [RESET, LOSER, WINNER]);
   expect([...ghost.losers]).toEqual([LOSER]);
 });

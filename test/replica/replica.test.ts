@@ -100,3 +100,18 @@ test("a peer that uses another replica's ballot raises an alarm", () => {
   // The simulator's observer throws on every alarm.
   expect(() => world.runMs(10)).toThrow('used the ballot of another replica');
 });
+
+test('under load, only a member that is really behind has a lag', () => {
+  const world = new CalmWorld().start();
+  const [asked = 0, other = 0] = world.followers;
+  const lagsAfterWrites = (): number[] =>
+    Array.from({ length: 200 }, () => {
+      world.answered(world.write(world.leader, put('a')));
+      const { members } = world.host(asked).status();
+      return Math.max(...members.map(({ lag }) => lag));
+    });
+  expect(Math.max(...lagsAfterWrites())).toBeLessThanOrEqual(1);
+  world.replica(other).crash();
+  world.runMs(2_000);
+  expect(lagsAfterWrites().at(-1)).toBeGreaterThan(190);
+});

@@ -25,7 +25,12 @@ const Member = z.object({
   chosenUpTo: slot,
   appliedUpTo: slot,
   floor: slot.describe('slots up to this one have been removed from its log'),
-  lag: z.int().min(0).describe('how many chosen slots it has not applied yet'),
+  lag: z
+    .int()
+    .min(0)
+    .describe(
+      'how many chosen slots it had not applied at its last report, or since then if it is silent',
+    ),
   stateHash: z.union([z.string(), z.null()]),
   disk: z.enum(['ok', 'low', 'full']),
   memory: z.enum(['ok', 'low', 'full']).describe('whether it has enough memory for more keys'),

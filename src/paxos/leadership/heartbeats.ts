@@ -113,5 +113,5 @@ function repeatSoon({ inFlight, reads: { round } }: Leader, follower: ReplicaId)
   for (const entry of inFlight.values()) {
     if (!entry.votes.has(follower)) entry.ticks = Number.MAX_SAFE_INTEGER;
   }
-  if (round?.confirmed.has(follower) === false) round.ticks = round.backoffTicks;
+  if (round?.confirmed.has(follower) === false) round.ticks = Number.MAX_SAFE_INTEGER;
 }

@@ -26,17 +26,22 @@ import type { Freshness, Heartbeat } from '../messages.ts';
 import type { StepContext } from '../step-context.ts';
 import { readBound } from './read-bound.ts';
 import type { Known } from './state.ts';
+import { leaderTimeoutTicksOf } from '../leadership/timeouts.ts';
 
-/** How many heartbeats the leader remembers. Responses to older ones are ignored. */
+/** The leader remembers this many heartbeats, or two timeouts' worth. Older ones are ignored. */
 const KEPT_BEATS = 64;
 
 /** Records a heartbeat that is about to be sent, and returns its sequence number. */
 export function nextBeat({ core, nowMs }: StepContext, { beats }: Leader): number {
   beats.sent += 1;
   beats.sentAtMs.set(beats.sent, nowMs);
-  beats.sentAtMs.delete(beats.sent - KEPT_BEATS);
   beats.bounds.set(beats.sent, readBound(core));
-  beats.bounds.delete(beats.sent - KEPT_BEATS);
+  const kept = Math.max(KEPT_BEATS, (2 * leaderTimeoutTicksOf(core)) / core.limits.heartbeatTicks);
+  while (beats.bounds.size > kept) {
+    const oldest = beats.sent - beats.bounds.size + 1;
+    beats.sentAtMs.delete(oldest);
+    beats.bounds.delete(oldest);
+  }
   return beats.sent;
 }
 

@@ -14,8 +14,8 @@
  * - Reads that arrive before a round starts share it. Later ones wait for the next round.
  * - The first round of a tick asks all peers, and further ones only the quorum that answered first.
  *   If that has not answered by the next tick, all are asked again.
- * - Every attempt uses a new nonce, so a late answer confirms nothing new. Each retry waits twice
- *   as long as the one before, because otherwise slow answers would always come too late.
+ * - Each round has a new nonce, so a late answer confirms no later round. Its retries keep the
+ *   nonce and the answers, or on slow links these would always come too late.
  */
 import { assert } from '../assert.ts';
 import { reject } from '../acceptor.ts';
@@ -39,9 +39,6 @@ import type { ReadRound, ReadWaiter } from './state.ts';
 
 /** Maximum number of waiting reads. A peer asks for one at a time, so there are usually few. */
 const MAX_WAITERS = 1024;
-
-/** Maximum backoff factor for retrying a read round, relative to the first timeout. */
-const MAX_BACKOFF = 32;
 
 /** Starts a linearizable read. A leader confirms its leadership; a follower asks the leader. */
 export function read(context: StepContext, nonce: number): void {
@@ -88,7 +85,11 @@ function refusal(core: CoreState, nonce: number): ReadIndexed {
 }
 
 function addWaiter(context: StepContext, role: Leader, waiter: ReadWaiter): void {
-  if (role.reads.queue.length < MAX_WAITERS) role.reads.queue.push(waiter);
+  const { queue, round } = role.reads;
+  const isSameRead = ({ from, nonce }: ReadWaiter): boolean =>
+    from === waiter.from && nonce === waiter.nonce;
+  if (queue.some(isSameRead) || round?.waiters.some(isSameRead) === true) return;
+  if (queue.length < MAX_WAITERS) queue.push(waiter);
   startReadRound(context, role);
 }
 
@@ -97,14 +98,14 @@ export function startReadRound(context: StepContext, role: Leader): void {
   const { core } = context;
   if (role.reads.round !== undefined || role.reads.queue.length === 0) return;
   if (!mayServeReads(core, role)) return;
+  core.nextNonce += 1;
   const round: ReadRound = {
-    nonce: 0,
+    nonce: core.nextNonce,
     readIndex: readBound(core),
-    confirmed: new Set(),
+    confirmed: new Set([core.self]),
     isNarrow: false,
     waiters: role.reads.queue,
     ticks: 0,
-    backoffTicks: retransmitTicksOf(core),
   };
   role.reads.queue = [];
   role.reads.round = round;
@@ -114,12 +115,9 @@ export function startReadRound(context: StepContext, role: Leader): void {
 function probe(context: StepContext, role: Leader, round: ReadRound): void {
   const { core } = context;
   assert(core.role === role, 'I15: a leader confirms itself only while it leads');
-  core.nextNonce += 1;
-  round.nonce = core.nextNonce;
-  round.confirmed = new Set([core.self]);
   round.ticks = 0;
   const { epoch } = core.membership;
-  const peers = peersOf(core);
+  const peers = peersOf(core).filter((peer) => !round.confirmed.has(peer));
   const asked = peers.filter((peer) => role.reads.quickest?.has(peer) !== false);
   round.isNarrow = asked.length < peers.length;
   for (const peer of asked) {
@@ -195,17 +193,14 @@ function giveReadIndex(
   sendNow(context, from, { type: 'readIndexed', epoch, ballot, nonce, readIndex, ...open });
 }
 
-/** Retries a leadership check that no quorum has answered, with a new nonce and backoff. */
+/** Repeats a leadership check that no quorum has answered. */
 export function tickReads(context: StepContext, role: Leader): void {
   const { round } = role.reads;
   role.reads.quickest = undefined;
   if (round === undefined) return;
   if (round.isNarrow) return probe(context, role, round);
   round.ticks += 1;
-  if (round.ticks < round.backoffTicks) return;
-  const most = MAX_BACKOFF * context.core.limits.retransmitTicks + context.core.extraTicks;
-  round.backoffTicks = Math.min(most, 2 * round.backoffTicks);
-  probe(context, role, round);
+  if (round.ticks >= retransmitTicksOf(context.core)) probe(context, role, round);
 }
 
 /** Handles the leader's read index response, which also announces chosen slots. */

@@ -8,16 +8,14 @@ export interface ReadWaiter {
 }
 
 export interface ReadRound {
-  nonce: number;
+  readonly nonce: number;
   readonly readIndex: Slot;
-  confirmed: Set<ReplicaId>;
+  readonly confirmed: Set<ReplicaId>;
   /** Whether this leadership check for reads went only to the fastest quorum, not to all peers. */
   isNarrow: boolean;
   readonly waiters: readonly ReadWaiter[];
   /** Ticks since the last `confirmLeader` was sent. */
   ticks: number;
-  /** Ticks to wait before the next `confirmLeader`. */
-  backoffTicks: number;
 }
 
 /** The reads that wait at a leader (read-index.ts). */

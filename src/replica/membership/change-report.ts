@@ -35,13 +35,17 @@ export interface CheckedChange {
 /** Checks a membership change. Returns its report, or why it is refused. */
 export function checkChange(change: CheckedChange): ChangeReport | Notice {
   const { core, members, next, order, probed, stalled } = change;
+  const canVote = ({ id }: MemberStatus): boolean => !stalled.includes(id);
   const promoted = members.find(({ id }) => order.type === 'promote' && id === order.id);
   const refusal =
     probedProblem(change, probed) ??
-    (promoted && promotionRefusal(promoted, core.limits.openSlots)) ??
+    (promoted &&
+      promotionRefusal(
+        { ...promoted, reachable: promoted.reachable && canVote(promoted) },
+        core.limits.openSlots,
+      )) ??
     (order.type === 'level' ? levelProblem(members, order.level) : undefined);
   if (refusal !== undefined) return refusal;
-  const canVote = ({ id }: MemberStatus): boolean => !stalled.includes(id);
   const answering = order.type === 'move' ? moved(change, order.id) : members;
   const before = reportOf(core.membership, members.filter(canVote));
   const after = reportOf(next, answering.filter(canVote));

@@ -4,6 +4,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import { isVoter, type Membership, votersOf } from '../../paxos/membership.ts';
 import type { QuorumReport } from '../../transport/membership-request.ts';
 import type { MemberStatus } from '../peers/peers.ts';
+import type { Slot } from '../../paxos/command.ts';
 
 /** The voters and quorums of this membership, and which voters are reachable. */
 export function reportOf(
@@ -47,14 +48,38 @@ export function promotionRefusal(
   return lag <= maxLag ? undefined : notice('member_behind', { replica: id, lag, maxLag });
 }
 
-/** Whether the next epoch needs voters beyond those that choosing its stop shows to be there. */
+/** Whether the next epoch has a new voter, or needs more than the votes for its stop would show. */
 export function needsRollCall(present: Membership, next: Membership): boolean {
+  const voters = votersOf(next);
+  if (voters.some(({ id }) => !isVoter(present, id))) return true;
   const mayMissStop = votersOf(present).length - present.quorums.phase2;
-  return Math.min(mayMissStop, stayingVoters(present, next).length) > toleratedBy(next);
+  return Math.min(mayMissStop, voters.length) > toleratedBy(next);
 }
 
-export function stayingVoters(present: Membership, next: Membership): readonly ReplicaId[] {
+export interface Roll {
+  /** The members that have accepted a proposal since the roll call began. */
+  readonly voted: ReadonlySet<ReplicaId>;
+  /** The last chosen slot when it began. */
+  readonly chosenUpTo: Slot;
+  readonly members: readonly Pick<MemberStatus, 'id' | 'chosenUpTo'>[];
+}
+
+/**
+ * The next epoch's voters that cannot be counted on. One that votes must also have caught up: until
+ * then, its older votes may belong to another timeline, and the change could leave a tie.
+ */
+export function absentVoters(next: Membership, { chosenUpTo, members, voted }: Roll): ReplicaId[] {
+  const present = members.filter((one) => voted.has(one.id) && one.chosenUpTo >= chosenUpTo);
   return votersOf(next)
     .map(({ id }) => id)
-    .filter((id) => isVoter(present, id));
+    .filter((id) => !present.some((one) => one.id === id));
+}
+
+/** A change may go ahead without these voters if the quorums allow it, and none of them is new. */
+export function mayLack(
+  present: Membership,
+  next: Membership,
+  absent: readonly ReplicaId[],
+): boolean {
+  return absent.length <= toleratedBy(next) && absent.every((id) => isVoter(present, id));
 }

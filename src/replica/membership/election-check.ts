@@ -60,6 +60,7 @@ export class ElectionCheck {
     if (this.refusal !== undefined) return;
     const call: RollCall = {
       role,
+      deadlineAtMs: Infinity,
       isEnough: (voted) => isPhase1Quorum(membership, voted),
       done: (voted) => {
         this.#pending = undefined;

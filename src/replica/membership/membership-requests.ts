@@ -7,7 +7,7 @@
 import { isNotice, type Notice, notice, refusal, warningFields } from '../../notices/notice.ts';
 import { warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { type Leader, leaderOf } from '../../paxos/core-state.ts';
+import { leaderOf } from '../../paxos/core-state.ts';
 import { answersLeader } from '../../paxos/leadership/election.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import {
@@ -25,7 +25,7 @@ import type {
   Probed,
 } from '../../transport/membership-request.ts';
 import { checkChange, levelProblem } from './change-report.ts';
-import { needsRollCall, reportOf, stayingVoters, toleratedBy } from './change-rules.ts';
+import { absentVoters, mayLack, needsRollCall, reportOf } from './change-rules.ts';
 import type { Distances } from '../peers/distances.ts';
 import type { ElectionCheck } from './election-check.ts';
 import type { Loop } from '../loop.ts';
@@ -33,7 +33,7 @@ import type { MembershipChange } from './membership-change.ts';
 import { planChange, upgradeProblem } from './membership-plan.ts';
 import type { MemberStatus, Peers } from '../peers/peers.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { RollCalls } from './roll-calls.ts';
+import type { RollCall, RollCalls } from './roll-calls.ts';
 
 /** Time subtracted from a forwarded request's deadline, to let the response travel back. */
 const RELAY_MS = 250;
@@ -176,14 +176,12 @@ export class MembershipRequests {
     if (isNotice(checked)) return done(refusal(checked));
     const warnings = [...(missing === undefined ? [] : [missing]), ...warningsIn(checked)];
     const report = { ...checked, ...warningFields(warnings) };
-    if (dryRun) {
-      return done({ type: 'planned', report });
-    }
     if (result.silent === undefined && needsRollCall(core.membership, next)) {
-      return this.#callRoll(core.role, order, next, done, (silent) => {
+      return this.#callRoll({ role: core.role, deadlineAtMs }, order, next, done, (silent) => {
         this.#decide(request, { ...result, silent }, deadlineAtMs, done);
       });
     }
+    if (dryRun) return done({ type: 'planned', report });
     const deadlineMs = Math.max(0, deadlineAtMs - clock.nowMs());
     change.start({
       membership: next,
@@ -196,28 +194,32 @@ export class MembershipRequests {
 
   /** Passes on which voters of the next epoch do not vote, once the others suffice or time is up. */
   #callRoll(
-    role: Leader,
+    call: Pick<RollCall, 'role' | 'deadlineAtMs'>,
     order: RequestedChange,
     next: Membership,
     done: Done,
     then: (silent: readonly ReplicaId[]) => void,
   ): void {
-    const { loop, rollCalls } = this.#options;
+    const { clock, loop, peers, rollCalls } = this.#options;
     const { core } = loop;
+    const { chosenUpTo } = core.learner;
     // A replica that has moved can vote only when the leader uses its new address.
     const hasMoved = (id: ReplicaId): boolean =>
       order.type === 'move' && order.id === id && !answersLeader(core, id);
     const silentOf = (voted: ReadonlySet<ReplicaId>): readonly ReplicaId[] =>
-      stayingVoters(core.membership, next).filter((id) => !voted.has(id) && !hasMoved(id));
+      absentVoters(next, { voted, chosenUpTo, members: peers.members(core) }).filter(
+        (id) => !hasMoved(id),
+      );
     this.#waiting.set(done, CLOSING);
     rollCalls.start({
-      role,
-      isEnough: (voted) => silentOf(voted).length <= toleratedBy(next),
+      ...call,
+      isEnough: (voted) => mayLack(core.membership, next, silentOf(voted)),
       done: (voted) => {
         if (!this.#waiting.delete(done)) return;
         if (loop.core.membership.epoch >= next.epoch) done(refusal(notice('change_overtaken')));
         else if (voted === undefined) done({ type: 'notApplied', reason: 'noLeader' });
-        else if (voted.size === 0) done({ type: 'notApplied', reason: 'deadline' });
+        else if (voted.size === 0 || clock.nowMs() >= call.deadlineAtMs)
+          done({ type: 'notApplied', reason: 'deadline' });
         else then(silentOf(voted));
       },
     });

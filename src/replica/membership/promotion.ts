@@ -5,10 +5,10 @@
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
 import type { MembershipRequests } from './membership-requests.ts';
+import { UNATTENDED_MS } from '../../transport/membership-request.ts';
 
 /** Retry interval for promoting a replica to voter, since a refusal may be temporary. */
 const EVERY_MS = 500;
-const DEADLINE_MS = 5_000;
 
 export interface PromotionOptions {
   readonly loop: Loop;
@@ -37,7 +37,7 @@ export class Promotion {
       if (this.#isUnderWay) return;
       this.#isUnderWay = true;
       const order = { type: 'promote', id } as const;
-      membershipRequests.execute({ order, dryRun: false, remainingMs: DEADLINE_MS }, () => {
+      membershipRequests.execute({ order, dryRun: false, remainingMs: UNATTENDED_MS }, () => {
         this.#isUnderWay = false;
       });
     }

@@ -4,7 +4,7 @@ import type { Slot } from '../../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import { RESOURCE_REPORTS } from '../../levels/gates.ts';
 import { levelOf } from '../../paxos/cluster-level.ts';
-import type { CoreState } from '../../paxos/core-state.ts';
+import { type CoreState, leaderOf } from '../../paxos/core-state.ts';
 import type { Known } from '../../paxos/reads/state.ts';
 import { knownAsOf } from '../../paxos/reads/freshness.ts';
 import { memberLeaseReadIndex } from '../../paxos/member-leases/holding.ts';
@@ -62,6 +62,8 @@ export interface PeersOptions {
 export class Peers {
   readonly #options: PeersOptions;
   readonly #statuses = new Map<ReplicaId, Status>();
+  /** The last chosen slot when each status arrived. A report is older than the present. */
+  readonly #chosenWhenHeard = new Map<ReplicaId, Slot>();
   readonly #versions = new Map<ReplicaId, string>();
   readonly #heardAtMs = new Map<ReplicaId, number>();
   readonly #readiness: ReadReadiness;
@@ -85,10 +87,11 @@ export class Peers {
   }
 
   /** Records that a message arrived from a peer. */
-  note(from: ReplicaId, message: Message): void {
+  note(core: CoreState, from: ReplicaId, message: Message): void {
     this.#heardAtMs.set(from, this.#options.clock.nowMs());
     if (message.type === 'status') {
       this.#statuses.set(from, message);
+      this.#chosenWhenHeard.set(from, this.#lastChosen(core));
       this.#options.divergence.hear(from, { slot: message.appliedUpTo, hash: message.stateHash });
     }
   }
@@ -209,12 +212,24 @@ export class Peers {
     return this.#statuses.get(peer)?.responseMemory ?? 'ok';
   }
 
+  /** The cluster's last chosen slot, which a replica that is behind knows only from its peers. */
+  #lastChosen(core: CoreState): Slot {
+    const { announced, chosenUpTo } = core.learner;
+    const leader = leaderOf(core);
+    const told = core.membership.members
+      .filter(({ id }) => id === (leader ?? id) && this.isReachable(id))
+      .map(({ id }) => this.#statuses.get(id)?.chosenUpTo ?? 0);
+    return Math.max(chosenUpTo, announced.upTo, ...told);
+  }
+
   members(core: CoreState): MemberStatus[] {
     const { diskSpace, divergence, memory, version } = this.#options;
+    const lastChosen = this.#lastChosen(core);
     return core.membership.members.map((member) => {
       const own = member.id === this.#options.self;
       const said = this.#statuses.get(member.id);
       const appliedUpTo = own ? core.learner.appliedUpTo : (said?.appliedUpTo ?? 0);
+      const then = this.isReachable(member.id) ? this.#chosenWhenHeard.get(member.id) : undefined;
       const ballot: Ballot = own ? core.acceptor.promised : (said?.promised ?? ZERO_BALLOT);
       return {
         id: member.id,
@@ -225,7 +240,7 @@ export class Peers {
         chosenUpTo: own ? core.learner.chosenUpTo : (said?.chosenUpTo ?? 0),
         appliedUpTo,
         floor: own ? core.acceptor.floor : (said?.floor ?? 0),
-        lag: Math.max(0, core.learner.chosenUpTo - appliedUpTo),
+        lag: Math.max(0, (then ?? lastChosen) - appliedUpTo),
         stateHash: own ? divergence.latest.hash : (said?.stateHash ?? null),
         disk: own ? diskSpace.level : (said?.disk ?? 'ok'),
         memory: own ? memory.level : (said?.memory ?? 'ok'),

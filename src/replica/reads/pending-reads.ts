@@ -12,8 +12,6 @@ import { ColdReads, type Loading } from './cold-reads.ts';
 
 /** Delay before retrying a refused read index request, since the leader may not be known yet. */
 const REFUSED_PAUSE_MS = 20;
-/** Maximum backoff factor for the timeout of a confirmation. */
-const MAX_BACKOFF = 32;
 
 export interface ReadRequest {
   readonly minRevision: number;
@@ -45,7 +43,7 @@ interface Waiting {
 }
 
 export class PendingReads {
-  readonly #ask: (nonce: number) => void;
+  readonly #ask: (nonce: number, isRetry: boolean) => void;
   readonly #position: Position;
   readonly #maxReads: number;
   readonly #onLimit: Meter['onLimit'] | undefined;
@@ -56,14 +54,14 @@ export class PendingReads {
   #confirmation: Confirmation | undefined;
   #waiting: Waiting[] = [];
   #pausedUntilMs = 0;
-  #backoff = 1;
+  #askedAtMs = 0;
 
   /**
    * `ask` requests a read index, with nonces that count up from `firstNonce`. `position` must be a
    * live view of the store's applied slot and revision.
    */
   constructor(options: {
-    readonly ask: (nonce: number) => void;
+    readonly ask: (nonce: number, isRetry: boolean) => void;
     readonly position: Position;
     readonly loading: Loading;
     readonly timing: Pick<BatchTiming, 'isDue' | 'cut'>;
@@ -146,14 +144,14 @@ export class PendingReads {
     this.#nonce += 1;
     this.#confirmation = { nonce: this.#nonce, requests: this.#arrived, startedAtMs: nowMs };
     this.#arrived = [];
-    this.#ask(this.#nonce);
+    this.#askedAtMs = nowMs;
+    this.#ask(this.#nonce, false);
   }
 
   indexed(nonce: number, readIndex: Slot): void {
     if (this.#confirmation?.nonce !== nonce) return;
     const { requests } = this.#confirmation;
     this.#confirmation = undefined;
-    this.#backoff = 1;
     for (const request of requests) this.#waiting.push({ request, readIndex });
     this.applied();
   }
@@ -174,19 +172,13 @@ export class PendingReads {
     this.#askAgain(({ readIndex }) => readIndex > chosenUpTo);
     if (this.#confirmation !== undefined) this.refused(this.#confirmation.nonce);
     this.#pausedUntilMs = 0;
-    this.#backoff = 1;
   }
 
-  /**
-   * Repeats a confirmation whose answer did not arrive. The time to wait doubles with each
-   * repetition. Otherwise no confirmation would ever succeed on a slow network, because late
-   * answers are ignored.
-   */
+  /** Repeats an unanswered request with the same nonce, so that a late answer still counts. */
   retry(nowMs: number, retryMs: number): void {
-    if (this.#confirmation === undefined) return;
-    if (nowMs - this.#confirmation.startedAtMs < retryMs * this.#backoff) return;
-    this.#backoff = Math.min(MAX_BACKOFF, 2 * this.#backoff);
-    this.refused(this.#confirmation.nonce);
+    if (this.#confirmation === undefined || nowMs - this.#askedAtMs < retryMs) return;
+    this.#askedAtMs = nowMs;
+    this.#ask(this.#confirmation.nonce, true);
   }
 
   /** Grants the reads that were waiting for the store to reach its new position. */

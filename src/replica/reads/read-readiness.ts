@@ -46,7 +46,9 @@ export class ReadReadiness {
     if (this.#isBehind) return 'behind';
     const heardAtMs = Math.max(this.#followsSinceMs, core.reads.known?.atMs ?? -Infinity);
     const heartbeatMs = core.limits.heartbeatTicks * this.#tickMs;
-    const limitMs = MAX_UNHEARD_MS + CONFIRMATION_HEARTBEATS * heartbeatMs + extraMs;
+    // The acknowledgement takes two round trips, and one may be nearly as long as the timeout.
+    const unheardMs = Math.max(MAX_UNHEARD_MS, 2 * core.limits.leaderTimeoutTicks * this.#tickMs);
+    const limitMs = unheardMs + CONFIRMATION_HEARTBEATS * heartbeatMs + extraMs;
     return !core.isSuspect && nowMs - heardAtMs > limitMs ? 'unheard' : undefined;
   }
 

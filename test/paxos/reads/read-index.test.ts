@@ -58,7 +58,7 @@ describe('at the leader', () => {
     expect(indexes(cores, 1)).toEqual([1]);
   });
 
-  test('a retry uses a new nonce, and a late answer to the first attempt confirms nothing (M51)', () => {
+  test('a late answer confirms its own round after a retry, and no later round (M51)', () => {
     const cores = new Cores({ replicas: 3 });
     cores.elect(1);
     cores.input(1, { type: 'read', nonce: 7 });
@@ -67,11 +67,15 @@ describe('at the leader', () => {
     cores.take();
     cores.tick(1, cores.limits.retransmitTicks);
     const nonces = cores.sentOf('confirmLeader').map(({ message }) => message.nonce);
-    expect(new Set(nonces).size).toBe(2);
+    expect(nonces).toEqual(Array(4).fill(nonces[0]));
+    // A repeated request starts no further round.
+    for (const nonce of [7, 8]) cores.input(1, { type: 'read', nonce });
     cores.take();
     expect(late).toHaveLength(2);
     for (const { from, message } of late) cores.inject(from, 1, message);
-    expect(indexes(cores, 1)).toEqual([]);
+    expect(indexes(cores, 1)).toEqual([1]);
+    cores.deliver();
+    expect(indexes(cores, 1)).toEqual([1, 1]);
   });
 
   test('answers that take longer than the first retry still confirm in the end', () => {

@@ -97,7 +97,7 @@ describe('a read', () => {
     expect(second).toHaveLength(1);
   });
 
-  test('ignores late or repeated answers to an earlier round (M51)', () => {
+  test('takes a late answer after a retry, but none to an earlier round (M51)', () => {
     const bench = new Bench();
     const grants = bench.add();
     bench.reads.startConfirmation(0);
@@ -107,12 +107,16 @@ describe('a read', () => {
     expect(bench.asked).toHaveLength(1);
     bench.reads.retry(150, 150);
     bench.reads.startConfirmation(150);
-    expect(new Set(bench.asked).size).toBe(2);
+    expect(bench.asked).toEqual([early, early]);
+    const later = bench.add();
+    bench.reads.indexed(early, 0);
+    expect(grants).toHaveLength(1);
+    bench.reads.startConfirmation(151);
     bench.reads.indexed(early, 0);
     bench.reads.refused(early);
-    expect(grants).toEqual([]);
+    expect(later).toEqual([]);
     bench.reads.indexed(bench.nonce, 0);
-    expect(grants).toHaveLength(1);
+    expect(later).toHaveLength(1);
   });
 
   test('is granted in the end even if answers take longer than a retry', () => {

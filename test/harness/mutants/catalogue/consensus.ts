@@ -84,12 +84,12 @@ export const CONSENSUS: readonly Mutant[] = [
     mutations: [
       {
         file: 'paxos/reads/read-index.ts',
-        find: '  if (role.reads.queue.length < MAX_WAITERS) role.reads.queue.push(waiter);',
+        find: '  if (queue.length < MAX_WAITERS) queue.push(waiter);',
         replace: `  if (role.reads.round !== undefined) {
     role.reads.round = { ...role.reads.round, waiters: [...role.reads.round.waiters, waiter] };
     return;
   }
-  if (role.reads.queue.length < MAX_WAITERS) role.reads.queue.push(waiter);`,
+  if (queue.length < MAX_WAITERS) queue.push(waiter);`,
       },
     ],
     plan: OVERLAPPING_READS,

@@ -3,7 +3,7 @@ import type { Mutant } from '../mutant.ts';
 import { CALM } from '../plans.ts';
 
 const APPENDED = `      this.#state = error === undefined ? 'ready' : 'failed';
-      if (error === undefined) this.#noteDurable();
+      if (error === undefined) this.#noteDurable(batch.chosenUpTo);
       done(error);`;
 
 export const DISK_AND_PROCESS: readonly Mutant[] = [
@@ -17,7 +17,7 @@ export const DISK_AND_PROCESS: readonly Mutant[] = [
         file: 'storage/log/acceptor-log.ts',
         find: APPENDED,
         replace: `      this.#state = 'ready';
-      if (this.#state === 'ready') this.#noteDurable();
+      if (this.#state === 'ready') this.#noteDurable(batch.chosenUpTo);
       done(error && undefined);`,
       },
     ],
@@ -39,7 +39,7 @@ ${APPENDED}
       this.#database.write(writes, { sync: true }, (error) => {
         if (error !== undefined) return put();
         this.#state = 'ready';
-        this.#noteDurable();
+        this.#noteDurable(batch.chosenUpTo);
         done(undefined);
       });
     };

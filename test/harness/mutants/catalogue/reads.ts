@@ -69,13 +69,14 @@ export const READS: readonly Mutant[] = [
   {
     id: 'O126a',
     priority: 'P1',
-    title: 'a leader does not wait longer when it asks for confirmations again',
+    title: 'a leader ignores late answers when it asks for confirmations again',
     expected: ['L2'],
     mutations: [
       {
         file: 'paxos/reads/read-index.ts',
-        find: 'Math.min(most, 2 * round.backoffTicks)',
-        replace: 'Math.min(most, round.backoffTicks)',
+        find: '  if (round.ticks >= retransmitTicksOf(context.core)) probe(context, role, round);',
+        replace:
+          '  if (round.ticks < retransmitTicksOf(context.core)) return;\n  context.core.nextNonce += 1;\n  Object.assign(round, { nonce: context.core.nextNonce });\n  probe(context, role, round);',
       },
     ],
     hints: [24, 26],
@@ -83,13 +84,13 @@ export const READS: readonly Mutant[] = [
   {
     id: 'O126b',
     priority: 'P1',
-    title: 'a replica does not wait longer when it asks for a read index again',
+    title: 'a replica ignores a late answer when it asks for a read index again',
     expected: ['L2'],
     mutations: [
       {
         file: 'replica/reads/pending-reads.ts',
-        find: 'Math.min(MAX_BACKOFF, 2 * this.#backoff)',
-        replace: 'this.#backoff',
+        find: 'this.#ask(this.#confirmation.nonce, true);',
+        replace: 'this.refused(this.#confirmation.nonce);',
       },
     ],
     hints: [254],

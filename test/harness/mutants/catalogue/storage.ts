@@ -230,7 +230,7 @@ export class Replica {`,
       {
         file: 'storage/log/acceptor-log.ts',
         find: '    this.#database.write(writes, { sync: true }, (error) => {',
-        replace: `    this.#noteDurable();
+        replace: `    this.#noteDurable(batch.chosenUpTo);
     this.#database.write(writes, { sync: true }, (error) => {`,
       },
     ],

@@ -11,8 +11,8 @@ import { type Mask, rankOf, type Voters } from './ranks.ts';
 
 interface ReadProbe {
   readonly nonce: number;
-  /** The step of its core in which it asked. */
-  readonly step: number;
+  /** Identifies the reads for which it asked. */
+  readonly reads: unknown;
   confirmed: Mask;
 }
 
@@ -24,6 +24,7 @@ export class Learners {
   readonly #probes = new Map<ReplicaId, ReadProbe>();
   /** The nonces of each replica's questions, over all its lives. */
   readonly #askedLeaders = new Nonces('asks its leader');
+  readonly #lastAsked = new Map<ReplicaId, number>();
   readonly #askedPeers = new Nonces('asks who confirms it');
 
   constructor(log: WholeLog) {
@@ -33,6 +34,7 @@ export class Learners {
   started(id: ReplicaId, appliedUpTo: Slot): void {
     this.#chosenUpTo.set(id, appliedUpTo);
     this.#probes.delete(id);
+    this.#lastAsked.delete(id);
     this.#askedLeaders.begins(id);
     this.#askedPeers.begins(id);
   }
@@ -87,19 +89,20 @@ export class Learners {
   }
 
   /**
-   * I15: a leader asks all members for confirmation in one step, with a nonce that it has never
-   * used before, not even in an earlier life. Otherwise an answer to an old question would count.
+   * I15: a leader asks for confirmation with a nonce that it has never used for other
+   * reads, not even in an earlier life. Otherwise an answer to an old question would count.
    */
-  probed(id: ReplicaId, nonce: number, step: number): void {
+  probed(id: ReplicaId, nonce: number, reads: unknown): void {
     const last = this.#probes.get(id);
-    if (last?.nonce === nonce && last.step === step) return;
+    if (last?.nonce === nonce && last.reads === reads) return;
     this.#askedPeers.used(id, nonce);
-    this.#probes.set(id, { nonce, step, confirmed: 0 });
+    this.#probes.set(id, { nonce, reads, confirmed: 0 });
   }
 
-  /** I15: the same for the questions that a replica sends to its leader for its reads. */
+  /** I15: the same for the questions that a replica sends to its leader. It may repeat the last. */
   asksLeader(id: ReplicaId, nonce: number): void {
-    this.#askedLeaders.used(id, nonce);
+    if (this.#lastAsked.get(id) !== nonce) this.#askedLeaders.used(id, nonce);
+    this.#lastAsked.set(id, nonce);
   }
 
   confirmed(id: ReplicaId, nonce: number, bit: Mask): void {

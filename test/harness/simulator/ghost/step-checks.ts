@@ -165,8 +165,10 @@ export class StepChecks implements StepWatcher {
     switch (message.type) {
       case 'leaderConfirmed':
         return acceptors.confirmed(id, message);
-      case 'confirmLeader':
-        return learners.probed(id, message.nonce, this.#steps);
+      case 'confirmLeader': {
+        const round = core.role.name === 'leader' ? core.role.reads.round : undefined;
+        return learners.probed(id, message.nonce, round?.waiters ?? this.#steps);
+      }
       case 'readIndexed':
         if (message.readIndex === undefined) return undefined;
         return learners.readIndexed(id, voters, confirmedByRequest(input, message, voters));

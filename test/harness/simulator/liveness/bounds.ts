@@ -15,8 +15,7 @@
  *                 2 rounds of the bootstrap
  *   a snapshot    5 times 20 ms for each slot, since records may come one by one, twice the time
  *                 after which an unused snapshot is dropped, and all attempts to ask a dead peer
- *   20 ms a slot  to read, transfer, write and apply it alone, on a healed network and disk; if
- *                 acceptors have memory for one open slot only, the time between two proposals of it
+ *   20 ms a slot  to read, transfer, write and apply it alone, on a healed network and disk
  */
 import { ASK_MS } from '../../../../src/repair/readmission.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -30,8 +29,6 @@ const GOSSIPS = 3;
 const BOOTSTRAP_MS = 400;
 const LAUNCHES = 32;
 const SLOT_MS = 20;
-/** With a memory of so few bytes, an acceptor takes one open slot at a time. */
-export const ONE_SLOT_BYTES = 300;
 /** For a heartbeat to travel, be written and be answered. */
 const CALM_ROUND_TRIP_MS = 10;
 
@@ -56,14 +53,8 @@ export class LivenessBounds {
       byClocks / (1 - this.#plan.clockDrift) +
       (FETCH_MS + BOOTSTRAP_MS + LAUNCHES * launcherMs) +
       this.#snapshotMs(slots) +
-      this.#slotMs * slots
+      SLOT_MS * slots
     );
-  }
-
-  get #slotMs(): number {
-    const { core, tickMs } = this.#plan.limits;
-    const retransmitMs = core.retransmitTicks * tickMs;
-    return core.openBytes > ONE_SLOT_BYTES ? SLOT_MS : Math.max(SLOT_MS, retransmitMs);
   }
 
   /**

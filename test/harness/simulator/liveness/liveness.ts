@@ -42,19 +42,14 @@ import {
   knowsOfFullDisk,
   staysFull,
 } from '../replica/replica-status.ts';
-import { LivenessBounds, MAX_TIMEOUTS, ONE_SLOT_BYTES } from './bounds.ts';
-import { neededOf, type Plan } from '../plan/plan.ts';
+import { LivenessBounds, MAX_TIMEOUTS } from './bounds.ts';
+import { neededOf } from '../plan/plan.ts';
 import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { HealedWorld } from './healed-world.ts';
 
 /** More writes than this would overload a slow world. */
 const WRITE_EVERY_TICKS = 10;
-/**
- * If acceptors have memory for one open slot only, each further one is accepted when the leader
- * repeats its proposal. Writes that came as often as that would wait for longer and longer.
- */
-const WRITE_EVERY_RETRANSMISSIONS = 3;
 /**
  * In timeouts. After `GRACE_TIMEOUTS`, everything in progress has ended, and no election may
  * follow.
@@ -313,7 +308,7 @@ export class Liveness {
       });
       // Soon tries another replica, since this one may be cut off from the leader that it believes
       // in.
-      time.after(writeEveryTicks(plan) * plan.limits.tickMs, () => {
+      time.after(WRITE_EVERY_TICKS * plan.limits.tickMs, () => {
         isWriting = false;
       });
     };
@@ -364,10 +359,4 @@ export class Liveness {
     const levels = replicas.map((replica) => `${replica.id}: ${appliedBy(replica)}`).join(', ');
     check(haveAppliedTheSame(replicas) || isAging, 'L5: every replica catches up', levels);
   }
-}
-
-function writeEveryTicks({ limits }: Plan): number {
-  const { openBytes, retransmitTicks } = limits.core;
-  if (openBytes > ONE_SLOT_BYTES) return WRITE_EVERY_TICKS;
-  return Math.max(WRITE_EVERY_TICKS, WRITE_EVERY_RETRANSMISSIONS * retransmitTicks);
 }

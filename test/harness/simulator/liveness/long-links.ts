@@ -1,7 +1,6 @@
 /**
- * L2 for reads over links that are slow but healthy. Confirmations arrive after the leader has
- * asked again, and no longer count then. So reads are only answered if the retries become more
- * patient.
+ * L2 for reads over links that are slow but healthy. Confirmations arrive after they were asked for
+ * again, and must still count. test/replica/reads/slow-links.test.ts compares single reads and writes.
  */
 import { check } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -10,13 +9,10 @@ import type { HealedWorld } from './healed-world.ts';
 
 /** The share of the possible worlds that do this. */
 const FAR = 0.5;
-/**
- * The delay of one direction, as a share of the longest retry interval. A round trip takes longer
- * than the retry.
- */
-const ONE_WAY = 0.6;
-/** By then, both kinds of retries have become patient enough. */
-const ROUND_TRIPS = 40;
+/** The delay of one direction, in longest retry intervals. A round trip outlasts the retry. */
+const ONE_WAY = [0.6, 0.6, 1.5, 4];
+/** A follower's request may wait for the round before its own. Then a heartbeat announces the slot. */
+const ROUND_TRIPS = 4;
 /** A heartbeat may be late by this many ticks, plus `SPARE_MS` for a disk. */
 const SPARE_TICKS = 2;
 const SPARE_MS = 10;
@@ -24,10 +20,12 @@ const SPARE_MS = 10;
 /** Returns whether the links have been made slow. */
 export function checkReadsOverLongLinks(world: HealedWorld): boolean {
   const { ghost, network, plan, probes, replicas, runWhile, record, time } = world;
-  const oneWayMs = ONE_WAY * longestRetryMs(plan);
   const random = world.streams.of('far reads');
-  if (!random.chance(FAR) || !isPossible(world, oneWayMs) || !world.choices.makes('farLinks'))
+  const lengths = ONE_WAY.map((share) => share * longestRetryMs(plan));
+  const possible = lengths.filter((ms) => isPossible(world, ms));
+  if (!random.chance(FAR) || possible.length === 0 || !world.choices.makes('farLinks'))
     return false;
+  const oneWayMs = random.pick(possible);
   record('fault', `each link takes ${Math.round(oneWayMs)} ms from now on`);
   network.lengthen(idsOf(replicas), oneWayMs);
   const withinMs = 2 * ROUND_TRIPS * oneWayMs;
@@ -46,7 +44,7 @@ export function checkReadsOverLongLinks(world: HealedWorld): boolean {
   runWhile(() => waiting.size > 0 && time.nowMs() < untilMs);
   probes.reached('farReads');
   const problem = [...refused, ...[...waiting].map((id) => `${id}: no answer`)].join(', ');
-  check(problem === '', 'L2: reads are answered even over very slow links', problem);
+  check(problem === '', 'L2: reads take a few round trips, even over very slow links', problem);
   return true;
 }
 

@@ -6,7 +6,7 @@
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Incarnation } from '../../../../src/paxos/membership.ts';
 import { isBeat } from '../../../../src/transport/heartbeat-lane.ts';
-import { DEFAULT_LIMITS } from '../../../../src/transport/limits.ts';
+import { DEFAULT_LIMITS, limitsFor } from '../../../../src/transport/limits.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
 import type {
   Network,
@@ -310,7 +310,8 @@ export class SimulatedNetwork {
       });
     };
     const close = (): void => this.#time.after(CLOSE_NOTICE_MS, () => finish(undefined));
-    const { fetchMs, probeMs } = DEFAULT_LIMITS;
+    const { core, tickMs } = this.#options.plan.limits;
+    const { fetchMs, probeMs } = limitsFor(core.leaderTimeoutTicks * tickMs);
     let packets = 0;
     const awaitPacket = (): void => {
       const seen = (packets += 1);

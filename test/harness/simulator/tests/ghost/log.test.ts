@@ -203,6 +203,8 @@ describe('a leader counts', () => {
     expect(violated(() => learners.probed(1, 3, 2))).toBeUndefined();
     expect(violated(() => learners.asksLeader(1, 8))).toBe('I15');
     expect(violated(() => learners.asksLeader(1, 10))).toBeUndefined();
+    expect(violated(() => learners.asksLeader(1, 10))).toBeUndefined();
+    learners.asksLeader(1, 11);
     expect(violated(() => learners.asksLeader(1, 10))).toBe('I15');
   });
 });
