@@ -1,6 +1,6 @@
 /**
  * `npm run explore`: visits every state that a small system can reach. The system is the
- * core, the rules of the course, or the example that validates the explorer itself. See
+ * core, the rules of repairs or of the course, or the example that validates the explorer itself. See
  * docs/internals/testing.md.
  */
 import { runProgram } from '../src/process/command-line/program-run.ts';
@@ -16,6 +16,7 @@ import {
 import { PaxosExample } from '../test/harness/explorer/paxos-example/example-system.ts';
 import { type ExplorationRequest, readRequest } from '../test/harness/explorer/command/options.ts';
 import { describe, statusOf } from '../test/harness/explorer/command/summary.ts';
+import { RepairSystem } from '../test/harness/explorer/repairs/repair-system.ts';
 
 function run(request: ExplorationRequest): number {
   const startedAt = Date.now();
@@ -33,10 +34,11 @@ function run(request: ExplorationRequest): number {
 }
 
 function search(
-  { model, scope, text }: ExplorationRequest,
+  { model, repairs, scope, text }: ExplorationRequest,
   options: Pick<ExplorationOptions<unknown>, 'limits' | 'onProgress'>,
 ): ExplorationReport {
   if (model === 'paxos-example') return explore(new PaxosExample(), options);
+  if (model === 'repairs') return explore(new RepairSystem(repairs), options);
   if (model === 'course') {
     const clauses = clausesIn(text);
     for (const name of ALL_CLAUSES.filter((one) => !clauses.has(one))) {

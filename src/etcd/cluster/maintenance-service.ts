@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { anyRules } from '../../api/caller.ts';
 import type { Walk } from '../../api/range-scan.ts';
-import { successorRefusal } from '../../api/successor.ts';
+import { successorRefusal } from '../../replica/membership/successor-rules.ts';
 import { mayReadCluster, mayReadKey, mayWriteCluster } from '../../kv/access/rules.ts';
 import { Failure, FAILURES, notDone } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';

@@ -2,12 +2,15 @@
 import type { FastifyInstance } from 'fastify';
 import { NAMED_CALLERS } from '../../monitoring/metrics/load-rows.ts';
 import { loadIn, type MemberReport } from '../../monitoring/reports/cluster-reports.ts';
-import { successorRefusal, successorWarnings } from '../../api/successor.ts';
+import {
+  electionRefusal,
+  successorRefusal,
+  successorWarnings,
+} from '../../replica/membership/successor-rules.ts';
 import type { ReplicaStatus } from '../../host/api.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { electionRefusal } from '../../replica/membership/successor-rules.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpContext } from '../context.ts';

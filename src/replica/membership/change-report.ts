@@ -18,7 +18,7 @@ import { promotionRefusal, quorumRefusal, reportOf } from './change-rules.ts';
 const MAX_SKEW_MS = 1_000;
 
 export interface CheckedChange {
-  readonly core: CoreState;
+  readonly core: Pick<CoreState, 'self' | 'membership' | 'limits'>;
   readonly order: RequestedChange;
   readonly next: Membership;
   /** The current members, as the leader sees them. */

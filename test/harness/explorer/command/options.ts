@@ -17,20 +17,23 @@ import {
   NO_REDUCTIONS,
 } from '../core/scope.ts';
 import type { ExplorationLimits } from '../explorer.ts';
+import { REPAIR_SCOPES, type RepairScope } from '../repairs/scopes.ts';
 
-const MODELS = ['core', 'course', 'paxos-example'] as const;
+const MODELS = ['core', 'repairs', 'course', 'paxos-example'] as const;
 const MEBIBYTE = 1024 ** 2;
-const OF_CORE = /^(?!model|text|paths|max-)/;
+const OF_CORE = /^(?!model|text|scope|paths|max-)/;
 const OF_LEASES = /^(beats|expiry|returns)$/;
 /** What the steps to a prepared state depend on. */
 const OF_START =
   /^(replicas|non-voting|phase2|next-voters|proposers|slots|learners|holders|no-commands|settled)$/;
+const SCOPES = new Map<string, RepairScope>(Object.entries(REPAIR_SCOPES));
 const STARTS = new Map<string, CoreScope>(Object.entries(PREPARED_STATES));
 
 export interface ExplorationRequest {
   readonly model: (typeof MODELS)[number];
   /** Only used for the course: the text that states the rules. */
   readonly text: string;
+  readonly repairs: RepairScope;
   /** Only used for the core. */
   readonly scope: CoreScope;
   readonly limits: Partial<ExplorationLimits>;
@@ -40,6 +43,7 @@ export interface ExplorationRequest {
 interface Flags extends Partial<Omit<CoreScope, 'reductions'>> {
   readonly model: ExplorationRequest['model'];
   readonly text: string;
+  readonly scope: string;
   readonly reductions: boolean;
   readonly from?: string;
   readonly without?: readonly string[];
@@ -62,6 +66,12 @@ that must be reached is not, 2 if an option is invalid, 3 if a limit ended the s
   )
     .option('--model <name>', MODELS.join(', '), oneOf(MODELS), 'core')
     .option('--text <file>', 'the text whose rules --model course follows', 'docs/learn/paxos.md')
+    .option(
+      '--scope <name>',
+      `what --model repairs searches: ${[...SCOPES.keys()].join(', ')}`,
+      oneOf([...SCOPES.keys()]),
+      'three',
+    )
     .option('--paths', 'print a shortest path to everything that must be reached')
     .option('--max-states <N>', 'maximum number of states (default: 1000000000)', count)
     .option(
@@ -139,11 +149,14 @@ export function readRequest(args: readonly string[]): ExplorationRequest {
     model,
     paths,
     reductions,
+    scope: ofRepairs,
     text,
     without = [],
     ...sizes
   } = flags;
   if (model !== 'course') command.refuseUnused((name) => name === 'text', 'without --model course');
+  if (model !== 'repairs')
+    command.refuseUnused((name) => name === 'scope', 'without --model repairs');
   if (model !== 'core') command.refuseUnused((name) => OF_CORE.test(name), 'without --model core');
   if (model === 'course' && !existsSync(text)) command.error(`--text: there is no file ${text}`);
   const unknown = without.find((name) => !Object.hasOwn(ALL_REDUCTIONS, name));
@@ -175,6 +188,7 @@ export function readRequest(args: readonly string[]): ExplorationRequest {
     model,
     text: model === 'course' ? readFileSync(text, 'utf8') : '',
     scope,
+    repairs: SCOPES.get(ofRepairs) ?? REPAIR_SCOPES.three,
     limits: {
       ...(maxStates !== undefined && { maxStates }),
       ...(maxMemoryMb !== undefined && { maxMemoryBytes: maxMemoryMb * MEBIBYTE }),
