@@ -102,6 +102,10 @@ export interface ResponseSpec {
   readonly content?: Readonly<Record<string, Content>>;
 }
 
+export function jsonResponse(schema: z.ZodType, description: string): ResponseSpec {
+  return { description, content: { 'application/json': { type: 'json', schema } } };
+}
+
 /** A valid example request, shown in the API documentation and run by its tests. */
 export interface Example {
   /** The example's query string, including the question mark. */

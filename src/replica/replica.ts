@@ -49,6 +49,7 @@ import {
 } from './wiring.ts';
 import { levelNeededBy } from '../levels/operation-levels.ts';
 import { WaitingAccepts } from './log/waiting-accepts.ts';
+import type { ReadRequest } from './reads/pending-reads.ts';
 
 export class Replica {
   readonly store: State;
@@ -114,19 +115,12 @@ export class Replica {
 
   #createLoop(core: CoreState): Loop {
     const options = this.#options;
-    const { clock, fetchSnapshot, limits, log, meter, network, scheduler, stepWatchers } = options;
     const { forks } = this.repair;
     return new Loop({
-      log,
-      network,
-      clock,
-      scheduler,
-      fetchSnapshot,
-      stepWatchers,
-      meter,
+      ...options,
       core,
       forks,
-      catchUpBytes: limits.catchUpBytes,
+      catchUpBytes: options.limits.catchUpBytes,
       handlers: {
         onChosen: (slot, command) => {
           forks.chosen(slot, command);
@@ -230,39 +224,21 @@ export class Replica {
     if (reason !== undefined && !isAllowed) return done({ type: 'refused', reason });
     const nowMs = this.#options.clock.nowMs();
     const deadlineAtMs = nowMs + options.deadlineMs;
-    if (consistency === 'local') {
-      if (minRevision > this.store.revision) this.requests.announcements.subscribe('request');
-      const settle = this.peers.withStaleness(this.#loop, done);
-      return this.requests.reads.addLocal({
-        consistency,
-        keys,
-        minRevision,
-        deadlineAtMs,
-        requiresLeader,
-        settle,
-      });
-    }
-    const readIndex =
-      consistency === 'lease' ? this.requests.readLease.readIndex(minRevision) : undefined;
-    if (readIndex !== undefined) {
-      const request = {
-        consistency,
-        keys,
-        minRevision,
-        deadlineAtMs,
-        requiresLeader,
-        settle: done,
-      };
-      return this.requests.reads.addLeased(request, readIndex, nowMs);
-    }
-    this.requests.reads.add({
-      consistency: 'linearizable',
+    const { announcements, readLease, reads } = this.requests;
+    const isLocal = consistency === 'local';
+    const readIndex = consistency === 'lease' ? readLease.readIndex(minRevision) : undefined;
+    const request: ReadRequest = {
+      consistency: isLocal || readIndex !== undefined ? consistency : 'linearizable',
       keys,
       minRevision,
       deadlineAtMs,
       requiresLeader,
-      settle: done,
-    });
+      settle: isLocal ? this.peers.withStaleness(this.#loop, done) : done,
+    };
+    if (isLocal && minRevision > this.store.revision) announcements.subscribe('request');
+    if (isLocal) return reads.addLocal(request);
+    if (readIndex !== undefined) return reads.addLeased(request, readIndex, nowMs);
+    reads.add(request);
     this.#loop.wake();
   }
 

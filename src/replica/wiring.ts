@@ -1,4 +1,4 @@
-/** Builds the parts of a replica in groups. */
+/** Builds the parts of a replica in groups. The options of each part say what it uses. */
 import type { AccessState } from '../kv/access/access-records.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { CoreState } from '../paxos/core-state.ts';
@@ -53,11 +53,10 @@ export function wireRepair(
     readonly suspect: () => void;
   },
 ): RepairParts {
-  const { clock, directory, epoch, log, observe, onWrongState, self, store } = options;
-  const { core, suspect, validMs } = uses;
+  const { directory, epoch, onWrongState, self, store } = options;
   const level = levelOf(store.epoch.membership ?? directory.genesis ?? {});
   const start = { lineage: store.lineage, level };
-  const forks = new Forks({ self, start, core, clock, validMs, observe, onLost: onWrongState });
+  const forks = new Forks({ ...options, ...uses, start, onLost: onWrongState });
   const divergence = new Divergence({
     forks,
     self,
@@ -65,7 +64,7 @@ export function wireRepair(
     start: { slot: store.appliedUpTo, hash: store.hash },
     onDiverged: (reason, slot) => onWrongState(reason, { slot }),
   });
-  const lostWrites = new LostWriteDetector({ self, log, directory, core, suspect, forks, observe });
+  const lostWrites = new LostWriteDetector({ ...options, ...uses, forks });
   return { forks, divergence, lostWrites };
 }
 
@@ -88,7 +87,7 @@ export function wireRequests(
     readonly sendStatus: () => void;
   },
 ): RequestParts {
-  const { bootNonce, clock, limits, network, scheduler, stepWatchers, store, wallMs } = options;
+  const { clock, limits, scheduler, store, wallMs } = options;
   const { capacityRefusal, loop, sendStatus } = uses;
   const distances = new Distances(limits.distantMs);
   const onLimit = options.meter?.onLimit;
@@ -112,16 +111,9 @@ export function wireRequests(
     sendStatus,
   });
   const proposer = new Proposer({
+    ...options,
     loop,
     writes,
-    store,
-    network,
-    clock,
-    wallMs,
-    scheduler,
-    stepWatchers,
-    limits,
-    bootNonce,
     capacityRefusal,
     learnersFor: (origins, nowMs) => announcements.learnersFor(origins, nowMs),
   });
@@ -143,48 +135,22 @@ export interface HealthParts {
 
 export function wireHealth(
   options: ReplicaOptions,
-  uses: {
-    readonly loop: Loop;
-    readonly announcements: Announcements;
-    readonly distances: Distances;
-    readonly divergence: Divergence;
-    readonly forks: Forks;
-    readonly write: Write;
-  },
+  uses: RepairParts & RequestParts & { readonly loop: Loop; readonly write: Write },
 ): HealthParts {
-  const { clock, diskSpace, limits, log, network, observe, self, store, version } = options;
-  const { announcements, distances, divergence, forks, loop, write } = uses;
-  const spaceRecovery = new SpaceRecovery({ store, diskSpace, observe });
+  const { limits } = options;
+  const given = { ...options, ...uses };
+  const spaceRecovery = new SpaceRecovery(given);
   const diskSpeed = new DiskSpeed(limits);
   const adaptiveTimeout = new AdaptiveTimeout(limits);
   const memoryPressure = new MemoryPressure({
-    self,
-    loop,
-    store,
-    limits,
-    write,
-    observe,
-    members: () => peers.members(loop.core),
+    ...given,
+    members: () => peers.members(uses.loop.core),
     responseLevelOf: (peer) => peers.responseLevelOf(peer),
   });
-  const peers: Peers = new Peers({
-    self,
-    version,
-    log,
-    network,
-    clock,
-    diskSpace,
-    limits,
-    announcements,
-    distances,
-    divergence,
-    forks,
-    memory: memoryPressure,
-    adaptiveTimeout,
-  });
-  const rollCalls = new RollCalls({ loop, clock, tickMs: limits.tickMs, write });
-  const electionCheck = new ElectionCheck({ loop, peers, diskSpeed, rollCalls });
-  const diskPressure = new DiskPressure({ loop, peers, electionCheck, diskSpace, observe });
+  const peers: Peers = new Peers({ ...given, memory: memoryPressure, adaptiveTimeout });
+  const rollCalls = new RollCalls({ ...given, tickMs: limits.tickMs });
+  const electionCheck = new ElectionCheck({ ...given, peers, diskSpeed, rollCalls });
+  const diskPressure = new DiskPressure({ ...given, peers, electionCheck });
   return {
     spaceRecovery,
     diskSpeed,
@@ -209,41 +175,19 @@ export interface MembershipParts {
 
 export function wireMembership(
   options: ReplicaOptions,
-  uses: {
-    readonly loop: Loop;
-    readonly distances: Distances;
-    readonly peers: Peers;
-    readonly rollCalls: RollCalls;
-    readonly electionCheck: ElectionCheck;
-  },
+  uses: RequestParts & HealthParts & { readonly loop: Loop },
 ): MembershipParts {
-  const { checkReadLease, clock, network, observe, self, version, wallMs } = options;
-  const { distances, electionCheck, loop, peers, rollCalls } = uses;
-  const change = new MembershipChange(loop, clock);
-  const membershipRequests = new MembershipRequests({
-    self,
-    version,
-    loop,
-    change,
-    distances,
-    electionCheck,
-    rollCalls,
-    peers,
-    network,
-    clock,
-    wallMs,
-    checkReadLease,
-  });
+  const { clock, network } = options;
+  const change = new MembershipChange(uses.loop, clock);
+  const given = { ...options, ...uses, change };
+  const membershipRequests = new MembershipRequests(given);
   return {
-    leadershipTransfer: new LeadershipTransfer(loop, network, clock, electionCheck),
+    leadershipTransfer: new LeadershipTransfer(uses.loop, network, clock, uses.electionCheck),
     change,
     membershipRequests,
-    promotion: new Promotion({ loop, change, membershipRequests }),
-    preferredLeader: new PreferredLeader({ loop, change, peers, electionCheck }),
-    autoRejoin:
-      options.autoRejoin === true
-        ? new AutoRejoin({ loop, change, peers, membershipRequests, network, observe })
-        : undefined,
+    promotion: new Promotion({ ...given, membershipRequests }),
+    preferredLeader: new PreferredLeader(given),
+    autoRejoin: options.autoRejoin ? new AutoRejoin({ ...given, membershipRequests }) : undefined,
   };
 }
 

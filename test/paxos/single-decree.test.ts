@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { isSame, type Ballot } from '../../src/paxos/ballot.ts';
 import { newAcceptor, stepAcceptor } from '../../src/paxos/single-decree/acceptor.ts';
-import { instanceOf, type Instances } from '../../src/paxos/single-decree/instances.ts';
+import { instanceOf, type Instances } from '../harness/lesson/instances.ts';
 import { newLearner, stepLearner } from '../../src/paxos/single-decree/learner.ts';
 import type { Message, Party } from '../../src/paxos/single-decree/messages.ts';
 import {

@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Random } from '../harness/simulator/random.ts';
-import type { CutOptions } from '../../src/dev/shim/power-cut.ts';
+import { type CutOptions, cutPowerOf } from '../harness/processes/power-cut.ts';
 import { isMissing, type Shimmed, shimmed } from '../dev/shim/shimmed.ts';
 
 const ALL: CutOptions = { mode: 'all', random: () => 0.5 };
@@ -31,11 +31,11 @@ describe.skipIf(isMissing)('a power cut', () => {
       fs.writeSync(file, ' and not');
       fs.writeFileSync(data + '/new', 'x');
       ${KILL}`);
-    expect(under.shim.cutPower(ALL)).toBe('9 bytes of 2 files and 1 changes of names were lost');
+    expect(cutPowerOf(under.shim, ALL)).toBe('9 bytes of 2 files and 1 changes of names were lost');
     expect(text(under, 'a')).toBe('synced');
     expect(text(under, 'new')).toBeUndefined();
     // Everything that is left is now synced.
-    expect(under.shim.cutPower(ALL)).toMatch(/^0 bytes of 0 files and 0/);
+    expect(cutPowerOf(under.shim, ALL)).toMatch(/^0 bytes of 0 files and 0/);
   });
 
   it('loses what was written to a file in a subfolder after it was truncated', async () => {
@@ -49,7 +49,7 @@ describe.skipIf(isMissing)('a power cut', () => {
       fs.writevSync(file, [Buffer.from(' and'), Buffer.from(' not')], 6);
       ${KILL}`);
     expect(text(under, 'segments/a')).toBe('synced and not');
-    under.shim.cutPower(ALL);
+    cutPowerOf(under.shim, ALL);
     expect(text(under, 'segments/a')).toBe('synced');
   });
 
@@ -65,7 +65,7 @@ describe.skipIf(isMissing)('a power cut', () => {
     await under.run(script);
     expect(rule.applied()).toBe(1);
     expect(text(under, 'a')).toBe('texttext');
-    under.shim.cutPower(ALL);
+    cutPowerOf(under.shim, ALL);
     expect(text(under, 'a')).toBe('text');
   });
 
@@ -82,7 +82,7 @@ describe.skipIf(isMissing)('a power cut', () => {
       fs.writeSync(file, 'after.', 0);
       ${KILL}`);
     expect(readdirSync(under.data)).toEqual(['in-place', 'name']);
-    under.shim.cutPower(ALL);
+    cutPowerOf(under.shim, ALL);
     const found = ['gone', 'name', 'next', 'in-place'].map((name) => text(under, name));
     expect(found).toEqual(['was here', 'old', 'new', 'before']);
   });
@@ -96,7 +96,7 @@ describe.skipIf(isMissing)('a power cut', () => {
       fs.rmdirSync(data + '/state');
       ${KILL}`);
     expect(readdirSync(under.data)).toEqual([]);
-    under.shim.cutPower(ALL);
+    cutPowerOf(under.shim, ALL);
     expect(text(under, 'state/a')).toBe('was here');
   });
 
@@ -108,7 +108,7 @@ describe.skipIf(isMissing)('a power cut', () => {
       fs.renameSync(data + '/next', data + '/name');
       fs.writeFileSync(data + '/other', 'x', { flush: true });
       ${KILL}`);
-    under.shim.cutPower(ALL);
+    cutPowerOf(under.shim, ALL);
     expect(text(under, 'name')).toBe('new');
     expect(readdirSync(join(under.shim.folder, 'kept'))).toEqual([]);
   });
@@ -132,7 +132,7 @@ describe.skipIf(isMissing)('a power cut', () => {
       await level.put('first', 'synced', { sync: true });
       await level.put('second', 'not synced');
       ${KILL}`);
-    under.shim.cutPower(ALL);
+    cutPowerOf(under.shim, ALL);
     const { out } = await under.run(`${LEVEL} console.log(await level.keys().all());`);
     expect(out).toBe(`[ 'first' ]`);
   });
@@ -148,7 +148,7 @@ async function cutBig(mode: CutOptions['mode']): Promise<{ under: Shimmed; left:
     fs.writeSync(file, 'b'.repeat(100_000));
     fs.writeSync(file, 'c'.repeat(100_000));
     ${KILL}`);
-  under.shim.cutPower({ mode, random: () => random.next() });
+  cutPowerOf(under.shim, { mode, random: () => random.next() });
   const left = text(under, 'a') ?? '';
   expect(left.startsWith('a'.repeat(1000))).toBe(true);
   return { under, left };

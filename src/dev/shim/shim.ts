@@ -26,7 +26,6 @@ import {
   RULES,
   RULES_AT,
 } from './layout.ts';
-import { type CutOptions, cutPowerOf } from './power-cut.ts';
 import { type DiskRule, encodeRule, SEEN_AT, APPLIED_AT } from './rule.ts';
 
 /** An active rule with its counters. */
@@ -36,6 +35,15 @@ export interface SetRule {
   applied(): number;
   /** Removes the fault rule, and releases any system calls that it blocks. */
   remove(): void;
+}
+
+export interface ShimState {
+  readonly folder: string;
+  readonly directory: string;
+  /** The per-file state table from the shim's control file. */
+  readonly table: Buffer;
+  /** Whether the shim's journal of creates, renames and unlinks is missing an entry. */
+  readonly isJournalBroken: boolean;
 }
 
 const FLAG_BYTES = 4;
@@ -96,20 +104,11 @@ export class Shim {
     for (const at of RULE_PLACES) this.#write(Buffer.alloc(FLAG_BYTES), at);
   }
 
-  /**
-   * Simulates a power cut at the moment when the process was killed: its files lose everything that
-   * was not really synced. Returns a description of the loss.
-   */
-  cutPower(options: CutOptions): string {
-    const state = {
-      folder: this.folder,
-      directory: this.#directory,
-      table: this.#read(FILES * FILE_BYTES, FILES_AT),
-      isJournalBroken: this.#counter(KEPT_AT + BROKEN_AT) !== 0,
-    };
-    const said = cutPowerOf(state, options);
-    this.forget();
-    return said;
+  /** What it knows of writes that were not synced, for test/harness/processes/power-cut.ts. */
+  get state(): ShimState {
+    const table = this.#read(FILES * FILE_BYTES, FILES_AT);
+    const isJournalBroken = this.#counter(KEPT_AT + BROKEN_AT) !== 0;
+    return { folder: this.folder, directory: this.#directory, table, isJournalBroken };
   }
 
   /**

@@ -61,19 +61,20 @@ import {
 import { respondInPieces, whenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import {
-  CONSISTENCY_HEADERS,
-  JSON_TYPE,
-  NOT_DONE,
   COMMON_PROBLEMS,
+  CONSISTENCY_HEADERS,
   JSON_PROBLEMS,
+  JSON_TYPE,
+  jsonResponse,
   LOCAL_READ_PROBLEMS,
   NO_BODY_PROBLEMS,
-  READ_PROBLEMS,
-  UNSUPPORTED_CONDITION_PROBLEMS,
+  NOT_DONE,
   OUTCOME_UNKNOWN,
   type PathParameter,
   READ_HEADERS,
+  READ_PROBLEMS,
   type RouteSpec,
+  UNSUPPORTED_CONDITION_PROBLEMS,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
 
@@ -145,10 +146,7 @@ const SELF = {
   query: {},
   headers: [],
   responses: {
-    200: {
-      description: 'The rules.',
-      content: { 'application/json': { type: 'json', schema: selfSchema } },
-    },
+    200: jsonResponse(selfSchema, 'The rules.'),
   },
   problems: LOCAL_READ_PROBLEMS,
   example: {},
@@ -163,10 +161,7 @@ const SWITCH = {
     'you decide here holds until you decide otherwise, also after a restart. Tokens are kept.',
   body: { type: 'json', schema: switchAccessSchema, limit: 'jsonBytes' },
   responses: {
-    200: {
-      description: 'Access control is in the requested state.',
-      content: { 'application/json': { type: 'json', schema: accessSwitchedSchema } },
-    },
+    200: jsonResponse(accessSwitchedSchema, 'Access control is in the requested state.'),
   },
   problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS],
   example: { headers: JSON_TYPE, body: '{"enabled":false}' },
@@ -182,10 +177,7 @@ const CREATE_TOKEN = {
     'the name of any other token is refused.',
   body: { type: 'json', schema: createTokenSchema, limit: 'jsonBytes' },
   responses: {
-    201: {
-      description: 'The token.',
-      content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
-    },
+    201: jsonResponse(issuedTokenSchema, 'The token.'),
   },
   problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'token_exists', 'too_many_tokens'],
   example: { headers: JSON_TYPE, body: `{"name":"web",${RULES}}` },
@@ -201,10 +193,7 @@ const CHANGE_TOKEN = {
   pathParameter: TOKEN_IN_PATH,
   body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
   responses: {
-    200: {
-      description: 'The token was changed.',
-      content: { 'application/json': { type: 'json', schema: changedTokenSchema } },
-    },
+    200: jsonResponse(changedTokenSchema, 'The token was changed.'),
   },
   problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci', headers: JSON_TYPE, body: `{${RULES}}` },
@@ -220,10 +209,7 @@ const RENEW_TOKEN = {
   query: { ...RENEWAL_PARAMETERS, ...WRITE_PARAMETERS },
   pathParameter: TOKEN_IN_PATH,
   responses: {
-    200: {
-      description: 'The token with its new secret.',
-      content: { 'application/json': { type: 'json', schema: issuedTokenSchema } },
-    },
+    200: jsonResponse(issuedTokenSchema, 'The token with its new secret.'),
   },
   problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci' },
@@ -237,10 +223,7 @@ const DELETE_TOKEN = {
     'Ends its open watches and streams too. A write that is under way has no effect any more.',
   pathParameter: TOKEN_IN_PATH,
   responses: {
-    200: {
-      description: 'The token is revoked.',
-      content: { 'application/json': { type: 'json', schema: deletedTokenSchema } },
-    },
+    200: jsonResponse(deletedTokenSchema, 'The token is revoked.'),
   },
   problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci' },
@@ -273,10 +256,7 @@ const USER_RATES = {
   pathParameter: { name: 'name', description: 'The name of a user.', schema: { type: 'string' } },
   body: { type: 'json', schema: setUserRatesSchema, limit: 'jsonBytes' },
   responses: {
-    200: {
-      description: 'The rates apply.',
-      content: { 'application/json': { type: 'json', schema: changedUserSchema } },
-    },
+    200: jsonResponse(changedUserSchema, 'The rates apply.'),
   },
   problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'user_not_found'],
   example: { rest: 'ann', headers: JSON_TYPE, body: '{"ratePerSecond":50,"bytesPerSecond":65536}' },

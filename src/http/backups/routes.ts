@@ -12,6 +12,7 @@ import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts
 import {
   JSON_PROBLEMS,
   JSON_TYPE,
+  jsonResponse,
   NO_BODY_PROBLEMS,
   type RouteSpec,
   WRITE_HEADERS,
@@ -42,10 +43,7 @@ const RECORD = {
   headers: WRITE_HEADERS,
   body: { type: 'json', schema: goodBackupSchema, limit: 'jsonBytes' },
   responses: {
-    200: {
-      description: 'The backup was recorded.',
-      content: { 'application/json': { type: 'json', schema: backupRecordedSchema } },
-    },
+    200: jsonResponse(backupRecordedSchema, 'The backup was recorded.'),
   },
   problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'level_too_low', 'too_many_destinations'],
   example: { headers: JSON_TYPE, body: '{"ageMs":2000}' },

@@ -37,15 +37,16 @@ import {
   setReadLeaseSchema,
 } from './schemas.ts';
 import {
-  JSON_TYPE,
-  NOT_DONE,
   COMMON_PROBLEMS,
   JSON_PROBLEMS,
+  JSON_TYPE,
+  jsonResponse,
   NO_BODY_PROBLEMS,
-  UNSUPPORTED_CONDITION_PROBLEMS,
+  NOT_DONE,
   OUTCOME_UNKNOWN,
   type PathParameter,
   type RouteSpec,
+  UNSUPPORTED_CONDITION_PROBLEMS,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
 
@@ -118,10 +119,10 @@ const LEVEL = {
     'Lets the cluster use the new features of this version. Every member must already run it. ' +
     'After this, the only way back to an older version is a backup.',
   responses: {
-    200: {
-      description: 'The upgrade is finished (possibly earlier), or the dry run succeeded.',
-      content: { 'application/json': { type: 'json', schema: levelReportSchema } },
-    },
+    200: jsonResponse(
+      levelReportSchema,
+      'The upgrade is finished (possibly earlier), or the dry run succeeded.',
+    ),
   },
   problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { query: '?dryRun' },

@@ -31,16 +31,17 @@ import {
   transferLeadershipSchema,
 } from './schemas.ts';
 import {
-  JSON_TYPE,
-  NO_BODY_PROBLEMS,
-  NOT_DONE,
   COMMON_PROBLEMS,
   JSON_PROBLEMS,
+  JSON_TYPE,
+  jsonResponse,
   LOCAL_READ_PROBLEMS,
-  UNSUPPORTED_CONDITION_PROBLEMS,
-  WRITE_PROBLEMS,
+  NO_BODY_PROBLEMS,
+  NOT_DONE,
   type RouteSpec,
+  UNSUPPORTED_CONDITION_PROBLEMS,
   WRITE_HEADERS,
+  WRITE_PROBLEMS,
 } from '../route-spec.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
 import { memberRoutes } from './member-routes.ts';
@@ -69,10 +70,7 @@ const CLUSTER = {
   },
   headers: [],
   responses: {
-    200: {
-      description: 'The state of the cluster.',
-      content: { 'application/json': { type: 'json', schema: clusterSchema } },
-    },
+    200: jsonResponse(clusterSchema, 'The state of the cluster.'),
   },
   problems: [...COMMON_PROBLEMS, ...NO_BODY_PROBLEMS, ...NOT_DONE],
   example: {},
@@ -90,10 +88,7 @@ const REPORTS = {
   query: {},
   headers: [],
   responses: {
-    200: {
-      description: 'The reports, by the id of the replica.',
-      content: { 'application/json': { type: 'json', schema: reportsSchema } },
-    },
+    200: jsonResponse(reportsSchema, 'The reports, by the id of the replica.'),
   },
   problems: LOCAL_READ_PROBLEMS,
   example: {},
@@ -109,10 +104,7 @@ const LOAD = {
     `The ${NAMED_CALLERS} heaviest callers are named. The figures can be a second old. It needs ` +
     'no quorum.',
   responses: {
-    200: {
-      description: 'The load.',
-      content: { 'application/json': { type: 'json', schema: loadSchema } },
-    },
+    200: jsonResponse(loadSchema, 'The load.'),
   },
 } as const satisfies RouteSpec;
 
@@ -126,10 +118,10 @@ const TRANSFER = {
   headers: ['Prefer'],
   body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
   responses: {
-    200: {
-      description: 'The voter is now the leader, or the dry run succeeded.',
-      content: { 'application/json': { type: 'json', schema: transferResponseSchema } },
-    },
+    200: jsonResponse(
+      transferResponseSchema,
+      'The voter is now the leader, or the dry run succeeded.',
+    ),
   },
   problems: [
     ...COMMON_PROBLEMS,
@@ -154,10 +146,7 @@ const COMPACT = {
   headers: WRITE_HEADERS,
   body: { type: 'json', schema: compactSchema, limit: 'jsonBytes' },
   responses: {
-    200: {
-      description: 'The history was compacted.',
-      content: { 'application/json': { type: 'json', schema: compactDoneSchema } },
-    },
+    200: jsonResponse(compactDoneSchema, 'The history was compacted.'),
   },
   problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'future_revision', 'compacted', 'level_too_low'],
   example: { headers: JSON_TYPE, body: '{"revision":1}' },

@@ -11,12 +11,13 @@ import { deleteResponseSchema } from './schemas.ts';
 import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { jsonPrevField } from './item-json.ts';
 import {
-  KEY_WRITE_HEADERS,
   CONDITION_PROBLEMS,
+  jsonResponse,
   KEY_PROBLEMS,
+  KEY_WRITE_HEADERS,
   NO_BODY_PROBLEMS,
-  WRITE_PROBLEMS,
   type RouteSpec,
+  WRITE_PROBLEMS,
 } from '../route-spec.ts';
 import { entityTag } from '../response/outcome.ts';
 import { GET, serveGet } from './get-route.ts';
@@ -43,10 +44,7 @@ const DELETE = {
   query: { prev: PREV, ...WRITE_PARAMETERS },
   headers: KEY_WRITE_HEADERS,
   responses: {
-    200: {
-      description: 'The key was deleted.',
-      content: { 'application/json': { type: 'json', schema: deleteResponseSchema } },
-    },
+    200: jsonResponse(deleteResponseSchema, 'The key was deleted.'),
   },
   problems: [
     ...WRITE_PROBLEMS,

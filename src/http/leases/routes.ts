@@ -36,16 +36,17 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import {
   CONSISTENCY_HEADERS,
-  JSON_TYPE,
   JSON_PROBLEMS,
+  JSON_TYPE,
+  jsonResponse,
   NO_BODY_PROBLEMS,
-  READ_PROBLEMS,
-  WRITE_PROBLEMS,
   type Parameter,
   type PathParameter,
   READ_HEADERS,
+  READ_PROBLEMS,
   type RouteSpec,
   WRITE_HEADERS,
+  WRITE_PROBLEMS,
 } from '../route-spec.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
 import {
@@ -166,10 +167,7 @@ const RENEW = {
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
-    200: {
-      description: 'The lease was renewed.',
-      content: { 'application/json': { type: 'json', schema: leaseRenewedSchema } },
-    },
+    200: jsonResponse(leaseRenewedSchema, 'The lease was renewed.'),
   },
   problems: [...WRITE_PROBLEMS, ...NO_BODY_PROBLEMS, 'lease_expired'],
   example: { rest: '1' },
@@ -185,10 +183,7 @@ const REVOKE = {
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
-    200: {
-      description: 'The lease has ended.',
-      content: { 'application/json': { type: 'json', schema: leaseRevokedSchema } },
-    },
+    200: jsonResponse(leaseRevokedSchema, 'The lease has ended.'),
   },
   problems: [...WRITE_PROBLEMS, ...NO_BODY_PROBLEMS, 'lease_expired'],
   example: { rest: '1' },

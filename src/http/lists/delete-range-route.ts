@@ -17,7 +17,13 @@ import { parseWriteOptions } from '../request/write.ts';
 import { deleteRangeResponseSchema } from './schemas.ts';
 import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { jsonListed } from '../keys/item-json.ts';
-import { NO_BODY_PROBLEMS, WRITE_PROBLEMS, type RouteSpec, WRITE_HEADERS } from '../route-spec.ts';
+import {
+  jsonResponse,
+  NO_BODY_PROBLEMS,
+  type RouteSpec,
+  WRITE_HEADERS,
+  WRITE_PROBLEMS,
+} from '../route-spec.ts';
 
 export const DELETE_RANGE = {
   id: 'deleteRange',
@@ -42,10 +48,7 @@ export const DELETE_RANGE = {
   },
   headers: WRITE_HEADERS,
   responses: {
-    200: {
-      description: 'The keys were deleted.',
-      content: { 'application/json': { type: 'json', schema: deleteRangeResponseSchema } },
-    },
+    200: jsonResponse(deleteRangeResponseSchema, 'The keys were deleted.'),
   },
   problems: [
     ...WRITE_PROBLEMS,

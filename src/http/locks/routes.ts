@@ -43,16 +43,17 @@ import {
 } from './schemas.ts';
 import {
   CONSISTENCY_HEADERS,
-  JSON_TYPE,
   JSON_PROBLEMS,
+  JSON_TYPE,
+  jsonResponse,
   KEY_PROBLEMS,
   NO_BODY_PROBLEMS,
-  READ_PROBLEMS,
-  WRITE_PROBLEMS,
   type PathParameter,
   READ_HEADERS,
+  READ_PROBLEMS,
   type RouteSpec,
   WRITE_HEADERS,
+  WRITE_PROBLEMS,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
 
@@ -86,12 +87,11 @@ const ACQUIRE = {
   headers: WRITE_HEADERS,
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
   responses: {
-    201: {
-      description:
-        'The client holds the lock until its lease ends: renew it, or the next client gets ' +
+    201: jsonResponse(
+      lockAcquiredSchema,
+      'The client holds the lock until its lease ends: renew it, or the next client gets ' +
         'the lock.',
-      content: { 'application/json': { type: 'json', schema: lockAcquiredSchema } },
-    },
+    ),
   },
   problems: [
     ...WRITE_PROBLEMS,
@@ -142,10 +142,7 @@ const LOCK_RENEW = {
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
-    200: {
-      description: 'The lock was renewed.',
-      content: { 'application/json': { type: 'json', schema: lockRenewedSchema } },
-    },
+    200: jsonResponse(lockRenewedSchema, 'The lock was renewed.'),
   },
   problems: [...WRITE_PROBLEMS, ...KEY_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { rest: 'jobs', headers: { Fence: 'jobs=1' } },
@@ -162,10 +159,7 @@ const RELEASE = {
   query: WRITE_PARAMETERS,
   headers: WRITE_HEADERS,
   responses: {
-    200: {
-      description: 'The lock is free, or held by the next client.',
-      content: { 'application/json': { type: 'json', schema: lockReleasedSchema } },
-    },
+    200: jsonResponse(lockReleasedSchema, 'The lock is free, or held by the next client.'),
   },
   problems: [...WRITE_PROBLEMS, ...KEY_PROBLEMS, ...NO_BODY_PROBLEMS],
   example: { rest: 'jobs', headers: { Fence: 'jobs=1' } },

@@ -13,7 +13,12 @@ import { logEntrySchema, logPageSchema } from './schemas.ts';
 import { respondInPieces, readPageWhenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { jsonLogEntry } from './log-json.ts';
-import { LOCAL_READ_PROBLEMS, type PathParameter, type RouteSpec } from '../route-spec.ts';
+import {
+  jsonResponse,
+  LOCAL_READ_PROBLEMS,
+  type PathParameter,
+  type RouteSpec,
+} from '../route-spec.ts';
 import { route } from '../router.ts';
 
 export async function logRoutes(app: FastifyInstance): Promise<void> {
@@ -53,10 +58,7 @@ const LOG = {
   },
   headers: [],
   responses: {
-    200: {
-      description: 'The slots.',
-      content: { 'application/json': { type: 'json', schema: logPageSchema } },
-    },
+    200: jsonResponse(logPageSchema, 'The slots.'),
   },
   problems,
   example: { query: '?from=1&to=3' },
@@ -72,10 +74,7 @@ const SLOT = {
   query: {},
   headers: [],
   responses: {
-    200: {
-      description: 'The slot.',
-      content: { 'application/json': { type: 'json', schema: logEntrySchema } },
-    },
+    200: jsonResponse(logEntrySchema, 'The slot.'),
   },
   problems: [...problems, 'slot_not_found'],
   example: { rest: '1' },

@@ -20,6 +20,7 @@ import {
   COMMON_PROBLEMS,
   JSON_PROBLEMS,
   JSON_TYPE,
+  jsonResponse,
   NO_BODY_PROBLEMS,
   NOT_DONE,
   OUTCOME_UNKNOWN,
@@ -88,10 +89,7 @@ const SET = {
     'below the usage: no key is deleted.',
   body: { type: 'json', schema: setQuotaSchema, limit: 'jsonBytes' },
   responses: {
-    200: {
-      description: 'The quota applies.',
-      content: { 'application/json': { type: 'json', schema: changedQuotaSchema } },
-    },
+    200: jsonResponse(changedQuotaSchema, 'The quota applies.'),
   },
   problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'too_many_quotas'],
   example: { query: '?prefix=shop/', headers: JSON_TYPE, body: '{"maxKeys":1000,"maxBytes":null}' },
@@ -103,10 +101,7 @@ const DELETE = {
   summary: 'Delete a quota',
   description: 'Its keys stay, and so do the quotas on longer prefixes.',
   responses: {
-    200: {
-      description: 'The quota is deleted.',
-      content: { 'application/json': { type: 'json', schema: deletedQuotaSchema } },
-    },
+    200: jsonResponse(deletedQuotaSchema, 'The quota is deleted.'),
   },
   problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'quota_not_found'],
   example: { query: '?prefix=shop/' },

@@ -5,13 +5,14 @@ import type { HttpExchange } from '../exchange.ts';
 import { expectNoInput, readJson } from '../request/body.ts';
 import { parseQuery } from '../request/query.ts';
 import {
-  JSON_TYPE,
-  NOT_DONE,
   COMMON_PROBLEMS,
   JSON_PROBLEMS,
+  JSON_TYPE,
+  jsonResponse,
   LOCAL_READ_PROBLEMS,
-  UNSUPPORTED_CONDITION_PROBLEMS,
+  NOT_DONE,
   type RouteSpec,
+  UNSUPPORTED_CONDITION_PROBLEMS,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
 import { logLevelSchema, setLogLevelSchema } from './schemas.ts';
@@ -22,10 +23,7 @@ export async function logLevelRoutes(app: FastifyInstance): Promise<void> {
 }
 
 const responses = {
-  200: {
-    description: 'The log level of this replica.',
-    content: { 'application/json': { type: 'json', schema: logLevelSchema } },
-  },
+  200: jsonResponse(logLevelSchema, 'The log level of this replica.'),
 } as const;
 
 const SHOW = {

@@ -11,6 +11,7 @@ import { Problem } from '../problem.ts';
 import { expectNoBody, expectNoInput } from '../request/body.ts';
 import {
   COMMON_PROBLEMS,
+  jsonResponse,
   LOCAL_READ_PROBLEMS,
   NO_BODY_PROBLEMS,
   type Parameter,
@@ -123,10 +124,7 @@ const LIMITS = {
   query: {},
   headers: [],
   responses: {
-    200: {
-      description: 'The limits.',
-      content: { 'application/json': { type: 'json', schema: limitsSchema } },
-    },
+    200: jsonResponse(limitsSchema, 'The limits.'),
   },
   problems: LOCAL_READ_PROBLEMS,
   example: {},
@@ -141,10 +139,7 @@ const OPENAPI = {
   query: {},
   headers: [],
   responses: {
-    200: {
-      description: 'The document.',
-      content: { 'application/json': { type: 'json', schema: openApiSchema } },
-    },
+    200: jsonResponse(openApiSchema, 'The document.'),
   },
   problems: LOCAL_READ_PROBLEMS,
   example: {},
@@ -181,10 +176,7 @@ const TRAFFIC = {
   query: {},
   headers: [],
   responses: {
-    200: {
-      description: 'The traffic of this replica.',
-      content: { 'application/json': { type: 'json', schema: trafficSchema } },
-    },
+    200: jsonResponse(trafficSchema, 'The traffic of this replica.'),
   },
   problems: LOCAL_READ_PROBLEMS,
   example: {},

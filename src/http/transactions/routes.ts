@@ -16,11 +16,12 @@ import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { itemTexts, jsonListed, jsonPrevField } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import {
-  JSON_TYPE,
   JSON_PROBLEMS,
-  WRITE_PROBLEMS,
+  JSON_TYPE,
+  jsonResponse,
   type RouteSpec,
   WRITE_HEADERS,
+  WRITE_PROBLEMS,
 } from '../route-spec.ts';
 import { route } from '../router.ts';
 
@@ -42,10 +43,10 @@ const TRANSACT = {
   headers: WRITE_HEADERS,
   body: { type: 'json', schema: transactionSchema, limit: 'transactionBytes' },
   responses: {
-    200: {
-      description: 'The actions under `then` or `else` were done; `succeeded` says which.',
-      content: { 'application/json': { type: 'json', schema: transactionResponseSchema } },
-    },
+    200: jsonResponse(
+      transactionResponseSchema,
+      'The actions under `then` or `else` were done; `succeeded` says which.',
+    ),
   },
   problems: [
     ...WRITE_PROBLEMS,

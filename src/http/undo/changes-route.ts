@@ -21,7 +21,13 @@ import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts'
 import { respondInPieces, whenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { futureRevision } from '../response/outcome.ts';
-import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
+import {
+  COMMON_PROBLEMS,
+  jsonResponse,
+  NO_BODY_PROBLEMS,
+  NOT_DONE,
+  type RouteSpec,
+} from '../route-spec.ts';
 import { failRead } from './change-pages.ts';
 import { revisionsDownFrom, type Summary } from './revision-search.ts';
 import { changesPageSchema } from './schemas.ts';
@@ -48,10 +54,7 @@ export const CHANGES = {
   },
   headers: [],
   responses: {
-    200: {
-      description: 'One page.',
-      content: { 'application/json': { type: 'json', schema: changesPageSchema } },
-    },
+    200: jsonResponse(changesPageSchema, 'One page.'),
   },
   problems: [
     ...COMMON_PROBLEMS,

@@ -9,7 +9,13 @@ import { expectNoBody } from '../request/body.ts';
 import { readLatest, readWithLeaderClock } from '../request/consistency.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { compacted, futureRevision, needsLevel } from '../response/outcome.ts';
-import { COMMON_PROBLEMS, NO_BODY_PROBLEMS, NOT_DONE, type RouteSpec } from '../route-spec.ts';
+import {
+  COMMON_PROBLEMS,
+  jsonResponse,
+  NO_BODY_PROBLEMS,
+  NOT_DONE,
+  type RouteSpec,
+} from '../route-spec.ts';
 import { route } from '../router.ts';
 import { CHANGES, serveChanges } from './changes-route.ts';
 import { serveUndoPlan, UNDO_PLAN } from './plan-route.ts';
@@ -39,10 +45,7 @@ const MOMENT = {
   },
   headers: [],
   responses: {
-    200: {
-      description: 'The moment.',
-      content: { 'application/json': { type: 'json', schema: momentSchema } },
-    },
+    200: jsonResponse(momentSchema, 'The moment.'),
   },
   problems: [
     ...COMMON_PROBLEMS,

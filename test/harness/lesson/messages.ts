@@ -1,6 +1,6 @@
 /** The schemas of everything that a lesson's process receives, and the reports that it prints. */
 import { z } from 'zod';
-import type { Envelope } from '../../../src/paxos/single-decree/instances.ts';
+import type { Envelope } from './instances.ts';
 
 const MAX_VALUE_CHARACTERS = 1024;
 

@@ -14,7 +14,7 @@ import { createServer, request, type IncomingMessage, type ServerResponse } from
 import { createInterface } from 'node:readline';
 import { keepDebuggerClosed } from '../../../src/process/debugger-signal.ts';
 import { draw } from '../../../src/paxos/random.ts';
-import { instanceOf, type Envelope } from '../../../src/paxos/single-decree/instances.ts';
+import { instanceOf, type Envelope } from './instances.ts';
 import type { Party } from '../../../src/paxos/single-decree/messages.ts';
 import { isFromBrowser } from '../../../src/transport/browser-requests.ts';
 import {

@@ -4,7 +4,7 @@
  */
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
-import type { CutOptions } from '../../../../src/dev/shim/power-cut.ts';
+import { type CutOptions, cutPowerOf } from '../../processes/power-cut.ts';
 import { shimOf, underRule, UNDER_SHIM, whileStopped } from './disk-episode.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';
 import { becomeVoters, drawMinority, stakingVotes } from './votes.ts';
@@ -85,6 +85,6 @@ export function cutPower(
   mode: CutOptions['mode'] = context.random.pick(MODES),
 ): void {
   const { random } = context;
-  const lost = shimOf(replica).cutPower({ mode, random: () => random.next() });
+  const lost = cutPowerOf(shimOf(replica), { mode, random: () => random.next() });
   context.once(`power cut of replica ${replica.id} (${mode}): ${lost}`, [replica.id]);
 }

@@ -17,9 +17,16 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { unreachable } from '../../kv/unreachable.ts';
-import { FILE_BYTES, FILE_PATH_AT, FILES, PAGE_BYTES, SAVED_PAGES } from './layout.ts';
-import { type NameChange, unsyncedNames } from './names.ts';
+import { unreachable } from '../../../src/kv/unreachable.ts';
+import {
+  FILE_BYTES,
+  FILE_PATH_AT,
+  FILES,
+  PAGE_BYTES,
+  SAVED_PAGES,
+} from '../../../src/dev/shim/layout.ts';
+import { type NameChange, unsyncedNames } from './unsynced-names.ts';
+import type { Shim, ShimState } from '../../../src/dev/shim/shim.ts';
 
 export interface CutOptions {
   /**
@@ -29,15 +36,6 @@ export interface CutOptions {
   readonly mode: 'all' | 'random' | 'torn';
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
-}
-
-export interface ShimState {
-  readonly folder: string;
-  readonly directory: string;
-  /** The per-file state table from the shim's control file. */
-  readonly table: Buffer;
-  /** Whether the shim's journal of creates, renames and unlinks is missing an entry. */
-  readonly isJournalBroken: boolean;
 }
 
 interface FileState {
@@ -52,7 +50,9 @@ interface FileState {
 const SECTORS = [512, 4096] as const;
 const LOST_SECTOR_CHANCE = 0.3;
 
-export function cutPowerOf(state: ShimState, options: CutOptions): string {
+/** Call it after the process was killed. Returns a description of the loss. */
+export function cutPowerOf(shim: Shim, options: CutOptions): string {
+  const { state } = shim;
   let lost = 0;
   let touched = 0;
   for (const file of filesOf(state.table)) {
@@ -61,6 +61,7 @@ export function cutPowerOf(state: ShimState, options: CutOptions): string {
     if (bytes > 0) touched += 1;
   }
   const names = undoNames(state, options);
+  shim.forget();
   return `${lost} bytes of ${touched} files and ${names} changes of names were lost`;
 }
 

@@ -2,7 +2,7 @@
  * Several instances side by side, identified by a number. Each runs single-decree Paxos with a
  * phase 1 of its own. (The log does better: it runs one phase 1 for all slots, PMS 3.)
  */
-import type { Message, Party } from './messages.ts';
+import type { Message, Party } from '../../../src/paxos/single-decree/messages.ts';
 
 /** Identifies a Paxos instance. Counted from 1. */
 type InstanceNumber = number;
