@@ -91,6 +91,12 @@
  * Results of 0.6.0 on the etcd port:
  * - A graceful stop failed a running `RangeStream` or `Snapshot` (test/etcd/heavy/go-client.test.ts).
  * - Half-closed streams without a watch used up the limit of streams (test/etcd/stream-consumers.test.ts).
+ *
+ * Results of 0.7.0:
+ * - A member that could not vote was promoted, and a dry run passed what the change would refuse
+ *   (test/replica/membership/roll-calls.test.ts).
+ * - A serializable read called a revision under way "future" (test/processes/early-events.test.ts).
+ * - A member's `lag` counted the slots since its last report (test/replica/replica.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

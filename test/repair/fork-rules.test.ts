@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import type { Command, EpochProposal } from '../../src/paxos/command.ts';
 import {
   type Agreement,
@@ -64,7 +64,7 @@ test.each([
   ['ab', 1, undefined],
 ])('the log %s in epoch %i forks from abc in epoch 2 at slot %s', (log, epoch, slot) => {
   const own = { lineage: lineageOf('abc'), epoch: 2, chosenUpTo: 3 };
-  expect(forkSlotOf(own, epoch, lineageOf(log) ?? expect.fail())).toBe(slot);
+  expect(forkSlotOf(own, epoch, lineageOf(log) ?? assert.fail())).toBe(slot);
 });
 
 function proposal(slot: number, round: number, letter: string, epoch = 1): EpochProposal {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import {
   afterSerial,
   judgeRun,
@@ -25,7 +25,7 @@ test.each([
   'with %i serials from 100 on, the serial %i raises the floor to %i',
   (length, serial, floor, kept) => {
     const serials = Array.from({ length }, (_, at) => 100 + length - 1 - at);
-    const used = afterSerial({ floor: 0, serials }, serial) ?? expect.fail();
+    const used = afterSerial({ floor: 0, serials }, serial) ?? assert.fail();
     expect([used.floor, used.serials.length]).toEqual([floor, kept]);
     expect([...serials, serial].filter((one) => afterSerial(used, one))).toEqual([]);
   },

@@ -80,13 +80,10 @@ test.each([
 ])('%s with %i reachable voters lacks a quorum of %s', (next, count, needed) => {
   const members = [1, 2, 3, 4].slice(0, count).map((id) => statusOf(id));
   const refusal = quorumRefusal(reportOf(membershipOf(next), members));
-  expect(refusal).toEqual(
-    needed &&
-      expect.objectContaining({
-        code: 'cluster_would_stop',
-        values: expect.objectContaining({ needed }),
-      }),
-  );
+  expect([refusal?.code, refusal?.values['needed']]).toEqual([
+    needed && 'cluster_would_stop',
+    needed,
+  ]);
 });
 
 test.each([

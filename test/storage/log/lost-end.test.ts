@@ -163,21 +163,21 @@ describe('a failed write', () => {
   });
 });
 
-describe('slots that were chosen after the last batch', () => {
-  /** The log has votes for slots 1 and 2, and knows only from its witness that they are chosen. */
-  async function marked() {
-    const [database, witness] = [new MemoryDatabase(), new MemoryWitness()];
-    const { log } = await openLog(database, IDENTITY, 0, { witness });
-    await append(log, { records: [accepted(1), accepted(2)], chosenUpTo: 0 });
-    await append(log, { records: [accepted(3)], chosenUpTo: 0 });
-    log.noteChosen(2);
-    const chosenIn = async (opened: MemoryDatabase): Promise<number> => {
-      witness.crash(() => true);
-      return (await openLog(opened, IDENTITY, 0, { witness })).recovered.chosenUpTo;
-    };
-    return { database, log, chosenIn };
-  }
+/** The log has votes for slots 1 and 2, and knows only from its witness that they are chosen. */
+async function marked() {
+  const [database, witness] = [new MemoryDatabase(), new MemoryWitness()];
+  const { log } = await openLog(database, IDENTITY, 0, { witness });
+  await append(log, { records: [accepted(1), accepted(2)], chosenUpTo: 0 });
+  await append(log, { records: [accepted(3)], chosenUpTo: 0 });
+  log.noteChosen(2);
+  const chosenIn = async (opened: MemoryDatabase): Promise<number> => {
+    witness.crash(() => true);
+    return (await openLog(opened, IDENTITY, 0, { witness })).recovered.chosenUpTo;
+  };
+  return { database, log, chosenIn };
+}
 
+describe('slots that were chosen after the last batch', () => {
   it('are known after a restart', async () => {
     const { chosenIn, database } = await marked();
     expect(await chosenIn(database)).toBe(2);

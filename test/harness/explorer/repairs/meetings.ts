@@ -69,7 +69,8 @@ export class Meetings {
       return new Violation('the timeline of a majority continues', `replica ${self} gives way`);
     }
     // The loser waits for a state with the disputed slot, which a majority's open vote will become.
-    const vote = other.isContradicted && other.openVotes.find(({ slot }) => slot === lastSlotOf(other) + 1);
+    const vote =
+      other.isContradicted && other.openVotes.find(({ slot }) => slot === lastSlotOf(other) + 1);
     const { log } = vote ? this.#disks.learn(other, vote) : other;
     return this.#disks.of({ ...own, log, openVotes: [], isContradicted: false });
   }

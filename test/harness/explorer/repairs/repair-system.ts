@@ -302,7 +302,6 @@ function crossesReset(
 ): boolean {
   if (resetAfter === 0) return false;
   const isOld = ({ command }: EpochProposal): boolean => command.timeMs <= resetAfter;
-  const held = ({ log, openVotes }: Disk) => [...log.proposals, ...openVotes];
   const hasThreeVoters = changes === 0 && votersOf(diskOf(cluster, 1).log.membership).length === 3;
   if (action.type === 'propose' && action.what === 'inherited') {
     const inherited = diskOf(next.cluster, action.leader).log.proposals.slice(-1);
@@ -315,6 +314,10 @@ function crossesReset(
     );
   };
   return !hasThreeVoters && cluster.some(isReplaced);
+}
+
+function held({ log, openVotes }: Disk): EpochProposal[] {
+  return [...log.proposals, ...openVotes];
 }
 
 function isForked(cluster: Cluster): boolean {
