@@ -7,6 +7,8 @@ export type Unready = ReadonlyMap<number, Reasons>;
 
 export type Reasons = Pick<ClusterStatus, 'reasons' | 'reasonCodes'>;
 
+const DEAF = 'it is heard, but does not answer its peers; check the network to its peer port';
+
 /** `own` has what replicas have said about themselves, which is newer than a relayed report. */
 export function unreadyMembers(
   status: ClusterStatus,
@@ -18,8 +20,13 @@ export function unreadyMembers(
     const { id } = member;
     // Versions before 0.6.0 report only their progress.
     const isBehind = catchUpOf(member, status.members, reports) !== undefined;
-    const told =
-      own.find(({ replica }) => replica === id) ?? reports.find((one) => one.id === id)?.report;
+    const { missing, report } = reports.find((one) => one.id === id) ?? {};
+    // A member that is heard, but does not answer, may not hear the leader either.
+    const deaf =
+      missing === 'noAnswer'
+        ? { reasons: [DEAF], reasonCodes: [{ code: 'report_missing', values: {}, text: DEAF }] }
+        : undefined;
+    const told = own.find(({ replica }) => replica === id) ?? report ?? deaf;
     const { reasons = isBehind ? ['catching up'] : [], reasonCodes } = told ?? {};
     if (reasons.length > 0) unready.set(id, { reasons, ...(reasonCodes && { reasonCodes }) });
   }

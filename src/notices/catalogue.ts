@@ -51,6 +51,7 @@ export const CATALOGUE = {
   too_far_behind: 'too far behind for the logs of its peers; fetching a snapshot from one of them',
   catching_up: 'catching up from slot {slot} to {goal}',
   behind: 'catching up',
+  report_missing: 'it is heard, but does not answer its peers; check the network to its peer port',
   unheard: 'the leader does not hear this replica; check the network from here to its peer port',
 
   // Warnings: the cluster.

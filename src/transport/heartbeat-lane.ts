@@ -1,5 +1,5 @@
 /**
- * A second stream to a peer, which protects heartbeats and their replies from head-of-line blocking
+ * A second stream to a peer, which protects heartbeats and reads from head-of-line blocking
  * in the send queue, the socket buffers and the peer's parser. While the main stream may be backed
  * up, they are sent on both streams, and the Paxos core uses whichever copy arrives first. The
  * order of other messages is unaffected.
@@ -20,8 +20,18 @@ const MIN_BACKLOG_BYTES = 32 * 1024;
 /** Lines up to this size, such as votes and statuses, do not count towards the backlog. */
 const SHORT_LINE_BYTES = 2 * 1024;
 
-export function isBeat({ type }: { readonly type: string }): boolean {
-  return type === 'heartbeat' || type === 'heard';
+const BEATS = new Set(['heartbeat', 'heard']);
+const OF_READS = new Set([
+  'readIndex',
+  'readIndexed',
+  'confirmLeader',
+  'leaderConfirmed',
+  'confirmRead',
+  'readConfirmed',
+]);
+
+export function mayOvertake({ type }: { readonly type: string }): boolean {
+  return BEATS.has(type) || OF_READS.has(type);
 }
 
 export class HeartbeatLane {
@@ -36,13 +46,14 @@ export class HeartbeatLane {
 
   /** Call for each main-stream message. Returns whether it was copied to the heartbeat stream. */
   accompany(message: { readonly type: string }, line: readonly Buffer[]): boolean {
-    if (!isBeat(message)) {
+    if (!mayOvertake(message)) {
       const bytes = bytesOfLine(line);
       if (bytes <= SHORT_LINE_BYTES) return false;
       this.#backlogBytes = Math.min(MAX_BACKLOG_BYTES, this.#backlogBytes + bytes);
       return false;
     }
-    this.#backlogBytes = Math.max(0, this.#backlogBytes - BYTES_PER_BEAT);
+    if (BEATS.has(message.type))
+      this.#backlogBytes = Math.max(0, this.#backlogBytes - BYTES_PER_BEAT);
     if (this.#backlogBytes < MIN_BACKLOG_BYTES) return false;
     this.#link ??= this.#open();
     return this.#link.send(line);

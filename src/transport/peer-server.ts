@@ -25,7 +25,7 @@ import { speakTls } from '../certificates/tls-server.ts';
 import { isFromBrowser } from './browser-requests.ts';
 import { CHOSEN } from './messages/chosen-messages.ts';
 import type { MessageSigner, VerifiedMessage } from './message-signer.ts';
-import { isBeat } from './heartbeat-lane.ts';
+import { mayOvertake } from './heartbeat-lane.ts';
 import { IncomingStream, type RefusedSender, type Sender } from './incoming-stream.ts';
 import type { TransportLimits } from './limits.ts';
 import type { StreamMessage } from './messages/messages.ts';
@@ -304,7 +304,7 @@ export class PeerServer {
   /** Once the sender's main stream has ended, a late heartbeat must not make it seem alive. */
   #mayTakeLane({ body, frame }: VerifiedMessage<StreamMessage>): boolean {
     const sender = { id: frame.from, incarnation: frame.fromIncarnation };
-    return isBeat(body) && this.#current.has(senderKey(sender));
+    return mayOvertake(body) && this.#current.has(senderKey(sender));
   }
 
   #onSender(stream: IncomingStream, sender: Sender, request: IncomingMessage): void {

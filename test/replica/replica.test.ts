@@ -1,7 +1,8 @@
-import { expect, test, vi } from 'vitest';
+import { assert, expect, test, vi } from 'vitest';
 import { bestSuccessor } from '../../src/replica/membership/successor-rules.ts';
 import type { Replica } from '../../src/replica/replica.ts';
 import { CalmWorld, put } from './calm-world.ts';
+import { NO_KNOWN_WRITES } from '../../src/transport/network.ts';
 
 function replicaOf(world: CalmWorld, id = world.leader): Replica {
   const { replica } = world.host(id);
@@ -114,4 +115,19 @@ test('under load, only a member that is really behind has a lag', () => {
   world.replica(other).crash();
   world.runMs(2_000);
   expect(lagsAfterWrites().at(-1)).toBeGreaterThan(190);
+});
+
+test('the leader has no lag, however late its status arrives', () => {
+  const world = new CalmWorld().start();
+  const { followers, leader } = world;
+  const asked = world.host(followers[0] ?? 0);
+  world.runMs(500);
+  const old = world.sent.findLast(
+    ({ from, message }) => from === leader && message.type === 'status',
+  );
+  for (let left = 20; left > 0; left -= 1) world.answered(world.write(leader, put('a')));
+  world.runMs(500);
+  asked.onMessage(leader, old?.message ?? assert.fail(), NO_KNOWN_WRITES);
+  world.runMs(0.1);
+  expect(asked.status().members[leader - 1]).toMatchObject({ appliedUpTo: 1, lag: 0 });
 });

@@ -74,3 +74,14 @@ test('a message that waits for the next turn because it is long is not overtaken
   await until(() => types().length === 2);
   expect(types()).toEqual(['accept', 'heartbeat']);
 });
+
+test('the answer to a read arrives before the proposal that fills the link', async () => {
+  const { links, sender, types } = await linkedPair(HEARTBEAT_LANES);
+  links.setRules(1, 2, { bytesPerSecond: 50_000 });
+  sender.network.send(2, accept(1, LARGE));
+  const ballot = { round: 1, leader: 1 };
+  const answer = { type: 'readIndexed', epoch: 1, ballot, nonce: 7, readIndex: 1 } as const;
+  await until(() => sender.network.send(2, answer) && types().length > 0);
+  expect(types()).not.toContain('accept');
+  links.heal();
+});

@@ -121,8 +121,8 @@ export async function countVoters(
   view: ClusterStatus,
   unready: Unready = new Map(),
 ): Promise<Voters> {
-  const voters = view.members.filter(({ role }) => role === 'voter');
-  const answering = voters.filter(({ reachable }) => reachable).length;
+  const voters = view.members.filter(({ role }) => role === 'voter' || role === 'suspect');
+  const answering = voters.filter(({ reachable, role }) => reachable && role === 'voter').length;
   const majority = Math.floor(voters.length / 2) + 1;
   const { phase1 = majority, phase2 = majority } =
     view.quorums ?? (await askQuorums(session, view)) ?? {};

@@ -91,7 +91,9 @@ export class Peers {
     this.#heardAtMs.set(from, this.#options.clock.nowMs());
     if (message.type === 'status') {
       this.#statuses.set(from, message);
-      this.#chosenWhenHeard.set(from, this.#lastChosen(core));
+      // Nobody is ahead of the leader, however long its status was under way.
+      const isLeader = from === leaderOf(core);
+      this.#chosenWhenHeard.set(from, isLeader ? message.chosenUpTo : this.#lastChosen(core));
       this.#options.divergence.hear(from, { slot: message.appliedUpTo, hash: message.stateHash });
     }
   }

@@ -43,6 +43,7 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   too_far_behind: '落后过多，无法通过日志追赶，正在从其他副本获取快照',
   catching_up: '正在从槽位 {slot} 追赶到 {goal}',
   behind: '正在追赶进度',
+  report_missing: '能收到它的消息，但它不响应其他副本的请求，请检查通往其副本间通信端口的网络',
   unheard: '领导者收不到该副本的消息，请检查该副本到领导者的副本间通信端口的网络',
 
   // Warnings: the cluster.

@@ -63,3 +63,10 @@ test.each<Partial<ReplicaReport>>([
   const unready = unreadyMembers(status, [{ id: 3, report }]);
   expect(healthOf(status, null, unready)).toMatchObject({ unready: [3], spare: 0, state: 'worse' });
 });
+
+test('a voter that is heard but does not answer is not relied on, unlike an old version', () => {
+  const status = statusWith();
+  const spareWith = (missing: 'noAnswer' | 'oldVersion'): number =>
+    healthOf(status, null, unreadyMembers(status, [{ id: 3, report: null, missing }])).spare;
+  expect([spareWith('noAnswer'), spareWith('oldVersion')]).toEqual([0, 1]);
+});

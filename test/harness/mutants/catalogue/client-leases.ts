@@ -144,7 +144,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'return ballot.round < 0 && context.ballot.round < 0;',
       },
     ],
-    hints: [10],
+    hints: [8],
   },
   {
     id: 'O111',
@@ -188,7 +188,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [228],
+    hints: [170],
   },
   {
     id: 'O114',

@@ -106,7 +106,7 @@ export const ENGINE: readonly Mutant[] = [
       },
     ],
     plan: { ...BUSY, watchers: 3, engine: { ...BUSY.engine, segmentBytes: 3_000 } },
-    hints: [5],
+    hints: [2],
   },
   {
     id: 'O302a',

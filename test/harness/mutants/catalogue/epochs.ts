@@ -158,6 +158,11 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I9'],
     mutations: [
       {
+        file: 'replica/membership/change-rules.ts',
+        find: '  if (voters.some(({ id }) => !isVoter(present, id))) return true;',
+        replace: '',
+      },
+      {
         file: 'paxos/membership.ts',
         find: "  return membership.members.filter((member) => member.role === 'voter');",
         replace: "  return membership.members.filter((member) => member.role !== 'nonVoting');",
@@ -175,6 +180,6 @@ export const EPOCHS: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_MEMBERS,
-    hints: [4],
+    hints: [5],
   },
 ];

@@ -17,7 +17,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'this.repair.forks.admits(sender.id, knownWrites.history, message);',
       },
     ],
-    hints: [1],
+    hints: [20],
   },
   {
     ...COMMON,

@@ -90,7 +90,7 @@ export const HELD_LEASES: readonly Mutant[] = [
       },
     ],
     plan: HOLDERS,
-    hints: [7],
+    hints: [4],
   },
   {
     id: 'O866',

@@ -49,7 +49,7 @@ export const LOG: readonly Mutant[] = [
         replace: '  if (learner.chosenUpTo < 0 * horizon) {',
       },
     ],
-    hints: [2],
+    hints: [10],
   },
   {
     id: 'M30b',
@@ -163,7 +163,7 @@ export const LOG: readonly Mutant[] = [
         replace: '  if (role.inFlight.size !== 2) role.nextSlot += 1;\n  const entry',
       },
     ],
-    hints: [9],
+    hints: [10],
   },
   {
     id: 'M43',

@@ -57,7 +57,7 @@ export const LONG_ITEMS: readonly Mutant[] = [
         replace: 'layer.move(key, whole);',
       },
     ],
-    hints: [60],
+    hints: [25],
   },
   {
     id: 'O144',

@@ -120,7 +120,7 @@ export const READS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [2],
+    hints: [3],
   },
   {
     id: 'M54b',

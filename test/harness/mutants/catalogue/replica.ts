@@ -234,7 +234,7 @@ export const REPLICA: readonly Mutant[] = [
       pauseEveryMs: 200,
       pauseMs: 500,
     },
-    hints: [1],
+    hints: [6],
   },
   {
     id: 'O94',

@@ -90,7 +90,7 @@ export const RESUBMISSION: readonly Mutant[] = [
       },
     ],
     like: 72,
-    hints: [24],
+    hints: [13],
   },
   {
     id: 'O208',

@@ -78,7 +78,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [23],
+    hints: [27],
   },
   {
     id: 'O765',

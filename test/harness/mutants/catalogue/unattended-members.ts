@@ -9,6 +9,11 @@ export const UNATTENDED_MEMBERS: readonly Mutant[] = [
     expected: ['I9'],
     mutations: [
       {
+        file: 'replica/membership/change-rules.ts',
+        find: ' && one.chosenUpTo >= chosenUpTo',
+        replace: '',
+      },
+      {
         file: 'repair/rejoin-rules.ts',
         find: 'appliedUpTo >= logEnd',
         replace: 'appliedUpTo >= 0',

@@ -177,7 +177,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'return !isOfView || recordKey.length > 0;',
       },
     ],
-    hints: [30],
+    hints: [387],
   },
   {
     id: 'O103',
@@ -192,7 +192,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
       },
     ],
     plan: { ...SHORT_LOGS, watchers: 4 },
-    hints: [5],
+    hints: [6],
   },
   {
     id: 'O104',

@@ -5,7 +5,7 @@
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Incarnation } from '../../../../src/paxos/membership.ts';
-import { isBeat } from '../../../../src/transport/heartbeat-lane.ts';
+import { mayOvertake } from '../../../../src/transport/heartbeat-lane.ts';
 import { DEFAULT_LIMITS, limitsFor } from '../../../../src/transport/limits.ts';
 import type { PeerMessage } from '../../../../src/transport/messages/messages.ts';
 import type {
@@ -222,7 +222,7 @@ export class SimulatedNetwork {
       if (!link.losesType(message.type)) this.#carry(link, number, arrive);
       else if (this.#trace.isRecording) this.#recordLost(number, 'chance');
     };
-    if (isBeat(message)) onEnd();
+    if (mayOvertake(message)) onEnd();
     else link.bandwidth.transmit('stream', { bytes: bytesOfMessage(message), onEnd });
     return true;
   }
