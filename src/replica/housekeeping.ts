@@ -187,12 +187,10 @@ export class Housekeeping {
   }
 
   #tickReads(nowMs: number): void {
-    const { adaptiveTimeout, distances, limits, loop, readLease, readRoute, reads } = this.#options;
+    const { distances, limits, loop, readLease, readRoute, reads } = this.#options;
     readRoute.tick(nowMs);
     const roundTripMs = distances.roundTripMs(loop.core) ?? 0;
-    // Count the adaptive timeout's increase twice: a follower's read may take two round trips.
-    const retryMs = limits.readRetryMs + 2 * adaptiveTimeout.extraMs;
-    reads.retry(nowMs, Math.max(retryMs, READ_ROUND_TRIPS * roundTripMs));
+    reads.retry(nowMs, Math.max(limits.readRetryMs, READ_ROUND_TRIPS * roundTripMs));
     // A heartbeat interval allows for the disks, and for the heartbeat that repeats an announcement.
     const waitMs = 2 * roundTripMs + limits.core.heartbeatTicks * limits.tickMs;
     reads.giveUpLeased(readLease.isHeld ? nowMs - waitMs : nowMs, loop.core.learner.chosenUpTo);

@@ -35,3 +35,17 @@ describe.each([3, 5])('%i replicas', (replicas) => {
     expect(ids.flatMap((id) => world.host(id).status().reasons)).toEqual([]);
   });
 });
+
+test('a lost answer is asked for again soon, however long the election timeout has grown', () => {
+  const world = new CalmWorld().start();
+  const [leader, follower = 0] = [world.leader, ...world.followers];
+  world.replica(follower).pause(2_000);
+  world.runMs(2_100);
+  expect(world.host(follower).briefStatus()?.extraTimeoutMs).toBeGreaterThan(1_000);
+  const link = world.network.link(leader, follower);
+  link.mutedType = 'readIndexed';
+  const read = world.read(follower, { deadlineMs: 500 });
+  world.runMs(20);
+  link.mutedType = undefined;
+  expect(world.answered(read)).toMatchObject([{ type: 'granted' }]);
+});

@@ -11,7 +11,7 @@ import { type Mask, rankOf, type Voters } from './ranks.ts';
 
 interface ReadProbe {
   readonly nonce: number;
-  /** Identifies the reads for which it asked. */
+  /** Identifies the reads for which it asked, unless that round ended in the same step. */
   readonly reads: unknown;
   confirmed: Mask;
 }
@@ -94,7 +94,7 @@ export class Learners {
    */
   probed(id: ReplicaId, nonce: number, reads: unknown): void {
     const last = this.#probes.get(id);
-    if (last?.nonce === nonce && last.reads === reads) return;
+    if (last?.nonce === nonce && last.reads === (reads ?? last.reads)) return;
     this.#askedPeers.used(id, nonce);
     this.#probes.set(id, { nonce, reads, confirmed: 0 });
   }

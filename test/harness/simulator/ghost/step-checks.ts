@@ -38,7 +38,6 @@ export interface StepChecksParts {
 
 export class StepChecks implements StepWatcher {
   readonly #parts: StepChecksParts;
-  #steps = 0;
   /**
    * Whether it was a candidate that its leader had called before this step. Such a leader has
    * dropped its lease.
@@ -51,13 +50,11 @@ export class StepChecks implements StepWatcher {
 
   /** Called at each start and in each new epoch. The replica may campaign immediately. */
   started(core: CoreState, effects: readonly Effect[]): void {
-    this.#steps += 1;
     this.#checkEffects(core, { type: 'campaign' }, effects);
   }
 
   before(core: CoreState, input: Input): void {
     const { role } = core;
-    this.#steps += 1;
     this.#isCalled = role.name === 'candidate' && role.succeeds !== undefined;
     const isHeard = input.type === 'message' && input.message.epoch === core.membership.epoch;
     if (isHeard) this.#recordArrival(input.from, input.message);
@@ -167,7 +164,11 @@ export class StepChecks implements StepWatcher {
         return acceptors.confirmed(id, message);
       case 'confirmLeader': {
         const round = core.role.name === 'leader' ? core.role.reads.round : undefined;
-        return learners.probed(id, message.nonce, round?.waiters ?? this.#steps);
+        return learners.probed(
+          id,
+          message.nonce,
+          round?.nonce === message.nonce ? round.waiters : undefined,
+        );
       }
       case 'readIndexed':
         if (message.readIndex === undefined) return undefined;

@@ -11,8 +11,11 @@ import type { HealedWorld } from './healed-world.ts';
 const FAR = 0.5;
 /** The delay of one direction, in longest retry intervals. A round trip outlasts the retry. */
 const ONE_WAY = [0.6, 0.6, 1.5, 4];
-/** A follower's request may wait for the round before its own. Then a heartbeat announces the slot. */
-const ROUND_TRIPS = 4;
+/**
+ * A follower's request takes three if it waits for the leader's round before its own. A read may
+ * wait for one earlier request, and then for the heartbeat that announces its slot.
+ */
+const ROUND_TRIPS = 7;
 /** A heartbeat may be late by this many ticks, plus `SPARE_MS` for a disk. */
 const SPARE_TICKS = 2;
 const SPARE_MS = 10;
