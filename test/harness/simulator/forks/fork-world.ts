@@ -83,8 +83,11 @@ export class ForkWorld {
     // Without a contradiction, the losers make suspects of the reset voters. One can be spared.
     const isBrief = reset.length === 1 && this.#operator.spare > 0 && this.#random.chance(0.25);
     const side = [...reset, ...losers];
-    const first = isBrief ? this.#voteBriefly(side) : this.#writeHistory(FIRST, side);
-    if (!isBrief) this.#mayAddOrphan(side);
+    const isSingle = !isBrief && this.#random.chance(0.25);
+    const write = (): number =>
+      isSingle ? this.#writeOnce(side) : this.#writeHistory(FIRST, side);
+    const first = isBrief ? this.#voteBriefly(side) : write();
+    if (!isBrief && !isSingle) this.#mayAddOrphan(side);
     for (const rollBack of rollBacks) rollBack();
     this.#leave([...losers, ...this.#orphans]);
     const second = this.#writeHistory(SECOND, [...reset, ...winners]);
@@ -120,6 +123,19 @@ export class ForkWorld {
     for (const replica of side) replica.crash();
     this.#ghost.mayLose = idsOf(this.#losers);
     this.#world.probes.reached('forkInOpenVotes');
+    return slot;
+  }
+
+  /** A first history of one write. No later write tells the logs that it is chosen. */
+  #writeOnce(side: Replicas): number {
+    for (const replica of side) replica.heal();
+    this.#writeAtLast(side, putOf(FIRST));
+    const slot = this.#settle(side).host?.store.appliedUpTo ?? 0;
+    const isDurable = ({ host }: SimulatedReplica): boolean =>
+      (host?.replica?.settledUpTo() ?? 0) >= slot;
+    this.#director.until('the votes are durable', () => side.every(isDurable));
+    this.#director.wait(100);
+    for (const replica of side) replica.crash('kill');
     return slot;
   }
 
