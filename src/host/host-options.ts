@@ -1,25 +1,21 @@
 /** The dependencies and settings that a replica's host is given for its whole lifetime. */
 import type { Notice } from '../notices/notice.ts';
-import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Membership } from '../paxos/membership.ts';
-import type { ReplicaLimits } from '../replica/limits.ts';
 import type {
   DivergenceStore,
   MembershipStore,
   ReadmissionStore,
   SuspicionStore,
 } from '../repair/ports.ts';
-import type { ReadLeaseCheck } from '../replica/membership/membership-requests.ts';
 import type { OpenedStorage } from '../storage/opened-storage.ts';
-import type { DiskSpace, Meter, ReplicaEvent, StepWatcher } from '../replica/ports.ts';
-import type { Clock, Scheduler } from '../runtime/clock.ts';
+import type { StepWatcher } from '../replica/ports.ts';
 import type { EngineOptions } from '../storage/engine/open-engine.ts';
 import type { State } from '../storage/state/state.ts';
-import type { Network } from '../transport/network.ts';
 import type { AccessMemory } from './access.ts';
 import type { GenesisStore, InitialMember } from './bootstrap.ts';
 import type { AskCapacity } from '../replica/membership/migration-capacity.ts';
 import type { StagingArea } from './snapshots/snapshot-receiver.ts';
+import type { Surroundings } from '../replica/replica-options.ts';
 
 /** Callback for opening storage. An error comes with `state` if only the log is damaged. */
 export type StorageOpened = (
@@ -35,8 +31,7 @@ interface HostDirectory
   readonly diverged: DivergenceStore;
 }
 
-export interface HostOptions {
-  readonly self: ReplicaId;
+export interface HostOptions extends Surroundings {
   readonly members: readonly InitialMember[];
   readonly quorums: Membership['quorums'] | undefined;
   readonly directory: HostDirectory;
@@ -52,30 +47,14 @@ export interface HostOptions {
   readonly onStateRead?: () => void;
   /** Passes the membership to the network layer before the replica starts. */
   readonly onMembership: (membership: Membership) => void;
-  readonly network: Network;
   /** The warnings that do not come from the replica, for example about incompatible peers. */
   readonly serverWarnings?: () => readonly Notice[];
   /** Asks whether a member has room to migrate its storage. If absent, that check is skipped. */
   readonly askCapacity?: AskCapacity;
-  /** Whether this replica has an admin token, which turns on access control for the cluster. */
-  readonly hasAdminToken?: boolean;
-  /** Whether members that lost their data directories rejoin without an operator. Default: no. */
-  readonly autoRejoin?: boolean;
   /** Whether this replica may found a cluster if its data directory is empty. Default: yes. */
   readonly mayFound?: boolean;
-  /** Without it, a read lease may have any length. */
-  readonly checkReadLease?: ReadLeaseCheck;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly diskSpace: DiskSpace;
-  readonly limits: ReplicaLimits;
   /** A random whole number from 0 to 2^`bits` - 1. `bits` is at most 52. */
   readonly drawInteger: (bits: number) => number;
-  readonly version: string;
-  /** Wall clock time in ms since 1970: for event times, and to detect suspension and clock skew. */
-  readonly wallMs: () => number;
-  readonly observe: (event: ReplicaEvent) => void;
-  readonly meter?: Meter | undefined;
   readonly watcher?: StepWatcher | undefined;
   /** Closes this host, its ports and its data directory, and opens them again. */
   readonly restartServer: () => void;
@@ -84,7 +63,6 @@ export interface HostOptions {
    * the callback is absent, copies are not detected.
    */
   readonly onCopy?: (error: Error) => void;
-  readonly onFatal: (error: Error) => void;
 }
 
 /** Generates random hexadecimal digits. The count must be a multiple of 8. */

@@ -143,15 +143,8 @@ export class Host implements ReplicaApi, NetworkHandlers {
     this.#options = options;
     this.replicaId = options.self;
     this.#bootstrap = new Bootstrap({
-      self: options.self,
-      members: options.members,
-      quorums: options.quorums,
-      mayFound: options.mayFound,
-      autoRejoin: options.autoRejoin,
-      version: options.version,
-      directory: options.directory,
+      ...options,
       membership: () => this.#lifecycle.membership,
-      network: options.network,
       runStep: (step) => this.#runStep(step),
       drawClusterId: () => drawHex(options.drawInteger, 32),
       onGenesis: (membership) => this.#begin(membership, true),
@@ -341,20 +334,10 @@ export class Host implements ReplicaApi, NetworkHandlers {
     done: (outcome: BackupOutcome) => void,
   ): void {
     const replica = this.#serving;
+    if (replica === undefined) return done({ type: 'notDone', reason: 'notReady' });
     const { clock, limits, scheduler } = this.#options;
-    if (replica === undefined) done({ type: 'notDone', reason: 'notReady' });
-    else
-      openBackup(
-        {
-          replica,
-          clock,
-          scheduler,
-          tickMs: limits.tickMs,
-          deadlineMs,
-          waiting: this.#waitingBackups,
-        },
-        done,
-      );
+    const waiting = this.#waitingBackups;
+    openBackup({ replica, clock, scheduler, tickMs: limits.tickMs, deadlineMs, waiting }, done);
   }
 
   leaderClock(deadlineMs: number, done: (clock: LeaderClock | undefined) => void): void {

@@ -34,91 +34,82 @@
  *      - leases have owners, tokens a rate in bytes, and users both rates
  *      - the membership remembers the operator's quorum sizes while a voter rejoins
  *
+ * Each constant is the level from which its comment holds.
  * To add a level, list it here, raise `NEWEST_LEVEL`, and name its version in
  * replica/membership/level-versions.ts.
  */
 import type { Level } from '../paxos/cluster-level.ts';
 
-/** From this cluster level on, storing the response to a no-op write creates no revision. */
+/** Storing the response to a no-op write creates no revision. */
 export const WAITING_ANSWERS: Level = 2;
-/** From this cluster level on, a retry may differ from its request in `timeout` and `trace`. */
+/** A retry may differ from its request in `timeout` and `trace`. */
 export const BARE_REQUESTS: Level = 2;
-/** From this cluster level on, the `peerUrl` of a member may begin with `https://`. */
+/** The `peerUrl` of a member may begin with `https://`. */
 export const PEERS_WITH_TLS: Level = 2;
-/** From this cluster level on, the legacy store keeps each large item in a separate record. */
+/** The legacy store keeps each large item in a separate record. */
 export const LONG_ITEMS: Level = 2;
-/** From this cluster level on, commands can identify their client, and tokens can be created. */
+/** Commands can identify their client, and tokens can be created. */
 export const ACCESS_CONTROL: Level = 2;
 
-/** From this cluster level on, the log may hold the operations that etcd's clients need. */
+/** The log may hold the operations that etcd's clients need. */
 export const ETCD_OPERATIONS: Level = 3;
 
-/** From this cluster level on, a write is resubmitted to the next leader. */
+/** A write is resubmitted to the next leader. */
 export const WRITE_RESUBMISSION: Level = 4;
-/** From this cluster level on, status messages report slow disks and low memory. */
+/** Status messages report slow disks and low memory. */
 export const RESOURCE_REPORTS: Level = 4;
-/** From this cluster level on, the state engine replaces the legacy store. */
+/** The state engine replaces the legacy store. */
 export const STATE_ENGINE: Level = 4;
-/** From this cluster level on, log records have XXH64 checksums. */
+/** Log records have XXH64 checksums. */
 export const XXH64_CHECKSUMS: Level = 4;
-/** From this cluster level on, heartbeats bypass large messages on a second connection. */
+/** Heartbeats bypass large messages on a second connection. */
 export const HEARTBEAT_LANES: Level = 4;
-/** From this cluster level on, large message bodies have their own MAC (transport/body-macs.ts). */
+/** Large message bodies have their own MAC (transport/body-macs.ts). */
 export const BODY_MACS: Level = 4;
-/** From this cluster level on, there can be users and roles. */
+/** There can be users and roles. */
 export const USERS_AND_ROLES: Level = 4;
 
-/**
- * From this cluster level on, slots and snapshots are streamed, and snapshots report their expected
- * size.
- */
+/** Slots and snapshots are streamed, and snapshots report their expected size. */
 export const FETCH_STREAMS: Level = 5;
-/**
- * From this cluster level on, a range delete can remove a million keys of any size
- * (kv/range-deletes).
- */
+/** A range delete can remove a million keys of any size (kv/range-deletes). */
 export const BULK_DELETES: Level = 5;
-/**
- * From this cluster level on, stored responses are compact, expire automatically and have a memory
- * limit.
- */
+/** Stored responses are compact, expire automatically and have a memory limit. */
 export const RESPONSE_GENERATIONS: Level = 5;
-/** From this cluster level on, a lock request can keep an earlier request's place in the queue. */
+/** A lock request can keep an earlier request's place in the queue. */
 export const LOCK_TICKETS: Level = 5;
-/** From this cluster level on, batches carry the leader's wall clock (kv/batch-codec.ts). */
+/** Batches carry the leader's wall clock (kv/batch-codec.ts). */
 export const WALL_CLOCK: Level = 5;
-/** From this cluster level on, the state records the last good backup (kv/last-backup.ts). */
+/** The state records the last good backup (kv/last-backup.ts). */
 export const BACKUP_RECORD: Level = 5;
 
-/** From this cluster level on, replicas compare their timelines by a chained hash. */
+/** Replicas compare their timelines by a chained hash. */
 export const HISTORY_HASHES: Level = 6;
-/** From this cluster level on, a replica tells its peers the etcd URLs of the other members. */
+/** A replica tells its peers the etcd URLs of the other members. */
 export const SHARED_ETCD_URLS: Level = 6;
-/** From this cluster level on, keys may be longer than 1,024 bytes. */
+/** Keys may be longer than 1,024 bytes. */
 export const LONG_KEYS: Level = 6;
-/** From this cluster level on, the state and its snapshots have a summary of old deletions. */
+/** The state and its snapshots have a summary of old deletions. */
 export const OLD_DELETIONS: Level = 6;
-/** From this cluster level on, the membership can name holders of read leases. */
+/** The membership can name holders of read leases. */
 export const FOLLOWER_LEASES: Level = 6;
-/** From this cluster level on, members can have priorities. */
+/** Members can have priorities. */
 export const PRIORITIES: Level = 6;
-/** From this cluster level on, the chunks of a snapshot have XXH64 digests. */
+/** The chunks of a snapshot have XXH64 digests. */
 export const XXH64_CHUNKS: Level = 6;
-/** From this cluster level on, there can be quotas, and tokens can expire. */
+/** There can be quotas, and tokens can expire. */
 export const TEAMS: Level = 6;
 
-/** From this cluster level on, members must use challenges (transport/replay-guard.ts). */
+/** Members must use challenges (transport/replay-guard.ts). */
 export const CHALLENGES: Level = 7;
-/** From this cluster level on, the state records the last backup of each scheduled destination. */
+/** The state records the last backup of each scheduled destination. */
 export const BACKUP_DESTINATIONS: Level = 7;
 /**
- * From this cluster level on, leases have owners, expired tokens make room for new ones, and
- * tokens and users have more limits.
+ * Leases have owners, expired tokens make room for new ones, and tokens and users have more limits.
  */
 export const TEAM_ISOLATION: Level = 7;
-/** From this cluster level on, messages and `suspect.json` have codes beside their texts. */
+/** Messages and `suspect.json` have codes beside their texts. */
 export const NOTICE_CODES: Level = 7;
-/** From this cluster level on, a membership can have `intendedQuorums`. */
+/** A membership can have `intendedQuorums`. */
 export const INTENDED_QUORUMS: Level = 7;
-/** From this cluster level on, a follower with watchers asks for the votes of every slot. */
+/** A follower with watchers asks for the votes of every slot. */
 export const WATCHED_VOTES: Level = 7;

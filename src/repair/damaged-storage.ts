@@ -1,15 +1,6 @@
 /**
- * What a replica does when its log or its state on the disk turns out to be damaged.
- *
- * - A damaged **state** is moved aside and replaced by a peer's. Nothing is lost: the peers hold
- *   the same state.
- * - A damaged **log** may have held votes that nobody else knows. So the replica becomes a suspect:
- *   it stops working on this log, and asks to rejoin the cluster (readmission.ts). Until then its
- *   state may be the only complete copy, so peers can still fetch it.
- * - A **diverged** replica has a state or a vote that contradicts the cluster. Its log may hold
- *   another timeline, and would rebuild the same state. So it keeps both for the operator, and runs
- *   again only on a peer's state. It remains a voter. If it has lost a fork (repair/forks.ts), it
- *   keeps its promise but drops its votes, which would bring its timeline back in a phase 1.
+ * Sets a damaged log, a damaged state or a diverged timeline aside, and restarts the replica without
+ * it. README.md says what the replica may do meanwhile.
  */
 import { because, type Notice, notice, type Reasoned, withNote } from '../notices/notice.ts';
 import { Disagreement } from '../paxos/assert.ts';

@@ -1,17 +1,7 @@
 /**
- * Detects that this replica's state differs from that of the others. Replicas that have applied the
- * same slots must hold the same state. So each one sends the hash of its state at a slot in its
- * `status` messages, and compares the hashes that it receives with its own for the same slot.
- *
- * If a majority of the voters reports the same differing hash for a slot, this replica is wrong
- * and must stop serving its state. If two replicas differ and no majority shows which one is wrong,
- * both warn the operator. Several replicas that differ from this one prove nothing by themselves,
- * because each of them may be wrong in its own way.
- *
- * Until a majority decides, a replica whose state is in doubt serves no clients. It keeps voting,
- * because the cluster may need it to admit the member that breaks the tie.
- *
- * From cluster level 6, different logs are found earlier, by forks.ts.
+ * Compares state hashes, which replicas send in their `status`, slot by slot. This replica is wrong
+ * only if a majority reports the same other hash: several that differ may each be wrong in their own
+ * way. Until then it keeps voting, because the cluster may need it to admit the member that decides.
  */
 import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';

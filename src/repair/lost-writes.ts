@@ -1,9 +1,6 @@
 /**
- * Detects that this replica's log has lost writes that were durable. The replica and its peers
- * remember how long each other's logs were. If this replica's log turns out to be shorter than it
- * once was, the replica may have forgotten votes, and becomes a suspect
- * (paxos/lost-votes/suspect.ts). The directory records that durably before anything else happens,
- * and never forgets it.
+ * Makes this replica a suspect (paxos/lost-votes/suspect.ts) if its log is shorter than its peers
+ * remember. The directory records that durably before anything else happens.
  */
 import { because, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';

@@ -1,20 +1,8 @@
 /**
- * Lets a suspect replica (one that may have forgotten votes) rejoin without an operator. It must
- * never vote again under its current incarnation (data directory identity), so it asks the leader
- * to add it under a new one, as an operator would after the loss of a disk. The leader agrees if it
- * can reach a quorum of the other replicas.
- *
- * The replica asks only after a peer has reached it at its member address. Otherwise a process
- * started on a copy of the data directory would evict the original (own-address.ts).
- *
- * As soon as any member sends a membership that names the new incarnation, the replica restarts
- * with an empty log and state, and fetches the state from a peer. Until that has arrived it keeps
- * its old data, which may be all that is left if the other replicas do not come back.
- *
- * With `autoRejoin`, a replica also rejoins like this if it is outdated: its member has had another
- * data directory in the meantime. Peers ignore its requests, so it waits for the leader's probe
- * (repair/auto-rejoin.ts). Its old data stays until an operator deletes it. Without
- * `autoRejoin`, it only warns.
+ * The rejoining replica's part of a readmission: it asks the leader for a new incarnation, and
+ * restarts empty once a membership names that. docs/internals/protocol.md, "When a replica may have
+ * forgotten votes", has the steps. Peers ignore an outdated replica, so that one waits for the
+ * leader's probe (auto-rejoin.ts), and its old data stays until an operator deletes it.
  */
 import { because, type Notice, notice, refusal } from '../notices/notice.ts';
 import { reasonIn } from '../notices/older-replicas.ts';

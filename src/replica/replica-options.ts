@@ -23,16 +23,34 @@ import type { Clock, Scheduler } from '../runtime/clock.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
 import { markOf } from './writes/stamp.ts';
 
-export interface ReplicaOptions extends OpenedStorage {
+/** What a replica is given by its host, which was given the same. */
+export interface Surroundings {
   readonly self: ReplicaId;
+  readonly network: Network;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly diskSpace: DiskSpace;
+  readonly limits: ReplicaLimits;
+  readonly version: string;
+  /** Unix time in ms. Used to timestamp batches and to detect clock skew and system suspend. */
+  readonly wallMs: () => number;
+  readonly observe: (event: ReplicaEvent) => void;
+  readonly meter?: Meter | undefined;
+  /** Whether this replica has an admin token, which turns on access control for the cluster. */
+  readonly hasAdminToken?: boolean;
+  /** Whether members that lost their data directories rejoin without an operator. Default: no. */
+  readonly autoRejoin?: boolean;
+  /** Without it, a read lease may have any length. */
+  readonly checkReadLease?: ReadLeaseCheck;
+  /** Called on a bug or a disk failure. The process must then exit with a non-zero status. */
+  readonly onFatal: (error: Error) => void;
+}
+
+export interface ReplicaOptions extends Surroundings, OpenedStorage {
   /** The access control state, as loaded from the store. */
   readonly access: AccessState;
   /** The quotas, as loaded from the store. */
   readonly quotas: Quotas;
-  /** Whether the configuration has an admin token. */
-  readonly hasAdminToken?: boolean;
-  readonly autoRejoin?: boolean;
-  readonly checkReadLease?: ReadLeaseCheck;
   /** The epoch in which the replica starts. */
   readonly epoch: EpochHistory;
   /** Tells the network the new membership before the next epoch sends anything. */
@@ -41,29 +59,17 @@ export interface ReplicaOptions extends OpenedStorage {
     Pick<MembershipStore, 'incarnation' | 'noteLevel'> & {
       readonly genesis: Membership | undefined;
     };
-  readonly network: Network;
-  readonly clock: Clock;
-  readonly scheduler: Scheduler;
-  readonly diskSpace: DiskSpace;
-  readonly limits: ReplicaLimits;
   /** Seed for the randomized timeouts; any integer. */
   readonly seed: number;
   /** The first nonce for reads and heartbeat responses: random below 2^52, new at every start. */
   readonly firstNonce: number;
   /** Prefix of this replica's command ids: 16 random hex digits, new at every start. */
   readonly bootNonce: string;
-  readonly version: string;
-  /** Unix time in ms. Used to timestamp batches and to detect clock skew and system suspend. */
-  readonly wallMs: () => number;
-  readonly observe: (event: ReplicaEvent) => void;
-  readonly meter?: Meter | undefined;
   readonly stepWatchers: StepWatchers;
   /** Called after the state changes, with the system keys that were written. */
   readonly onApplied: (system: readonly Key[]) => void;
   /** Whether any watch or lock request is waiting for the state to change. */
   readonly hasWatchers: () => boolean;
-  /** Called on a bug or a disk failure. The process must then exit with a non-zero status. */
-  readonly onFatal: (error: Error) => void;
   readonly fetchSnapshot: FetchSnapshot;
   /** Called if the state or the log differs from the majority's. It must no longer be served. */
   readonly onWrongState: (reason: Notice, mark: DivergenceMark) => void;

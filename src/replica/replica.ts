@@ -143,15 +143,12 @@ export class Replica {
 
   #createApplier(): Applier {
     const options = this.#options;
-    const { clock, limits, store } = options;
+    const { clock, store } = options;
     let { access } = options;
     return new Applier({
-      access,
-      quotas: options.quotas,
+      ...options,
       firstLevel: levelOf(options.directory.genesis ?? {}),
       watchDisk: () => this.diskWaits.begin(clock.nowMs()),
-      store,
-      limits,
       defer: (resume) => this.#loop.post(resume),
       onAnswer: (id, slot, answer) => this.requests.writes.applied(id, slot, answer),
       onApplied: (upTo, system) => {
@@ -172,13 +169,11 @@ export class Replica {
   }
 
   #createFlusher({ memoryPressure, spaceRecovery }: HealthParts): StateFlusher {
-    const { clock, limits, store } = this.#options;
+    const { store } = this;
     return new StateFlusher({
+      ...this.#options,
       loop: this.#loop,
-      store,
       applier: this.#applier,
-      limits,
-      clock,
       isUrgent: () =>
         memoryPressure.isCuttingHistory ||
         spaceRecovery.isDiskShort ||

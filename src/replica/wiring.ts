@@ -88,7 +88,7 @@ export function wireRequests(
   },
 ): RequestParts {
   const { clock, limits, scheduler, store, wallMs } = options;
-  const { capacityRefusal, loop, sendStatus } = uses;
+  const { loop } = uses;
   const distances = new Distances(limits.distantMs);
   const onLimit = options.meter?.onLimit;
   const writes = new PendingWrites(limits, onLimit);
@@ -104,17 +104,15 @@ export function wireRequests(
     maxReads: limits.pendingReads,
   });
   const announcements = new Announcements({
-    loop,
+    ...options,
+    ...uses,
     distances,
     hasRequests: () => writes.size > 0 || reads.size > 0,
-    hasWatchers: options.hasWatchers,
-    sendStatus,
   });
   const proposer = new Proposer({
     ...options,
-    loop,
+    ...uses,
     writes,
-    capacityRefusal,
     learnersFor: (origins, nowMs) => announcements.learnersFor(origins, nowMs),
   });
   const readLease = new ReadLease({ loop, store, clock, wallMs });
@@ -203,12 +201,11 @@ export function wireLeaderWrites(
   options: ReplicaOptions,
   uses: { readonly loop: Loop; readonly access: () => AccessState; readonly write: Write },
 ): LeaderWrites {
-  const { clock, hasAdminToken = false, limits, store } = options;
-  const { access, loop, write } = uses;
+  const given = { hasAdminToken: false, ...options, ...uses };
   return {
-    expiry: new Expiry({ loop, store, clock, write }),
-    responseExpiry: new ResponseExpiry({ loop, store, limits, write }),
-    tokenExpiry: new TokenExpiry({ loop, store, access, write }),
-    accessBootstrap: new AccessBootstrap({ hasAdminToken, loop, access, write }),
+    expiry: new Expiry(given),
+    responseExpiry: new ResponseExpiry(given),
+    tokenExpiry: new TokenExpiry(given),
+    accessBootstrap: new AccessBootstrap(given),
   };
 }

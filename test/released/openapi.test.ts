@@ -2,10 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
-import { describeApi } from '../../src/http/openapi/document.ts';
+import { describeApiInSteps } from '../../src/http/openapi/document.ts';
 import { ROUTES } from '../http/all-routes.ts';
 import { narrowings } from './narrowings.ts';
 import { RELEASES } from './releases.ts';
+import { runToEnd } from '../../src/kv/pausable.ts';
 
 /** The routes that need no token, and the statuses of their answers. */
 const PUBLIC_ROUTES = {
@@ -29,7 +30,9 @@ const NAMED_CHANGES: ReadonlyMap<string, string> = new Map(
 test.each(RELEASES)('the API offers everything that version $version did', ({ commit }) => {
   const changes = commit === '1af4307' ? NAMED_CHANGES : new Map<string, string>();
   const released = JSON.parse(readFileSync(`test/released/${commit}/openapi.json`, 'utf8'));
-  const today = JSON.parse(JSON.stringify(describeApi(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0')));
+  const today = JSON.parse(
+    JSON.stringify(runToEnd(describeApiInSteps(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0'))),
+  );
   const found = narrowings(released, today);
   expect(found.filter((line) => !changes.has(line))).toEqual([]);
   // Differences that no longer exist must be removed from the list.

@@ -65,12 +65,3 @@ export async function withinMs<T>(
     clearTimeout(timer);
   }
 }
-
-/** Sleeps for `ms`, or until `isOver` returns true. */
-export async function pauseUnless(isOver: () => boolean, ms: number): Promise<void> {
-  const endsAtMs = performance.now() + ms;
-  while (!isOver() && performance.now() < endsAtMs) {
-    const leftMs = Math.max(0, endsAtMs - performance.now());
-    await pause(Math.min(POLL_MS, leftMs));
-  }
-}

@@ -1,6 +1,5 @@
 /** Generates `/openapi.json` from the routes and from the schemas that check their requests. */
 import type { Steps } from '../../api/admission/turns.ts';
-import { runToEnd } from '../../kv/pausable.ts';
 import { unreachable } from '../../kv/unreachable.ts';
 import { isPublic } from '../access/route-rule.ts';
 import type {
@@ -64,14 +63,6 @@ If the cluster has access control, requests need a token, except those for the s
 \`Authorization: Bearer TOKEN\`. Each request below names the right that it needs.
 
 Unknown or repeated query parameters are refused, and so are unknown or repeated fields of JSON.`;
-
-export function describeApi(
-  routes: readonly Route[],
-  limits: HttpLimits,
-  version: string,
-): OpenApiDocument {
-  return runToEnd(describeApiInSteps(routes, limits, version));
-}
 
 export function* describeApiInSteps(
   routes: readonly Route[],

@@ -21,15 +21,6 @@ export function wholeNumber({
   };
 }
 
-export function positiveNumber(max = Infinity): Parser<number> {
-  const limit = max === Infinity ? '' : `, at most ${max}`;
-  return (text) => {
-    const number = Number(text);
-    if (/^\d+(\.\d+)?$/.test(text) && number > 0 && number <= max) return number;
-    throw new InvalidArgumentError(`It must be a number above 0${limit}.`);
-  };
-}
-
 export function oneOf<const Value extends string | number>(
   allowed: readonly Value[],
 ): Parser<Value> {

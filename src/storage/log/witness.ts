@@ -12,7 +12,6 @@ import type { Slot } from '../../paxos/command.ts';
 export interface Witness {
   /** The marks that it had when it was opened. */
   readonly foundChosen: readonly ChosenMark[];
-  /** Does not block. */
   noteChosen(mark: ChosenMark): void;
   /** The sequence number in the witness file when it was opened, or `undefined` if it had none. */
   readonly found: number | undefined;

@@ -6,7 +6,7 @@ import type { ReplicaClient } from './client.ts';
 import type { EtcdPorts } from './etcd/share.ts';
 import type { Recorder } from './recorder.ts';
 import type { Check, Counts } from './run-record.ts';
-import { pauseUnless } from '../../../src/dev/processes/wait.ts';
+import { pauseUnless } from './pauses.ts';
 import type { Workload, WorkloadContext } from './workload.ts';
 
 export interface LiveWorkloadOptions {

@@ -1,11 +1,7 @@
 /** The options of `npm run torture`. */
 import { InvalidArgumentError } from 'commander';
-import {
-  listOf,
-  oneOf,
-  positiveNumber,
-  wholeNumber,
-} from '../../../src/process/command-line/option-values.ts';
+import { listOf, oneOf, wholeNumber } from '../../../src/process/command-line/option-values.ts';
+import { positiveNumber } from '../simulator/command/positive-number.ts';
 import { parseCommandLine, scriptCommand } from '../../../src/process/command-line/program-run.ts';
 import type { StrictCommand } from '../../../src/process/command-line/strict-command.ts';
 import { ETCD_SHARES, type EtcdShare } from './etcd/share.ts';

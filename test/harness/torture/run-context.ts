@@ -14,7 +14,7 @@ import { LiveWorkload } from './live-workload.ts';
 import type { RunNetwork } from './network.ts';
 import { Site } from './production/site.ts';
 import { throttledPause } from './production/throttle.ts';
-import { pauseUnless } from '../../../src/dev/processes/wait.ts';
+import { pauseUnless } from './pauses.ts';
 import type { RunLog } from './run-log.ts';
 import { Recorder, RunClock } from './recorder.ts';
 import type { RunFolder } from './run-folder.ts';

@@ -19,7 +19,7 @@ import type { Check, Counts, RunRecord, Verdict } from './run-record.ts';
 import { runFaults } from './schedule.ts';
 import { untilServed } from './service-probe.ts';
 import { checkOccurrence } from './journal.ts';
-import { pauseUnless } from '../../../src/dev/processes/wait.ts';
+import { pauseUnless } from './pauses.ts';
 import { RunContext, type RunPlan, type RunOptions } from './run-context.ts';
 
 export interface RunResult extends Pick<RunRecord, 'histories' | 'faults' | 'samples'> {

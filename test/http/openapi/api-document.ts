@@ -2,7 +2,7 @@
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { isObject } from '../../../src/runtime/json-object.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../../src/http/limits.ts';
-import { describeApi } from '../../../src/http/openapi/document.ts';
+import { describeApiInSteps } from '../../../src/http/openapi/document.ts';
 import type {
   ContentJson,
   Json,
@@ -11,8 +11,9 @@ import type {
   ResponseJson,
 } from '../../../src/http/openapi/openapi-types.ts';
 import { ROUTES } from '../all-routes.ts';
+import { runToEnd } from '../../../src/kv/pausable.ts';
 
-export const API = describeApi(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0');
+export const API = runToEnd(describeApiInSteps(ROUTES, DEFAULT_HTTP_LIMITS, '0.1.0'));
 
 /** A request and its response, as they were sent. */
 export interface Seen {

@@ -1,10 +1,7 @@
 /** The options of `npm run simulate`. */
 import { availableParallelism } from 'node:os';
-import {
-  oneOf,
-  positiveNumber,
-  wholeNumber,
-} from '../../../../src/process/command-line/option-values.ts';
+import { oneOf, wholeNumber } from '../../../../src/process/command-line/option-values.ts';
+import { positiveNumber } from './positive-number.ts';
 import {
   parseCommandLine,
   scriptCommand,

@@ -1,7 +1,7 @@
 /** Sets a production cluster up, maintains it under faults, and at last restores it. */
 import assert from 'node:assert/strict';
 import type { Child } from '../../../../src/dev/processes/child.ts';
-import { pauseUnless } from '../../../../src/dev/processes/wait.ts';
+import { pauseUnless } from '../pauses.ts';
 import { messageOf } from '../../../../src/runtime/errors.ts';
 import { checkOccurrence } from '../journal.ts';
 import type { RunContext } from '../run-context.ts';

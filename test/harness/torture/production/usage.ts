@@ -2,7 +2,7 @@
 import { appendFileSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Child } from '../../../../src/dev/processes/child.ts';
-import { pauseUnless } from '../../../../src/dev/processes/wait.ts';
+import { pauseUnless } from '../pauses.ts';
 import { anonymousMiB, openFiles, unlessGone } from '../../processes/process-usage.ts';
 import type { Usage } from './growth.ts';
 import type { Site } from './site.ts';
