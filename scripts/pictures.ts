@@ -21,7 +21,7 @@ const command = scriptCommand(
   'npm run pictures --',
   'Writes the pictures of the READMEs to docs/pictures: an animation of the course, the overview of ' +
     "a real cluster, and the comparison's chart of the saved benchmark run. That run also fills the tables of " +
-    'the READMEs and docs/guide/performance.md. It needs Chromium on the PATH.',
+    'the READMEs and docs/guide/performance.md. It needs Chromium on the PATH, and a Chinese font.',
   'Exit status: 0 if they were written, 1 if not, 2 if an option is wrong.',
 );
 
@@ -57,6 +57,7 @@ async function shoot(browser: Browser, cluster: Cluster): Promise<void> {
     const tab = await openTab(browser, language);
     await tab.goto(`${url}/ui/`);
     await tab.locator('.cluster-canvas canvas').first().waitFor();
+    await tab.locator('.cluster-unknown').first().waitFor({ state: 'detached' });
     save('console.png', language, await tab.screenshot());
     await tab.close();
   }

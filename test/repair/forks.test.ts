@@ -7,7 +7,20 @@ import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 import { Cores } from '../paxos/cores.ts';
 
 const VALID_MS = 1_000;
-const STATUS = { type: 'status', epoch: 1 } as PeerMessage;
+const STATUS: PeerMessage = {
+  type: 'status',
+  epoch: 1,
+  promised: { round: 1, leader: 1 },
+  chosenUpTo: 1,
+  appliedUpTo: 1,
+  stateHash: '',
+  revision: 0,
+  version: '',
+  floor: 0,
+  suspect: false,
+  disk: 'ok',
+  known: [],
+};
 const noop = (round: number): Command => ({
   type: 'noop',
   timeMs: 0,

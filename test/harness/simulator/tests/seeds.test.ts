@@ -23,7 +23,7 @@ const COMMON: readonly ProbeName[] = [
   'prepareBelowPromise',
   'stalePromise',
   'lateGrant',
-  'lateConfirmation',
+  'readRoundRetried',
   'promisedAgain',
   'stepDownNoQuorum',
   'ownNoopNotFirst',
