@@ -17,6 +17,7 @@ const FOLDERS = [
   'kv',
   'storage',
   'transport',
+  'repair',
   'replica',
   'host',
   '../test/harness/simulator',
