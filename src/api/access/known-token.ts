@@ -11,6 +11,8 @@ export interface KnownToken
   extends Token, Pick<Partial<IssuedToken>, 'createdRevision' | 'expiry' | 'issuedRevision'> {
   /** Set if the hash, revision and expiry are those of a secret that a renewal has replaced. */
   readonly isReplaced?: true;
+  /** The subject of the JWT with which the caller has signed in as this token. */
+  readonly subject?: string;
 }
 
 /** Tells the holder of an expired secret what has happened, and what to do. */
