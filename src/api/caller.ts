@@ -14,6 +14,7 @@ import { coversLease } from '../kv/access/foreign-leases.ts';
 import type { Rates } from '../kv/access/rates.ts';
 import { ADMIN_RULES, mayReadRange, readableParts, type Rules } from '../kv/access/rules.ts';
 import type { KeyRange } from '../kv/key-range.ts';
+import { keyFromText } from '../kv/key.ts';
 import type { Lease } from '../kv/leases/lease-records.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { Notice } from '../notices/notice.ts';
@@ -159,7 +160,9 @@ export class Caller {
     const { token } = this;
     if (token === undefined) return undefined;
     const { issuedRevision, name } = token;
-    return issuedRevision === undefined ? { name } : { name, issuedRevision };
+    if (issuedRevision === undefined) return { name };
+    const subject = token.subject && keyFromText(token.subject);
+    return subject ? { name, issuedRevision, subject } : { name, issuedRevision };
   }
 
   /** The request's id. Random, because a counter would reveal other clients' request volume. */
@@ -236,10 +239,10 @@ export class Caller {
   }
 
   /** Charges a write to the token's rate in bytes, or denies it. */
-  admitWrite(operation: Operation, store: StoreReader): Denial | undefined {
+  admitWrite(operation: Operation, store: StoreReader, note = ''): Denial | undefined {
     const token = this.currentToken;
     if (token?.bytesPerSecond === undefined) return undefined;
-    const waitS = this.#access.countBytes(token, writtenBytes(operation, store));
+    const waitS = this.#access.countBytes(token, writtenBytes(operation, store) + note.length);
     return waitS > 0 ? this.#overRate(token, 'bytesPerSecond', waitS) : undefined;
   }
 

@@ -60,6 +60,7 @@ export type StoreReader = Pick<
   | 'page'
   | 'changes'
   | 'keyHistory'
+  | 'authors'
   | 'reclaimer'
   | 'index'
   | 'timeline'

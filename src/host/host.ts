@@ -111,6 +111,9 @@ const EMPTY_STORE: StoreReader = {
   keyHistory(_query, done) {
     done(undefined, { entries: [], more: false });
   },
+  authors(_query, done) {
+    done(undefined, new Map());
+  },
 };
 
 export class Host implements ReplicaApi, NetworkHandlers {

@@ -2,11 +2,12 @@
  * Binary encoding of a client's command in the log:
  *
  *   format (1 byte)  id (16 bytes)  [idempotency: key  hash (32 bytes)]  [fence: name  number]  [sender]
+ *   [remarks: subject  note]
  *   shape (1 byte)  key  [revisions of ifMatch]  [revisions of ifNoneMatch]
  *   put: contentType  [lifetime]  value (up to the end)  increment: by (numeric-value.ts)
  *
  *   format: 1, plus 1 if there is an idempotency key, plus 2 if there is a fence, plus 4 if there is
- *           a sender
+ *           a sender, plus 8 if there are remarks (authorship.ts)
  *   shape: bits 0-1 the operation, bit 2 prev, bits 3-4 ifMatch, bits 5-6 ifNoneMatch, bit 7 lifetime
  *
  * Transactions and operations on leases, locks and access control have shapes of their own, followed
@@ -21,6 +22,7 @@ import {
   writeAccessOperation,
   writeSender,
 } from './access/access-codec.ts';
+import { readRemarks, writeRemarks } from './authorship.ts';
 import { ByteCounter, ByteReader, type ByteSink, ByteWriter, stringLength } from './bytes.ts';
 import { COMMAND_ID_BYTES, readCommandId, writeCommandId } from './command-id.ts';
 import { HASH_BYTES, MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from './idempotency.ts';
@@ -56,7 +58,8 @@ const FORMAT = 1;
 const IDEMPOTENCY_UNIT = 1;
 const FENCE_UNIT = 2;
 const SENDER_UNIT = 4;
-const UNUSED_FORMATS = 9;
+const REMARKS_UNIT = 8;
+const UNUSED_FORMATS = 17;
 const INCREMENT = 0;
 const PUT = 1;
 const DELETE = 2;
@@ -108,10 +111,11 @@ function encodeTransaction(command: ClientCommand, transaction: Transaction): Ui
  * The encoded length of a plain put, or `undefined` for any other command. Most commands are plain
  * puts, and adding three lengths is cheaper than a counting pass.
  */
-function plainPutLength({ by, fence, idempotency, operation }: ClientCommand): number | undefined {
+function plainPutLength(command: ClientCommand): number | undefined {
+  const { by, fence, idempotency, note, operation } = command;
   if (operation.type !== 'put' || idempotency !== undefined || fence !== undefined)
     return undefined;
-  if (by !== undefined) return undefined;
+  if (by !== undefined || note !== undefined) return undefined;
   const { condition, contentType, key, lifetime, value } = operation;
   if (condition !== undefined || lifetime !== undefined) return undefined;
   const formatAndShape = 2;
@@ -127,16 +131,19 @@ function lengthOf(command: ClientCommand): number {
 }
 
 function writeCommand(sink: ByteSink, command: ClientCommand): void {
-  const { by, fence, id, idempotency, operation } = command;
+  const { by, fence, id, idempotency, note, operation } = command;
+  const hasRemarks = note !== undefined || by?.subject !== undefined;
   const units =
     (idempotency === undefined ? 0 : IDEMPOTENCY_UNIT) +
     (fence === undefined ? 0 : FENCE_UNIT) +
-    (by === undefined ? 0 : SENDER_UNIT);
+    (by === undefined ? 0 : SENDER_UNIT) +
+    (hasRemarks ? REMARKS_UNIT : 0);
   sink.writeByte(FORMAT + units);
   writeCommandId(sink, id);
   if (idempotency !== undefined) writeIdempotencyKey(sink, idempotency);
   if (fence !== undefined) writeFence(sink, fence);
   if (by !== undefined) writeSender(sink, by);
+  if (hasRemarks) writeRemarks(sink, by?.subject, note);
   const problem = fenceProblem(operation, fence);
   if (problem !== undefined) throw new Error(problem);
   sink.writeByte(shapeOf(operation));
@@ -182,7 +189,9 @@ export function decodeCommand(bytes: Uint8Array): ClientCommand {
   const idempotency =
     units % FENCE_UNIT === IDEMPOTENCY_UNIT ? readIdempotencyKey(reader) : undefined;
   const fence = units % SENDER_UNIT >= FENCE_UNIT ? readFence(reader) : undefined;
-  const by = units >= SENDER_UNIT ? readSender(reader) : undefined;
+  const sender = units % REMARKS_UNIT >= SENDER_UNIT ? readSender(reader) : undefined;
+  const remarks = units >= REMARKS_UNIT ? readRemarks(reader, sender !== undefined) : undefined;
+  const by = sender && remarks?.subject ? { subject: remarks.subject, ...sender } : sender;
   const operation = readOperation(reader, reader.readByte());
   reader.finish();
   const problem = fenceProblem(operation, fence);
@@ -191,7 +200,8 @@ export function decodeCommand(bytes: Uint8Array): ClientCommand {
   const first = idempotency === undefined ? {} : { idempotency };
   const second = fence === undefined ? {} : { fence };
   const third = by === undefined ? {} : { by };
-  return { id, operation, ...first, ...second, ...third };
+  const fourth = remarks?.note === undefined ? {} : { note: remarks.note };
+  return { id, operation, ...first, ...second, ...third, ...fourth };
 }
 
 function writeIdempotencyKey(sink: ByteSink, { hash, key }: IdempotencyKey): void {

@@ -124,6 +124,8 @@ export interface ClientCommand {
   readonly fence?: Fence | undefined;
   /** The command's sender. Absent if access control is off, and in a leader's own commands. */
   readonly by?: Sender | undefined;
+  /** Text that the history keeps with the command's revision: UTF-8, as a byte string. */
+  readonly note?: string | undefined;
 }
 
 /**

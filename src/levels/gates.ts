@@ -35,6 +35,7 @@
  *      - the membership remembers the operator's quorum sizes while a voter rejoins
  *   8  - a compaction can raise the revision (kv/revisions.ts)
  *      - a restore continues with short revisions (storage/directory/unused-numbers.ts)
+ *      - the history keeps the author and the note of each revision (kv/authorship.ts)
  *
  * Each constant is the level from which its comment holds.
  * To add a level, list it here, raise `NEWEST_LEVEL`, and name its version in
@@ -120,3 +121,5 @@ export const WATCHED_VOTES: Level = 7;
 export const RAISED_REVISIONS: Level = 8;
 /** No version that gives a restored cluster only long revisions can read the cluster's data. */
 export const SHORT_REVISIONS: Level = 8;
+/** Commands can have a note and the subject of a JWT, and the history keeps their authors. */
+export const AUTHORS: Level = 8;

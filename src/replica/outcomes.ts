@@ -76,6 +76,8 @@ export interface WriteOptions {
    * `forbidden` when it is applied.
    */
   readonly by?: Sender | undefined;
+  /** Text for the history (kv/authorship.ts). Below level 8, a write that has one is refused. */
+  readonly note?: string | undefined;
   /** Whether the client wants a trace of this write. */
   readonly trace?: boolean | undefined;
   readonly timer?: WriteTimer | undefined;

@@ -12,7 +12,7 @@ import type { ReplicaId } from '../paxos/ballot.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import { peekClusterTimeMs } from '../paxos/leadership/cluster-time.ts';
 import type { Slot } from '../paxos/command.ts';
-import { LONG_KEYS } from '../levels/gates.ts';
+import { AUTHORS, LONG_KEYS } from '../levels/gates.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { DamagedStateError } from '../storage/database/storage-error.ts';
@@ -190,7 +190,7 @@ export class Replica {
     const reason = this.#refusal(options) ?? this.#capacityRefusal(operation, options);
     if (reason !== undefined) return done({ type: 'notApplied', reason });
     const level = levelOf(this.core.membership);
-    if (level < levelNeededBy(operation))
+    if (level < levelNeededBy(operation) || (level < AUTHORS && options.note !== undefined))
       return done({ type: 'notApplied', reason: 'levelTooLow' });
     const allowed = level >= LONG_KEYS ? operation : withoutLongKeys(operation, options.fence);
     if (allowed === undefined) return done({ type: 'notApplied', reason: 'longKey' });

@@ -2,6 +2,7 @@
  * The real applier and engine on a disk in memory (applied-log.ts), without Paxos. A test scripts
  * what the cluster would decide: the leader, the time, and requests that fail or hang.
  */
+import { AUTHORS } from '../../src/levels/gates.ts';
 import type { Leader, ReplicaApi, ReplicaStatus } from '../../src/host/api.ts';
 import type { LogEntry, LogRange, LogResult } from '../../src/replica/log/log-entries.ts';
 import type { BackupOutcome } from '../../src/replica/state/backup.ts';
@@ -164,13 +165,13 @@ export class MemoryReplica implements ReplicaApi {
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
     this.writes += 1;
     this.writeDeadlines.push(options.deadlineMs);
-    const planned = this.plannedWrites.shift() ?? this.#levelRefusal(operation);
-    const { by, fence, idempotency } = options;
+    const planned = this.plannedWrites.shift() ?? this.#levelRefusal(operation, options.note);
+    const { by, fence, idempotency, note } = options;
     const told = options.trace === true ? this.trace : undefined;
     const run = (): void => {
       this.#catchUp();
       if (planned !== undefined) return done(planned, told);
-      this.log.append({ operation, by, fence, idempotency }, (slot, answer) =>
+      this.log.append({ operation, by, fence, idempotency, note }, (slot, answer) =>
         done({ type: 'applied', slot, answer }, told),
       );
     };
@@ -188,8 +189,8 @@ export class MemoryReplica implements ReplicaApi {
       this.log.append({ operation, by: { name: ADMIN } });
   }
 
-  #levelRefusal(operation: Operation): WriteOutcome | undefined {
-    const isRefused = this.level < levelNeededBy(operation);
+  #levelRefusal(operation: Operation, note: string | undefined): WriteOutcome | undefined {
+    const isRefused = this.level < (note === undefined ? levelNeededBy(operation) : AUTHORS);
     return isRefused ? { type: 'notApplied', reason: 'levelTooLow' } : undefined;
   }
 

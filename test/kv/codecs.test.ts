@@ -133,6 +133,8 @@ describe('a command', () => {
   it.each([
     ['nothing', ''],
     ['an unknown format', `02${id}0300`],
+    ['empty remarks', `09${id}00000300`],
+    ['a subject without a sender', `09${id}0161000300`],
     ['an increment by 0', `01${id}00016b`],
     ['prev on an increment', `01${id}04016b0001`],
     ['an increment with an unknown sign', `01${id}00016b0201`],

@@ -371,7 +371,10 @@ const anyAccessOperation: fc.Arbitrary<AccessOperation> = fc.oneof(
   fc.record({ type: fc.constant('usersChange' as const), change: anyUsersChange }),
 );
 
+const anyRemark = fc.string({ unit: 'binary-ascii', minLength: 1, maxLength: 1024 });
+
 const anySender = fc.oneof(
+  fc.record({ name: anyTokenName, issuedRevision: anyCount, subject: anyRemark }),
   fc.record({ name: anyTokenName, issuedRevision: anyCount }),
   fc.record({ name: anyName.map((name) => `user:${name}`), issuedRevision: anyCount }),
   fc.constant({ name: 'admin' }),
@@ -390,6 +393,7 @@ export const anyCommand: fc.Arbitrary<ClientCommand> = fc.oneof(
       operation: fc.oneof(anyOperation, anyLeaseOperation, anyAccessOperation),
       fence: anyFence,
       by: anySender,
+      note: anyRemark,
     },
     { requiredKeys: ['id', 'operation'] },
   ),

@@ -5,7 +5,7 @@ import { loadLeases } from '../../api/item-leases.ts';
 import type { HistoryEntry, StoreReader } from '../../host/api.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
-import type { KeyHistoryDone } from '../../storage/state/state.ts';
+import type { KeyHistoryPage } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
@@ -22,6 +22,7 @@ import type { TtlOf } from '../leases/time-left.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, LIMIT, parseQuery, READ_PARAMETERS } from '../request/query.ts';
+import { type Credits, mayKnowAuthor, readCredits } from './authors.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { historyPageSchema } from './schemas.ts';
 import { respondInPieces, readPageWhenRoom } from '../response/backpressure.ts';
@@ -111,11 +112,11 @@ function parseHistory(exchange: HttpExchange): HistoryRequest {
 
 function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant: Granted): void {
   const { digest, key, limit, page } = history;
-  const { context } = exchange;
+  const { caller, context } = exchange;
   const revision = page?.revision ?? grant.revision;
   const below = page?.below ?? Number.POSITIVE_INFINITY;
   const maxBytes = context.limits.listBytes;
-  const respond: KeyHistoryDone = (error, found) => {
+  const respond = (error: Error | undefined, found: KeyHistoryPage, credits: Credits): void => {
     if (error !== undefined) {
       context.logger?.error({ err: error }, 'the history of a key could not be read');
       exchange.refuse(new Problem('internal', 'the store could not be read'));
@@ -135,16 +136,32 @@ function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant:
         ? `"${formatCursor({ revision, next: `${last.revision}` }, digest)}"`
         : 'null';
     const json = withCommas(items, (entry) => jsonEntry(key, entry, context.ttlOf));
-    const times = JSON.stringify(timesOf(items, context.replica.store));
-    const body = [`{"revision":${revision},"items":[`, json, `],"times":${times},"next":${next}}`];
+    const column = (name: string, cell: (at: number) => unknown): Texts => [
+      `,"${name}":[`,
+      withCommas(items, (entry) => JSON.stringify(cell(entry.revision) ?? null)),
+      ']',
+    ];
+    const body = [
+      `{"revision":${revision},"items":[`,
+      json,
+      `],"times":${JSON.stringify(timesOf(items, context.replica.store))}`,
+      column('authors', (at) => credits.get(at)?.author),
+      column('notes', (at) => credits.get(at)?.note),
+      `,"next":${next}}`,
+    ];
     respondInPieces(exchange, revision, body, consistencyHeaders(grant));
   };
   readPageWhenRoom(exchange, history.options.deadlineMs, (ended) =>
-    context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) =>
-      loadLeases(context.replica.store, found.entries, (failure) =>
-        ended(() => respond(error ?? failure, found)),
-      ),
-    ),
+    context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) => {
+      const { store } = context.replica;
+      const mayKnow = mayKnowAuthor(caller, key);
+      const revisions = new Map(found.entries.map((entry) => [entry.revision, mayKnow]));
+      readCredits(caller, store, revisions, (unread, credits) =>
+        loadLeases(store, found.entries, (failure) =>
+          ended(() => respond(error ?? unread ?? failure, found, credits)),
+        ),
+      );
+    }),
   );
 }
 

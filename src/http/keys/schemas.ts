@@ -89,6 +89,23 @@ export const deleteResponseSchema = z
   .describe('The response to a delete.')
   .register(COMPONENTS, { id: 'DeleteAnswer' });
 
+export const authorSchema = z
+  .object({
+    type: z.enum(['token', 'user', 'expiry']),
+    name: z.string().optional().describe('the name of the token or user'),
+    subject: z.string().optional().describe('the subject of the JWT that signed in as the token'),
+  })
+  .describe(
+    'Who made a revision. Names are shown to callers who may read `access`, or may write a key that the response lists for it.',
+  )
+  .register(COMPONENTS, { id: 'Author' });
+
+export type AuthorJson = z.infer<typeof authorSchema>;
+
+export const noteSchema = z
+  .string()
+  .describe('the note of the revision, if the caller may read all keys that it changed');
+
 export const historyPageSchema = z
   .object({
     revision,
@@ -97,6 +114,11 @@ export const historyPageSchema = z
       .array(z.union([z.string(), z.null()]))
       .optional()
       .describe('when each item was written, in ISO 8601; null if that is no longer known'),
+    authors: z
+      .array(z.union([authorSchema, z.null()]))
+      .optional()
+      .describe('who wrote each item; null if that is unknown or hidden'),
+    notes: z.array(z.union([noteSchema, z.null()])).optional(),
     next,
   })
   .describe('One page of the revisions of a key, newest first.')

@@ -18,6 +18,7 @@ import { denied, lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, replyOf } from '../response/outcome.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
+import { noteNeedsLevel } from './note.ts';
 import { prefersLeader } from './prefer-header.ts';
 
 /** Options common to all write requests. */
@@ -27,6 +28,8 @@ export interface WriteOptions {
   readonly trace: boolean;
   /** The request body, if any. It is part of the idempotency hash. */
   readonly body?: Uint8Array;
+  /** Text for the history: UTF-8, as a byte string. */
+  readonly note?: string | undefined;
 }
 
 export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): WriteOptions {
@@ -45,7 +48,7 @@ export function write(
 ): void {
   const { caller, context, headers } = exchange;
   const { fence, idempotencyKey } = headers;
-  const { body, deadlineMs, trace } = wanted;
+  const { body, deadlineMs, note, trace } = wanted;
   const { sender: by, token } = caller;
   const right = mayPropose({ operation, fence });
   const startedAtMs = context.clock.nowMs();
@@ -57,12 +60,14 @@ export function write(
     });
   exchange.willChange(operation);
   if (!caller.has(right)) return recheckRights();
-  const denial = caller.admitWrite(operation, context.replica.store);
+  const denial = caller.admitWrite(operation, context.replica.store, note);
   if (denial !== undefined) return exchange.refuse(denied(denial));
   const respondFor =
     (idempotency: IdempotencyKey | undefined): WriteDone =>
     (outcome, steps) => {
       if (outcome.type === 'applied' && outcome.answer.type === 'forbidden') return recheckRights();
+      const isTooLow = outcome.type === 'notApplied' && outcome.reason === 'levelTooLow';
+      if (isTooLow && note !== undefined) return exchange.refuse(noteNeedsLevel());
       const reply = replyOf(outcome, operation);
       if (trace) exchange.trace(steps ?? null);
       if (reply.replay !== undefined) exchange.replay(reply.replay);
@@ -71,7 +76,7 @@ export function write(
     };
   const requiresLeader = prefersLeader(exchange);
   if (idempotencyKey === undefined) {
-    const options = { deadlineMs, idempotency: undefined, fence, by, trace, requiresLeader };
+    const options = { deadlineMs, idempotency: undefined, fence, by, note, trace, requiresLeader };
     context.capacity.queues.write(exchange, operation, options, respondFor(undefined));
     return;
   }
@@ -81,7 +86,7 @@ export function write(
   context.capacity.queues.write(
     exchange,
     operation,
-    { deadlineMs, idempotency, fence, by, trace, requiresLeader },
+    { deadlineMs, idempotency, fence, by, note, trace, requiresLeader },
     (outcome, steps) => {
       const isMismatch = outcome.type === 'applied' && outcome.answer.type === 'onceMismatch';
       if (!isMismatch || previousForm === undefined) return respondFor(idempotency)(outcome, steps);
@@ -90,6 +95,7 @@ export function write(
         idempotency: previousForm,
         fence,
         by,
+        note,
         trace,
         requiresLeader,
       };

@@ -9,7 +9,7 @@ import { jsonKeyField } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
-import { parseTransaction } from './transaction-body.ts';
+import { parseNote, parseTransaction } from './transaction-body.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { transactionResponseSchema, type TransactionJson, transactionSchema } from './schemas.ts';
 import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
@@ -86,8 +86,8 @@ function serveTransaction(exchange: HttpExchange): void {
     maxBytes: limits.transactionBytes,
     fields: (1 + limits.transactionParts) * FIELDS_OF_PART,
   };
-  const submit = (transaction: Transaction, body: Uint8Array): void => {
-    writeWhenRoom(exchange, transaction, { ...writeOptions, body }, (answer) => {
+  const submit = (transaction: Transaction, body: Uint8Array, note?: string): void => {
+    writeWhenRoom(exchange, transaction, { ...writeOptions, body, note }, (answer) => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);
       }
@@ -99,7 +99,8 @@ function serveTransaction(exchange: HttpExchange): void {
   };
   const take = (json: TransactionJson, body: Uint8Array): void => {
     const transaction = parseTransaction(json, limits);
-    soon(exchange, body.length, () => exchange.attempt(() => submit(transaction, body)));
+    const note = parseNote(json);
+    soon(exchange, body.length, () => exchange.attempt(() => submit(transaction, body, note)));
   };
   readJson(exchange, TRANSACT.body.schema, take, bounds);
 }

@@ -3,6 +3,7 @@
  * transaction-body.ts.
  */
 import { z } from 'zod';
+import { NOTE } from '../request/note.ts';
 import { ORDERS } from '../../kv/list-selection.ts';
 import { DEFAULT_CONTENT_TYPE, isMediaType, MEDIA_TYPE_PATTERN } from '../request/headers.ts';
 import { LIST_OPTION_PARAMETERS } from '../lists/list-options.ts';
@@ -270,6 +271,7 @@ export const transactionSchema = closedObject({
     .array(actionSchema)
     .optional()
     .describe('the actions if a guard does not hold; without it, the response is then a 412'),
+  note: z.string().optional().describe(NOTE.description),
 })
   .describe(
     'Guards, and the actions to do if they hold or if they do not. All actions are done, or none.',
@@ -284,6 +286,8 @@ export interface TransactionJson {
   readonly if?: readonly GuardJson[] | undefined;
   readonly then: readonly ActionJson[];
   readonly else?: readonly ActionJson[] | undefined;
+  /** Only in the outermost transaction. */
+  readonly note?: string | undefined;
 }
 
 const increment = keyed({ value: z.int(), ...putShape });

@@ -22,6 +22,7 @@ import type { ActionJson, GuardJson, SimpleActionJson, TransactionJson } from '.
 import { invalidJson } from '../request/strict-json.ts';
 import { DEFAULT_CONTENT_TYPE } from '../request/headers.ts';
 import { lifetimeOf } from '../request/lifetime.ts';
+import { noteProblem } from '../request/note.ts';
 import { listOptionsOf } from '../lists/list-options.ts';
 import {
   type Bounds,
@@ -44,6 +45,14 @@ export function parseTransaction(json: TransactionJson, limits: TransactionLimit
   const transaction = readTransaction(json, '', { limits, writes: new BranchWrites() });
   refuseMore('transactionRanges', MAX_TRANSACTION_RANGES, countRanges(transaction));
   return transaction;
+}
+
+export function parseNote({ note }: TransactionJson): string | undefined {
+  if (note === undefined) return undefined;
+  const bytes = Buffer.from(note).toString('latin1');
+  const problem = noteProblem(bytes);
+  if (problem !== undefined) throw invalidJson(`\`note\` ${problem}`);
+  return bytes;
 }
 
 function countPartsIn(json: TransactionJson): number {

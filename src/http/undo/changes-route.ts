@@ -4,6 +4,7 @@ import type { StoreReader } from '../../host/api.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
+import type { Credits } from '../keys/authors.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
 import { readLatest } from '../request/consistency.ts';
@@ -28,7 +29,7 @@ import {
   NOT_DONE,
   type RouteSpec,
 } from '../route-spec.ts';
-import { failRead } from './change-pages.ts';
+import { creditsOf, failRead, timeOf } from './change-pages.ts';
 import { revisionsDownFrom, type Summary } from './revision-search.ts';
 import { changesPageSchema } from './schemas.ts';
 
@@ -110,6 +111,8 @@ async function sendPage(exchange: HttpExchange, request: ChangesRequest): Promis
   if (newest === undefined || newest > revision)
     throw new Problem('invalid_cursor', '`cursor` does not belong to the history of a range');
   const { items, rest } = await readPage(exchange, store, request, newest);
+  const revisions = new Map(items.map((summary) => [summary.revision, summary.mayKnow]));
+  const credits = await creditsOf(exchange, store, revisions);
   const { oldestRevision } = store;
   const head = { revision, oldestRevision, oldestTime: timeOf(oldestRevision + 1, store) };
   const next =
@@ -118,7 +121,7 @@ async function sendPage(exchange: HttpExchange, request: ChangesRequest): Promis
       : null;
   respondInPieces(exchange, revision, [
     `${JSON.stringify(head).slice(0, -1)},"items":[`,
-    withCommas(items, (summary) => jsonSummary(summary, store)),
+    withCommas(items, (summary) => jsonSummary(summary, store, credits)),
     `],"next":${JSON.stringify(next)}}`,
   ]);
 }
@@ -146,13 +149,9 @@ async function readPage(
   return { items, rest: 0 };
 }
 
-function timeOf(revision: number, { timeline }: StoreReader): Date | undefined {
-  const wallMs = timeline?.wallMsOf(revision);
-  return wallMs === undefined ? undefined : new Date(wallMs);
-}
-
-function jsonSummary({ keys, revision, ...counts }: Summary, store: StoreReader): string {
+function jsonSummary(summary: Summary, store: StoreReader, credits: Credits): string {
+  const { keys, mayKnow: _, revision, ...counts } = summary;
   const time = timeOf(revision, store);
-  const fields = JSON.stringify({ revision, time, ...counts }).slice(1, -1);
-  return `{${fields},"keys":[${keys.map(jsonKey).join(',')}]}`;
+  const fields = JSON.stringify({ revision, time, ...credits.get(revision), ...counts });
+  return `${fields.slice(0, -1)},"keys":[${keys.map(jsonKey).join(',')}]}`;
 }

@@ -15,6 +15,7 @@ import { STATE_ENGINE } from '../../levels/gates.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
+import { mayKnowAuthor } from '../keys/authors.ts';
 import { jsonItem } from '../keys/item-json.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
@@ -32,7 +33,7 @@ import {
   type RouteSpec,
   UTF8_TYPES,
 } from '../route-spec.ts';
-import { changePages, failRead, settled } from './change-pages.ts';
+import { changePages, creditsOf, failRead, settled, timeOf } from './change-pages.ts';
 import { undoEventSchema } from './schemas.ts';
 
 /** The content type of every key that is written through the etcd port. */
@@ -147,7 +148,11 @@ async function sendPart(
   const isInPart = (change: ChangedItem): boolean =>
     part === 'all' || freesSpace(change, store, undo) === (part === 'freeing');
   const window = { range: undo.range, after: undo.from - 1, upTo: undo.to, withBefore: true };
+  let named = part === 'freeing' ? undo.to : window.after;
   for await (const page of changePages(exchange, store, window)) {
+    const unnamed = page.changes.filter(({ revision }) => revision > named);
+    const revisions = await revisionsOf(exchange, store, undo, unnamed);
+    named = revisions.at(-1)?.revision ?? named;
     const found = page.changes.filter((change) => isToUndo(change, undo) && isInPart(change));
     const changes = part === 'freeing' ? await firstChanges(found, store, undo) : found;
     const compared = changes.filter((change) => mayBeSame(change, store)).map(({ key }) => key);
@@ -159,9 +164,37 @@ async function sendPart(
     const readable = changes.filter(({ key }) => caller.has((rules) => mayReadKey(rules, key)));
     const events = readable.map((change) => eventOf(exchange, change, undo));
     const completeUpTo = part === 'freeing' ? window.after : page.upTo;
-    const bookmark = `{"event":"bookmark","revision":${completeUpTo},"checked":true}`;
+    const bookmark = JSON.stringify({
+      event: 'bookmark',
+      revision: completeUpTo,
+      checked: true,
+      revisions: revisions.length > 0 ? revisions : undefined,
+    });
     await send(exchange, events.join('') + eventText('events', 'bookmark', bookmark));
   }
+}
+
+/** When and by whom these changes were made, for those that the undo reverses. */
+async function revisionsOf(
+  exchange: HttpExchange,
+  store: StoreReader,
+  { onlyDeletes }: Undo,
+  changes: readonly ChangedItem[],
+): Promise<readonly { readonly revision: number }[]> {
+  const { caller } = exchange;
+  const revisions = new Map<number, boolean>();
+  for (const { isExpired, item, key, revision } of changes) {
+    if (onlyDeletes && (item !== undefined || isExpired)) continue;
+    if (!caller.has((rules) => mayReadKey(rules, key))) continue;
+    revisions.set(revision, revisions.get(revision) === true || mayKnowAuthor(caller, key));
+  }
+  if (revisions.size === 0) return [];
+  const credits = await creditsOf(exchange, store, revisions);
+  return Array.from(revisions.keys(), (revision) => ({
+    revision,
+    time: timeOf(revision, store),
+    ...credits.get(revision),
+  }));
 }
 
 /** Whether the undo deletes the key or shortens it. No write can turn this from false to true. */

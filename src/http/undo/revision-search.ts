@@ -6,6 +6,7 @@ import type { StoreReader } from '../../host/api.ts';
 import { mayReadKey } from '../../kv/access/rules.ts';
 import type { Key } from '../../kv/key.ts';
 import type { HttpExchange } from '../exchange.ts';
+import { mayKnowAuthor } from '../keys/authors.ts';
 import { Problem } from '../problem.ts';
 import { changePages, type ChangeWindow } from './change-pages.ts';
 
@@ -17,6 +18,8 @@ export interface Summary {
   expired: number;
   readonly keys: Key[];
   truncated?: true;
+  /** Whether the caller may know the name of its author. */
+  mayKnow: boolean;
 }
 
 export const NAMED_KEYS = 3;
@@ -68,7 +71,7 @@ async function summarize(
       if (rules !== undefined && !mayReadKey(rules, key)) continue;
       let last = summaries.at(-1);
       if (last?.revision !== revision) {
-        last = { revision, written: 0, deleted: 0, expired: 0, keys: [] };
+        last = { revision, written: 0, deleted: 0, expired: 0, keys: [], mayKnow: false };
         summaries.push(last);
       }
       if (isSingle && last.written + last.deleted + last.expired === COUNTED_KEYS) {
@@ -76,6 +79,7 @@ async function summarize(
         return { summaries, pages };
       }
       last[item === undefined ? (isExpired ? 'expired' : 'deleted') : 'written'] += 1;
+      last.mayKnow ||= mayKnowAuthor(exchange.caller, key);
       if (last.keys.length < NAMED_KEYS) last.keys.push(key);
     }
   }

@@ -1,11 +1,19 @@
 /** Response schemas for `/v1/changes`, `/v1/moment` and `/v1/undo`. */
 import { z } from 'zod';
-import { itemSchema, keyed, keyNameSchema, next } from '../keys/schemas.ts';
+import {
+  authorSchema,
+  itemSchema,
+  keyed,
+  keyNameSchema,
+  next,
+  noteSchema,
+} from '../keys/schemas.ts';
 import { COMPONENTS, revision } from '../openapi/building-blocks.ts';
 import { COUNTED_KEYS, NAMED_KEYS } from './revision-search.ts';
 
 const time = z.string().optional().describe('when it was written, in ISO 8601, if that is known');
 const count = z.int().min(0);
+const credit = { author: authorSchema.optional(), note: noteSchema.optional() };
 
 export const changesPageSchema = z
   .object({
@@ -16,6 +24,7 @@ export const changesPageSchema = z
       z.object({
         revision,
         time,
+        ...credit,
         written: count.describe('how many keys of the range it wrote'),
         deleted: count.describe('how many it deleted'),
         expired: count.describe('how many expired in it'),
@@ -66,6 +75,10 @@ export const undoEventSchema = z
         .literal(true)
         .optional()
         .describe('leases and rights were checked; absent in version 0.5.0'),
+      revisions: z
+        .array(z.object({ revision, time, ...credit }))
+        .optional()
+        .describe('the revisions that are undone since the last bookmark, oldest first'),
     }),
   ])
   .describe('One key that the revisions changed, or the progress of the plan.')

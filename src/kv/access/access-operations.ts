@@ -25,6 +25,8 @@ export interface Sender {
    * write. Absent for the admin.
    */
   readonly issuedRevision?: number;
+  /** The subject of the sender's JWT in UTF-8, as a byte string. In the log from level 8. */
+  readonly subject?: string;
 }
 
 interface AccessBegin {

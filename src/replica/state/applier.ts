@@ -24,6 +24,7 @@ import {
   type View,
   type Write,
 } from '../../kv/apply-context.ts';
+import { authorshipOf } from '../../kv/authorship.ts';
 import { ballotOfBatch, decodeBatch, wallMsOfBatch } from '../../kv/batch-codec.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
@@ -40,6 +41,7 @@ import { assert } from '../../paxos/assert.ts';
 import { type Ballot, isHigher } from '../../paxos/ballot.ts';
 import type { Command, Slot } from '../../paxos/command.ts';
 import {
+  AUTHORS,
   BULK_DELETES,
   RESPONSE_GENERATIONS,
   TEAM_ISOLATION,
@@ -282,6 +284,7 @@ export class Applier {
       this.#quotas,
     );
     const commands = commandsToApply(command, store.ballot);
+    const hasAuthors = this.#level >= AUTHORS;
     for (const bytes of commands) {
       if (work.revision === this.#options.lastRevision) break;
       yield 'command';
@@ -299,6 +302,7 @@ export class Applier {
         continue;
       }
       if (isLong && decoded.by !== undefined) yield Infinity;
+      if (hasAuthors) work.authorship = authorshipOf(decoded);
       const readBytes = applyPlain(work, decoded);
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded);
       yield readBytes ?? COMMAND_BYTES;

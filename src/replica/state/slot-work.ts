@@ -1,7 +1,8 @@
 /** Buffers the changes made by one slot's commands before they are applied to the store. */
 import type { AccessState } from '../../kv/access/access-records.ts';
 import type { CommandAnswer } from '../../kv/answer.ts';
-import type { Write, Writes } from '../../kv/apply-context.ts';
+import type { Write } from '../../kv/apply-context.ts';
+import type { Authorship } from '../../kv/authorship.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../../kv/deferred-writes.ts';
 import type { Item } from '../../kv/item.ts';
@@ -12,7 +13,7 @@ import type { QuotaTable } from '../../kv/quotas/quota-table.ts';
 import { expanded } from '../../kv/range-deletes/bulk-deletes.ts';
 import { RangeTombstones } from '../../kv/range-deletes/range-tombstones.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
-import type { State } from '../../storage/state/state.ts';
+import type { RevisionWrites, State } from '../../storage/state/state.ts';
 
 export type StoreBeforeSlot = Pick<
   State,
@@ -27,7 +28,7 @@ export class SlotWork {
   readonly changes = new Map<Key, Item | null>();
   /** Ranges deleted in this slot, which hide the store's keys. `changes` takes precedence. */
   readonly tombstones = new RangeTombstones();
-  readonly revisions: { revision: number; writes: Writes }[] = [];
+  readonly revisions: RevisionWrites[] = [];
   readonly answers: { id: CommandId; answer: CommandAnswer }[] = [];
   /** System keys that were written. */
   readonly system: Key[] = [];
@@ -40,6 +41,8 @@ export class SlotWork {
   isCompaction = false;
   /** The slot's last command skips updating `changes`, since no later command would read it. */
   isLastCommand = false;
+  /** That of the command that is being applied. */
+  authorship: Authorship | undefined;
 
   constructor(timeMs: number, store: StoreBeforeSlot, access: AccessState, quotas: QuotaTable) {
     this.quotas = quotas;
@@ -115,7 +118,8 @@ export class SlotWork {
     this.waiting = NO_DEFERRED_WRITES;
     if (this.noted.answers > 0) this.noted = { answers: 0, writes: [] };
     this.revision += 1;
-    this.revisions.push({ revision: this.revision, writes: hasBulk ? expanded(writes) : writes });
+    const { authorship, revision } = this;
+    this.revisions.push({ revision, writes: hasBulk ? expanded(writes) : writes, authorship });
     return writes;
   }
 

@@ -6,12 +6,13 @@
  * form the next batch, so one synced write and one round trip carry many commands. Under load the
  * leader waits a little longer (batch-timing.ts).
  */
+import type { Sender } from '../../kv/access/access-operations.ts';
 import { encodeBatch } from '../../kv/batch-codec.ts';
 import { encodeCommand } from '../../kv/command-codec.ts';
 import { isTimeless, type Operation } from '../../kv/operation.ts';
 import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { ACCESS_CONTROL, WALL_CLOCK } from '../../levels/gates.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
+import { ACCESS_CONTROL, AUTHORS, WALL_CLOCK } from '../../levels/gates.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { isNoopChosen } from '../../paxos/core-state.ts';
 import { bytesInFlight, canPropose } from '../../paxos/phase2.ts';
 import type { WriteDone, WriteOptions } from '../outcomes.ts';
@@ -77,13 +78,11 @@ export class Proposer {
     const { bootNonce, clock, loop, writes } = this.#options;
     this.#counter += 1;
     const id = commandId(bootNonce, this.#counter);
-    const { deadlineMs, fence, idempotency, requiresLeader, timer } = options;
+    const { deadlineMs, fence, idempotency, note, requiresLeader, timer } = options;
     timer?.begin('batch');
-    // Version 0.1.0 cannot decode a command that carries the client's identity.
-    const isKnown = options.by !== undefined && levelOf(loop.core.membership) >= ACCESS_CONTROL;
-    const by = isKnown ? options.by : undefined;
+    const by = options.by && senderAt(levelOf(loop.core.membership), options.by);
     const trace = options.trace === true ? this.traces.begin() : undefined;
-    const bytes = encodeCommand({ id, operation, idempotency, fence, by });
+    const bytes = encodeCommand({ id, operation, idempotency, fence, by, note });
     loop.noteCommand(bytes.length);
     const nowMs = clock.nowMs();
     const deadlineAtMs = nowMs + deadlineMs;
@@ -215,4 +214,12 @@ export class Proposer {
 
 function isForwardedHere({ origin }: PendingWrite): boolean {
   return origin !== undefined;
+}
+
+/** The part of a client's identity that every replica of this level can decode. */
+function senderAt(level: Level, sender: Sender): Sender | undefined {
+  if (level < ACCESS_CONTROL) return undefined;
+  if (level >= AUTHORS || sender.subject === undefined) return sender;
+  const { subject: _, ...older } = sender;
+  return older;
 }

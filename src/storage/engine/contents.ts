@@ -3,6 +3,7 @@
  * entry. Writes never read the disk: the entry has all they need of the previous record.
  */
 import type { Write } from '../../kv/apply-context.ts';
+import type { Authorship } from '../../kv/authorship.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { GENERATION_RECORDS } from '../../kv/responses/generations.ts';
@@ -90,7 +91,13 @@ export class Contents {
   }
 
   /** Appends a change and returns its record's size. Deleting a missing key is a no-op. */
-  change({ isExpired, item, key }: Write, revision: number, timeMs: number, wallMs = 0): number {
+  change(
+    { isExpired, item, key }: Write,
+    revision: number,
+    timeMs: number,
+    wallMs = 0,
+    authorship?: Authorship,
+  ): number {
     const { oldestRevision } = this.history;
     const found = this.index.get(key);
     // Ignore a tombstone that has left the history: it awaits sweeping and its segment may be gone.
@@ -108,7 +115,8 @@ export class Contents {
     const isReborn = before !== undefined && (before.isDeleted || before.isReborn);
     const role = CHANGE | (isExpired === true ? EXPIRED : 0) | (isReborn ? REBORN : 0);
     const links = before === undefined ? NO_LINKS : linksAfter(before, oldestRevision);
-    const record = this.#append({ key, revision, createRevision, item }, role, links, before);
+    const content = { key, revision, createRevision, item };
+    const record = this.#append(content, role, links, before, authorship);
     const segment = this.segments.holding(record.offset);
     segment.lastRevision = revision;
     if (before !== undefined) this.segments.holding(before.offset).lastSuperseded = revision;
@@ -142,9 +150,11 @@ export class Contents {
     role: number,
     links: readonly Jump[],
     before: IndexEntry | undefined,
+    authorship?: Authorship,
   ): StoredRecord {
     const { key } = content;
-    const record = writeRecord(this.segments.room(maxLength(content)), content, role, links);
+    const room = this.segments.room(maxLength(content, authorship));
+    const record = writeRecord(room, content, role, links, authorship);
     const { at, bytes, length, offset } = record;
     this.segments.appended(length);
     const entry = entryOf(record);

@@ -3,8 +3,8 @@
  *
  *   'a'                 format marker of an engine stream
  *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
- *   'c' offset (8)      digest, cluster time (8), role (1), [wall clock (8)], digest, content:
- *                       a later change
+ *   'c' offset (8)      digest, cluster time (8), role (1), [wall clock (8)], [authorship],
+ *                       digest, content: a later change
  *   'd'                 digest, summary of old deletions (old-deletions.ts); from cluster level 6
  *   'm'                 the meta record
  *
@@ -13,6 +13,7 @@
  */
 import { type Allocate, allocateNew, oneAtATime } from '../../runtime/scratch.ts';
 import type { Write } from '../../kv/apply-context.ts';
+import type { Authorship } from '../../kv/authorship.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
@@ -25,6 +26,7 @@ import { DamagedStateError } from '../database/storage-error.ts';
 import { RecordWriter } from '../state/snapshot-chunk.ts';
 import { META_KEY, type StateMeta, writeMeta } from '../state/state-meta.ts';
 import type { PartDone, StatePart, StateView, ViewContent } from '../state/state-view.ts';
+import { blockLengthAt, readBlock } from './authorship-block.ts';
 import { adjacentSpans, visitChanges } from './change-feed.ts';
 import type { Contents } from './contents.ts';
 import type { Manifest } from './manifest.ts';
@@ -32,6 +34,8 @@ import type { RevisionSpan } from './history.ts';
 import { itemsAt } from './key-reads.ts';
 import type { Readers } from './readers.ts';
 import {
+  AUTHORED,
+  authorshipBlock,
   type Content,
   DIGEST_BYTES,
   EXPIRED,
@@ -56,10 +60,15 @@ const DATED = 0x80;
 const MAX_RESERVED_BYTES = 2 * 1024 * 1024;
 const NOTHING: StatePart = { entries: [], more: false };
 
+export interface ImportedChange extends Write {
+  readonly revision: number;
+  readonly authorship?: Authorship | undefined;
+}
+
 /** Receives the decoded items and changes of an engine stream. */
 export interface Importer {
   importItem(key: Key, item: Item): void;
-  importChange(change: Write & { readonly revision: number }, timeMs: number, wallMs: number): void;
+  importChange(change: ImportedChange, timeMs: number, wallMs: number): void;
   importDeletions?(summary: Uint8Array): void;
 }
 
@@ -97,8 +106,11 @@ export function importChecked(importer: Importer, entry: Entry): void {
   } else if (entryKey[0] === CHANGE_TAG && entryKey.length === 1 + UINT64_BYTES) {
     const role = value[ROLE_AT] ?? 0;
     const wallBytes = (role & DATED) === 0 ? 0 : UINT64_BYTES;
-    const { item, key, revision } = contentIn(value, CHANGE_PREFIX_BYTES + wallBytes);
-    const change = { key, item, isExpired: (role & EXPIRED) !== 0, revision };
+    const blockAt = CHANGE_PREFIX_BYTES + wallBytes;
+    const blockBytes = (role & AUTHORED) === 0 ? 0 : blockLengthAt(value, blockAt);
+    const { item, key, revision } = contentIn(value, blockAt + blockBytes);
+    const authorship = blockBytes === 0 ? undefined : readBlock(value, blockAt);
+    const change = { key, item, isExpired: (role & EXPIRED) !== 0, revision, authorship };
     const wallMs = wallBytes === 0 ? 0 : value.readDoubleBE(CHANGE_PREFIX_BYTES);
     importer.importChange(change, value.readDoubleBE(DIGEST_BYTES), wallMs);
   } else if (entryKey[0] === DELETIONS_TAG && entryKey.length === 1) {
@@ -134,10 +146,10 @@ function addChange(part: Part, record: StoredRecord, { timeMs, wallMs }: Revisio
   key[0] = CHANGE_TAG;
   writeUint64(key, record.offset, 1);
   const prefixBytes = CHANGE_PREFIX_BYTES + (wallMs > 0 ? UINT64_BYTES : 0);
-  const value = part.add(key, portableParts(record), prefixBytes);
+  const value = part.add(key, [authorshipBlock(record), ...portableParts(record)], prefixBytes);
   if (value === undefined) return false;
   value.writeDoubleBE(timeMs, DIGEST_BYTES);
-  value[ROLE_AT] = (record.role & EXPIRED) | (wallMs > 0 ? DATED : 0);
+  value[ROLE_AT] = (record.role & (EXPIRED | AUTHORED)) | (wallMs > 0 ? DATED : 0);
   if (wallMs > 0) value.writeDoubleBE(wallMs, CHANGE_PREFIX_BYTES);
   writeDigest(value);
   return true;

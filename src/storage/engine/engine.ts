@@ -7,7 +7,6 @@
  * `applySteps` changes only memory, and `flush` makes that durable together with the slot that the
  * state has reached. After a crash the state therefore matches a prefix of the log.
  */
-import type { Write } from '../../kv/apply-context.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-writes.ts';
 import { type Item, UnreadItem } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
@@ -25,6 +24,8 @@ import { TURN_BYTES } from '../state/event-loop-turns.ts';
 import { hashedMeta, metaAfter, type StateMeta } from '../state/state-meta.ts';
 import type { StateView, ViewContent } from '../state/state-view.ts';
 import type {
+  AuthorsDone,
+  AuthorsQuery,
   ChangesDone,
   ChangesQuery,
   CountDone,
@@ -39,11 +40,12 @@ import type {
   State,
   StateChange,
 } from '../state/state.ts';
+import { readAuthors } from './author-reads.ts';
 import { readChanges, resumeChanges } from './change-feed.ts';
 import { ChangeFinder } from './change-finder.ts';
 import { type Contents, stateHash, type Totals } from './contents.ts';
 import { EngineScrub } from './engine-scrub.ts';
-import { EngineView, type Importer } from './engine-stream.ts';
+import { EngineView, type ImportedChange, type Importer } from './engine-stream.ts';
 import { Flusher, type FlushLimits } from './flusher.ts';
 import type { Manifest } from './manifest.ts';
 import type { IndexEntry } from './index/index-entry.ts';
@@ -341,6 +343,10 @@ export class Engine implements State, Importer {
     this.#readers.read(task, { entries: [], more: false }, done);
   }
 
+  authors(query: AuthorsQuery, done: AuthorsDone): void {
+    this.#readers.read(readAuthors(this.#contents, query), new Map(), done);
+  }
+
   openView(watchScan?: WatchScan, content: ViewContent = 'history'): StateView | undefined {
     if (this.durablyApplied === 0) return undefined;
     const { manifest } = this.#flusher;
@@ -366,9 +372,12 @@ export class Engine implements State, Importer {
     const meta = metaAfter(this.#meta, change);
     const isLong = isLongSlot(change, this.#limits.joinedWrites);
     if (isLong) this.#beforeSlot = this.#contents.cut();
-    for (const { revision, writes } of change.revisions) {
+    for (const { authorship, revision, writes } of change.revisions) {
+      let unstored = authorship;
       for (const write of writes) {
-        const bytes = this.#contents.change(write, revision, meta.timeMs, change.wallMs);
+        const own = unstored === undefined || isSystemKey(write.key) ? undefined : unstored;
+        const bytes = this.#contents.change(write, revision, meta.timeMs, change.wallMs, own);
+        if (own !== undefined && bytes > 0) unstored = undefined;
         if (isLong) yield bytes;
       }
     }
@@ -412,8 +421,8 @@ export class Engine implements State, Importer {
   }
 
   /** Import step 2: adds a later change. Changes must arrive in revision order. */
-  importChange(change: Write & { readonly revision: number }, timeMs: number, wallMs = 0): void {
-    this.#contents.change(change, change.revision, timeMs, wallMs);
+  importChange(change: ImportedChange, timeMs: number, wallMs = 0): void {
+    this.#contents.change(change, change.revision, timeMs, wallMs, change.authorship);
   }
 
   /** Import step 3, from cluster level 6: takes the source's summary of old deletions. */

@@ -2,6 +2,7 @@
  * Binary encoding of a record in a segment. Numbers without a size are varints, as in kv/bytes.ts.
  *
  *   header   length (4)  check (4)  digest (8)  role (1)  size of the links (1)  links
+ *            [authorship: see authorship-block.ts]
  *   link     distance back  length  distance in revisions  level (1)
  *   content  shape (1)  revision  createRevision  key
  *            and unless the key is deleted:  version  [lease or expiry]  content type  value
@@ -11,6 +12,7 @@
  * together with the record's offset and the state's salt (manifest.ts). So a record that is read
  * from the wrong offset, or that belongs to another replica or to an earlier state, is refused.
  */
+import type { Authorship } from '../../kv/authorship.ts';
 import { countLength } from '../../kv/bytes.ts';
 import { type Item, withLifetime } from '../../kv/item.ts';
 import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
@@ -19,6 +21,7 @@ import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
 import { writeByteString } from '../database/bytes.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import { xxh64 } from '../xxh64.ts';
+import { blockLength, blockLengthAt, readBlock, writeBlock } from './authorship-block.ts';
 import type { IndexEntry, Jump } from './index/index-entry.ts';
 
 /** A byte range in the segments. `offset` counts all bytes ever appended before it. */
@@ -32,6 +35,8 @@ export const CHANGE = 1;
 export const EXPIRED = 2;
 /** Record flag: the key was deleted and recreated, so it has versions before `createRevision`. */
 export const REBORN = 4;
+/** Record flag: the header says who made the revision (author-reads.ts). */
+export const AUTHORED = 8;
 
 /** One version of a key. If `item` is undefined, the key was deleted at this revision. */
 export interface Content {
@@ -126,9 +131,9 @@ export function entryOf(record: StoredRecord): IndexEntry {
 }
 
 /** Upper bound on the encoded size of a record with this content. */
-export function maxLength({ item, key }: Content): number {
+export function maxLength({ item, key }: Content, authorship?: Authorship): number {
   const itemBytes = item === undefined ? 0 : item.contentType.length + item.value.length;
-  return MAX_OVERHEAD_BYTES + key.length + itemBytes;
+  return MAX_OVERHEAD_BYTES + key.length + itemBytes + (authorship ? blockLength(authorship) : 0);
 }
 
 /** Buffer space and offset reserved for the next record. */
@@ -142,10 +147,12 @@ export interface Reservation {
 export function writeRecord(
   { at, bytes, offset, salt }: Reservation,
   content: Content,
-  role: number,
+  flags: number,
   links: readonly Jump[],
+  authorship?: Authorship,
 ): StoredRecord {
   const { createRevision, item, key, revision } = content;
+  const role = authorship === undefined ? flags : flags | AUTHORED;
   let contentAt = at + HEADER_BYTES;
   for (const link of links) {
     contentAt = writeCount(bytes, contentAt, offset - link.offset);
@@ -153,6 +160,8 @@ export function writeRecord(
     contentAt = writeCount(bytes, contentAt, revision - link.revision);
     contentAt = writeCount(bytes, contentAt, link.level);
   }
+  bytes[at + LINK_BYTES_AT] = contentAt - at - HEADER_BYTES;
+  if (authorship !== undefined) contentAt = writeBlock(bytes, contentAt, authorship);
   const end = writeContent(bytes, contentAt, content);
   const length = end - at;
   xxh64(bytes, contentAt, end, digest);
@@ -162,7 +171,6 @@ export function writeRecord(
   writeWord(bytes, at + DIGEST_AT, digestLow);
   writeWord(bytes, at + DIGEST_AT + 4, digestHigh);
   bytes[at + ROLE_AT] = role;
-  bytes[at + LINK_BYTES_AT] = contentAt - at - HEADER_BYTES;
   writeWord(bytes, at + CHECK_AT, checkOf(bytes, at, contentAt, offset, salt));
   // oxfmt-ignore
   return { offset, length, key, revision, createRevision, item, role, links, digestLow, digestHigh, bytes, at };
@@ -212,7 +220,7 @@ export function readRecord(bytes: Buffer, at: number, offset: number, salt: numb
     throw damagedRecord(offset, 'its checksum is wrong');
   }
   const { createRevision, item, key, revision } = readContent(bytes, contentAt, end);
-  const links = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, offset, revision);
+  const links = readLinks(bytes, at, offset, revision);
   const role = bytes[at + ROLE_AT] ?? 0;
   const digestLow = readWord(bytes, at + DIGEST_AT);
   const digestHigh = readWord(bytes, at + DIGEST_AT + 4);
@@ -240,7 +248,7 @@ export function readRemains(
 ): { readonly key: Key; readonly before: number | undefined } | undefined {
   if (!hasHeader(bytes, at, offset, salt)) return undefined;
   const contentAt = contentStart(bytes, at);
-  const [link] = readLinks(new Cursor(bytes, at + HEADER_BYTES), contentAt, offset, 0);
+  const [link] = readLinks(bytes, at, offset, 0);
   const cursor = new Cursor(bytes, contentAt);
   const [shape = 0, , , length = 0] = Array.from({ length: 4 }, () => cursor.count());
   const isWithin = length <= MAX_KEY_BYTES && cursor.at + length <= at + lengthAt(bytes, at);
@@ -251,8 +259,10 @@ function keyOf(shape: number, name: string): Key {
   return (shape & SYSTEM) === 0 ? name : systemKey(name);
 }
 
-function readLinks(cursor: Cursor, end: number, offset: number, revision: number): readonly Jump[] {
-  if (cursor.at === end) return NO_LINKS;
+function readLinks(bytes: Buffer, at: number, offset: number, revision: number): readonly Jump[] {
+  const end = linksEnd(bytes, at);
+  if (end === at + HEADER_BYTES) return NO_LINKS;
+  const cursor = new Cursor(bytes, at + HEADER_BYTES);
   const links: Jump[] = [];
   while (cursor.at < end) {
     links.push({
@@ -285,6 +295,15 @@ export function readContent(bytes: Buffer, from: number, end: number): Content {
   return { key, revision, createRevision, item };
 }
 
+export function authorshipIn({ at, bytes, role }: StoredRecord): Authorship | undefined {
+  return (role & AUTHORED) === 0 ? undefined : readBlock(bytes, linksEnd(bytes, at));
+}
+
+/** The record's authorship as it is encoded; empty if it has none. */
+export function authorshipBlock({ at, bytes }: StoredRecord): Buffer {
+  return bytes.subarray(linksEnd(bytes, at), contentStart(bytes, at));
+}
+
 /** Extracts the replica-independent parts of a record: its digest and its content. */
 export function portableParts({ at, bytes, length }: StoredRecord): readonly Buffer[] {
   const content = bytes.subarray(contentStart(bytes, at), at + length);
@@ -308,8 +327,13 @@ export function damagedRecord(offset: number, problem: string): DamagedStateErro
   return new DamagedStateError(`the state's record at byte ${offset} of its segments`, problem);
 }
 
-function contentStart(bytes: Buffer, at: number): number {
+function linksEnd(bytes: Buffer, at: number): number {
   return at + HEADER_BYTES + (bytes[at + LINK_BYTES_AT] ?? 0);
+}
+
+function contentStart(bytes: Buffer, at: number): number {
+  const end = linksEnd(bytes, at);
+  return ((bytes[at + ROLE_AT] ?? 0) & AUTHORED) === 0 ? end : end + blockLengthAt(bytes, end);
 }
 
 const FNV_OFFSET = 0x811c9dc5;

@@ -8,7 +8,14 @@ import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { assert } from '../../paxos/assert.ts';
 import { readChanges } from './change-reader.ts';
-import type { ChangesDone, ChangesQuery, KeyHistoryDone, KeyHistoryQuery } from '../state/state.ts';
+import type {
+  AuthorsDone,
+  AuthorsQuery,
+  ChangesDone,
+  ChangesQuery,
+  KeyHistoryDone,
+  KeyHistoryQuery,
+} from '../state/state.ts';
 import { readKeyHistory } from './key-history.ts';
 import type {
   CountDone,
@@ -108,6 +115,10 @@ export abstract class StateReader {
       if (error instanceof DamagedStateError) this.onDamage(error);
       done(error, changes);
     });
+  }
+
+  authors(_query: AuthorsQuery, done: AuthorsDone): void {
+    done(undefined, new Map());
   }
 
   /** The history of a key, newest first. */

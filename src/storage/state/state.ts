@@ -7,6 +7,7 @@
  * and the slots after it are applied again. A read may call `done` before it returns.
  */
 import type { Write, Writes } from '../../kv/apply-context.ts';
+import type { Authorship } from '../../kv/authorship.ts';
 import type { DeferredWrites } from '../../kv/deferred-writes.ts';
 import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
@@ -139,6 +140,8 @@ export interface State {
   changes(query: ChangesQuery, done: ChangesDone): void;
   /** The history of a key, newest first. */
   keyHistory(query: KeyHistoryQuery, done: KeyHistoryDone): void;
+  /** Who made these revisions, as far as the history knows. The legacy store never does. */
+  authors(query: AuthorsQuery, done: AuthorsDone): void;
 
   apply(change: StateChange): void;
   /**
@@ -214,7 +217,19 @@ export interface Noted {
 export interface RevisionWrites {
   readonly revision: number;
   readonly writes: Writes;
+  readonly authorship?: Authorship | undefined;
 }
+
+export interface AuthorsQuery {
+  /** Revisions that the state has reached, in any order. */
+  readonly revisions: readonly number[];
+  /** If set, a note is left out unless this holds for every key that its revision changed. */
+  readonly mayRead?: ((key: Key) => boolean) | undefined;
+}
+
+/** By revision. */
+export type Authors = ReadonlyMap<number, Authorship>;
+export type AuthorsDone = (error: Error | undefined, authors: Authors) => void;
 
 export interface KeysQuery extends KeyRange {
   readonly limit: number;

@@ -235,7 +235,12 @@ const READINESS: Readonly<Record<number, ResponseSetup>> = {
 };
 
 const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetup>>>> = {
-  putKey: { 200: { prepare: greeting }, 201: {}, 404: { query: '?lease=999' } },
+  putKey: {
+    200: { prepare: greeting },
+    201: {},
+    404: { query: '?lease=999' },
+    409: { prepare: (replica) => void (replica.level = 7), query: '?note=why' },
+  },
   getKey: {
     200: { prepare: greeting },
     304: { prepare: greeting, headers: { 'If-None-Match': '"1"' } },

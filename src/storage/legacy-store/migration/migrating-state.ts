@@ -16,6 +16,8 @@ import type { WatchScan } from '../../database/scans.ts';
 import { inTurns } from '../../state/event-loop-turns.ts';
 import type { StateView, ViewContent } from '../../state/state-view.ts';
 import type {
+  AuthorsDone,
+  AuthorsQuery,
   ChangesDone,
   ChangesQuery,
   CountDone,
@@ -205,6 +207,10 @@ export class MigratingState implements State {
 
   keyHistory(query: KeyHistoryQuery, done: KeyHistoryDone): void {
     this.#current.keyHistory(query, this.#reading(done));
+  }
+
+  authors(query: AuthorsQuery, done: AuthorsDone): void {
+    this.#current.authors(query, done);
   }
 
   openView(watchScan?: WatchScan, content?: ViewContent): StateView | undefined {

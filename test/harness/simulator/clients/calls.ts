@@ -28,7 +28,7 @@ import { contentName } from './content.ts';
 import { Histories, type ReadCall } from './histories.ts';
 import { PatientCalls } from './patient-calls.ts';
 import { type AgeCheck, Reads } from './reads.ts';
-import type { Wallets } from './wallets.ts';
+import { type Wallets, WORLD } from './wallets.ts';
 import { Writes } from './writes.ts';
 
 export interface CallsOptions {
@@ -109,18 +109,20 @@ export class Calls {
       return () => undefined;
     }
     const write = this.#writes.add(make, this.#nextEvent());
+    const hasNote = by !== undefined && call.client !== WORLD && write.number % 8 === 0;
+    const note = hasNote ? `note ${write.number}` : undefined;
     const operation = this.#begin(call, () => operationText(write.operation));
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     let isGivenUp = false;
     const ended = this.patient.begin(at, deadlineMs);
     host.write(
       write.operation,
-      { deadlineMs, idempotency, fence, by, requiresLeader },
+      { deadlineMs, idempotency, fence, by, note, requiresLeader },
       (outcome) => {
         this.open -= 1;
         ended(outcome);
         if (outcome.type !== 'notApplied') removal.served();
-        this.#writes.settle(write, at.id, outcome);
+        this.#writes.settle(write, at.id, outcome, note);
         this.#end(call, operation, outcome);
         writeAnswered(this.#options.probes, outcome);
         if (isGivenUp) {

@@ -1,6 +1,6 @@
 /**
- * Asks the states of the replicas what the other clients do not: counts, keys, sizes, and the history
- * of a key. Each answer must be the model's (I15), whatever the state does in the meantime.
+ * Asks the states of the replicas what the other clients do not: counts, keys, sizes, the history of
+ * a key, and authors. Each answer must be the model's (I15), whatever the state does in the meantime.
  */
 import type { KeyRange } from '../../../../src/kv/key-range.ts';
 import type { KeyHistoryEntry, State } from '../../../../src/storage/state/state.ts';
@@ -12,6 +12,7 @@ import type { VirtualTime } from '../time/virtual-time.ts';
 import { isSameItem } from './equality.ts';
 
 const MANY = 1_000;
+const ASKED_REVISIONS = 40;
 
 export interface StateQueriesOptions {
   readonly replicas: readonly SimulatedReplica[];
@@ -42,6 +43,7 @@ export class StateQueries {
         if (query === 'count') this.#count(store, where);
         else if (query === 'keys') this.#keys(store, where);
         else this.#history(store, where);
+        if (query === 'keys') this.#authors(store, where);
       });
       this.think();
     });
@@ -104,6 +106,36 @@ export class StateQueries {
       check(isRight && entries.length <= limit, 'I15: the history of a key is what happened', text);
       const isWhole = more || (expected[entries.length]?.revision ?? 0) <= store.oldestRevision;
       check(isWhole, 'I15: the history of a key reaches back to the oldest revision', text);
+    });
+  }
+
+  /** Asks for some of the last revisions, as a caller who may not read one key. */
+  #authors(store: State, where: string): void {
+    const { log } = this.#options;
+    const { oldestRevision, revision: upTo } = store;
+    const after = Math.max(0, oldestRevision - 2, upTo - ASKED_REVISIONS);
+    const changes = log.changesAfter(after, upTo);
+    const asked = log.madeIn(after, upTo).filter(({ revision }) => (revision + upTo) % 3 > 0);
+    if (asked.every(({ author }) => author === undefined)) return;
+    const hidden = changes[upTo % changes.length]?.key;
+    const revisions = asked.map(({ revision }) => revision);
+    store.authors({ revisions, mayRead: (key) => key !== hidden }, (error, authors) => {
+      if (error !== undefined) return;
+      for (const { author, revision } of asked) {
+        const keys = changes.filter((change) => change.revision === revision).map(({ key }) => key);
+        const isKept = keys.length > 0 && revision > oldestRevision;
+        const { by, note, operation } = (isKept ? author : undefined) ?? {};
+        const shown = keys.some((key) => key === hidden) ? undefined : note;
+        const expected = [operation?.type === 'expire', by?.name, by?.subject, shown].join();
+        const found = authors.get(revision);
+        const actual = [found?.isExpiry === true, found?.name, found?.subject, found?.note].join();
+        const mayLack = revision <= store.oldestRevision || log.hadLegacyStores;
+        check(
+          actual === expected || (found === undefined && mayLack),
+          'I15: the history names the author of a revision',
+          `${actual} instead of ${expected} at revision ${revision}, ${where}`,
+        );
+      }
     });
   }
 

@@ -35,7 +35,8 @@ export class Wallets {
       const secrets = [token, ...(token.replaced ?? [])];
       this.#uses += 1;
       const { issuedRevision } = secrets[this.#uses % secrets.length] ?? token;
-      return { name: token.name, issuedRevision };
+      const jwt = this.#uses % 3 === 0 ? { subject: `job ${this.#uses}` } : {};
+      return { name: token.name, issuedRevision, ...jwt };
     }
     return 'refused';
   }

@@ -65,27 +65,30 @@ export class Writes {
     return write;
   }
 
-  settle(write: Write, at: ReplicaId, outcome: WriteOutcome): void {
+  settle(write: Write, at: ReplicaId, outcome: WriteOutcome, note?: string): void {
     const text = describeWrite(write, at);
     if (write.outcome !== undefined) violate('I14: a request gets one answer', text);
     write.outcome = outcome;
-    if (outcome.type === 'applied') this.#checkApplied(write, outcome, text);
+    if (outcome.type === 'applied') this.#checkApplied(write, outcome, text, note);
     if (outcome.type !== 'notApplied' || outcome.reason !== 'levelTooLow') return;
     const isOld = unknownIn('operation', write.operation, '0.1.0') === undefined;
-    if (isOld) violate('I27: every level accepts what the first one did', text);
+    if (isOld && note === undefined)
+      violate('I27: every level accepts what the first one did', text);
   }
 
   #checkApplied(
     write: Write,
     { answer, slot }: Extract<WriteOutcome, { readonly type: 'applied' }>,
     text: string,
+    note: string | undefined,
   ): void {
     const found = this.#find(write, slot, answer);
     if (found === undefined) violate('I14: an answered write is chosen', `${text}, slot ${slot}`);
     if (slot > this.#ghost.highestApplied) {
       violate('I14: an answered write is applied', `${text}, slot ${slot}`);
     }
-    if (!isSameOperation(found.command.operation, write.operation)) {
+    const hasNote = isAlike(write.operation) || found.command.note === note;
+    if (!isSameOperation(found.command.operation, write.operation) || !hasNote) {
       violate('I14: the chosen command is the requested one', `${text}, slot ${slot}`);
     }
     if (!isSameAnswer(answer, found.answer)) {

@@ -33,6 +33,8 @@ import { type ModelWrite, StoreModel } from './model/store-model.ts';
 export interface RevisionOfSlot {
   readonly revision: number;
   readonly writes: readonly ModelWrite[];
+  /** From level 8: the command that made it. */
+  readonly author?: ClientCommand | undefined;
 }
 
 export interface CommandOfSlot {
@@ -151,8 +153,17 @@ export class ChosenLog {
 
   /** The revisions that commands have made above `after`, up to another. */
   revisionsIn(after: number, upTo: number): readonly number[] {
-    const all = this.#results.flatMap(({ revisions }) => revisions.map(({ revision }) => revision));
-    return all.filter((revision) => revision > after && revision <= upTo);
+    return this.madeIn(after, upTo).map(({ revision }) => revision);
+  }
+
+  madeIn(after: number, upTo: number): readonly RevisionOfSlot[] {
+    const all = this.#results.flatMap(({ revisions }) => revisions);
+    return all.filter(({ revision }) => revision > after && revision <= upTo);
+  }
+
+  /** Whether a replica may apply slots of any level to a legacy store, while that migrates. */
+  get hadLegacyStores(): boolean {
+    return this.#firstLevel() < 4;
   }
 
   /** I23: the changes above the revision `after`, up to another revision that exists, in order. */
@@ -193,7 +204,8 @@ export class ChosenLog {
         else if (answer.type === 'compacted' && decoded.idempotency === undefined)
           this.#waiting += 1;
         commands.push({ command: decoded, answer, made });
-        if (made !== undefined) revisions.push({ revision: made, writes });
+        const author = (this.#level ?? this.#firstLevel()) >= 8 ? decoded : undefined;
+        if (made !== undefined) revisions.push({ revision: made, writes, author });
       }
     }
     if (commands.length > 1) this.#probes.reached('slotOfSeveralCommands');

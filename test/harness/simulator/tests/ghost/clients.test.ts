@@ -155,6 +155,7 @@ const storeAt = (revision: number, number?: number): StoreReader => ({
   page: () => undefined,
   changes: () => undefined,
   keyHistory: () => undefined,
+  authors: () => undefined,
 });
 
 const AGES = new AgeCheck({ nowMs: () => 0 }, { clockDrift: 0, standstillEveryMs: 0 });
