@@ -18,6 +18,7 @@ import { type ConfigSources, secretVariablesOf } from './config/setting-sources.
 import { tracingOf } from './config/tracing-variables.ts';
 import { toError } from './runtime/errors.ts';
 import { Credentials } from './process/credentials.ts';
+import { JwtIssuers, readIssuers } from './process/jwt-issuers.ts';
 import { PendingRestart } from './process/pending-restart.ts';
 import { openTls, ownAddresses, tlsValidationErrors } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
@@ -95,6 +96,8 @@ function refuse(problems: readonly string[]): void {
 async function check(config: Config, { env }: ConfigSources): Promise<void> {
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
+  const read = await readIssuers(config);
+  if (read.type === 'refused') return refuse(read.problems);
   const validationErrors = tlsValidationErrors(opened.ports, ownAddresses(config));
   const broken = validationErrors.filter(({ isBroken }) => isBroken);
   if (broken.length > 0) return refuse(broken.map(({ text }) => text));
@@ -128,6 +131,10 @@ async function run(
   const config = await withUsableHosts(loaded.config);
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
+  const read = await readIssuers(config);
+  if (read.type === 'refused') return refuse(read.problems);
+  const jwts = new JwtIssuers();
+  await jwts.use(read.issuers);
   const log = await openLog(config.log, config.replicaId);
   const { logger } = log;
   const fatal = (error: unknown): never => endNow(log, error, 'fatal error');
@@ -135,7 +142,7 @@ async function run(
   const variables = secretVariablesOf(sources);
   const restart = new PendingRestart(sources, loaded);
   const credentials = new Credentials({ loaded, variables, ports: opened.ports, logger, restart });
-  onHangup = () => reload(sources, { logger, credentials });
+  onHangup = () => reload(sources, { logger, credentials, jwts });
   if (isReloadDue) onHangup();
   process.on('SIGUSR1', () => logger.info(NO_REOPENING));
   logWarnings(logger);
@@ -145,6 +152,7 @@ async function run(
   const options = {
     config,
     credentials,
+    jwts,
     adminToken,
     logger,
     droppedLines,

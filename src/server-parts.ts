@@ -24,6 +24,7 @@ import type { Clock, Scheduler } from './runtime/clock.ts';
 import { LooseTimers } from './runtime/loose-timers.ts';
 import { readLeaseProblem } from './config/read-lease-length.ts';
 import type { Credentials } from './process/credentials.ts';
+import type { JwtIssuers } from './process/jwt-issuers.ts';
 import { linkLine, replicaLine } from './process/replica-log-lines.ts';
 import { etcdLimits, httpLimits, replicaLimits, stateLimits } from './server-limits.ts';
 import type { DataDirectory } from './storage/directory/data-directory.ts';
@@ -42,6 +43,7 @@ import type { ServiceStatus } from './process/service-status.ts';
 export interface ServerOptions {
   readonly config: Config;
   readonly credentials: Credentials;
+  readonly jwts: JwtIssuers;
   readonly adminToken: string | undefined;
   readonly logger: Logger;
   readonly droppedLines: () => number;
@@ -131,6 +133,7 @@ export class Parts {
     return CHORES.every(REVIEW_MS, () => {
       const status = this.host.status();
       this.api.callerLoads.tick(CLOCK.nowMs());
+      this.api.access.reviewJwts();
       this.events.review(status.members);
       this.warnings.review(status, CLOCK.nowMs());
       this.options.service?.review(status, CLOCK.nowMs());
@@ -140,7 +143,7 @@ export class Parts {
 
 function buildApi(parts: Parts): ApiContext {
   const { host, monitor, network } = parts;
-  const { adminToken, config, credentials, logger, tracer } = parts.options;
+  const { adminToken, config, credentials, jwts, logger, tracer } = parts.options;
   return createApiContext({
     replica: host,
     limits: httpLimits(config),
@@ -150,6 +153,7 @@ function buildApi(parts: Parts): ApiContext {
     defaultConsistency: config.defaultConsistency,
     certificates: () => credentials.certificates,
     adminToken,
+    jwts,
     hostNames: hostNamesOf(config),
     logger,
     tracer,

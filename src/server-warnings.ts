@@ -8,10 +8,11 @@ import { diskWarning } from './replica/capacity/disk-pressure.ts';
 import type { DiskSpace } from './replica/ports.ts';
 import { ignoredMembersWarning } from './replica/membership/ignored-members.ts';
 import type { Config } from './config/config.ts';
-import { type Notice, textsOf } from './notices/notice.ts';
+import { type Notice, notice, textsOf } from './notices/notice.ts';
 import type { Host } from './host/host.ts';
 import { memoryWarnings } from './config/memory-warnings.ts';
 import type { Credentials } from './process/credentials.ts';
+import type { JwtIssuers } from './process/jwt-issuers.ts';
 import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
 import type { HttpNetwork } from './transport/http-network.ts';
 import type { ReplicaStatus } from './host/api.ts';
@@ -19,6 +20,7 @@ import type { ReplicaStatus } from './host/api.ts';
 interface Settings {
   readonly config: Config;
   readonly credentials: Credentials;
+  readonly jwts: JwtIssuers;
   readonly adminToken: string | undefined;
   readonly logger: Logger;
 }
@@ -85,12 +87,16 @@ export class ServerWarnings {
 
   get #reviewed(): readonly Notice[] {
     const { api, host } = this.#sources;
+    const { jwts } = this.#settings;
+    const isOpen = !api.access.isOn && api.access.knowsTokens;
     return [
       ignoredMembersWarning(this.#settings.config.members, host.replica) ?? [],
       api.backupAge.warnings,
       historyWarnings(host),
       api.quotaUsage.warnings,
       api.access.expiring.warnings,
+      jwts.warnings,
+      isOpen && !jwts.isEmpty ? notice('jwt_unused') : [],
       this.#missingLeases.warnings,
     ].flat();
   }

@@ -338,7 +338,7 @@ groups:
           runbook: docs/guide/operations.md#replace-a-replica
 
       - alert: SynodAccessOpen
-        expr: synod_warning{code=~"port_open|access_off"}
+        expr: synod_warning{code=~"port_open|access_off|jwt_unused"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -346,8 +346,17 @@ groups:
           description: '"synod health" says what is missing.'
           runbook: docs/guide/access-control.md#turn-it-on
 
+      - alert: SynodJwtKeysUnavailable
+        expr: synod_warning{code="jwt_keys_unavailable"}
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot load the keys of an issuer of JWTs.'
+          description: '"synod health" says why. New keys do not work, and withdrawn ones still do.'
+          runbook: docs/guide/access-control.md#sign-in-with-a-jwt
+
       - alert: SynodSettingsNeedAttention
-        expr: synod_warning{code=~"settings_invalid|restart_needed|secret_not_reloaded|setting_exceeds_memory|memory_limit_too_high|heap_too_large"}
+        expr: synod_warning{code=~"settings_invalid|restart_needed|secret_not_reloaded|jwt_not_reloaded|setting_exceeds_memory|memory_limit_too_high|heap_too_large"}
         for: 15m
         labels: { severity: warning }
         annotations:

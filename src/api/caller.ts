@@ -4,7 +4,7 @@
  * port only extracts the secret from the request, and maps a `Denial` to its own error.
  *
  * A lagging replica may not have applied a new token or wider rules yet. So before a port refuses a
- * caller, it calls `catchUp` and checks again.
+ * caller, it calls `catchUp` and checks again. The signature of a new JWT is verified there too.
  */
 import { randomUUID } from 'node:crypto';
 import { certificateProblemOf, clientNameOf } from '../certificates/client-certificates.ts';
@@ -17,7 +17,7 @@ import type { KeyRange } from '../kv/key-range.ts';
 import { keyFromText } from '../kv/key.ts';
 import type { Lease } from '../kv/leases/lease-records.ts';
 import type { Operation } from '../kv/operation.ts';
-import type { Notice } from '../notices/notice.ts';
+import { type Notice, notice } from '../notices/notice.ts';
 import type { AccessControl } from './access/access-control.ts';
 import { expiryNotice, type KnownToken } from './access/known-token.ts';
 import type { AuditedRequest } from './access/audit.ts';
@@ -25,12 +25,13 @@ import { auditedName, namesIn, namesInRefused } from '../monitoring/audited-name
 import { missingRight, naming, type Right } from './access/rights.ts';
 import { writtenBytes } from './access/written-bytes.ts';
 import type { ApiContext } from './api-context.ts';
+import type { SentJwt } from './jwt/sent-jwt.ts';
 import type { Tally } from '../monitoring/metrics/caller-load.ts';
 import type { RequestTrace } from '../monitoring/tracing/request-trace.ts';
 
-/** Why a request is denied. `tokensUnknown` means that the tokens are not loaded yet. */
+/** Why a request is denied. After `tokensUnknown` and `jwtUnchecked`, it should be retried. */
 export type Denial =
-  | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' }
+  | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'jwtUnchecked' }
   /** The caller sent no token, and its certificate is invalid or names no user or token. */
   | { readonly type: 'badCertificate' | 'unknownName'; readonly why: string }
   | { readonly type: 'expiredToken' | 'forbidden'; readonly why: Notice }
@@ -42,7 +43,7 @@ export type Denial =
     };
 
 export interface Origin {
-  /** The token secret sent with the request. */
+  /** The token secret or the JWT sent with the request. */
   readonly secret: string | undefined;
   readonly socket: { readonly remoteAddress?: string | undefined };
   /** The operation's name for the audit log; `undefined` for an unrecognized request. */
@@ -68,6 +69,7 @@ type Api = Pick<ApiContext, 'access' | 'audit' | 'callerLoads' | 'catchUp' | 'on
 export class Caller {
   readonly #api: Api;
   readonly #origin: Origin;
+  readonly #jwt: SentJwt | undefined;
   /** Whether access control was on when the caller was identified: on arrival or in `catchUp`. */
   #wasOn = false;
   #token: KnownToken | undefined;
@@ -80,6 +82,7 @@ export class Caller {
   constructor(api: Api, origin: Origin) {
     this.#api = api;
     this.#origin = origin;
+    this.#jwt = api.access.jwtIn(origin.secret);
     this.#identify();
   }
 
@@ -89,6 +92,8 @@ export class Caller {
    */
   get token(): KnownToken | undefined {
     if (!this.#wasOn && this.#access.isOn) this.#token ??= this.sentToken;
+    // A JWT outlasts a renewal of its token's secret.
+    if (this.#jwt !== undefined) return (this.#token = this.#currentOfJwt ?? this.#token);
     // A password change revokes the user's token, but not the user's certificate.
     const byCertificate = this.#origin.secret === undefined ? this.#token : undefined;
     if (byCertificate && !this.#access.currentOf(byCertificate))
@@ -105,6 +110,15 @@ export class Caller {
     return this.#origin.secret !== undefined;
   }
 
+  get hasSentJwt(): boolean {
+    return this.#jwt !== undefined;
+  }
+
+  /** Whether the caller's JWT is neither accepted nor refused yet. */
+  get isUnchecked(): boolean {
+    return this.#jwt?.verdict.type === 'unchecked';
+  }
+
   /** Whether the caller sent a token, valid or not, or a certificate with a name. */
   get hasCredentials(): boolean {
     const { secret, socket } = this.#origin;
@@ -116,14 +130,16 @@ export class Caller {
    * request without a token acts as the user named in its client certificate.
    */
   get sentToken(): KnownToken | undefined {
+    if (this.#jwt !== undefined) return this.#access.tokenOf(this.#jwt);
     const { secret, socket } = this.#origin;
     return secret === undefined
       ? this.#access.tokenNamed(clientNameOf(socket))
       : this.#access.tokenWith(secret);
   }
 
-  /** The token that the request's secret or certificate stands for, if it has expired. */
+  /** The token that the request's secret, JWT or certificate stands for, if it has expired. */
   get expiredToken(): KnownToken | undefined {
+    if (this.#jwt !== undefined) return this.#access.expiredTokenOf(this.#jwt);
     const { secret, socket } = this.#origin;
     return this.#access.expiredToken(secret, clientNameOf(socket));
   }
@@ -146,7 +162,8 @@ export class Caller {
 
   /** The current version of the caller's token; `undefined` if there is none or it was revoked. */
   get currentToken(): KnownToken | undefined {
-    return this.token && this.#access.currentOf(this.token);
+    const { token } = this;
+    return token && (this.#jwt === undefined ? this.#access.currentOf(token) : this.#currentOfJwt);
   }
 
   /** The caller's current access rules; `undefined` while the request needs no token. */
@@ -182,6 +199,9 @@ export class Caller {
 
   /** Like `denial`, after a check that is not the one of `admit`. */
   denialOf(right: Right): Denial {
+    if (this.isUnchecked) return { type: 'jwtUnchecked' };
+    if (this.#jwt?.verdict.type === 'expired')
+      return { type: 'expiredToken', why: notice('jwt_expired') };
     const { expiredToken } = this;
     if (expiredToken !== undefined)
       return { type: 'expiredToken', why: expiryNotice(expiredToken) };
@@ -194,7 +214,8 @@ export class Caller {
 
   /** Whether `admit` would refuse the caller because of its token or its rules. */
   isInDoubt(right: Right): boolean {
-    return this.isStranger || !this.has(right);
+    // Also while access control is off: the token scopes idempotency keys, and may be needed soon.
+    return this.isStranger || this.isUnchecked || !this.has(right);
   }
 
   /**
@@ -202,10 +223,19 @@ export class Caller {
    * so `done` must authorize it again: it may now lack a valid token.
    */
   catchUp(done: () => void): void {
-    this.#api.catchUp.wait(() => {
-      this.#identify();
-      done();
-    });
+    const catchUp = (): void =>
+      this.#api.catchUp.wait(() => {
+        this.#identify();
+        done();
+      });
+    if (this.#jwt === undefined) catchUp();
+    else this.#jwt.check(this.address ?? '', catchUp);
+  }
+
+  /** This caller as if it had sent `password` in place of its secret, if that is a JWT. */
+  withJwt(password: string): Caller | undefined {
+    const login = new Caller(this.#api, { ...this.#origin, secret: password });
+    return login.hasSentJwt ? login : undefined;
   }
 
   /**
@@ -230,7 +260,8 @@ export class Caller {
       if (!this.#access.knowsTokens && this.hasCredentials) return { type: 'tokensUnknown' };
       return this.denial;
     }
-    if (token.expiry !== undefined && this.currentToken === undefined) return this.denial;
+    const mayExpire = token.expiry !== undefined || this.hasSentJwt;
+    if (mayExpire && this.currentToken === undefined) return this.denial;
     const waitS = this.#access.countRequest(token);
     if (waitS > 0) return this.#overRate(token, 'ratePerSecond', waitS);
     return right(token.rules)
@@ -259,9 +290,9 @@ export class Caller {
   /** Counts an open watch until the returned function is called. */
   countWatch(): () => void {
     const { load, token } = this;
-    // A certificate does not depend on the token's secret.
-    const release =
-      token && this.hasSentSecret ? this.#access.expiring.noteWatch(token) : undefined;
+    // A certificate or a JWT does not depend on the token's secret.
+    const usesSecret = token !== undefined && this.hasSentSecret && !this.hasSentJwt;
+    const release = usesSecret ? this.#access.expiring.noteWatch(token) : undefined;
     load.watches += 1;
     return () => {
       load.watches -= 1;
@@ -317,11 +348,28 @@ export class Caller {
     const { expiredToken } = this;
     if (expiredToken !== undefined) this.#access.expiring.noteRefusal(expiredToken);
     const names = 'type' in subject ? namesInRefused(subject) : subject;
-    this.#api.audit.recordRefusal(this.#audited(names, { status }));
+    this.#api.audit.recordRefusal({
+      jwtRefused: this.#whyJwtFails,
+      ...this.#audited(names, { status }),
+    });
   }
 
   get #access(): AccessControl {
     return this.#api.access;
+  }
+
+  /** A request ends if new rules map its JWT to another token than the one that it began with. */
+  get #currentOfJwt(): KnownToken | undefined {
+    const now = this.sentToken;
+    return now?.name === this.#token?.name ? now : undefined;
+  }
+
+  get #whyJwtFails(): string | undefined {
+    const verdict = this.#jwt?.verdict;
+    if (verdict?.type !== 'accepted') return verdict?.why;
+    if (this.sentToken !== undefined) return undefined;
+    const what = this.expiredToken === undefined ? 'does not exist' : 'has expired';
+    return `its rule names the token "${verdict.token}", which ${what}`;
   }
 
   #overRate(token: KnownToken, limit: keyof Rates, waitS: number): Denial {
@@ -341,7 +389,8 @@ export class Caller {
     const name = (this.token ?? this.sentToken ?? this.expiredToken)?.name;
     const token = name === undefined ? undefined : auditedName(name);
     const { address: client, requestId, trace } = this;
-    return { requestId, traceId: trace?.id, client, token, operation, names, ...result };
+    const subject = this.#token?.subject ?? this.#jwt?.verdict.subject;
+    return { requestId, traceId: trace?.id, client, token, subject, operation, names, ...result };
   }
 }
 

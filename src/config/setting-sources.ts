@@ -181,6 +181,9 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
 function resolvePaths(tree: Tree, folder: string, isInFile: (name: string) => boolean): void {
   for (const [name, value] of Object.entries(tree)) {
     if (isTree(value)) resolvePaths(value, folder, (inner) => isInFile(`${name}.${inner}`));
+    // Not every list: the names in an issuer's `rules` are claims, even if they end in `File`.
+    if (name === 'issuers' && Array.isArray(value) && isInFile(name))
+      for (const issuer of value.filter(isTree)) resolvePaths(issuer, folder, () => true);
     const isPath = /(?:File|Dir)$/.test(name) && typeof value === 'string' && value !== '';
     if (isPath && isInFile(name)) tree[name] = resolve(folder, value);
   }

@@ -4,6 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { jwtSchema } from './jwt-settings.ts';
 import { LOG_LEVELS } from './log-levels.ts';
 import { clientUrlProblem, peerUrlProblem } from './member-url.ts';
 import { MAX_TRANSACTION_PARTS } from '../kv/transactions/transaction.ts';
@@ -440,6 +441,7 @@ export const configSchema = z.strictObject({
       'file with the admin token, which turns on access control, readable only by its owner; ' +
         'or set SYNOD_ADMIN_TOKEN',
     ),
+  jwt: jwtSchema.prefault({}),
   allowedHosts: z
     .array(allowedHost)
     .exactOptional()

@@ -20,6 +20,24 @@ interface PortTls {
   readonly allowPlainText?: boolean;
 }
 
+interface JwtClaims {
+  readonly [name: string]: string | number | boolean | JwtClaims;
+}
+
+interface JwtIssuer {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly keysFile?: string;
+  readonly keysUrl?: string;
+  readonly caFile?: string;
+  readonly keysTokenFile?: string;
+  readonly rules: readonly {
+    readonly subject?: string;
+    readonly claims?: JwtClaims;
+    readonly token: string;
+  }[];
+}
+
 /** The settings of a configuration file (docs/guide/configuration.md). */
 export interface FileSettings {
   readonly replicaId: number;
@@ -39,6 +57,7 @@ export interface FileSettings {
   readonly secretFile?: string;
   readonly previousSecretFile?: string;
   readonly adminTokenFile?: string;
+  readonly jwt?: { readonly issuers?: readonly JwtIssuer[] };
   readonly allowedHosts?: readonly string[];
   readonly tls?: {
     readonly minVersion?: 'TLSv1.2' | 'TLSv1.3';

@@ -168,6 +168,7 @@ const DENIALS: Readonly<
   noToken: FAILURES.noToken,
   invalidToken: FAILURES.invalidToken,
   tokensUnknown: FAILURES.starting,
+  jwtUnchecked: ofServer('unavailable', 'the JWT cannot be checked yet'),
   overRate: FAILURES.tooManyRequests,
 };
 

@@ -71,10 +71,9 @@ function withProbesOnly(arrived: Arrived): Arrived {
 }
 
 function isInDoubt({ context, routing }: Arrived, caller: Caller): boolean {
-  const access = routing.route?.spec.access;
-  if (access !== undefined && isPublic(access)) return false;
+  if (isForAll(routing)) return false;
   // Changing access control needs a token even while it is off, so catch up before checking.
-  if (access === 'writeAccess' && !context.access.isOn) return true;
+  if (routing.route?.spec.access === 'writeAccess' && !context.access.isOn) return true;
   return caller.isInDoubt(rightFor(routing));
 }
 
@@ -92,12 +91,7 @@ function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExch
   const { context, request, response, routing } = arrived;
   caller.load.requests += 1;
   try {
-    const foreign = context.access.refusalOfHosts(
-      hostsOfBrowser(request.headers),
-      request.socket,
-      secret,
-    );
-    if (foreign !== undefined) throw new Problem('foreign_host', foreign).privately(randomUUID());
+    checkHost(arrived, caller, secret);
     checkCaller(caller, routing);
     const headers = checkHead(context, request, routing.route);
     if (routing.route === undefined) throw routing.problem;
@@ -119,9 +113,23 @@ function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExch
   }
 }
 
+/** Like a token's secret, a valid JWT is something that a malicious page cannot know. */
+function checkHost({ context, request, routing }: Arrived, caller: Caller, secret?: string): void {
+  const hosts = hostsOfBrowser(request.headers);
+  const foreign = context.access.refusalOfHosts(hosts, request.socket, secret);
+  if (foreign === undefined || (caller.hasSentJwt && caller.sentToken !== undefined)) return;
+  const mayPass = caller.isUnchecked && !isForAll(routing);
+  const problem = mayPass ? denied(caller.denial) : new Problem('foreign_host', foreign);
+  throw problem.privately(randomUUID());
+}
+
+function isForAll({ route }: Routing): boolean {
+  return route !== undefined && isPublic(route.spec.access);
+}
+
 function checkCaller(caller: Caller, routing: Routing): void {
+  if (isForAll(routing)) return;
   const found = routing.route === undefined ? undefined : routing;
-  if (found !== undefined && isPublic(found.route.spec.access)) return;
   const denial = caller.admit(rightFor(routing));
   if (denial === undefined) return;
   const problem = denied(denial);

@@ -388,6 +388,9 @@ export function refuseRequest(
     privateId === undefined
       ? context.headOf(requestId, revision)
       : context.privateHeadOf(privateId);
+  // The API promises this header with every 503, but a caller without rights may not see its value.
+  if (privateId !== undefined && problem.status === 503 && !isProbe)
+    head.push('Synod-Revision', '0');
   head.push('Content-Type', PROBLEM_TYPE, ...problem.headers, ...headers);
   head.push('Content-Length', `${body.length}`);
   const isBounded = hasBody || hasBoundedBody(request, context.limits.valueBytes);

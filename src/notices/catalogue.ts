@@ -147,6 +147,12 @@ export const CATALOGUE = {
   certificate_refused: '{setting}: {detail}',
   client_certificate_expiring: 'the client certificate of {subject} expires on {time}',
   client_certificate_expired: 'the client certificate of {subject} expired on {time}',
+  jwt_keys_unavailable:
+    'the keys of the issuer {issuer} cannot be loaded: {detail}. The keys that are known keep working',
+  jwt_not_reloaded:
+    '{detail}; this replica keeps its issuers and their rules until the next SIGHUP',
+  jwt_unused:
+    'jwt.issuers is set, but access control is off, so clients need neither a JWT nor a token. Set adminTokenFile, or turn it on again',
   secret_not_reloaded: '{detail}',
   certificate_not_reloaded: '{detail}',
 
@@ -245,6 +251,7 @@ export const CATALOGUE = {
 
   // Refusals of access.
   right_missing: 'this token lacks the right "{right}": GET /v1/access/self lists its rules',
+  jwt_expired: 'the JWT has expired: get a new one from its issuer',
   admin_token_missing:
     'this replica has no admin token: set `adminTokenFile` or SYNOD_ADMIN_TOKEN and restart it first',
 

@@ -46,6 +46,7 @@ function fixedPartOf({ adminToken, config, secrets }: RunnableConfig): object {
     ...config,
     members: undefined,
     quorums: undefined,
+    jwt: undefined,
     secretFile: secrets.secret !== undefined,
     previousSecretFile: undefined,
     adminTokenFile: undefined,

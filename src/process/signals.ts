@@ -2,6 +2,7 @@
 import { type Logger, setLogLevel } from '../monitoring/logger.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import type { Credentials } from './credentials.ts';
+import type { JwtIssuers } from './jwt-issuers.ts';
 import { stopWatchingNpm } from './npm-parent.ts';
 import { loadAgain } from './pending-restart.ts';
 
@@ -27,13 +28,14 @@ export function onEndSignals(end: (signal: NodeJS.Signals) => void): void {
 export interface Reloadable {
   readonly logger: Logger;
   readonly credentials: Credentials;
+  readonly jwts: JwtIssuers;
 }
 
 /**
- * Applies the settings that can change while the replica runs: the log level, and the files with
- * secrets and certificates.
+ * Applies the settings that can change while the replica runs: the log level, the issuers of JWTs,
+ * and the files with secrets and certificates.
  */
-export function reload(sources: ConfigSources, { credentials, logger }: Reloadable): void {
+export function reload(sources: ConfigSources, { credentials, jwts, logger }: Reloadable): void {
   const loaded = loadAgain(sources);
   if (loaded.type !== 'config') {
     const problems = loaded.type === 'refused' ? loaded.problems : [];
@@ -44,4 +46,5 @@ export function reload(sources: ConfigSources, { credentials, logger }: Reloadab
   }
   setLogLevel(logger, loaded.config.log.level, 'SIGHUP');
   void credentials.reload(loaded);
+  void jwts.reload(loaded.config, logger);
 }

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 import { createApiContext } from '../../src/api/api-context.ts';
+import type { Jwts } from '../../src/api/jwt/sent-jwt.ts';
 import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import type { PortTls } from '../../src/certificates/port-tls.ts';
@@ -33,6 +34,7 @@ interface Options {
   readonly isGuarded?: boolean;
   readonly version?: string;
   readonly tls?: PortTls;
+  readonly jwts?: Jwts;
   readonly plan?: Partial<Plan>;
   readonly defaultConsistency?: 'lease';
 }
@@ -70,7 +72,11 @@ export async function servePort(options: Options = {}) {
     ...options.limits,
   };
   const guarded = isGuarded
-    ? { adminToken: ADMIN_TOKEN, audit: (entry: AuditEntry) => audited.push(entry) }
+    ? {
+        adminToken: ADMIN_TOKEN,
+        audit: (entry: AuditEntry) => audited.push(entry),
+        jwts: options.jwts,
+      }
     : {};
   const reached = new Set<string>();
   const onLimit = (limit: string): void => void reached.add(limit);
@@ -164,6 +170,7 @@ export async function servePort(options: Options = {}) {
     );
 
   return {
+    access: api.access,
     traffic: api.traffic,
     capacity,
     cluster,

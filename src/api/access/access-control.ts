@@ -11,6 +11,7 @@ import { rulesOfUser, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import type { Jwts, JwtVerdict, SentJwt } from '../jwt/sent-jwt.ts';
 import { ExpiringTokens } from './expiring-tokens.ts';
 import type { KnownToken } from './known-token.ts';
 import { OwnNames } from './own-names.ts';
@@ -24,6 +25,7 @@ export interface AccessOptions {
    * needs a token, unless an admin has turned access control off.
    */
   readonly adminToken?: string | undefined;
+  readonly jwts?: Jwts | undefined;
   /** Host names that browsers may use for this replica, besides the members' (own-names.ts). */
   readonly hostNames?: readonly string[] | undefined;
 }
@@ -46,9 +48,14 @@ export class AccessControl {
   readonly #admin: KnownToken | undefined;
   readonly #rates: RateLimits;
   readonly #byteRates: RateLimits;
+  readonly #jwts: Jwts | undefined;
+  readonly #listeners: (() => void)[] = [];
+  /** A JWT's token stays the same object until it changes, because callers compare it. */
+  readonly #ofJwts = new WeakMap<SentJwt, { stored: KnownToken; token: KnownToken }>();
   #index: Index | undefined;
 
-  constructor({ adminToken, clock, hostNames, replica }: AccessOptions) {
+  constructor({ adminToken, clock, hostNames, jwts, replica }: AccessOptions) {
+    this.#jwts = jwts;
     this.expiring = new ExpiringTokens(this, replica);
     this.#names = new OwnNames(replica, hostNames);
     this.#known = replica.access();
@@ -77,12 +84,42 @@ export class AccessControl {
     return this.#known.knowsTokens;
   }
 
-  /** Calls `changed` whenever this replica applies an access change, or a secret expires. */
+  /** Calls `changed` whenever this replica applies an access change, or a secret or JWT ends. */
   onChange(changed: () => void): void {
+    this.#listeners.push(changed);
     this.#known.onChange(() => {
       for (const rates of [this.#rates, this.#byteRates]) rates.keep((name) => this.#exists(name));
       changed();
     });
+  }
+
+  /** Call it regularly. It keeps the issuers' keys fresh, and ends the streams of expired JWTs. */
+  reviewJwts(): void {
+    if (this.#jwts?.review() === true) for (const changed of this.#listeners) changed();
+  }
+
+  /** The secret as a JWT; `undefined` if it is none. An admin token may look like one. */
+  jwtIn(secret: string | undefined): SentJwt | undefined {
+    if (secret?.includes('.') !== true || this.#withSecret(secret) !== undefined) return undefined;
+    return this.#jwts?.find(secret);
+  }
+
+  /** The valid token that a JWT stands for now, with its subject. Never the admin's or a user. */
+  tokenOf(jwt: SentJwt): KnownToken | undefined {
+    const { verdict } = jwt;
+    const stored = this.#unlessExpired(this.#namedIn(verdict));
+    if (stored === undefined || verdict.type !== 'accepted') return undefined;
+    const known = this.#ofJwts.get(jwt);
+    if (known?.stored === stored) return known.token;
+    const token = { subject: verdict.subject, ...stored };
+    this.#ofJwts.set(jwt, { stored, token });
+    return token;
+  }
+
+  /** The token that a JWT would stand for, if that token has expired. */
+  expiredTokenOf({ verdict }: SentJwt): KnownToken | undefined {
+    const token = this.#namedIn(verdict);
+    return token && hasExpired(token, this.#known.timeMs) ? token : undefined;
   }
 
   /** The valid token that has this secret, if there is one. */
@@ -162,6 +199,10 @@ export class AccessControl {
   #withCommonName(commonName: string | undefined): KnownToken | undefined {
     const name = keyFromText(commonName ?? '') ?? '';
     return this.#named(USER_MARK + name) ?? (isTokenName(name) ? this.#named(name) : undefined);
+  }
+
+  #namedIn(verdict: JwtVerdict): KnownToken | undefined {
+    return verdict.type === 'accepted' ? this.#named(verdict.token) : undefined;
   }
 
   get #indexed(): Index {

@@ -13,6 +13,10 @@ export interface AuditEntry {
   readonly at: string;
   /** The name of the token; `null` if the request had no valid one. */
   readonly token: string | null;
+  /** The subject of the caller's JWT, if its issuer has signed it. */
+  readonly subject?: string;
+  /** Why the caller's JWT was not accepted. */
+  readonly jwtRefused?: string;
   readonly requestId: string;
   /** The id of the request's distributed trace, if it has one. */
   readonly traceId?: string;
@@ -41,6 +45,8 @@ export interface AuditedRequest {
   readonly client: string | undefined;
   /** The name of the caller's access token. */
   readonly token: string | undefined;
+  readonly subject?: string | undefined;
+  readonly jwtRefused?: string | undefined;
   readonly operation: string | undefined;
   readonly names: readonly string[];
   /** The HTTP status. Requests on the etcd port are audited with HTTP status codes too. */
@@ -145,6 +151,8 @@ function entryOf(audited: AuditedRequest): AuditEntry {
     on: names,
     outcome: outcomeOf(status),
     status,
+    ...(audited.subject === undefined ? {} : { subject: audited.subject }),
+    ...(audited.jwtRefused === undefined ? {} : { jwtRefused: audited.jwtRefused }),
     ...(audited.traceId === undefined ? {} : { traceId: audited.traceId }),
     ...(revision === undefined ? {} : { revision }),
     ...(isReplayed === true ? { replayed: true } : {}),

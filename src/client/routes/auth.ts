@@ -90,6 +90,8 @@ export interface OwnAccess extends Permissions {
   readonly enabled: boolean;
   /** The caller's name; `null` if access control is off. */
   readonly name: string | null;
+  /** The subject of the caller's JWT, if it has sent one. */
+  readonly subject?: string;
   /** The time until the caller's secret expires. Absent if it never does. */
   readonly remaining?: string;
 }

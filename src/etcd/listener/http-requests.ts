@@ -153,7 +153,7 @@ function respondWithMetrics(
   const denial = caller.admit(mayReadCluster);
   if (denial !== undefined) {
     // A scraper expects 401 if it has no valid token, whatever the reason.
-    const isUnknown = caller.isStranger && denial.type !== 'expiredToken';
+    const isUnknown = caller.isStranger && denial.type !== 'expiredToken' && !caller.isUnchecked;
     const failure = isUnknown ? FAILURES.invalidToken : denied(denial);
     caller.recordRefusal([], failure.httpStatus);
     return respond(errorResponse(failure));

@@ -17,8 +17,8 @@ const REOPENED: ReadonlySet<MethodName> = new Set([
 
 /** Maps a failure to the one that the client sees, so that transient ones are retried. */
 export function toldFailure(port: PortContext, head: CallHead, failure: Failure): Failure {
-  if (failure === FAILURES.invalidToken && head.caller.expiredToken !== undefined)
-    return denied(head.caller.denial);
+  const denial = failure === FAILURES.invalidToken ? head.caller.denial : undefined;
+  if (denial?.type === 'expiredToken' || denial?.type === 'jwtUnchecked') return denied(denial);
   if (!REOPENED.has(head.method)) return failure;
   if (failure === FAILURES.tooManyRequests) return FAILURES.busy;
   if (failure === FAILURES.invalidToken) {

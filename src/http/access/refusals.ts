@@ -17,6 +17,8 @@ export function denied(denial: Denial): Problem {
       return unauthorized(`${denial.why}. Without a valid one, a token is required`);
     case 'tokensUnknown':
       return notDone('notReady');
+    case 'jwtUnchecked':
+      return new Problem('overloaded', 'this replica cannot check the JWT yet: try again later');
     case 'overRate':
       return tooManyRequests(denial);
     case 'forbidden':
@@ -28,7 +30,7 @@ export function denied(denial: Denial): Problem {
 
 /** The error for a failed permission check in a handler: 403 with a token, 401 without. */
 export function lacksRight({ denial, rules = [], token }: Caller, right: Right): Problem {
-  if (denial.type === 'expiredToken') return denied(denial);
+  if (denial.type === 'expiredToken' || denial.type === 'jwtUnchecked') return denied(denial);
   return token === undefined ? unauthorized() : problemOf('forbidden', missingRight(right, rules));
 }
 

@@ -317,7 +317,9 @@ function serveSelf(exchange: HttpExchange): void {
     if (caller.isStranger) return exchange.refuse(lacksRight(caller, anyRules));
     const { name = null, ...grant } = caller.currentToken ?? { rules: ADMIN_RULES };
     const remaining = jsonRemaining(context.replica, caller.currentToken?.expiry);
-    const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${jsonGrant(grant)}${remaining}}`;
+    const subject = caller.currentToken?.subject;
+    const signedIn = subject === undefined ? '' : `"subject":${JSON.stringify(subject)},`;
+    const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${signedIn}${jsonGrant(grant)}${remaining}}`;
     exchange.respondJson(200, context.replica.store.revision, json);
   });
 }

@@ -184,6 +184,7 @@ export const selfSchema = z
     name: z
       .union([z.string(), z.null()])
       .describe('the token name, or `user:NAME` for a user; null if access control is off'),
+    subject: z.string().optional().describe('the subject of the JWT, if the caller has sent one'),
     rules: ownRules,
     ...RATES,
     remaining,

@@ -79,7 +79,8 @@ export const LEADER_HEADER = 'Synod-Leader';
 
 export const RESPONSE_HEADERS = {
   'Synod-Revision': {
-    description: 'The revision of the store that the response reflects.',
+    description:
+      'The revision of the store that the response reflects; 0 if the token cannot be checked yet.',
     schema: WHOLE,
   },
   'Synod-Readable': {

@@ -137,6 +137,10 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
     '{subject} 的客户端证书将于 {time} 过期。请续期，并让客户端加载新证书',
   client_certificate_expired:
     '{subject} 的客户端证书已于 {time} 过期。请续期，并让客户端加载新证书',
+  jwt_keys_unavailable: '无法加载签发方 {issuer} 的公钥：{detail}。已知的公钥仍然有效',
+  jwt_not_reloaded: '无法加载新的 JWT 配置，在下次 SIGHUP 之前仍使用原有的签发方和规则：{detail}',
+  jwt_unused:
+    '已配置 jwt.issuers，但访问控制未开启，客户端无需 JWT 或令牌即可访问。请设置 adminTokenFile，或重新开启访问控制',
   secret_not_reloaded: '无法加载新的集群密钥，仍在使用原密钥：{detail}',
   certificate_not_reloaded: '无法加载新证书，仍在使用原证书：{detail}',
 
@@ -219,6 +223,7 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
 
   // Refusals of access.
   right_missing: '缺少的权限是“{right}”',
+  jwt_expired: 'JWT 已过期。请向签发方获取新的 JWT',
   admin_token_missing: '该副本没有管理员令牌。请先设置 adminTokenFile 或 SYNOD_ADMIN_TOKEN 并重启',
 
   // Events, causes and notes.

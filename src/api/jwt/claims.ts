@@ -1,0 +1,87 @@
+/** The checks of a JWT that need no key. Section numbers are those of RFC 8725. */
+import { decodeProtectedHeader } from 'jose/decode/protected_header';
+import { decodeJwt } from 'jose/jwt/decode';
+import type { IssuerSettings, WantedClaims } from '../../config/jwt-settings.ts';
+import { isObject } from '../../runtime/json-object.ts';
+import { isAlgorithm } from './public-keys.ts';
+
+/** What a JWT says. None of it is proven. */
+export interface Claims {
+  readonly algorithm: string;
+  readonly keyId: string | undefined;
+  readonly issuer: string;
+  readonly audiences: readonly unknown[];
+  readonly subject: string;
+  /** Wall-clock times, like those in the JWT. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly all: Readonly<Record<string, unknown>>;
+}
+
+const MAX_SUBJECT_BYTES = 1024;
+/** How far the issuer's clock may be ahead, for `nbf` and `iat`. `exp` has no tolerance. */
+const CLOCK_TOLERANCE_MS = 60_000;
+const QUOTED_CHARS = 200;
+/** 3.11: a JWT of another type, such as `logout+jwt`, was not issued for signing in. */
+const TYPES = /^(?:application\/)?(?:jwt|jose|at\+jwt)$/i;
+
+/** Returns the claims, or why no issuer's JWT may look like this. */
+export function readClaims(jwt: string): Claims | string {
+  const parts = decode(jwt);
+  if (parts === undefined) return 'its header or its claims are not a JSON object in UTF-8';
+  const [{ alg, crit, kid, typ = 'JWT' }, all] = parts;
+  const { aud, exp, iat = 0, iss, nbf = 0, sub } = all;
+  if (!isAlgorithm(alg)) return `the algorithm ${quoted(alg)} is not allowed`;
+  if (typeof typ !== 'string' || !TYPES.test(typ)) return `the type ${quoted(typ)} is not allowed`;
+  if (crit !== undefined) return 'its header has "crit"';
+  if (kid !== undefined && typeof kid !== 'string') return '"kid" is not a string';
+  if (typeof iss !== 'string') return 'it has no "iss"';
+  if (!isSubject(sub)) return `"sub" is not a text of 1 to ${MAX_SUBJECT_BYTES} bytes`;
+  if (!isTime(exp)) return 'it has no "exp"';
+  if (!isTime(nbf) || !isTime(iat)) return '"nbf" or "iat" is not a number';
+  return {
+    algorithm: alg,
+    keyId: kid,
+    issuer: iss,
+    audiences: Array.isArray(aud) ? aud : [aud],
+    subject: sub,
+    fromMs: Math.max(nbf, iat) * 1000 - CLOCK_TOLERANCE_MS,
+    untilMs: exp * 1000,
+    all,
+  };
+}
+
+/** The name of the token in the first rule that matches. */
+export function tokenFor({ rules }: IssuerSettings, { all, subject }: Claims): string | undefined {
+  return rules.find((rule) => (rule.subject ?? subject) === subject && has(all, rule.claims ?? {}))
+    ?.token;
+}
+
+/** A value from a JWT, made safe for the log. Anybody may have written it. */
+export function quoted(value: unknown): string {
+  return typeof value === 'string' ? JSON.stringify(value.slice(0, QUOTED_CHARS)) : '(no text)';
+}
+
+function decode(jwt: string): readonly [Claims['all'], Claims['all']] | undefined {
+  try {
+    return [decodeProtectedHeader(jwt), decodeJwt(jwt)];
+  } catch {
+    return undefined;
+  }
+}
+
+function has(claims: unknown, wanted: WantedClaims): boolean {
+  return Object.entries(wanted).every(([name, value]) => {
+    if (!isObject(claims) || !Object.hasOwn(claims, name)) return false;
+    return typeof value === 'object' ? has(claims[name], value) : claims[name] === value;
+  });
+}
+
+function isSubject(value: unknown): value is string {
+  if (typeof value !== 'string' || value === '') return false;
+  return Buffer.byteLength(value) <= MAX_SUBJECT_BYTES && !/\p{Surrogate}/u.test(value);
+}
+
+function isTime(value: unknown): value is number {
+  return Number.isFinite(value);
+}

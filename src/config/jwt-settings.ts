@@ -1,0 +1,87 @@
+/** The issuers whose JWTs a replica accepts, and the rules that map a JWT to a token. */
+import { z } from 'zod';
+import { isTokenName } from '../kv/access/rules.ts';
+import { isObject } from '../runtime/json-object.ts';
+
+/** The values that claims must have. An object names some of the claims inside a claim. */
+export interface WantedClaims {
+  readonly [name: string]: string | number | boolean | WantedClaims;
+}
+
+const MAX_ISSUERS = 16;
+
+const text = z.string().min(1);
+
+const ruleSchema = z
+  .strictObject({
+    subject: text.exactOptional(),
+    claims: z
+      // Not `z.record`, which would drop a claim named `__proto__`, and so widen the rule.
+      .unknown()
+      .transform((value, context) => {
+        if (isWantedClaims(value)) return value;
+        const message =
+          'must name at least one claim, each with a string, a number, a boolean or such an object';
+        context.addIssue({ code: 'custom', message });
+        return z.NEVER;
+      })
+      .exactOptional(),
+    token: z
+      .string()
+      .refine(isTokenName, 'must be the name of a token, and cannot be "admin" or a user'),
+  })
+  .refine(
+    ({ claims, subject }) => (subject ?? claims) !== undefined,
+    'needs a subject or claims, or everyone whom the issuer knows could sign in',
+  );
+
+const issuerSchema = z
+  .strictObject({
+    issuer: text,
+    audience: text,
+    keysFile: text.exactOptional(),
+    keysUrl: text
+      .refine(isKeysUrl, 'must be a URL that begins with https://, without a user or password')
+      .exactOptional(),
+    caFile: text.exactOptional(),
+    keysTokenFile: text.exactOptional(),
+    rules: z.array(ruleSchema),
+  })
+  .refine(
+    ({ keysFile, keysUrl }) => (keysFile === undefined) !== (keysUrl === undefined),
+    'needs either keysFile or keysUrl',
+  )
+  .refine(
+    ({ caFile, keysTokenFile, keysUrl }) =>
+      keysUrl !== undefined || (caFile ?? keysTokenFile) === undefined,
+    'caFile and keysTokenFile need keysUrl',
+  );
+
+export const jwtSchema = z.strictObject({
+  issuers: z
+    .array(issuerSchema)
+    .max(MAX_ISSUERS)
+    .refine(
+      (issuers) => new Set(issuers.map(({ issuer }) => issuer)).size === issuers.length,
+      'has the same issuer twice',
+    )
+    .exactOptional()
+    .describe(
+      'issuers whose JWTs are accepted in place of a token, each with its audience, its keys ' +
+        'and the rules that name the token',
+    ),
+});
+
+export type IssuerSettings = Readonly<z.output<typeof issuerSchema>>;
+
+function isWantedClaims(value: unknown): value is WantedClaims {
+  const values = isObject(value) ? Object.values(value) : [];
+  const isExact = (one: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof one);
+  return values.length > 0 && values.every((one) => isExact(one) || isWantedClaims(one));
+}
+
+function isKeysUrl(given: string): boolean {
+  if (!URL.canParse(given)) return false;
+  const { password, protocol, username } = new URL(given);
+  return protocol === 'https:' && username === '' && password === '';
+}
