@@ -37,6 +37,7 @@ export function addConfigCommands(program: StrictCommand): void {
   );
   withSource(apply)
     .option('--revision <N>', 'change nothing if one of the keys has changed since this revision')
+    .option('--note <text>', 'what the history shows with the change, such as a commit id')
     .option('--batches', 'if it is too large for one revision, use several')
     .option('-y, --yes', 'on a terminal, do not ask before deleting');
   apply.advice.set('--dry-run', 'to see the changes:  synod diff SOURCE --prefix P');

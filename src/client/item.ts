@@ -1,4 +1,5 @@
 /** An item: a key with its value and metadata. */
+import type { Authorship } from './authorship.ts';
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { isObject, type JsonObject, listIn, numberIn, objectOf, textIn } from './json.ts';
 import { type Key, Keyed, keyField } from './names.ts';
@@ -66,7 +67,7 @@ export function deletedItemsIn(json: JsonObject): readonly Item[] {
 }
 
 /** A key's state at one revision. `item` is `undefined` if that revision deleted the key. */
-export interface HistoryEntry {
+export interface HistoryEntry extends Authorship {
   readonly revision: number;
   readonly item: Item | undefined;
 }
@@ -74,7 +75,13 @@ export interface HistoryEntry {
 export function historyEntryOf(json: unknown): HistoryEntry {
   const entry = objectOf(json);
   const item = entry['deleted'] === true ? undefined : new Item(entry);
-  return { revision: numberIn(entry, 'revision'), item };
+  const { author, note }: Authorship = entry;
+  return {
+    revision: numberIn(entry, 'revision'),
+    item,
+    ...(author && { author }),
+    ...(note && { note }),
+  };
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   TEXT,
   VALUE,
 } from './arguments.ts';
+import type { NoteOptions } from './authorship.ts';
 import { LeaseLost, SynodError } from './errors.ts';
 import {
   apiDuration,
@@ -68,7 +69,7 @@ import type { CallOptions, Request, Requests } from './requests.ts';
 import type { BufferedResponse } from './responses.ts';
 import type { DeleteDone, DeleteRangeDone, PutDone } from './results.ts';
 import { type Call, send } from './routes/call.ts';
-import { KV } from './routes/kv.ts';
+import { historyItemsIn, KV } from './routes/kv.ts';
 import { ANY_JSON, SCHEMA, type StandardSchema } from './schema.ts';
 import {
   type Actions,
@@ -233,7 +234,7 @@ export class Store {
   }
 
   /**
-   * Lists the key's retained history, newest first.
+   * Lists the key's retained history, newest first, with the `author` and `note` of each revision.
    *
    * @example
    * await store.put('color', 'red');
@@ -249,7 +250,8 @@ export class Store {
       async (page) => {
         const call = KV.history(this.#space.key(key), { ...options, ...page });
         const found = await this.#send(call).catch(unlessAbsent);
-        return found ?? { revision: 0, items: [], next: null };
+        if (found === undefined) return { revision: 0, items: [], next: null };
+        return { ...found, items: historyItemsIn(found) };
       },
       (json) => historyEntryOf(this.#space.relative(json)),
       options.limit,
@@ -393,13 +395,13 @@ export class Store {
    */
   transaction<const Then extends Actions, const Else extends Actions = never>(
     transaction: Transaction<Then, Else>,
-    options?: WriteOptions,
+    options?: WriteOptions & NoteOptions,
   ): Promise<TypedTransactionDone<Then, Else>>;
   async transaction(
     transaction: Transaction,
-    options: WriteOptions = {},
+    options: WriteOptions & NoteOptions = {},
   ): Promise<TransactionDone> {
-    checkOptions('transaction', options, WRITE);
+    checkOptions('transaction', options, { note: TEXT, ...WRITE });
     const json = await this.#write(KV.txn(transactionJson(transaction, this.#space), options));
     return transactionDone(transaction, json);
   }

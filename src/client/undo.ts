@@ -2,11 +2,18 @@
  * Implements undo for the CLI and the web UI by restoring keys to their earlier values. Each write
  * is conditional on the revision seen when the undo was planned, so no newer value is overwritten.
  */
+import { OptionalNote } from './authorship.ts';
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { ConditionFailed, SynodError, Unavailable } from './errors.ts';
 import { apiDuration, durationMs } from './item.ts';
 import type { Call } from './routes/call.ts';
-import { type ItemJson, KV, type UndoEntry, type UndoOptions } from './routes/kv.ts';
+import {
+  type ItemJson,
+  KV,
+  type RevisionOrigin,
+  type UndoEntry,
+  type UndoOptions,
+} from './routes/kv.ts';
 
 export type Send = <Result>(call: Call<Result>) => Promise<Result>;
 
@@ -39,17 +46,30 @@ const PLAN_ATTEMPTS = 4;
 /** The content type of every key that is written through the etcd port. */
 const ETCD_TYPE = 'application/octet-stream';
 
-/**
- * Streams the undo plan, one step per changed key. Requests it again if the stream breaks. Calls
- * `onUnchecked` at the end if a replica was too old to check leases and rights.
- */
+interface PlanListener {
+  /** Called once for each undone revision that the replica names. */
+  readonly onRevision?: (origin: RevisionOrigin) => void;
+  /** Called at the end if a replica was too old to check leases and rights. */
+  readonly onUnchecked?: () => void;
+}
+
+/** Names no key, because the readers of a note need rights only to the keys that were written. */
+export function undoNote(from: number, options: UndoOptions): OptionalNote {
+  const { deletes = false, end = '', prefix = '', start = '', to = from } = options;
+  const isPart = prefix.length + start.length + end.length > 0;
+  const revisions = to > from ? `revisions ${from}..${to}` : `revision ${from}`;
+  const limits = `${deletes ? ', deletes only' : ''}${isPart ? ', in a range of keys' : ''}`;
+  return new OptionalNote(`undo of ${revisions}${limits}`);
+}
+
+/** Streams the undo plan, one step per changed key. Requests it again if the stream breaks. */
 export async function* undoSteps(
   send: Send,
   from: number,
   options: UndoOptions,
-  onUnchecked?: () => void,
+  { onRevision, onUnchecked }: PlanListener = {},
 ): AsyncIterable<Step> {
-  const seen = new Set<string>();
+  const seen = new Set<string | number>();
   let isChecked = true;
   let failure: unknown = new Error('the plan of the undo broke off: try again');
   for (let attempt = 0; attempt < PLAN_ATTEMPTS; attempt += 1) {
@@ -57,6 +77,10 @@ export async function* undoSteps(
     try {
       for await (const event of events) {
         if (event.event === 'bookmark') {
+          for (const origin of event.revisions ?? []) {
+            if (!seen.has(origin.revision)) onRevision?.(origin);
+            seen.add(origin.revision);
+          }
           isChecked &&= event.checked === true;
           if (event.revision !== (options.to ?? from)) continue;
           if (!isChecked) onUnchecked?.();
@@ -135,6 +159,7 @@ export async function writeBatch(
   send: Send,
   batch: readonly Step[],
   report: (step: Step, result: Result) => void,
+  note = new OptionalNote(),
 ): Promise<readonly number[]> {
   let left = batch;
   const drop = (result: Result, test: (step: Step, at: number) => boolean): boolean => {
@@ -146,7 +171,7 @@ export async function writeBatch(
   drop('ended', (step) => expectedOf(step) === 'ended');
   while (left.length > 0) {
     try {
-      const { revision } = await send(callOf(left));
+      const { revision } = await note.attach((text) => send(callOf(left, text)));
       for (const step of left) report(step, step.before === undefined ? 'deleted' : 'restored');
       return [revision];
     } catch (error) {
@@ -162,14 +187,17 @@ export async function writeBatch(
       if (left.length === 1) throw error;
       // Split the batch: it overwrites too much data, or the error did not say which key failed.
       const half = Math.ceil(left.length / 2);
-      const first = await writeBatch(send, left.slice(0, half), report);
-      return [...first, ...(await writeBatch(send, left.slice(half), report))];
+      const first = await writeBatch(send, left.slice(0, half), report, note);
+      return [...first, ...(await writeBatch(send, left.slice(half), report, note))];
     }
   }
   return [];
 }
 
-function callOf(batch: readonly Step[]): Call<{ readonly revision: number }> {
+function callOf(
+  batch: readonly Step[],
+  note: string | undefined,
+): Call<{ readonly revision: number }> {
   const [step] = batch;
   // Restore a single key with a plain put, since its value may be too large for a transaction.
   if (batch.length === 1 && step?.before !== undefined) {
@@ -177,12 +205,13 @@ function callOf(batch: readonly Step[]): Call<{ readonly revision: number }> {
     const body = encoding === 'base64' ? fromBase64(value) : value;
     return KV.put(key ?? fromBase64(key64), body, {
       ifRevision: step.current,
+      note,
       ...traitsOf(step, step.before),
     });
   }
   const guards = batch.map(({ current, key, key64 }) => ({ key, key64, revision: current }));
   // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
-  return KV.txn(JSON.stringify({ if: guards, then: batch.map(actionOf) }));
+  return KV.txn(JSON.stringify({ if: guards, then: batch.map(actionOf) }), { note });
 }
 
 function actionOf(step: Step): object {

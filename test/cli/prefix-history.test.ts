@@ -39,9 +39,9 @@ test('a revision is one row, however many pages its changes fill', async () => {
   write(engine, { 'a/0': undefined, 'a/\xff': '', b: '' });
   await settle(engine);
   expect((await run(user, history, 'a/', { prefix: true })).split('\n')).toEqual([
-    '0: REVISION\tTIME\tWRITTEN\tDELETED\tEXPIRED\tKEYS',
-    '3\t-\t1\t1\t0\ta/0, key64:YS__',
-    '1\t-\t10000\t0\t0\ta/0, a/1, a/2, ...',
+    '0: REVISION\tTIME\tWRITTEN\tDELETED\tEXPIRED\tKEYS\tAUTHOR\tNOTE',
+    '3\t-\t1\t1\t0\ta/0, key64:YS__\t-\t-',
+    '1\t-\t10000\t0\t0\ta/0, a/1, a/2, ...\t-\t-',
     '',
   ]);
   expect(await run(user, history, 'c', { prefix: true })).toMatch(/^0: The history has no change/);

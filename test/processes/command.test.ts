@@ -119,7 +119,7 @@ describe('keys', () => {
     });
     expect(await synod('history', 'list/n')).toMatchObject({
       stdout: expect.stringMatching(
-        /^REVISION\tVERSION\tVALUE\tTIME\n\d+\t2\t-2\t\S+Z\n\d+\t1\t5\t\S+Z\n$/,
+        /^REVISION\tVERSION\tVALUE\tTIME\tAUTHOR\tNOTE\n\d+\t2\t-2\t\S+Z\t-\t-\n\d+\t1\t5\t\S+Z\t-\t-\n$/,
       ),
     });
     const guarded = '{"if":[{"key":"list/n","value":"3"}],"then":[{"op":"delete","key":"list/n"}]}';

@@ -130,10 +130,11 @@ test('a large undo says that it is not atomic, and continues after an interrupti
 test('rollback sets a prefix back to the time that history shows', async () => {
   await put('app/deleted');
   const revision = await put('app/changed');
-  const [, time = ''] = /\told\t(.+)\n/.exec(await synod.output('history', 'app/changed')) ?? [];
+  const [, time = ''] =
+    /\told\t(\S+)\t-\t-\n/.exec(await synod.output('history', 'app/changed')) ?? [];
   expect(Date.now() - Date.parse(time)).toBeLessThan(60_000);
   expect(await synod.output('history', '--prefix', 'app/', '--limit', '1')).toContain(
-    `\n${revision}\t${time}\t1\t0\t0\tapp/changed\n`,
+    `\n${revision}\t${time}\t1\t0\t0\tapp/changed\t-\t-\n`,
   );
   await until(() => Date.now() > Date.parse(time) + 100);
   await store.kv.delete('app/deleted');

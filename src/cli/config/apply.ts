@@ -1,8 +1,10 @@
 /** `synod apply`: writes a plan in one transaction, which fails if one of its keys has changed since. */
 import { isUtf8 } from 'node:buffer';
+import { OptionalNote } from '../../client/authorship.ts';
 import { ConditionFailed } from '../../client/errors.ts';
 import { ATOMIC_BYTES, ATOMIC_KEYS } from '../../client/undo.ts';
-import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { MAX_NOTE_BYTES } from '../../kv/authorship.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
 import { limitOf } from '../keys/import.ts';
@@ -13,6 +15,7 @@ import { type Change, keyJson, makePlan, type PlanOptions } from './plan.ts';
 
 interface ApplyOptions extends PlanOptions {
   readonly batches?: boolean;
+  readonly note?: string;
   readonly yes?: boolean;
 }
 
@@ -22,6 +25,7 @@ const FIELD_BYTES = 300;
 export async function apply(call: Call<ApplyOptions>): Promise<void> {
   const { options, session } = call;
   const { isJson, out } = session;
+  const note = noteOf(options);
   const { changes, counts } = await makePlan(call);
   const batches = batchesOf(changes);
   if (batches.length > 1 && options.batches !== true) {
@@ -40,7 +44,7 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
     await session.confirm(`Apply this, and delete ${keyCount(counts.removed)}?`, options);
   const revisions: number[] = [];
   try {
-    for (const batch of batches) revisions.push(await write(session, batch));
+    for (const batch of batches) revisions.push(await write(session, batch, note));
   } catch (error) {
     if (revisions.length === 0 || !(error instanceof CommandError)) throw error;
     throw new CommandError(
@@ -49,6 +53,8 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
       [...error.hints, `run it again to continue, or undo them:  ${undoOf(revisions)}`],
     );
   }
+  if (note.isDropped)
+    out.note('Warning: the note was not kept, because the cluster is below level 8.');
   const [revision, undo] = [revisions.at(-1), undoOf(revisions) || undefined];
   if (isJson) return out.json({ ...counts, revision, undo });
   const shown = (['added', 'changed', 'removed', 'unchanged'] as const).map((name) =>
@@ -56,6 +62,12 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
   );
   out.fields('ok', ...shown, ...(revision === undefined ? [] : [`revision ${revision}`]));
   if (undo !== undefined) out.note(`To undo this:  ${undo}`);
+}
+
+function noteOf({ note }: ApplyOptions): OptionalNote {
+  const bytes = Buffer.byteLength(note ?? '');
+  if (bytes <= MAX_NOTE_BYTES) return new OptionalNote(note);
+  throw new UsageError(`--note has ${bytes} bytes; at most ${MAX_NOTE_BYTES} are allowed`);
 }
 
 /** A range would also reverse what others have written between two batches. */
@@ -109,7 +121,11 @@ function valueJson(bytes: Uint8Array): { readonly value: string; readonly encodi
   return { value: Buffer.from(bytes).toString(encoding), encoding };
 }
 
-async function write(session: Session, batch: readonly Change[]): Promise<number> {
+async function write(
+  session: Session,
+  batch: readonly Change[],
+  optional: OptionalNote,
+): Promise<number> {
   const guards = batch.map(({ before, key }) => ({
     ...keyJson(key),
     revision: before?.revision ?? 0,
@@ -129,16 +145,17 @@ async function write(session: Session, batch: readonly Change[]): Promise<number
   const [{ after, before, key } = { key: Buffer.of() }] = batch;
   const isOneLarge = batch.length === 1 && Buffer.byteLength(json) > ATOMIC_BYTES;
   try {
-    const { revision } = await session.write(
-      { undone: 'nothing was changed' },
-      ({ kv }, call): Promise<{ readonly revision: number }> =>
+    const { revision } = await session.write({ undone: 'nothing was changed' }, ({ kv }, call) =>
+      optional.attach((note): Promise<{ readonly revision: number }> =>
         isOneLarge && after !== undefined
           ? kv.put(key, after.value, {
               ifRevision: before?.revision ?? 0,
               contentType: after.contentType ?? before?.contentType,
+              note,
               ...call,
             })
-          : kv.txn(json, call),
+          : kv.txn(json, { note, ...call }),
+      ),
     );
     return revision;
   } catch (error) {

@@ -1,13 +1,15 @@
 /** `synod history`: prints a key's earlier values, or a prefix's revisions, newest first. */
+import type { Authorship } from '../../client/authorship.ts';
 import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
-import type { HistoryJson, RevisionSummary } from '../../client/routes/kv.ts';
+import { historyItemsIn, type HistoryJson, type RevisionSummary } from '../../client/routes/kv.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { keyHints, noteWildcard } from './meant-prefix.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import type { Output } from '../output.ts';
 import type { Session } from '../session.ts';
+import { authorText, noteText } from './authorship-text.ts';
 import { shownValue } from './get.ts';
 import { type KeyOptions, keyArgument, shownKey } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
@@ -17,9 +19,9 @@ export interface HistoryOptions extends KeyOptions {
   readonly prefix?: boolean;
 }
 
-/** The time comes last, because scripts select the other columns by position. */
-const HEAD = ['REVISION', 'VERSION', 'VALUE', 'TIME'];
-const PREFIX_HEAD = ['REVISION', 'TIME', 'WRITTEN', 'DELETED', 'EXPIRED', 'KEYS'];
+/** New columns come last, because scripts select columns by position. */
+const HEAD = ['REVISION', 'VERSION', 'VALUE', 'TIME', 'AUTHOR', 'NOTE'];
+const PREFIX_HEAD = ['REVISION', 'TIME', 'WRITTEN', 'DELETED', 'EXPIRED', 'KEYS', 'AUTHOR', 'NOTE'];
 const PAGE_ITEMS = 100;
 
 export async function history({ args, options, session }: Call<HistoryOptions>): Promise<void> {
@@ -34,15 +36,17 @@ export async function history({ args, options, session }: Call<HistoryOptions>):
     for await (const page of session.pages(({ kv }, call) =>
       kv.history(target, { limit, ...call }),
     )) {
-      const entries = page.items
-        .slice(0, left)
-        .map((item, at) => Object.assign(item, { time: page.times?.[at] ?? undefined }));
+      const entries = historyItemsIn(page).slice(0, left);
       left -= entries.length;
       if (session.isJson) for (const entry of entries) out.json(entry);
       else
         out.table(
           HEAD,
-          entries.map((entry) => [...rowOf(entry, out), entry.time ?? '-']),
+          entries.map((entry) => [
+            ...rowOf(entry, out),
+            entry.time ?? '-',
+            ...authorCells(entry, out),
+          ]),
           { hasHead },
         );
       hasHead = false;
@@ -61,7 +65,11 @@ async function prefixHistory(session: Session, prefix: Key, maxItems: number): P
     const items = page.items.slice(0, maxItems - shown);
     if (session.isJson) for (const item of items) out.json(item);
     else if (items.length > 0)
-      out.table(PREFIX_HEAD, items.map(summaryRowOf), { hasHead: shown === 0 });
+      out.table(
+        PREFIX_HEAD,
+        items.map((item) => summaryRowOf(item, out)),
+        { hasHead: shown === 0 },
+      );
     shown += items.length;
     oldest = page.oldestRevision;
     if (shown === maxItems) return;
@@ -76,13 +84,18 @@ function explainOldReplica(error: unknown): never {
   throw new CommandError(EXIT.failed, '--prefix needs replicas of a version after 0.5.0');
 }
 
-function summaryRowOf(summary: RevisionSummary): readonly string[] {
+function summaryRowOf(summary: RevisionSummary, out: Output): readonly string[] {
   const { deleted, expired, keys, revision, time = '-', truncated, written } = summary;
   const counts = [written, deleted, expired].map(
     (count) => `${count}${truncated && count > 0 ? '+' : ''}`,
   );
   const more = written + deleted + expired > keys.length ? ['...'] : [];
-  return [String(revision), time, ...counts, [...keys.map(shownKey), ...more].join(', ')];
+  const names = [...keys.map(shownKey), ...more].join(', ');
+  return [String(revision), time, ...counts, names, ...authorCells(summary, out)];
+}
+
+function authorCells({ author, note }: Authorship, { isTerminal }: Output): readonly string[] {
+  return [author ? authorText(author) : '-', note ? noteText(note, isTerminal) : '-'];
 }
 
 function rowOf(entry: HistoryJson, out: Output): readonly string[] {

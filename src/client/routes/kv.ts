@@ -11,6 +11,7 @@ import {
   VALUE,
   WHOLE,
 } from '../arguments.ts';
+import type { Author, Authorship, NoteOptions } from '../authorship.ts';
 import { toBase64Url } from '../bytes.ts';
 import { serverEventsIn } from '../event-stream.ts';
 import { wholeMs } from '../item.ts';
@@ -81,13 +82,19 @@ export type HistoryJson = ItemJson | { readonly revision: number; readonly delet
 export interface HistoryPage extends Page<HistoryJson> {
   /** When each item was written, in ISO 8601, if that is known. Absent before version 0.5.0. */
   readonly times?: readonly (string | null)[];
+  /** Who made each revision, if that is known and the caller may see it. */
+  readonly authors?: readonly (Author | null)[];
+  readonly notes?: readonly (string | null)[];
 }
 
-/** What one revision did to a range: how many keys it changed, and the first few of them. */
-export interface RevisionSummary {
+export interface RevisionOrigin extends Authorship {
   readonly revision: number;
   /** When the revision was written, in ISO 8601, if that is known. */
   readonly time?: string;
+}
+
+/** What one revision did to a range: how many keys it changed, and the first few of them. */
+export interface RevisionSummary extends RevisionOrigin {
   readonly written: number;
   readonly deleted: number;
   readonly expired: number;
@@ -161,6 +168,8 @@ export type UndoEvent =
       readonly revision: number;
       /** Absent if the replica has version 0.5.0, which checks neither leases nor rights. */
       readonly checked?: true;
+      /** The revisions that this part of the plan undoes, oldest first. */
+      readonly revisions?: readonly RevisionOrigin[];
     };
 
 /** The response to a retried write whose original response was too large to store. */
@@ -198,7 +207,7 @@ export interface RangeOptions extends PageOptions, RevisionOptions {
   readonly withCount?: boolean | undefined;
 }
 
-export interface KvPutOptions extends Omit<PutOptions, 'ttlMs'>, TracedOptions {
+export interface KvPutOptions extends Omit<PutOptions, 'ttlMs'>, TracedOptions, NoteOptions {
   /** The key's time to live, such as `30s`. */
   readonly ttl?: string | undefined;
 }
@@ -309,7 +318,7 @@ export type KvMethods = {
    */
   readonly increment: Method<typeof KV.increment>;
   /**
-   * Runs a transaction. A string is taken as the API's JSON and sent unchanged.
+   * Runs a transaction. A string is taken as the API's JSON; only the option `note` adds to it.
    *
    * @example
    * await store.kv.txn({
@@ -339,6 +348,7 @@ const PUT = {
   lease: LEASE,
   contentType: TEXT,
   ifAbsent: FLAG,
+  note: TEXT,
   ...DELETE,
   ...TRACED,
 };
@@ -416,8 +426,12 @@ export const KV = {
   put: route(
     [THE_KEY, argument('the value', VALUE), options(PUT)],
     (key: Key, body: string | Uint8Array, options: KvPutOptions = {}) => {
-      const { contentType = contentTypeOf(body), lease, prev, ttl } = options;
-      const parts = { query: { ttl, lease, prev }, headers: { 'content-type': contentType }, body };
+      const { contentType = contentTypeOf(body), lease, note, prev, ttl } = options;
+      const parts = {
+        query: { ttl, lease, prev, note },
+        headers: { 'content-type': contentType },
+        body,
+      };
       return returning<PutJson | Truncated>('revision', writeKey('PUT', key, options, parts));
     },
   ),
@@ -444,10 +458,10 @@ export const KV = {
     }),
   ),
   txn: route(
-    [argument('the first argument', TRANSACTION), options(TRACED)],
-    (transaction: Transaction | string, options: TracedOptions = {}) => {
+    [argument('the first argument', TRANSACTION), options({ note: TEXT, ...TRACED })],
+    (transaction: Transaction | string, options: TracedOptions & NoteOptions = {}) => {
       const json = typeof transaction === 'string' ? transaction : transactionJson(transaction);
-      const request = writeRequest('POST', '/v1/txn', options, jsonBody(json));
+      const request = writeRequest('POST', '/v1/txn', options, jsonBody(withNote(json, options)));
       return returning<TransactionJson | Truncated>('revision', request);
     },
   ),
@@ -463,6 +477,19 @@ export const KV = {
       ),
   ),
 };
+
+/** Joins each item of a history page with its time, author and note. */
+export function historyItemsIn(page: HistoryPage): readonly (HistoryJson & RevisionOrigin)[] {
+  return page.items.map((item, at) => {
+    const [time, author, note] = [page.times?.[at], page.authors?.[at], page.notes?.[at]];
+    return Object.assign(item, time && { time }, author && { author }, note && { note });
+  });
+}
+
+/** Adds the field without parsing the JSON, which would round its large numbers. */
+function withNote(json: string, { note }: NoteOptions): string {
+  return note === undefined ? json : json.replace('{', () => `{"note":${JSON.stringify(note)},`);
+}
 
 async function* undoEventsIn(response: StreamedResponse): AsyncIterable<UndoEvent> {
   for await (const { data, event } of serverEventsIn(response)) {

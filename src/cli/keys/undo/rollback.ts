@@ -1,4 +1,5 @@
 /** `synod rollback`: reverts the keys under a prefix, by comparing them with an earlier state. */
+import { OptionalNote } from '../../../client/authorship.ts';
 import { pagesOf, SynodError } from '../../../client/client.ts';
 import { apiDuration, durationMs } from '../../../client/item.ts';
 import type { Key } from '../../../client/names.ts';
@@ -13,6 +14,7 @@ import type { Session } from '../../session.ts';
 import { keyArgument, type KeyOptions } from '../key-argument.ts';
 import { type PrefixRights, rightsOn } from './prefix-rights.ts';
 import { momentText, readerOf, type UndoRunOptions, runUndo } from './undo-run.ts';
+import { UndoneRevisions } from './undone-revisions.ts';
 
 export interface RollbackOptions extends UndoRunOptions, SourceFlags, KeyOptions {
   readonly from?: string;
@@ -24,6 +26,20 @@ type Items = AsyncGenerator<ItemJson, undefined, undefined>;
 interface LeasePolicy extends Pick<PrefixRights, 'mayAttach'> {
   readonly overwriteLeased: boolean;
 }
+
+/** The state that a rollback goes back to. */
+interface Target {
+  /** Names it for the user. */
+  readonly when: string;
+  /** Names it in the history, whose readers are not told where backups are kept. */
+  readonly noted: string;
+  readonly earlier: Items;
+  /** Its revision, unless it is that of another cluster. */
+  readonly since: number | undefined;
+}
+
+/** Limits the search for authors, because a rollback may go back by millions of revisions. */
+const AUTHOR_SEARCH = { pages: 10, limit: 1000 };
 
 export async function rollback({
   args: [text = ''],
@@ -44,25 +60,62 @@ export async function rollback({
   const askedMs = Date.now();
   const { mayAttach, readsAll, writesAll } = await rightsOn(read, prefix);
   const isAllowed = readsAll && (writesAll || dryRun);
-  const run = (when: string, earlier: Items, revision?: number): Promise<number> => {
+  const run = ({ earlier, noted, since, when }: Target, revision?: number): Promise<number> => {
     const title = `Setting ${text === '' ? 'ALL keys' : `"${text}"`} back to ${when}`;
-    const steps = differences(earlier, itemsAt(session, prefix, revision), {
-      overwriteLeased,
-      mayAttach,
-    });
-    return runUndo(session, options, title, steps);
+    const undone = new UndoneRevisions();
+    async function* steps(): AsyncIterable<Step> {
+      yield* differences(earlier, itemsAt(session, prefix, revision), {
+        overwriteLeased,
+        mayAttach,
+      });
+      if (since !== undefined) await findAuthors(session, { prefix, since }, undone);
+    }
+    const note = new OptionalNote(`rollback to ${noted}`);
+    return runUndo(session, options, { title, steps: steps(), undone, note });
   };
   if (from === undefined) {
     const checked = isAllowed
       ? undefined
       : await expectOwnChanges(session, prefix, moment.revision);
-    return run(momentText(moment), itemsAt(session, prefix, moment.revision), checked);
+    const since = moment.revision;
+    const earlier = itemsAt(session, prefix, since);
+    return run({ when: momentText(moment), noted: `revision ${since}`, earlier, since }, checked);
   }
   if (!isAllowed) throw beyondRights(prefix);
   const { withSavedKeys } = await import('../../backup/saved-keys.ts');
-  return withSavedKeys(session, from, options, (saved) =>
-    run(`${saved.moment} of ${from}`, savedItems(session, saved, prefix, { ...moment, askedMs })),
-  );
+  return withSavedKeys(session, from, options, (saved) => {
+    const { clusterId, revision } = saved.head;
+    const isOwn = clusterId === moment.clusterId;
+    return run({
+      when: `${saved.moment} of ${from}`,
+      noted: `revision ${revision} of ${isOwn ? 'a' : "another cluster's"} backup`,
+      earlier: savedItems(session, saved, prefix, { ...moment, askedMs }),
+      since: isOwn ? revision : undefined,
+    });
+  });
+}
+
+/** Adds the revisions that changed the prefix after `since` to `undone`, newest first. */
+async function findAuthors(
+  session: Session,
+  { prefix, since }: { readonly prefix: Key; readonly since: number },
+  undone: UndoneRevisions,
+): Promise<void> {
+  const { limit } = AUTHOR_SEARCH;
+  let pagesLeft = AUTHOR_SEARCH.pages;
+  try {
+    for await (const page of session.pages(({ kv }, call) =>
+      kv.changes({ prefix }, { since, limit, ...call }),
+    )) {
+      for (const summary of page.items) undone.add(summary);
+      undone.isCut = page.next !== null || page.oldestRevision > since;
+      if ((pagesLeft -= 1) === 0) return;
+    }
+  } catch (error) {
+    // The plan is right without its authors, and replicas of version 0.5.0 lack this route.
+    if (!(error instanceof SynodError)) throw error;
+    undone.isCut = true;
+  }
 }
 
 /**

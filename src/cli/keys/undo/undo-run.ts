@@ -1,4 +1,5 @@
 /** What `synod undo` and `synod rollback` share: show the plan, ask, write, and report. */
+import type { OptionalNote } from '../../../client/authorship.ts';
 import { SynodError } from '../../../client/client.ts';
 import {
   batchesOf,
@@ -14,11 +15,20 @@ import { amount, keyCount, Progress } from '../../progress.ts';
 import { failureOf, type Session } from '../../session.ts';
 import { shownKey } from '../key-argument.ts';
 import { SavedPlan } from './saved-plan.ts';
+import type { UndoneRevisions } from './undone-revisions.ts';
 
 export interface UndoRunOptions {
   readonly dryRun?: boolean;
   readonly overwriteLeased?: boolean;
   readonly yes?: boolean;
+}
+
+interface Undo {
+  readonly title: string;
+  readonly steps: AsyncIterable<Step>;
+  /** Complete once `steps` has ended. */
+  readonly undone: UndoneRevisions;
+  readonly note: OptionalNote;
 }
 
 type Counts = Record<Result, number>;
@@ -65,8 +75,7 @@ export function momentText({ revision, time }: Moment): string {
 export async function runUndo(
   session: Session,
   options: UndoRunOptions,
-  title: string,
-  steps: AsyncIterable<Step>,
+  { note, steps, title, undone }: Undo,
 ): Promise<number> {
   const { out } = session;
   const { dryRun = false } = options;
@@ -75,6 +84,7 @@ export async function runUndo(
     out.note(`${title}${session.context ? `, in the context "${session.context.name}"` : ''}.`);
     const counts = await preview(session, steps, plan, dryRun ? Infinity : SHOWN_WRITES);
     const { batchCount } = plan;
+    undone.show(out);
     if (counts.leased > 0) {
       out.note(
         'Keys under a live lease are left alone, because they may be held locks. --overwrite-leased sets them back too.',
@@ -87,7 +97,7 @@ export async function runUndo(
     }
     const question = `Restore ${keyCount(counts.restored)} and delete ${keyCount(counts.deleted)}?`;
     if (!dryRun && batchCount > 0) await session.confirm(question, options);
-    const revisions = dryRun ? [] : await write(session, plan, counts);
+    const revisions = dryRun ? [] : await write(session, plan, counts, note);
     if (batchCount === 1 && revisions.length > 1)
       out.note(`This was too large to be atomic: it took ${revisions.length} transactions.`);
     const atomic = Math.max(batchCount, revisions.length) <= 1;
@@ -99,6 +109,7 @@ export async function runUndo(
         atomic,
         firstRevision: revisions[0],
         revision: revisions.at(-1),
+        ...undone.json,
       });
     else out.fields(...summaryOf(counts, revisions, dryRun));
     return skippedIn(counts) > 0 && !dryRun ? EXIT.conditionFailed : EXIT.done;
@@ -149,6 +160,7 @@ async function write(
   session: Session,
   plan: SavedPlan,
   counts: Counts,
+  note: OptionalNote,
 ): Promise<readonly number[]> {
   const progress = new Progress(session.out, {
     unit: 'keys',
@@ -163,7 +175,7 @@ async function write(
   };
   try {
     for await (const batch of batchesOf(plan.steps(), report)) {
-      revisions.push(...(await writeBatch(send, batch, report)));
+      revisions.push(...(await writeBatch(send, batch, report, note)));
       progress.at(counts.restored + counts.deleted);
     }
     return revisions;

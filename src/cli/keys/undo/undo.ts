@@ -1,10 +1,11 @@
 /** `synod undo`: reverses the changes of some revisions. */
-import { undoSteps } from '../../../client/undo.ts';
+import { undoNote, undoSteps } from '../../../client/undo.ts';
 import { KV } from '../../../client/routes/kv.ts';
 import { UsageError } from '../../../process/exit-status.ts';
 import type { Call } from '../../command-tree.ts';
 import { parseWhole } from '../../durations.ts';
 import { momentText, readerOf, type UndoRunOptions, runUndo } from './undo-run.ts';
+import { UndoneRevisions } from './undone-revisions.ts';
 
 export interface UndoOptions extends UndoRunOptions {
   readonly deletes?: boolean;
@@ -35,12 +36,11 @@ export async function undo({
   const moment = await read(KV.moment({ revision }));
   const to = Math.max(from, moment.revision);
   const title = `Undoing ${to > from ? `revision ${from} to ` : ''}${momentText(moment)}`;
-  return runUndo(
-    session,
-    options,
-    title,
-    undoSteps(read, from, { to, deletes, overwriteLeased, prefix, start, end }, () =>
-      session.out.note(UNCHECKED),
-    ),
-  );
+  const scope = { to, deletes, overwriteLeased, prefix, start, end };
+  const undone = new UndoneRevisions();
+  const steps = undoSteps(read, from, scope, {
+    onRevision: undone.add,
+    onUnchecked: () => session.out.note(UNCHECKED),
+  });
+  return runUndo(session, options, { title, steps, undone, note: undoNote(from, scope) });
 }

@@ -1,0 +1,17 @@
+/** Formats authors and notes. They are escaped in a pipe too, which often ends in the log of a job. */
+import type { Author } from '../../client/authorship.ts';
+import { printable } from '../../process/terminal-text.ts';
+
+const SHOWN_CHARACTERS = 80;
+
+export function authorText({ name, subject, type }: Author): string {
+  const words = [type, name, subject === undefined ? undefined : `(${subject})`];
+  return printable(words.filter((word) => word !== undefined).join(' '));
+}
+
+/** A long note is cut on a terminal, where it would wrap and could pass for further lines. */
+export function noteText(note: string, isTerminal: boolean): string {
+  const characters = Array.from(printable(note));
+  const isCut = isTerminal && characters.length > SHOWN_CHARACTERS;
+  return isCut ? `${characters.slice(0, SHOWN_CHARACTERS).join('')}...` : characters.join('');
+}

@@ -1,0 +1,159 @@
+/** Authors and notes in the CLI and the client, at a real replica with access control. */
+// oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Client, connect } from '../../src/client/client.ts';
+import { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import { until } from '../support/until.ts';
+import { SynodCommand } from './synod-command.ts';
+
+const ADMIN = randomBytes(32).toString('hex');
+const CI = { type: 'token', name: 'ci' };
+const folder = mkdtempSync(path.join(tmpdir(), 'synod-authors-'));
+let cluster: ReplicaCluster;
+let store: Client;
+/** With the token `ci`. */
+let synod: SynodCommand;
+
+function file(name: string, content: string): string {
+  writeFileSync(path.join(folder, name), content, { mode: 0o600 });
+  return path.join(folder, name);
+}
+
+beforeAll(async () => {
+  const settings = { adminTokenFile: file('admin.token', ADMIN) };
+  cluster = await ReplicaCluster.create({ replicas: 1, settings, directory: folder });
+  cluster.replica(1).start();
+  const url = cluster.replica(1).clientUrl;
+  store = connect(url, { token: ADMIN, timeoutMs: 60_000, tokenGraceMs: 60_000 });
+  await store.put('ready', '');
+  const { token } = await store.auth.tokenAdd({
+    name: 'ci',
+    rules: [{ allow: 'write', keys: '' }],
+  });
+  synod = new SynodCommand([url], { SYNOD_TOKEN_FILE: file('ci.token', token) });
+});
+
+afterAll(async () => {
+  await store.close();
+  await cluster.close();
+  rmSync(folder, { recursive: true });
+});
+
+async function apply(prefix: string, values: object, ...more: string[]): Promise<number> {
+  const source = file('source.json', JSON.stringify(values));
+  const printed = await synod.output('apply', source, '--prefix', prefix, '--json', ...more);
+  return JSON.parse(printed.trimEnd().split('\n').at(-1) ?? '').revision;
+}
+
+async function notesOf(prefix: string): Promise<readonly (string | undefined)[]> {
+  return (await store.kv.changes({ prefix })).items.map(({ note }) => note);
+}
+
+test('history ends each row with the author and the note, as text', async () => {
+  const note = 'x\n9\tforged\r\u001b[2J\u202e键';
+  await store.put('shown/a', 'brief', { ttlMs: 1 });
+  await until(async () => (await store.kv.history('shown/a')).items.length === 2);
+  await apply('shown/', { a: '1' }, '--note', note);
+  for (const target of [['shown/a'], ['--prefix', 'shown/']]) {
+    const rows = (await synod.output('history', ...target)).trimEnd().split('\n');
+    expect(rows.map((row) => row.split('\t').slice(-2))).toEqual([
+      ['AUTHOR', 'NOTE'],
+      ['token ci', String.raw`x\n9\tforged\r\u001b[2J\u202e` + '键'],
+      ['expiry', '-'],
+      ['token admin', '-'],
+    ]);
+    const json = await synod.output('history', ...target, '--json', '--limit', '1');
+    expect(JSON.parse(json)).toMatchObject({ author: CI, note });
+  }
+});
+
+test('the client writes a note, and lists it with its author', async () => {
+  const shop = store.namespace('shop/');
+  const put = { op: 'put', key: 'a', value: '1' } as const;
+  await shop.put('a', '0');
+  await shop.transaction({ then: [put] }, { note: '"$& \\' });
+  await shop.json().transaction({ then: [{ op: 'delete', key: 'a' }] }, { note: 'typed' });
+  await store.kv.put('shop/a', '2', { note: 'a+b &c' });
+  const author = { type: 'token', name: 'admin' };
+  expect(await shop.history('a').toArray()).toEqual(
+    ['a+b &c', 'typed', '"$& \\', undefined].map((note) =>
+      expect.objectContaining({ author, ...(note && { note }) }),
+    ),
+  );
+  // @ts-expect-error -- a caller without a compiler
+  await expect(shop.transaction({ then: [put] }, { note: 7 })).rejects.toThrow(
+    'transaction: note must be a string, not 7',
+  );
+});
+
+test('txn passes the note of its input on', async () => {
+  const input = JSON.stringify({ note: 'by hand', then: [{ op: 'put', key: 'txn', value: '' }] });
+  await synod.run(['txn', '-'], { input });
+  expect(await notesOf('txn')).toEqual(['by hand']);
+});
+
+test.each(['', '键'.repeat(342)])('apply refuses an empty or too long note', async (note) => {
+  const source = file('refused.json', '{"a":"1"}');
+  const ended = await synod.run(['apply', source, '--prefix', 'refused/', '--note', note]);
+  expect(ended).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining('--note') });
+  expect(await store.count('refused/')).toBe(0);
+});
+
+test('every transaction of an apply and of its undo has a note', async () => {
+  const values = Object.fromEntries(Array.from({ length: 600 }, (_, at) => [`k${at}`, '']));
+  const note = 'n'.repeat(1024);
+  const last = await apply('many/', values, '--batches', '--note', note);
+  const range = `${last - 1}..${last}`;
+  await synod.output('undo', range, '--yes');
+  const undone = `undo of revisions ${range}`;
+  expect(await notesOf('many/')).toEqual([undone, undone, note, note]);
+});
+
+test('undo and rollback show whose changes they reverse, and say what they reversed', async () => {
+  const first = await apply('plan/', { a: '1' });
+  const backup = path.join(folder, 'plan.backup');
+  const admin = ['--token-file', path.join(folder, 'admin.token')];
+  await synod.output('backup', backup, ...admin);
+  const second = await apply('plan/', { a: '2' }, '--note', 'commit\n4f2a');
+  const line = `\nRevision ${second} by token ci, with the note: commit\\n4f2a\n`;
+  const commands = [
+    ['undo', `${second}`, '--prefix', 'plan/'],
+    ['rollback', 'plan/', '--to', `${first}`],
+    ['rollback', 'plan/', '--from', backup],
+  ];
+  for (const command of commands) {
+    const json = await synod.output(...command, '--dry-run', '--json');
+    expect(JSON.parse(json.trimEnd().split('\n').at(-1) ?? '').undone).toContainEqual(
+      expect.objectContaining({ revision: second, author: CI, note: 'commit\n4f2a' }),
+    );
+    expect((await synod.run([...command, '--yes'])).stderr).toContain(line);
+    await store.put('plan/a', 'changed again');
+  }
+  expect((await notesOf('plan/')).filter(Boolean)).toEqual([
+    `rollback to revision ${first} of a backup`,
+    `rollback to revision ${first}`,
+    `undo of revision ${second}, in a range of keys`,
+    'commit\n4f2a',
+  ]);
+});
+
+test('the plan of thousands of revisions lists ten, and counts the rest by author', async () => {
+  const { revision: since } = await store.kv.moment();
+  const putMany = () => Promise.all(Array.from({ length: 100 }, () => store.put('busy/a', '')));
+  for (let round = 0; round < 20; round += 1) {
+    if (round === 10) await apply('busy/', { a: 'ci' });
+    await putMany();
+  }
+  for (const command of [
+    ['undo', `${since + 1}..now`],
+    ['rollback', 'busy/', '--to', `${since}`],
+  ]) {
+    const { stderr } = await synod.run([...command, '--dry-run']);
+    expect(stderr.match(/^Revision \d+ by token admin$/gm)).toHaveLength(10);
+    expect(stderr).toMatch(/\n\.\.\. and 1,991 more, 1,990 by token admin, 1 by token ci\n$/);
+  }
+});
