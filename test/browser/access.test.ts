@@ -357,6 +357,42 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     expect((await store.kv.keys({ prefix: 'half/' })).items).toEqual(['half/theirs/a']);
   });
 
+  test.each(LOOKS)('names authors and notes, as text: $language, $width', async (look) => {
+    const name = `deploy-${look.language.toLowerCase()}-${look.width}`;
+    const [key, note] = [`${name}/app.json`, `<img src=x>\n\u202e修复 ${'4f2a'.repeat(20)}`];
+    const store = storeOf(page(), await tokenFor(name, [{ allow: 'write', keys: `${name}/` }]));
+    const hosts = 'db.internal,'.repeat(30);
+    const valueOf = (port: number) => JSON.stringify({ hosts, port });
+    await store.put(key, 'brief', { ttlMs: 1 });
+    await expect.poll(async () => (await store.kv.history(key)).items).toHaveLength(2);
+    await store.put(key, valueOf(80));
+    const { revision } = await store.kv.put(key, `${valueOf(443)}\n`, { note });
+    const view = await page().open(`keys?prefix=${name}/&history=1`, look);
+    view.expectFailures(401);
+    await enter(view, ADMIN);
+    const { tab } = view;
+    async function inspect(picture: string, scope: string): Promise<string[]> {
+      await tab.locator(`${scope} .keys-origin`).first().waitFor();
+      await view.shoot(picture);
+      expect(await view.faults()).toEqual([]);
+      return tab.locator(`${scope} .keys-origin bdi`).allInnerTexts();
+    }
+
+    const newest = [name, `<img src=x>↵‹U+202E›修复 ${'4f2a'.repeat(20)}`];
+    expect(await inspect('authors-folder', '.keys-changes')).toEqual([...newest, name, '', name]);
+    await view.sees(look.language === 'en' ? 'By expiry' : '到期自动删除');
+    await tab.locator('.keys-changes .number button').first().click();
+    expect(await inspect('authors-undo', 'dialog')).toEqual(newest);
+    await tab.locator('dialog .primary').click();
+    await tab.locator('dialog').waitFor({ state: 'detached' });
+    await view.go(`keys?key=${key}`);
+    expect((await inspect('authors-key', '.keys-history')).slice(0, 4)).toEqual([
+      'admin',
+      `undo of revision ${revision}`,
+      ...newest,
+    ]);
+  });
+
   test('shows only the changes of keys that the token may read', async () => {
     const keys = ['a', 'b', 'c', 'd'].flatMap((name) => [
       `part/hidden/${name}`,

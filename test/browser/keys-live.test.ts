@@ -135,9 +135,9 @@ describe.skipIf(!hasBrowser)('the changes in the history of a folder', () => {
     expect(urls.filter((url) => /preview/.test(url) && !/short/.test(url))).toEqual([]);
   });
 
-  test('show the start of long and binary values, and download them only to compare', async () => {
+  test('show the start of huge and binary values, and download them only to compare', async () => {
     const store = storeOf(page());
-    const start = 'line\n'.repeat(20_000);
+    const start = 'line\n'.repeat(60_000);
     await store.put('long/text', `${start}first end`);
     const text = await store.put('long/text', `${start}second end`);
     const binary = await store.put(Buffer.from('long/\xff', 'latin1'), Uint8Array.of(0, 0xfe));
@@ -145,7 +145,9 @@ describe.skipIf(!hasBrowser)('the changes in the history of a folder', () => {
     expect(await changesOf(view, binary.revision)).toEqual([
       String.raw`created \xff After 00 fe binary, 2 B Compare in full`,
     ]);
-    expect((await changesOf(view, text.revision))[0]).toMatch(/^changed text .*… 97.7 KiB After/);
+    expect((await changesOf(view, text.revision))[0]).toMatch(
+      /^changed text .*… 293 KiB After .*same start/,
+    );
     const largest = await view.tab.evaluate(`Math.max(...performance.getEntriesByType('resource')
       .filter(({ name }) => name.includes('/v1/')).map(({ decodedBodySize }) => decodedBodySize))`);
     expect(largest).toBeLessThan(20_000);
@@ -155,6 +157,23 @@ describe.skipIf(!hasBrowser)('the changes in the history of a folder', () => {
     await view.sees(/0000 +00 fe/);
     await view.shoot('changes-compared');
     expect(await view.faults()).toEqual([]);
+  });
+
+  test('show the part of a long value that differs, and a trailing newline', async () => {
+    const start = 'line\n'.repeat(2_000);
+    await putAll(['part/a'], `${start}port: 80`);
+    const changed = await putAll(['part/a'], `${start}port: 443`);
+    const ended = await putAll(['part/a'], `${start}port: 443\n`);
+    const same = await putAll(['part/a'], `${start}port: 443\n`);
+    const view = await page().open('keys?prefix=part/&history=1');
+    expect((await changesOf(view, changed))[0]).toMatch(/Before … .*↵port: 80 .*After … .*: 443 /);
+    expect((await changesOf(view, ended))[0]).toMatch(/port: 443 .*After .*port: 443↵ /);
+    expect((await changesOf(view, same))[0]).toContain('(same value)');
+    const marks = view.tab.locator('.keys-excerpt mark');
+    expect(await marks.allInnerTexts()).toEqual(['↵', '80', '443']);
+    await view.go('keys?key=part/a');
+    await view.sees(/Revision \d+ … .*port: 80$/);
+    expect(await marks.allInnerTexts()).toEqual(['↵', '443']);
   });
 
   test.each(['', 'lots/'])('list a large revision part by part, in “%s”', async (prefix) => {

@@ -13,6 +13,7 @@ import { sizeText } from '../kit/size.ts';
 import { linkToKey, shortName } from './key-links.tsx';
 import { byteString } from './key-name.ts';
 import { type KeyChange, readChanges, type Side } from './revision-changes.ts';
+import { ExcerptText } from './revision-facts.tsx';
 import { ValueDiff } from './value-diff.tsx';
 
 const TEXT = texts(
@@ -33,6 +34,7 @@ const TEXT = texts(
     after: 'After',
     empty: 'empty',
     binary: (size: string) => `binary, ${size}`,
+    same: { value: 'same value', start: 'same start' },
     gone: 'no longer in the history',
     unread: 'not read yet',
     compare: 'Compare in full',
@@ -54,6 +56,7 @@ const TEXT = texts(
     after: '变更后',
     empty: '空值',
     binary: (size) => `二进制，${size}`,
+    same: { value: '值未改变', start: '开头相同' },
     gone: '已从历史记录中清理',
     unread: '尚未读取',
     compare: '完整对比',
@@ -146,14 +149,15 @@ function Change({ at, change, prefix }: ChangeProps): JSX.Element {
   );
 }
 
-/** Whether the previews may hide the change, also one of the content type or of white space. */
+/** Whether the previews may hide the change, also one of the content type. */
 function hidesSomething({ after, before }: KeyChange): boolean {
   const sides = [before, after];
   if (sides.includes('gone')) return false;
   if (sides.includes('unread')) return true;
-  const previews = sides.filter((side) => typeof side === 'object');
-  const [one, other] = previews.map(({ text }) => text.trim());
-  return one === other || previews.some(({ isWhole }) => !isWhole);
+  return sides.some(
+    (side) =>
+      typeof side === 'object' && (!side.isWhole || side.isBinary || side.same !== undefined),
+  );
 }
 
 function Value(props: {
@@ -169,10 +173,13 @@ function Value(props: {
       {typeof side === 'string' || side.size === 0 ? (
         <i class="dim">{text[typeof side === 'string' ? side : 'empty']}</i>
       ) : (
-        <samp>{side.text}</samp>
+        <ExcerptText parts={side.parts} />
       )}
-      {typeof side === 'object' && !side.isWhole && (
+      {typeof side === 'object' && (side.isBinary || !side.isWhole) && (
         <i class="dim"> {side.isBinary ? text.binary(sizeText(side.size)) : sizeText(side.size)}</i>
+      )}
+      {typeof side === 'object' && side.same !== undefined && name === 'after' && (
+        <i class="dim"> ({text.same[side.same]})</i>
       )}
     </p>
   );

@@ -117,11 +117,14 @@ function changedRows(type: LineType, lines: Lines, others: Lines | undefined): r
 }
 
 /** Returns the lengths of the common prefix and the common suffix, which never overlap. */
-function commonEnds(a: Lines, b: Lines): readonly [start: number, end: number] {
+export function commonEnds<Unit>(
+  a: ArrayLike<Unit>,
+  b: ArrayLike<Unit>,
+): readonly [start: number, end: number] {
   const most = Math.min(a.length, b.length);
   let [start, end] = [0, 0];
   while (start < most && a[start] === b[start]) start += 1;
-  while (start + end < most && a.at(-1 - end) === b.at(-1 - end)) end += 1;
+  while (start + end < most && a[a.length - 1 - end] === b[b.length - 1 - end]) end += 1;
   return [start, end];
 }
 

@@ -18,6 +18,7 @@ import { keyOf } from './key-name.ts';
 import { useLiveReading } from './live-reading.ts';
 import { isCutOff, NoQuorum } from './quorum.tsx';
 import { changeId, type KeyChange, readNamedChanges, unreadChange } from './revision-changes.ts';
+import { Origin } from './revision-facts.tsx';
 import { useUndo } from './undo.tsx';
 
 const TEXT = texts(
@@ -161,6 +162,7 @@ function Row({ changes, onUndo, prefix, summary }: RowProps): JSX.Element {
       </th>
       <td class="dim">{time !== undefined && <Time iso={time} />}</td>
       <td>
+        <Origin author={summary.author} note={summary.note} />
         <ChangeList prefix={prefix} summary={summary} named={named} />
       </td>
       <td class="number">

@@ -1,20 +1,22 @@
 /** Lists a key's retained revisions, newest first, with the change made in each. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { HistoryGone } from '../../client/errors.ts';
 import { historyEntryOf, Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
+import { historyItemsIn } from '../../client/routes/kv.ts';
 import { texts } from '../app/language.ts';
 import { client, ifPresent } from '../kit/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../kit/cursor-pages.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
+import { type Excerpt, excerptOf, type ValueStart } from './excerpt.ts';
 import { Retention, Time } from './history-times.tsx';
 import { byteString } from './key-name.ts';
 import { isCutOff, readOptions } from './quorum.tsx';
+import { ExcerptText, Origin } from './revision-facts.tsx';
 import { ValueDiff } from './value-diff.tsx';
-import { previewOf } from './value-text.ts';
 import { ValueView } from './value-view.tsx';
 
 const TEXT = texts(
@@ -59,7 +61,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
       client.kv.history(name, { limit: PAGE_REVISIONS, cursor, ...readOptions(signal) }),
     );
     return {
-      entries: found?.items.map(historyEntryOf) ?? [],
+      entries: found === undefined ? [] : historyItemsIn(found).map(historyEntryOf),
       times: found?.times,
       next: found?.next,
     };
@@ -87,7 +89,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
       <Retention kept={kept.value} />
       <ReadingState of={page} />
       <ol class="keys-history">
-        {page.value?.entries.map(({ item, revision: own }, at, all) => (
+        {page.value?.entries.map(({ author, item, note, revision: own }, at, all) => (
           <li key={own}>
             {timeAt(at)}
             {item === undefined ? (
@@ -99,9 +101,11 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
                 name={name}
                 item={item}
                 older={all[at + 1]?.item}
+                newer={all[at - 1]?.item}
                 onRestore={own === present?.revision ? undefined : onRestore}
               />
             )}
+            <Origin author={author} note={note} />
           </li>
         ))}
       </ol>
@@ -114,19 +118,35 @@ interface RevisionProps extends Pick<KeyHistoryProps, 'name' | 'onRestore'> {
   readonly item: Item;
   /** The key's previous version, if it is on the same page of the history. */
   readonly older: Item | undefined;
+  readonly newer: Item | undefined;
 }
 
 function Revision(props: RevisionProps): JSX.Element {
   const isOpen = useSignal(false);
-  const { bytes, revision } = props.item;
+  const { item, newer, older } = props;
+  const parts = useMemo(() => previewParts(props), [item, older, newer]);
   return (
     <details onToggle={(event) => (isOpen.value = event.currentTarget.open)}>
       <summary>
-        {TEXT.value.revision(revision)} <span class="mono dim">{previewOf(bytes)}</span>
+        {TEXT.value.revision(item.revision)}{' '}
+        <span class="mono dim">
+          <ExcerptText parts={parts} />
+        </span>
       </summary>
       {isOpen.value && <Change {...props} />}
     </details>
   );
+}
+
+/** Marks what the revision changed. Without an older one, it shows what the next one replaced. */
+function previewParts({ item, newer, older }: RevisionProps): Excerpt['parts'] {
+  const other = older ?? newer;
+  const { parts } = excerptOf(valueOf(item), other && valueOf(other));
+  return older === undefined ? [parts.join(''), '', ''] : parts;
+}
+
+function valueOf({ bytes }: Item): ValueStart {
+  return { bytes, size: bytes.length };
 }
 
 function Change({ item, name, older, onRestore }: RevisionProps): JSX.Element {

@@ -10,20 +10,17 @@ import { get } from '../../client/routes/call.ts';
 import { rangeQuery, type RevisionSummary } from '../../client/routes/kv.ts';
 import { WatchEvent } from '../../client/watch.ts';
 import { client } from '../kit/connection.ts';
-import { plainTextOf } from '../kit/plain-text.ts';
+import { type Excerpt, excerptOf, showsDifference, type ValueStart } from './excerpt.ts';
 import { byteString, keyOf, keyOfItem } from './key-name.ts';
-import { previewOf } from './value-text.ts';
 
-export interface Preview {
-  readonly text: string;
+export interface Preview extends Excerpt {
   readonly size: number;
-  readonly isBinary: boolean;
-  /** Whether `text` shows the value exactly, on one line. */
-  readonly isWhole: boolean;
+  /** Set if the other side has the same value, or the same start and is too large to compare. */
+  readonly same: 'value' | 'start' | undefined;
 }
 
 /** Without a preview: the key did not exist, the history has dropped it, or it was not read. */
-export type Side = Preview | 'absent' | 'gone' | 'unread';
+export type Side<Value = Preview> = Value | 'absent' | 'gone' | 'unread';
 
 export interface KeyChange {
   readonly key: Key;
@@ -46,6 +43,8 @@ const PARALLEL_READS = 3;
 const READ_MS = 2_000;
 /** A value that cannot be read must not keep the user from an undo for long. */
 const RETRY_MS = 5_000;
+/** Values whose starts are equal are downloaded up to this size, to find where they differ. */
+const COMPARED_BYTES = 262_144;
 const PART_CHANGES = 100;
 /** A watch sends whole values. */
 const PART_CHARACTERS = 16 * 2 ** 20;
@@ -75,9 +74,9 @@ export async function readNamedChanges(
   async function work(): Promise<void> {
     for (const { id, key, summary } of missing) {
       if (failure !== undefined || performance.now() > endMs) return;
-      const read = (revision: number): Promise<Side> => {
+      const read = (revision: number, isWhole = false): Promise<Side<ValueStart>> => {
         requests += 1;
-        return readSide(key, revision, signal);
+        return readSide(key, revision, { isWhole, signal });
       };
       changes.set(id, await readChange(summary, key, read));
     }
@@ -90,10 +89,19 @@ export async function readNamedChanges(
 async function readChange(
   summary: RevisionSummary,
   key: Key,
-  read: (revision: number) => Promise<Side>,
+  read: (revision: number, isWhole?: boolean) => Promise<Side<ValueStart>>,
 ): Promise<KeyChange> {
-  const after = summary.written === 0 ? 'absent' : await read(summary.revision);
-  return changeOf(summary, key, await read(summary.revision - 1), after);
+  const { revision, written } = summary;
+  const after = written === 0 ? 'absent' : await read(revision);
+  const before = await read(revision - 1);
+  if (typeof before === 'string' || typeof after === 'string' || !needsWhole(before, after))
+    return changeOf(summary, key, before, after);
+  return changeOf(summary, key, await read(revision - 1, true), await read(revision, true));
+}
+
+function needsWhole(before: ValueStart, after: ValueStart): boolean {
+  const size = Math.max(before.size, after.size);
+  return size > after.bytes.length && size <= COMPARED_BYTES && !showsDifference(before, after);
 }
 
 /** A change whose values have not been read. */
@@ -101,7 +109,13 @@ export function unreadChange(summary: RevisionSummary, key: Key): KeyChange {
   return changeOf(summary, key, 'unread', summary.written === 0 ? 'absent' : 'unread');
 }
 
-function changeOf(summary: RevisionSummary, key: Key, before: Side, after: Side): KeyChange {
+function changeOf(
+  summary: Pick<RevisionSummary, 'deleted' | 'expired'>,
+  key: Key,
+  old: Side<ValueStart>,
+  next: Side<ValueStart>,
+): KeyChange {
+  const [before, after] = [previewOf(old, next), previewOf(next, old)];
   return { key, kind: kindOf(summary, before, after), before, after };
 }
 
@@ -116,11 +130,16 @@ function kindOf(
   return typeof before === 'object' ? 'changed' : 'written';
 }
 
-async function readSide(key: Key, revision: number, signal: AbortSignal): Promise<Side> {
+async function readSide(
+  key: Key,
+  revision: number,
+  { isWhole, signal }: { readonly isWhole: boolean; readonly signal: AbortSignal },
+): Promise<Side<ValueStart>> {
   if (revision === 0) return 'absent';
-  const options = { revision, limit: 1, timeoutMs: RETRY_MS, signal };
+  const options = { revision, timeoutMs: RETRY_MS, signal };
   try {
-    const [first] = (await client.kv.previews({ prefix: key }, options)).items;
+    if (isWhole) return sideOf(await client.get(key, options));
+    const [first] = (await client.kv.previews({ prefix: key }, { limit: 1, ...options })).items;
     if (first === undefined || byteString(keyOfItem(first)) !== byteString(key)) return 'absent';
     return sideOf(new Item({ ...first }), first.size);
   } catch (error) {
@@ -129,13 +148,19 @@ async function readSide(key: Key, revision: number, signal: AbortSignal): Promis
   }
 }
 
-function sideOf(item: Item | undefined, wholeSize?: number): Side {
+function sideOf(item: Item | undefined, wholeSize?: number): Side<ValueStart> {
   if (item === undefined) return 'absent';
   const { bytes } = item;
-  const size = wholeSize ?? bytes.length;
-  const [text, plain] = [previewOf(bytes, size), plainTextOf(bytes)];
-  const isWhole = text === plain && !/[\n\r]/.test(text);
-  return { text, size, isBinary: plain === undefined, isWhole };
+  return { bytes, size: wholeSize ?? bytes.length };
+}
+
+function previewOf(side: Side<ValueStart>, other: Side<ValueStart>): Side {
+  if (typeof side === 'string') return side;
+  const { bytes, size } = side;
+  if (typeof other === 'string') return { size, same: undefined, ...excerptOf(side) };
+  const known = bytes.length === size && other.size === size ? 'value' : 'start';
+  const same = showsDifference(side, other) ? undefined : known;
+  return { size, same, ...excerptOf(side, other) };
 }
 
 /** Reads the first `parts` parts of a revision's changes under `prefix`. */
@@ -154,9 +179,8 @@ export async function readChanges(
       const json = JSON.parse(data);
       const { item, prev, revision: own } = new WatchEvent(event, json);
       if (own > revision) return changes;
-      const [before, after] = [sideOf(prev), sideOf(item)];
-      const kind = kindOf({ deleted: Number(event === 'delete'), expired: 0 }, before, after);
-      changes.push({ key: keyOfItem(json), kind, before, after });
+      const counts = { deleted: Number(event === 'delete'), expired: 0 };
+      changes.push(changeOf(counts, keyOfItem(json), sideOf(prev), sideOf(item)));
       characters += data.length;
     }
     const isFull = changes.length >= parts * PART_CHANGES || characters >= parts * PART_CHARACTERS;

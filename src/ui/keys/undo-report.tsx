@@ -8,6 +8,7 @@ import { Outcome } from '../app/outcome.tsx';
 import { Command } from '../kit/command.tsx';
 import { Failure } from '../kit/failure.tsx';
 import { keysText } from './folder-counts.ts';
+import { Origin } from './revision-facts.tsx';
 import type { Line, Tally, Undo } from './undo-run.ts';
 
 const TEXT = texts(
@@ -85,6 +86,7 @@ export function UndoPlan({ plan }: { readonly plan: Tally }): JSX.Element {
   ].filter((one) => one !== false);
   return (
     <>
+      <Origin author={plan.origin.author} note={plan.origin.note} />
       <p>
         {written > 0 ? text.effect : text.nothing} {same > 0 && text.same(keysText(same))}
       </p>

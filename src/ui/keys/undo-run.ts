@@ -2,6 +2,7 @@
  * Previews and performs the undo of one revision. The plan may not fit in memory, so each of them
  * streams it. A key that has changed since the preview is skipped, so the plan can only shrink.
  */
+import type { Authorship } from '../../client/authorship.ts';
 import { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import {
@@ -9,6 +10,7 @@ import {
   isSkip,
   type Result,
   type Step,
+  undoNote,
   undoSteps,
   writeBatch,
 } from '../../client/undo.ts';
@@ -44,6 +46,8 @@ export class Tally {
   transactions = 0;
   /** False if the replica was too old to check leases and rights. */
   isChecked = true;
+  /** Who made the revision, and its note. */
+  origin: Authorship = {};
   /** The error that stopped the undo. */
   failure: unknown;
   readonly writes: Line[] = [];
@@ -86,10 +90,11 @@ export async function runUndo(
   onProgress: (keys: number) => void,
 ): Promise<Tally | undefined> {
   const tally = new Tally(confirmed.undo);
+  const note = undoNote(tally.undo.revision, { prefix: prefixOf(tally.undo) });
   try {
     for await (const batch of batchesFor(tally)) {
       if (tally.transactions === 0 && tally.skipped > confirmed.skipped) return undefined;
-      tally.transactions += (await writeBatch(send, batch, tally.count)).length;
+      tally.transactions += (await writeBatch(send, batch, tally.count, note)).length;
       onProgress(tally.written);
     }
   } catch (error) {
@@ -99,8 +104,14 @@ export async function runUndo(
 }
 
 function batchesFor(tally: Tally, signal?: AbortSignal): AsyncIterable<readonly Step[]> {
-  const { folder, isNarrowed, revision } = tally.undo;
-  const options = { prefix: isNarrowed ? folder : undefined, signal };
-  const steps = undoSteps(send, revision, options, () => (tally.isChecked = false));
+  const options = { prefix: prefixOf(tally.undo), signal };
+  const steps = undoSteps(send, tally.undo.revision, options, {
+    onRevision: (origin) => (tally.origin = origin),
+    onUnchecked: () => (tally.isChecked = false),
+  });
   return batchesOf(steps, tally.count);
+}
+
+function prefixOf({ folder, isNarrowed }: Undo): Key | undefined {
+  return isNarrowed ? folder : undefined;
 }
