@@ -1,4 +1,5 @@
 /** An engine on a database in memory, with promises instead of callbacks. */
+import type { Authorship } from '../../../src/kv/authorship.ts';
 import type { Item } from '../../../src/kv/item.ts';
 import type { Database, Entry } from '../../../src/storage/database/database.ts';
 import type { Engine } from '../../../src/storage/engine/engine.ts';
@@ -26,7 +27,11 @@ export function open(
 }
 
 /** One slot, a millisecond after the last, with one revision. `undefined` deletes the key. */
-export function write(store: State, texts: Record<string, string | undefined>): void {
+export function write(
+  store: State,
+  texts: Record<string, string | undefined>,
+  authorship?: Authorship,
+): void {
   const revision = store.revision + 1;
   const writes = Object.entries(texts).map(([key, text]) => {
     const { createRevision = revision, version = 0 } = store.itemToReplace(key) ?? {};
@@ -36,7 +41,7 @@ export function write(store: State, texts: Record<string, string | undefined>): 
     return { key, item };
   });
   const slot = store.appliedUpTo + 1;
-  store.apply({ slot, timeMs: store.timeMs + 1, revisions: [{ revision, writes }] });
+  store.apply({ slot, timeMs: store.timeMs + 1, revisions: [{ revision, writes, authorship }] });
 }
 
 /** Flushes until no maintenance is left. */
