@@ -343,8 +343,10 @@ export class Engine implements State, Importer {
     this.#readers.read(task, { entries: [], more: false }, done);
   }
 
-  authors(query: AuthorsQuery, done: AuthorsDone): void {
-    this.#readers.read(readAuthors(this.#contents, query), new Map(), done);
+  authors({ mayRead, revisions }: AuthorsQuery, done: AuthorsDone): void {
+    // A compaction ends the history before its records are discarded.
+    const kept = revisions.filter((revision) => revision > this.oldestRevision);
+    this.#readers.read(readAuthors(this.#contents, { mayRead, revisions: kept }), new Map(), done);
   }
 
   openView(watchScan?: WatchScan, content: ViewContent = 'history'): StateView | undefined {

@@ -182,4 +182,45 @@ export const ACCESS: readonly Mutant[] = [
     plan: { ...TEAMS, quotasEveryMs: 30 },
     hints: [1],
   },
+  {
+    id: 'O955',
+    priority: 'P1',
+    title: 'a snapshot leaves out the authors',
+    expected: ['I15'],
+    mutations: [
+      { file: 'storage/engine/engine.ts', find: 'wallMs, change.authorship)', replace: 'wallMs)' },
+    ],
+    plan: { tokensEveryMs: 200, queryEveryMs: 10 },
+    hints: [30],
+  },
+  {
+    id: 'O956',
+    priority: 'P1',
+    title: 'a note is shown to whoever may read the first key of its revision',
+    expected: ['I15'],
+    mutations: [
+      {
+        file: 'storage/engine/author-reads.ts',
+        find: 'this.unchecked = authorship;',
+        replace: 'this.next(authorship);',
+      },
+    ],
+    plan: { ...TEAMS, queryEveryMs: 10 },
+    hints: [5],
+  },
+  {
+    id: 'O957',
+    priority: 'P1',
+    title: 'the subject of a JWT enters the log below level 8',
+    expected: ['I27'],
+    mutations: [
+      {
+        file: 'replica/writes/proposer.ts',
+        find: 'level >= AUTHORS || ',
+        replace: 'level >= ACCESS_CONTROL || ',
+      },
+    ],
+    plan: { tokensEveryMs: 100 },
+    hints: [33],
+  },
 ];

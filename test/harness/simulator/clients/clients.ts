@@ -88,7 +88,11 @@ export class Clients {
       return new ExtendedClient({ ...shared, ...times, number, random: own, probes, strays });
     });
     const asking = { ...shared, everyMs: plan.queryEveryMs, log: ghost.log };
-    const queries = new StateQueries({ ...asking, random: streams.of('state queries') });
+    const queries = new StateQueries({
+      ...asking,
+      migrates: plan.movesWithinMs > 0,
+      random: streams.of('state queries'),
+    });
     this.#others = plan.queryEveryMs > 0 ? [queries] : [];
     if (plan.quotasEveryMs !== undefined) {
       const times = { thinkMs: plan.quotasEveryMs, deadlineMs: plan.deadlineMs };
