@@ -37,6 +37,9 @@ settings:
 #     rate: 500
 #     byteRate: 1MiB
 #     secretName: web-synod # by default, NAME-token-web
+# With a serviceAccount, as NAME or NAMESPACE/NAME, the pods of that account sign in with their own
+# JWT, and there is no Secret unless you give a secretName too.
+#   worker: { serviceAccount: worker, write: ['keys:jobs/'] }
 tokens: {}
 
 #   - { prefix: web/, keys: 10000, bytes: 100MiB }

@@ -13,12 +13,16 @@ export type ApiServer = (method: string, path: string, body?: object) => Promise
 /** Ends the path of a server-side apply. */
 export const APPLY = '?fieldManager=synod&force=true';
 
-const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+export const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 const REQUEST_MS = 30_000;
 
-export function ownApiServer(env: NodeJS.ProcessEnv, account = ACCOUNT): ApiServer {
+export function originOf(env: NodeJS.ProcessEnv): string {
   const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port } = env;
-  const origin = `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
+  return `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
+}
+
+export function ownApiServer(env: NodeJS.ProcessEnv, account = ACCOUNT): ApiServer {
+  const origin = originOf(env);
   const send = fetchWith({ ca: readFileSync(`${account}/ca.crt`, 'utf8') });
   return async (method, path, body) => {
     const json = body === undefined ? '' : JSON.stringify(body);

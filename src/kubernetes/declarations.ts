@@ -37,7 +37,8 @@ const rules = (allow: 'read' | 'write') =>
 const token = z
   .object({
     name: z.string().refine(isTokenName, 'choose another name'),
-    secretName: z.string(),
+    /** Absent if only a service account signs in as this token. */
+    secretName: z.string().optional(),
     read: rules('read'),
     write: rules('write'),
     rate: z.int().min(1).max(MAX_RATE_PER_SECOND).optional(),
@@ -88,4 +89,9 @@ export const DECLARATIONS = {
 };
 
 export type DeclaredToken = z.infer<typeof token>;
+export type TokenWithSecret = DeclaredToken & { readonly secretName: string };
 export type MemberSettings = z.infer<typeof DECLARATIONS.members>;
+
+export function hasSecret(one: DeclaredToken): one is TokenWithSecret {
+  return one.secretName !== undefined;
+}

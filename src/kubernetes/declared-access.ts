@@ -8,7 +8,7 @@ import { drawTokenText, isTokenText } from '../api/access/token-text.ts';
 import type { ListedToken, Permissions } from '../client/routes/auth.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { type ClusterRecord, mayRun, ordersCluster, restoredRevision } from './cluster-record.ts';
-import type { DeclaredToken } from './declarations.ts';
+import { type DeclaredToken, hasSecret, type TokenWithSecret } from './declarations.ts';
 import type { Hook } from './hook.ts';
 import { askIfReachable } from './optional-question.ts';
 import type { Plan } from './release.ts';
@@ -29,21 +29,20 @@ export async function applyAccess(hook: Hook, replicas: Replicas): Promise<void>
     pace.say(`revoked the token ${name}`);
   }
   await applyQuotas(hook, replicas);
-  for (const token of Object.values(plan.tokens))
-    await provideToken(
-      hook,
-      replicas,
-      token,
-      tokens.find(({ name }) => name === token.name),
-    );
-  await hook.objects.keepClaims('revoked', []);
+  const marks: string[] = [];
+  for (const token of Object.values(plan.tokens)) {
+    const listed = tokens.find(({ name }) => name === token.name);
+    if (hasSecret(token)) await provideToken(hook, replicas, token, listed);
+    else marks.push(await provideWithoutSecret(hook, replicas, token, listed));
+  }
+  await hook.objects.keepClaims('revoked', marks);
 }
 
 /** Only the cluster that a restore replaces knows which secrets were revoked after the backup. */
 export async function noteRevokedTokens(hook: Hook): Promise<Progress> {
   const { objects, plan } = hook;
   const record = await objects.record();
-  const tokens = Object.values(plan.tokens);
+  const tokens = Object.values(plan.tokens).filter(hasSecret);
   if (tokens.length === 0 || !mayRun(record) || !ordersCluster(plan, record)) return DONE;
   // Read first, because the question is skipped if it fails.
   const secrets = new Map<string, string>();
@@ -75,7 +74,7 @@ export function refuseTakenNames(plan: Plan, tokens: readonly ListedToken[]): vo
 async function provideToken(
   { objects, pace, plan }: Hook,
   replicas: Replicas,
-  { secretName, ...token }: DeclaredToken,
+  { secretName, ...token }: TokenWithSecret,
   listed: ListedToken | undefined,
 ): Promise<void> {
   const record = await objects.record();
@@ -89,12 +88,12 @@ async function provideToken(
   const wasAccepted =
     kept !== undefined &&
     (kept.cluster === cluster || kept.since <= (restoredRevision(record) ?? -1));
-  const isRevoked =
-    (verdict === 'refused' && wasAccepted) ||
-    (await objects.claim('revoked', [])).includes(token.name);
+  const revoked = await objects.claim('revoked', []);
+  const isRevoked = (verdict === 'refused' && wasAccepted) || revoked.includes(token.name);
+  const others = revoked.filter((one) => one !== unknownSecretMark(token, record));
+  if (others.length < revoked.length) await objects.keepClaims('revoked', others);
   const text = former === undefined || isRevoked ? drawTokenText(token.name) : former;
-  const hasRights = isDeepStrictEqual(rightsOf(token), listed && rightsOf(listed));
-  if (text !== former || verdict !== 'accepted' || !hasRights) {
+  if (text !== former || verdict !== 'accepted' || !hasRights(token, listed)) {
     await replicas.declareToken({ ...token, declaredSecret: text });
     pace.say(`declared the token ${token.name}, for the Secret ${secretName}`);
   }
@@ -107,6 +106,36 @@ async function provideToken(
     { cluster, since, tls: plan.tls.name },
     plan.labels,
   );
+}
+
+/**
+ * Gives the token a secret that is thrown away, which revokes any that a Secret or a backup had.
+ * That cuts off the token's streams and writes, so the mark that is returned makes it happen once.
+ */
+async function provideWithoutSecret(
+  { objects, pace }: Hook,
+  replicas: Replicas,
+  token: DeclaredToken,
+  listed: ListedToken | undefined,
+): Promise<string> {
+  const { name } = token;
+  const mark = unknownSecretMark(token, await objects.record());
+  if (listed === undefined || !(await objects.claim('revoked', [])).includes(mark)) {
+    await replicas.declareToken({ name, ...rightsOf(token), declaredSecret: drawTokenText(name) });
+    pace.say(`declared the token ${name}, without a Secret`);
+  } else if (!hasRights(token, listed)) {
+    await replicas.changeToken({ name, ...rightsOf(token) });
+    pace.say(`changed the token ${name}`);
+  }
+  return mark;
+}
+
+function unknownSecretMark({ name }: DeclaredToken, { cluster }: ClusterRecord): string {
+  return `${name}@${cluster}`;
+}
+
+function hasRights(token: DeclaredToken, listed: ListedToken | undefined): boolean {
+  return isDeepStrictEqual(rightsOf(token), listed && rightsOf(listed));
 }
 
 function rightsOf({ bytesPerSecond, ratePerSecond, rules }: Permissions): Permissions {

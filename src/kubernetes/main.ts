@@ -29,6 +29,7 @@ import {
 } from './release.ts';
 import { PodReplicas } from './replicas.ts';
 import { copyCa, readCredentials } from './secrets.ts';
+import { withServiceAccounts } from './service-accounts.ts';
 import { checkSettings } from './settings-check.ts';
 import { DONE, type Pace, repeat } from './steps.ts';
 import { prepareVolume } from './volume-preparation.ts';
@@ -46,7 +47,7 @@ function say(line: string): void {
 }
 
 function hookOf(plan: Plan): Hook {
-  checkSettings(plan, tmpdir());
+  checkSettings(withServiceAccounts(plan, process.env), tmpdir());
   const objects = new ReleaseObjects(ownApiServer(process.env), plan);
   return {
     plan,
@@ -80,7 +81,8 @@ async function preparePod(rendered: Release): Promise<void> {
   await repeat(PATIENT, () => prepareVolume(objects, volume, id));
   await repeat(PATIENT, async () => {
     const set = await objects.statefulSet();
-    writeFileSync(CONFIG_FILE, configText(release, id, set?.replicas ?? id));
+    const complete = withServiceAccounts(release, process.env);
+    writeFileSync(CONFIG_FILE, configText(complete, id, set?.replicas ?? id));
     return DONE;
   });
 }

@@ -2,6 +2,7 @@
 import { PRIORITIES, TEAM_ISOLATION, TEAMS } from '../levels/gates.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { type ClusterRecord, homeOf, mayRun, NO_RECORD, ordersCluster } from './cluster-record.ts';
+import { hasSecret } from './declarations.ts';
 import { refuseTakenNames } from './declared-access.ts';
 import type { Hook } from './hook.ts';
 import { INSTANCE } from './object-schemas.ts';
@@ -102,7 +103,8 @@ export function tooFewPods({ size }: ClusterRecord): UsageError {
 }
 
 export async function checkTokenSecrets({ objects, plan }: Hook): Promise<Progress> {
-  for (const { secretName } of Object.values(plan.tokens)) await objects.tokenSecret(secretName);
+  for (const { secretName } of Object.values(plan.tokens).filter(hasSecret))
+    await objects.tokenSecret(secretName);
   return DONE;
 }
 

@@ -11,6 +11,8 @@ export const releaseSchema = z.object({
   namespace: z.string(),
   /** The configuration of a replica, without its id and the members. */
   settings: z.looseObject({}),
+  /** Present if tokens name service accounts. `accounts` has `[NAMESPACE/]NAME` for each token. */
+  signIn: z.object({ audience: z.string(), accounts: z.record(z.string(), z.string()) }).optional(),
 });
 export type Release = z.infer<typeof releaseSchema>;
 

@@ -1,7 +1,7 @@
 /** What the Jobs ask of the replicas, as the admin. They bypass the Service, which may be closed. */
 import { applyMembers } from '../cli/cluster/apply/reconciliation.ts';
 import { type Client, connect, SynodError } from '../client/client.ts';
-import type { ListedToken, NewToken } from '../client/routes/auth.ts';
+import type { ListedToken, NewToken, Token } from '../client/routes/auth.ts';
 import type { ClusterStatus, Member } from '../client/routes/cluster.ts';
 import type { Quota, QuotaLimits } from '../client/routes/quotas.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
@@ -98,6 +98,11 @@ export class PodReplicas {
 
   declareToken(token: NewToken): Promise<void> {
     return this.#declare(`tokens.${token.name}`, ({ auth }) => auth.tokenAdd(token));
+  }
+
+  /** Keeps the token's secret, and so its streams and the writes that are under way. */
+  changeToken({ name, ...rights }: Token): Promise<void> {
+    return this.#declare(`tokens.${name}`, ({ auth }) => auth.tokenUpdate(name, rights));
   }
 
   async revokeToken(name: string): Promise<void> {

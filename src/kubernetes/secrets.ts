@@ -13,6 +13,7 @@ import { PortTls } from '../certificates/port-tls.ts';
 import { tryAsPeers } from '../certificates/trial-handshake.ts';
 import { readAdminToken, readSecrets } from '../config/secret.ts';
 import { UsageError } from '../process/exit-status.ts';
+import { hasSecret } from './declarations.ts';
 import type { ReleaseObjects, SecretFiles } from './release-objects.ts';
 import { idsUpTo, type Plan, podMember } from './release.ts';
 import { failureText } from './steps.ts';
@@ -98,7 +99,7 @@ function neededHosts(plan: Plan): readonly string[] {
   return [
     ...idsUpTo(plan.replicas).map((id) => new URL(podMember(plan, id).peerUrl).hostname),
     `${plan.name}.${plan.namespace}.svc`,
-    ...(Object.keys(plan.tokens).length > 0 ? [plan.name] : []),
+    ...(Object.values(plan.tokens).some(hasSecret) ? [plan.name] : []),
   ];
 }
 

@@ -188,6 +188,35 @@ describe.skipIf(!hasHelm)('rendered,', () => {
     ]);
   });
 
+  test('a token with a service account has no Secret, unless it names one', () => {
+    const own = 'tls.existingSecret=own';
+    const values = `${own},tokens.web.read={keys:},tokens.web.serviceAccount=shop`;
+    const [without, manifests] = [render(own), render(values)];
+    expect(Object.keys(manifests)).toEqual(Object.keys(without));
+    for (const [name, { rules }] of Object.entries(manifests))
+      expect(rules).toEqual(without[name]?.rules);
+    expect(planOf(manifests).tokens['web']).not.toHaveProperty('secretName');
+    const both = render(`${values},tokens.web.secretName=former`);
+    expect(Object.keys(both)).toContain('ConfigMap/former');
+    expect(planOf(both)).toMatchObject({
+      tokens: { web: { secretName: 'former' } },
+      signIn: { audience: 'synod.prod.svc', accounts: { web: 'shop' } },
+    });
+  });
+
+  test('only a service account restarts the replicas, and gives them a token of their own', () => {
+    const token = 'tokens.web.read={keys:}';
+    const values = `${token},tokens.web.serviceAccount=shop`;
+    const mounts = expect.arrayContaining([expect.objectContaining({ name: 'account' })]);
+    const withToken = { spec: { containers: [{ volumeMounts: mounts }] } };
+    const [plain, pod] = [podOf('replicas=3'), podOf(values)];
+    expect(plain).not.toMatchObject(withToken);
+    expect(pod).toMatchObject(withToken);
+    expect(podOf(`${token},tokens.web.serviceAccount=null`)).toEqual(plain);
+    expect(podOf(`${values},tokens.web.rate=5,tokens.web.secretName=a`)).toEqual(pod);
+    expect(podOf(`${token},tokens.web.serviceAccount=other`)).not.toEqual(pod);
+  });
+
   test('the replicas have no rights to Secrets or pods', () => {
     expect(render(EVERYTHING)['Role/synod']?.rules.flatMap((rule) => rule['resources'])).toEqual([
       'configmaps',
@@ -327,6 +356,8 @@ describe.skipIf(!hasHelm)('rendered,', () => {
     ['tokens.web.reads={keys:}', 'reads'],
     ['tokens.web.secretName=synod-tls', 'needs the name synod-tls'],
     ['tokens.a.secretName=one,tokens.b.secretName=one', 'the Secret one is used twice'],
+    ['tokens.a.serviceAccount=system:serviceaccount:prod:a', 'write NAME, or NAMESPACE/NAME'],
+    ['tokens.a.serviceAccount=web,tokens.b.serviceAccount=prod/web', 'sign in as only one'],
     ['podLabels.synod/serving=no', 'podLabels'],
     ['podDisruptionBudget.maxUnavailable=2', 'take the majority'],
     ['replicaCount=5', 'replicaCount'],

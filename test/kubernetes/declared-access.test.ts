@@ -13,6 +13,7 @@ function drawCommand({ cluster, scheduler }: ModelRelease): Command {
   const some = (): string[] => ['a', 'b', 'c'].filter(() => scheduler.oneIn(2));
   return {
     tokens: some(),
+    accounts: some(),
     quotas: some(),
     members: scheduler.oneIn(2) ? { [1 + scheduler.below(3)]: { priority: 2 } } : {},
     archive: some().join(''),
@@ -42,11 +43,15 @@ test('after any interrupted commands, a cluster has the last values, and all tha
         await succeed(release, command);
       }
       expectSettled(release, command);
-      const { archive, members = {}, quotas = [], tokens = [] } = command;
+      const { accounts = [], archive, members = {}, quotas = [], tokens = [] } = command;
       const { access } = cluster;
       expect([...access.tokens.keys()].toSorted()).toEqual([...tokens, 'own']);
-      for (const name of tokens)
-        expect(secretOf(release, name)).toBe(access.tokens.get(name)?.declaredSecret);
+      for (const name of tokens) {
+        const secret = access.tokens.get(name)?.declaredSecret;
+        expect([secretOf(release, name), release.knownSecrets.has(secret)]).toEqual(
+          accounts.includes(name) ? [undefined, false] : [secret, true],
+        );
+      }
       expect([...access.quotas.keys()].toSorted()).toEqual([...quotas, 'own']);
       expect([...access.destinations].filter((one) => one !== `chart:${archive}`)).toEqual(['own']);
       for (const id of [1, 2, 3])
@@ -67,6 +72,44 @@ test('the same values write nothing, and a restore keeps the secret but no forme
     expect(cluster.access.writes).toBe(writes);
     await succeed(release, { ...values, from: 'archive', replaces: cluster.id });
     expect(release.tokensAtOpening.get(cluster.id)).toEqual([secret]);
+  }));
+
+const WITH_ACCOUNT = { tokens: ['web'], accounts: ['web'] };
+
+function storedSecret({ cluster }: ModelRelease): string | undefined {
+  return cluster.access.tokens.get('web')?.declaredSecret;
+}
+
+test("a service account's token keeps its secret in upgrades, and so its streams", () =>
+  forEachSeed(async (release) => {
+    const { cluster } = release;
+    await succeed(release, WITH_ACCOUNT);
+    const [secret, { writes }] = [storedSecret(release), cluster.access];
+    await succeed(release, { ...WITH_ACCOUNT, image: 'b' });
+    expect(cluster.access.writes).toBe(writes);
+    const rules = [{ allow: 'read', keys: 'web/' }] as const;
+    await succeed(release, { ...WITH_ACCOUNT, rules: [...rules] });
+    expect(cluster.access.tokens.get('web')).toMatchObject({ rules, declaredSecret: secret });
+    cluster.access.tokens.delete('web');
+    await succeed(release, WITH_ACCOUNT);
+    expect(cluster.access.tokens.has('web')).toBe(true);
+  }));
+
+test('a move to a service account revokes the secret, whatever brings that back', () =>
+  forEachSeed(async (release) => {
+    const { api, cluster, knownSecrets } = release;
+    await succeed(release, { tokens: ['web'] });
+    cluster.archived = structuredClone(cluster.access);
+    await succeed(release, WITH_ACCOUNT);
+    expect(knownSecrets).not.toContain(storedSecret(release));
+    await release.helm({ tokens: ['web'], endsAt: () => api.secrets.has('token-web') });
+    expect(knownSecrets).toContain(storedSecret(release));
+    await succeed(release, WITH_ACCOUNT);
+    expect(knownSecrets).not.toContain(storedSecret(release));
+    await succeed(release, { ...WITH_ACCOUNT, from: 'archive', replaces: cluster.id });
+    await release.pass(100);
+    expect(release.tokensAtOpening.get(cluster.id)).toEqual([storedSecret(release)]);
+    expect(knownSecrets).not.toContain(storedSecret(release));
   }));
 
 test('a secret that was revoked by hand does not come back', () =>

@@ -46,6 +46,8 @@ export function accessCalls(
         [...tokens.values()].some((one) => one.declaredSecret === text) ? 'accepted' : 'refused',
       ),
     declareToken: (token) => write(({ tokens }) => tokens.set(token.name, token)),
+    changeToken: (token) =>
+      write(({ tokens }) => tokens.set(token.name, { ...tokens.get(token.name), ...token })),
     revokeToken: (name) => write(({ tokens }) => tokens.delete(name)),
     quotas: () =>
       call(({ quotas }) =>

@@ -7,6 +7,7 @@ import { messageOf } from '../../src/runtime/errors.ts';
 import { runAfterHook } from '../../src/kubernetes/after-hook.ts';
 import { runApplyJob } from '../../src/kubernetes/apply-job.ts';
 import { runBeforeHook } from '../../src/kubernetes/before-hook.ts';
+import type { DeclaredToken } from '../../src/kubernetes/declarations.ts';
 import type { Hook } from '../../src/kubernetes/hook.ts';
 import { ReleaseObjects } from '../../src/kubernetes/release-objects.ts';
 import type { Plan } from '../../src/kubernetes/release.ts';
@@ -32,6 +33,9 @@ export interface Command extends Partial<Plan['restore']> {
   /** After a refused upgrade, Helm does not know of the archiver, and leaves it running. */
   readonly leavesArchiver?: boolean;
   readonly tokens?: readonly string[];
+  /** Those of `tokens` that have a service account, and no Secret. */
+  readonly accounts?: readonly string[];
+  readonly rules?: DeclaredToken['rules'];
   readonly quotas?: readonly string[];
   readonly members?: Plan['members'];
   readonly archive?: string;
@@ -68,10 +72,10 @@ interface Job {
   readonly restart: () => void;
 }
 
-const tokenOf = (name: string) => ({
+const tokenOf = (name: string, { accounts = [], rules = [] }: Command) => ({
   name,
-  secretName: `token-${name}`,
-  rules: [],
+  ...(!accounts.includes(name) && { secretName: `token-${name}` }),
+  rules,
   ratePerSecond: undefined,
   bytesPerSecond: undefined,
 });
@@ -92,7 +96,7 @@ function planOf(command: Command): Plan {
     restore: { from, to, replaces },
     storage: { ...PLAN.storage, size: command.size ?? PLAN.storage.size },
     archive: { to: archive, name: archive && `chart:${archive}` },
-    tokens: Object.fromEntries(tokens.map((name) => [name, tokenOf(name)])),
+    tokens: Object.fromEntries(tokens.map((name) => [name, tokenOf(name, command)])),
     quotas: quotas.map((prefix) => ({ prefix, maxKeys: 1, maxBytes: null })),
     members,
   };
@@ -107,6 +111,8 @@ export class ModelRelease {
   readonly log: string[] = [];
   /** For each cluster, the secrets that were valid when the Service first had a ready pod. */
   readonly tokensAtOpening = new Map<string, readonly unknown[]>();
+  /** All that a Secret has ever held. */
+  readonly knownSecrets = new Set<string | undefined>();
   restartsJobs = true;
   /** The clusters that have had a voter for each pod. */
   readonly #complete = new Set<string>();
@@ -138,6 +144,8 @@ export class ModelRelease {
       cluster.violations.push('the pod of a member is stopped');
     if (api.jobs.has('synod-apply')) cluster.violations.push('Helm cannot change a Job');
     api.set = { checksum, image, replicas };
+    for (const name of command.accounts ?? [])
+      if (tokens.includes(name)) api.secrets.delete(`token-${name}`);
     if (!command.leavesArchiver) api.archiver.wanted = plan.archive.name;
     this.#startJob('synod-apply', runApplyJob, plan);
     const isUp = (): boolean =>
@@ -167,6 +175,7 @@ export class ModelRelease {
       this.#advanceArchiver();
       this.#watchService();
       await this.scheduler.step();
+      for (const files of this.api.secrets.values()) this.knownSecrets.add(files['token']);
     }
   }
 

@@ -40,6 +40,9 @@ test('a declared secret is accepted until an operator replaces it, even with an 
     { name: 'web', rules: WEB.rules, declared: true },
   ]);
   expect(await verdict()).toBe('accepted');
+  await replicas.changeToken({ name: 'web', rules: [], ratePerSecond: 50 });
+  expect(await replicas.tokens()).toMatchObject([{ rules: [], ratePerSecond: 50, declared: true }]);
+  expect(await verdict()).toBe('accepted');
   await auth.tokenRenew('web', { overlap: '1h' });
   expect(await verdict()).toBe('refused');
   await auth.disable();

@@ -42,8 +42,37 @@ Helm keeps a null if no default is there to remove, and it means the same. So do
 
 {{- define "synod.tokens" -}}
 {{- range $name, $token := include "synod.withoutNulls" .Values.tokens | fromJson }}
-{{ quote $name }}: {{ merge $token (dict "name" $name "secretName" (print (include "synod.name" $) "-token-" $name)) | toJson }}
+{{- if not $token.serviceAccount }}{{ $_ := merge $token (dict "secretName" (print (include "synod.name" $) "-token-" $name)) }}{{ end }}
+{{ quote $name }}: {{ set $token "name" $name | toJson }}
 {{- end }}
+{{- end }}
+
+{{- define "synod.tokensWithSecret" -}}
+{{- range $name, $token := include "synod.tokens" . | fromYaml }}
+{{- if $token.secretName }}
+{{ quote $name }}: {{ toJson $token }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Empty unless a token names a service account. The audience is that of this cluster alone. */}}
+{{- define "synod.signIn" -}}
+{{- $accounts := dict -}}
+{{- $taken := dict -}}
+{{- range $name, $token := include "synod.tokens" . | fromYaml -}}
+{{- with $token.serviceAccount -}}
+{{- if not (regexMatch "^([a-z0-9]([a-z0-9-]*[a-z0-9])?/)?[a-z0-9]([a-z0-9.-]*[a-z0-9])?$" .) -}}
+{{- fail (printf "tokens.%s.serviceAccount: %q is no service account: write NAME, or NAMESPACE/NAME" $name .) -}}
+{{- end -}}
+{{- $account := trimPrefix (print $.Release.Namespace "/") . -}}
+{{- with get $taken $account -}}
+{{- fail (printf "tokens.%s and tokens.%s name the service account %s, which can sign in as only one: merge their rules, or give each its own account" . $name $account) -}}
+{{- end -}}
+{{- $_ := set $taken $account $name -}}
+{{- $_ := set $accounts $name . -}}
+{{- end -}}
+{{- end -}}
+{{- with $accounts }}{{ dict "audience" (printf "%s.%s.svc" (include "synod.name" $) $.Release.Namespace) "accounts" . | toJson }}{{ end -}}
 {{- end }}
 
 {{- define "synod.ownSettings" -}}
@@ -81,6 +110,9 @@ tls:
 name: {{ include "synod.name" . }}
 namespace: {{ .Release.Namespace | quote }}
 settings: {{ mergeOverwrite (include "synod.ownSettings" . | fromYaml) .Values.settings | toJson }}
+{{- with include "synod.signIn" . }}
+signIn: {{ . }}
+{{- end }}
 {{- end }}
 
 {{- define "synod.checksum" -}}

@@ -1,6 +1,6 @@
 {{- $secrets := list }}
 {{- if and (include "synod.isEnabled" .) .Values.tls.existingSecret }}
-{{- range include "synod.tokens" . | fromYaml }}{{ $secrets = append $secrets .secretName }}{{ end }}
+{{- range include "synod.tokensWithSecret" . | fromYaml }}{{ $secrets = append $secrets .secretName }}{{ end }}
 {{- end }}
 {{- if $secrets }}
 {{- $name := include "synod.name" . }}

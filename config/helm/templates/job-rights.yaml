@@ -11,7 +11,7 @@
 {{- if not (get $.Values .).existingSecret }}{{ $generated = append $generated (print $name "-" .) }}{{ end }}
 {{- end }}
 {{- $ofTokens := list }}
-{{- range include "synod.tokens" . | fromYaml }}{{ $ofTokens = append $ofTokens .secretName }}{{ end }}
+{{- range include "synod.tokensWithSecret" . | fromYaml }}{{ $ofTokens = append $ofTokens .secretName }}{{ end }}
 {{- $secrets := concat (list (include "synod.authSecret" .) (include "synod.tlsSecret" .)) $ofTokens }}
 {{- /* "hook" is the account of the hook "before", and "apply" that of the other Jobs. */}}
 {{- range $account := list "hook" "apply" }}

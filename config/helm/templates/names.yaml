@@ -1,6 +1,6 @@
 {{- if include "synod.isEnabled" . }}
 {{- $name := include "synod.name" . }}
-{{- $tokens := include "synod.tokens" . | fromYaml }}
+{{- $tokens := include "synod.tokensWithSecret" . | fromYaml }}
 {{- $names := include "synod.names" . | fromJsonArray }}
 {{- range $tokens }}
 {{- if has .secretName (list (include "synod.authSecret" $) (include "synod.tlsSecret" $) (print $name "-cluster")) }}

@@ -1,6 +1,7 @@
 {{- if include "synod.isEnabled" . }}
 {{- $name := include "synod.name" . }}
 {{- $labels := include "synod.selector" (list . "replica") }}
+{{- $signIn := include "synod.signIn" . }}
 {{- $identity := and .Values.restore.from .Values.restore.identitySecret -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -31,7 +32,7 @@ spec:
     spec:
       {{- include "synod.pod" . | nindent 6 }}
       serviceAccountName: {{ $name }}
-      # Only the init container gets a token.
+      # Only the init container gets a token{{ if $signIn }}, and the replica, to fetch the API server's keys{{ end }}.
       automountServiceAccountToken: false
       # timing.closeMs, 5 s of preStop, and a margin.
       terminationGracePeriodSeconds: {{ div (dig "timing" "closeMs" 10000 .Values.settings) 1000 | add 20 }}
@@ -140,6 +141,9 @@ spec:
             - { name: config, mountPath: /etc/synod/config, readOnly: true }
             - { name: auth, mountPath: /etc/synod/auth, readOnly: true }
             - { name: tls, mountPath: /etc/synod/tls, readOnly: true }
+            {{- if $signIn }}
+            - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
+            {{- end }}
             {{- include "synod.items" .Values.extraVolumeMounts | indent 12 }}
       volumes:
         - { name: tmp, emptyDir: {} }

@@ -5,7 +5,7 @@ that is a level higher.
 */}}
 {{- if include "synod.isEnabled" . }}
 {{- $claims := list (print "the name " (include "synod.name" .)) (print "the label " (include "synod.nameLabel" .)) }}
-{{- range include "synod.tokens" . | fromYaml }}
+{{- range include "synod.tokensWithSecret" . | fromYaml }}
 {{- $claims = append $claims (print "the Secret " .secretName) }}
 {{- end }}
 {{- range $claims }}
