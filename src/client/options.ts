@@ -25,7 +25,7 @@ export interface ConnectOptions extends TlsOptions {
   readonly token?: string | (() => string | Promise<string>) | undefined;
   /**
    * How long to keep retrying after a previously accepted token is rejected, so that the `token`
-   * function has time to pick up the new one. Defaults to 0.
+   * function has time to pick up the new one. Defaults to 10 s for a JWT, and otherwise to 0.
    */
   readonly tokenGraceMs?: number | undefined;
   /** The timeout for each call, including retries. Defaults to 10 s. */

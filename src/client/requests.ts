@@ -58,7 +58,7 @@ export interface RequestsOptions {
   readonly close: (() => void) | undefined;
   readonly timeoutMs: number;
   readonly token: string | (() => string | Promise<string>) | undefined;
-  readonly tokenGraceMs: number;
+  readonly tokenGraceMs: number | undefined;
   readonly hasCertificate: boolean;
 }
 
@@ -73,6 +73,9 @@ const MAX_RETRY_AFTER_MS = 300_000;
 const RETRIED_MS = 480_000;
 /** How often one call is retried with a newer token. A function may return another every time. */
 const NEWER_TOKENS = 3;
+/** A JWT ends by itself, at a time that its issuer and a replica read from different clocks. */
+const JWT_GRACE_MS = 10_000;
+const JWT = /^\s*[\w-]+\.[\w-]+\.[\w-]+\s*$/;
 /** Error codes for which a retry would fail in the same way. */
 const HOPELESS: ReadonlySet<string> = new Set(['certificate', 'no_tls']);
 /** HTTP statuses of transient failures: a retry may succeed later, or at another replica. */
@@ -253,7 +256,7 @@ export class Requests {
       const mayBeOutdated = isRefusedToken(failed) && (refusals += 1) <= NEWER_TOKENS;
       const isTemporary =
         TEMPORARY.has(failed.status) ||
-        this.#awaitsToken(failed) ||
+        this.#awaitsToken(failed, text) ||
         (mayBeOutdated && (await currentToken()) !== text);
       if (!isTemporary) throw errorOf({ ...failed, outcome });
       this.#endpoints.leave(endpoint, failed.isSilent);
@@ -278,9 +281,11 @@ export class Requests {
   }
 
   /** Whether to retry a 401. After a token is rotated, its file may take a moment to be updated. */
-  #awaitsToken({ status }: Failed): boolean {
+  #awaitsToken({ status }: Failed, refused: unknown): boolean {
     if (status !== 401) return false;
-    this.#graceEndsMs ??= performance.now() + this.#options.tokenGraceMs;
+    const { token, tokenGraceMs } = this.#options;
+    const isRenewed = typeof token === 'function' && JWT.test(String(refused));
+    this.#graceEndsMs ??= performance.now() + (tokenGraceMs ?? (isRenewed ? JWT_GRACE_MS : 0));
     return performance.now() < this.#graceEndsMs;
   }
 

@@ -240,3 +240,43 @@ test.each(SEEDS)(
     expect(cluster.now.keys.size).toBe(0);
   },
 );
+
+const jwtOf = (serial: number): string => `eyJhbGciOiJFUzI1NiJ9.${serial}.signature`;
+
+test.each(SEEDS)('seed %i: nothing notices a JWT that is replaced a moment late', async (seed) => {
+  const { cluster, random } = start(seed);
+  let file = jwtOf(0);
+  cluster.secrets = [file];
+  cluster.onRequest = undefined;
+  const store = connect([A, B], { fetch: cluster.fetch, token: () => file });
+  const lost: unknown[] = [];
+  const mirror = await settled(store.json().mirror('m/'));
+  const lease = await settled(store.lease({ ttlMs: 9_000 }));
+  await settled(store.register('k', 'anna', { ttlMs: 9_000, onLost: (why) => lost.push(why) }));
+  const seen: unknown[] = [];
+  const watching = (async () => {
+    for await (const { item } of store.watch({ prefix: 'm/', since: 0 })) seen.push(item?.text);
+  })().catch((error: unknown) => lost.push(error));
+  const written: string[] = [];
+  const passWith = async (ms: number): Promise<void> => {
+    cluster.write([['m/a', `${written.push(`${written.length + 1}`)}`]]);
+    await vi.advanceTimersByTimeAsync(ms);
+  };
+  for (let serial = 1; serial < 10; serial += 1) {
+    cluster.secrets = [file, jwtOf(serial)];
+    if (random.chance(0.3)) file = jwtOf(serial);
+    await passWith(random.between(0, 3_000));
+    cluster.changeAccess({ secrets: [jwtOf(serial)] });
+    await passWith(random.between(0, 4_000));
+    file = jwtOf(serial);
+    await passWith(random.between(1_000, 15_000));
+  }
+  await vi.advanceTimersByTimeAsync(3_000);
+  expect([lost, lease.signal.reason, seen]).toEqual([[], undefined, written]);
+  expect([mirror.isCurrent, mirror.get('m/a')]).toEqual([true, written.length]);
+  // Without a next one, the holders learn that they are out.
+  cluster.changeAccess({ secrets: ['another'] });
+  await vi.advanceTimersByTimeAsync(11_000);
+  expect([lost.length, lease.signal.aborted, mirror.isCurrent]).toEqual([2, true, false]);
+  await settled(Promise.all([store.close(), watching]));
+});
