@@ -113,11 +113,13 @@ export const SUITES = {
     tools: [
       'bun',
       'consul',
+      'curl',
       'deno',
       'etcd',
       'go',
       'haproxy',
       'helm',
+      'jq',
       'kubernetes',
       'kubernetes-source',
       'nghttp',
