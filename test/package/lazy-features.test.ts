@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { generateHybridIdentity, generateIdentity, identityToRecipient } from 'age-encryption';
 import { beforeAll, expect, test } from 'vitest';
+import { SETTINGS, SigningKey, SUBJECT } from '../api/jwt/issuer.ts';
 import { issue, mockS3 } from '../backup/mock-s3.ts';
 import { freeBasePort, makeFolder, runProgram } from '../processes/launcher.ts';
 import { SingleReplica, type SingleReplicaOptions } from '../processes/single-replica.ts';
@@ -76,6 +77,21 @@ test('the etcd port, and a copy from it', async () => {
   await synod(`put a copied --endpoints ${source.clientUrl}`);
   await synod(`import --from-etcd http://127.0.0.1:${port}`, target);
   expect(await synod('get a', target)).toBe('copied');
+});
+
+test('a JWT', async () => {
+  const key = new SigningKey('first');
+  const issuers = [{ ...SETTINGS, keysUrl: undefined, keysFile: write('sa.pub', key.pem) }];
+  const admin = write('admin.token', 'the-admin-token-of-this-test');
+  const flags = ['--jwt-issuers', JSON.stringify(issuers), '--admin-token-file', admin];
+  const main = path.join(folder, 'node_modules/synod/dist/src/main.js');
+  const replica = new SingleReplica(makeFolder(), await freeBasePort(), { main, flags });
+  const variables = { SYNOD_ENDPOINTS: replica.clientUrl };
+  await replica.says('serving clients on');
+  await synod(`access add web --write keys: --token-file ${admin}`, variables);
+  const jwt = write('jwt', key.sign({ exp: Date.now() / 1000 + 600 }));
+  await synod(`put a 1 --token-file ${jwt}`, variables);
+  await replica.says(`"subject":"${SUBJECT}"`);
 });
 
 test('certificates and completion', async () => {

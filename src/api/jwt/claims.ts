@@ -5,18 +5,19 @@ import type { IssuerSettings, WantedClaims } from '../../config/jwt-settings.ts'
 import { isObject } from '../../runtime/json-object.ts';
 import { isAlgorithm } from './public-keys.ts';
 
-/** What a JWT says. None of it is proven. */
+/** What a JWT says, unproven. Without the other claims, whose objects a forger could make large. */
 export interface Claims {
   readonly algorithm: string;
   readonly keyId: string | undefined;
   readonly issuer: string;
-  readonly audiences: readonly unknown[];
+  readonly audiences: readonly string[];
   readonly subject: string;
   /** Wall-clock times, like those in the JWT. */
   readonly fromMs: number;
   readonly untilMs: number;
-  readonly all: Readonly<Record<string, unknown>>;
 }
+
+type Fields = Readonly<Record<string, unknown>>;
 
 const MAX_SUBJECT_BYTES = 1024;
 /** How far the issuer's clock may be ahead, for `nbf` and `iat`. `exp` has no tolerance. */
@@ -43,17 +44,17 @@ export function readClaims(jwt: string): Claims | string {
     algorithm: alg,
     keyId: kid,
     issuer: iss,
-    audiences: Array.isArray(aud) ? aud : [aud],
+    audiences: [aud].flat().filter((one) => typeof one === 'string'),
     subject: sub,
     fromMs: Math.max(nbf, iat) * 1000 - CLOCK_TOLERANCE_MS,
     untilMs: exp * 1000,
-    all,
   };
 }
 
 /** The name of the token in the first rule that matches. */
-export function tokenFor({ rules }: IssuerSettings, { all, subject }: Claims): string | undefined {
-  return rules.find((rule) => (rule.subject ?? subject) === subject && has(all, rule.claims ?? {}))
+export function tokenFor({ rules }: IssuerSettings, claims: Fields): string | undefined {
+  const { sub } = claims;
+  return rules.find((rule) => (rule.subject ?? sub) === sub && has(claims, rule.claims ?? {}))
     ?.token;
 }
 
@@ -62,7 +63,7 @@ export function quoted(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value.slice(0, QUOTED_CHARS)) : '(no text)';
 }
 
-function decode(jwt: string): readonly [Claims['all'], Claims['all']] | undefined {
+function decode(jwt: string): readonly [Fields, Fields] | undefined {
   try {
     return [decodeProtectedHeader(jwt), decodeJwt(jwt)];
   } catch {

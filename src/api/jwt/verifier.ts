@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { compactVerify } from 'jose/jws/compact/verify';
+import { decodeJwt } from 'jose/jwt/decode';
 import type { IssuerSettings } from '../../config/jwt-settings.ts';
 import type { Notice } from '../../notices/notice.ts';
 import { type Claims, quoted, readClaims, tokenFor } from './claims.ts';
@@ -32,8 +33,9 @@ interface Entry extends SentJwt {
 interface Evidence {
   readonly claims: Claims;
   readonly seenAtMs: number;
-  /** The `text` of the key that has signed it, and those of the keys that have not. */
-  signer: string | undefined;
+  /** The `text` of the key that has signed it, and all that the key has signed. */
+  signed: { readonly by: string; readonly claims: Readonly<Record<string, unknown>> } | undefined;
+  /** The `text` of each key that has not signed it. */
   readonly tried: Set<string>;
   /** The last verdict that the time has no part in, which holds until `#changes` grows. */
   known: { readonly changes: number; readonly verdict: JwtVerdict } | undefined;
@@ -115,7 +117,7 @@ export class JwtVerifier implements Jwts {
     const evidence = {
       claims,
       seenAtMs,
-      signer: undefined,
+      signed: undefined,
       tried: new Set<string>(),
       known: undefined,
     };
@@ -153,7 +155,7 @@ export class JwtVerifier implements Jwts {
   }
 
   /** The rules come after the signature, or the time of a refusal would show a forger the rules. */
-  #judge({ claims, seenAtMs, signer, tried }: Evidence): JwtVerdict {
+  #judge({ claims, seenAtMs, signed, tried }: Evidence): JwtVerdict {
     const { algorithm, audiences, keyId, subject } = claims;
     const issuer = this.#issuers.get(claims.issuer);
     if (issuer === undefined) return refused(`the issuer ${quoted(claims.issuer)} is not trusted`);
@@ -161,31 +163,31 @@ export class JwtVerifier implements Jwts {
     if (!audiences.includes(audience))
       return refused(`its audience is ${quoted(audiences[0])}, not ${quoted(audience)}`);
     const keys = issuer.candidatesFor(claims);
-    if (keys.some(({ text }) => text === signer)) {
-      const token = tokenFor(issuer.settings, claims);
+    if (signed !== undefined && keys.some(({ text }) => text === signed.by)) {
+      const token = tokenFor(issuer.settings, signed.claims);
       if (token !== undefined) return { type: 'accepted', token, subject };
       return { type: 'refused', why: 'no rule matches', subject };
     }
-    if (signer !== undefined) return refused('the issuer has withdrawn its key');
     if (keys.some(({ text }) => !tried.has(text))) return NO_TURN_YET;
     if (keys.length > 0) return refused('its signature is wrong');
     // An issuer may sign with a key as soon as it publishes it.
     if (issuer.loadedAtMs < seenAtMs) return NO_KEY_YET;
+    if (signed !== undefined) return refused('the issuer has withdrawn its key');
     return refused(`the issuer has no key ${quoted(keyId)} for ${algorithm}`);
   }
 
   async #verify(entry: Entry, evidence: Evidence): Promise<void> {
-    const issuer = this.#issuers.get(evidence.claims.issuer);
-    if (issuer === undefined || entry.verdict !== NO_TURN_YET) return;
-    for (const key of issuer.candidatesFor(evidence.claims)) {
+    if (entry.verdict !== NO_TURN_YET) return;
+    const { claims } = evidence;
+    for (const key of this.#issuers.get(claims.issuer)?.candidatesFor(claims) ?? []) {
       if (await isSignedBy(entry.text, key)) {
-        evidence.signer = key.text;
+        evidence.signed = { by: key.text, claims: decodeJwt(entry.text) };
         return this.#keep(entry);
       }
       evidence.tried.add(key.text);
     }
     // Without key ids, a wrong signature is the only sign of a new key.
-    issuer.want();
+    this.#issuers.get(claims.issuer)?.want();
   }
 }
 

@@ -34,6 +34,10 @@ export class SigningKey {
     this.pair = pair;
   }
 
+  toString(): string {
+    return this.id;
+  }
+
   get pem(): string {
     return this.pair.publicKey.export({ type: 'spki', format: 'pem' }).toString();
   }
