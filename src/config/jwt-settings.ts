@@ -9,6 +9,7 @@ export interface WantedClaims {
 }
 
 const MAX_ISSUERS = 16;
+const EXACT_TYPES: ReadonlySet<string> = new Set(['string', 'number', 'boolean']);
 
 const text = z.string().min(1);
 
@@ -76,8 +77,9 @@ export type IssuerSettings = Readonly<z.output<typeof issuerSchema>>;
 
 function isWantedClaims(value: unknown): value is WantedClaims {
   const values = isObject(value) ? Object.values(value) : [];
-  const isExact = (one: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof one);
-  return values.length > 0 && values.every((one) => isExact(one) || isWantedClaims(one));
+  return (
+    values.length > 0 && values.every((one) => EXACT_TYPES.has(typeof one) || isWantedClaims(one))
+  );
 }
 
 function isKeysUrl(given: string): boolean {

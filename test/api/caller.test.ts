@@ -2,19 +2,22 @@ import { expect, test } from 'vitest';
 import type { AuditEntry } from '../../src/api/access/audit.ts';
 import { createApiContext } from '../../src/api/api-context.ts';
 import { Caller, hasKeys } from '../../src/api/caller.ts';
+import type { Jwts } from '../../src/api/jwt/sent-jwt.ts';
 import { DEFAULT_API_LIMITS } from '../../src/api/limits.ts';
 import { addToken, changeToken, order, textOf, turnOn } from '../http/access/tokens.ts';
 import { MemoryReplica } from '../http/memory-replica.ts';
+import { SUBJECT, trustedIssuer } from './jwt/issuer.ts';
 
 const KEYS = [{ allow: 'write', keys: 'a/' }] as const;
 
-async function setUp() {
+async function setUp(jwts?: Jwts) {
   const replica = await MemoryReplica.open();
   const entries: AuditEntry[] = [];
   const api = createApiContext({
     replica,
     limits: DEFAULT_API_LIMITS,
     clock: { nowMs: () => 0 },
+    jwts,
     audit: (entry) => entries.push(entry),
   });
   const socket = { remoteAddress: '127.0.0.1' };
@@ -58,4 +61,17 @@ test('a caller has the rules that its token has now, and keeps its name in the a
   expect(caller.denial.type).toBe('invalidToken');
   caller.recordChange({ type: 'delete', key: 'a/1', prev: false }, { status: 200, revision: 7 });
   expect(entries).toMatchObject([{ token: 'app', client: '127.0.0.1', on: ['a/1'], revision: 7 }]);
+});
+
+test("the later writes of a JWT's stream are sent with the renewed secret of its token", async () => {
+  const { judge, key, verifier } = trustedIssuer();
+  const { callerWith, replica } = await setUp(verifier);
+  await turnOn(replica);
+  await addToken(replica, 'web', KEYS);
+  const jwt = key.sign();
+  await judge(jwt);
+  const caller = callerWith(jwt);
+  await order(replica, { type: 'tokenRenew', name: 'web', hash: 'a'.repeat(64) });
+  expect(caller.sender).toMatchObject({ name: 'web', issuedRevision: replica.store.revision });
+  expect(caller.token?.subject).toBe(SUBJECT);
 });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { generateHybridIdentity, generateIdentity, identityToRecipient } from 'age-encryption';
 import { beforeAll, expect, test } from 'vitest';
-import { SETTINGS, SigningKey, SUBJECT } from '../api/jwt/issuer.ts';
+import { SETTINGS, SigningKey } from '../api/jwt/issuer.ts';
 import { issue, mockS3 } from '../backup/mock-s3.ts';
 import { freeBasePort, makeFolder, runProgram } from '../processes/launcher.ts';
 import { SingleReplica, type SingleReplicaOptions } from '../processes/single-replica.ts';
@@ -91,7 +91,7 @@ test('a JWT', async () => {
   await synod(`access add web --write keys: --token-file ${admin}`, variables);
   const jwt = write('jwt', key.sign({ exp: Date.now() / 1000 + 600 }));
   await synod(`put a 1 --token-file ${jwt}`, variables);
-  await replica.says(`"subject":"${SUBJECT}"`);
+  expect(await synod(`get a --token-file ${jwt}`, variables)).toBe('1');
 });
 
 test('certificates and completion', async () => {

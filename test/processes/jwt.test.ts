@@ -27,7 +27,7 @@ async function start(issuers: readonly object[], env: Record<string, string>) {
   const config = write(JSON.stringify({ jwt: { issuers } }));
   const options = { flags: ['--config', config], env };
   const replica = new SingleReplica(makeFolder(), await freeBasePort(), options);
-  await eventually(async () => (await passesProbe(replica.clientUrl)) === true);
+  await eventually(() => passesProbe(replica.clientUrl));
   const send = (token: string, route: string, init: RequestInit = {}) => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     return fetch(replica.clientUrl + route, { headers, ...init });
@@ -39,7 +39,7 @@ async function start(issuers: readonly object[], env: Record<string, string>) {
     send,
     statusOf: async (jwt: string) => (await send(jwt, '/v1/access/self')).status,
     cluster: async () => (await send(ADMIN, '/v1/cluster')).text(),
-    reload(...next: readonly object[]): void {
+    reload: (...next: readonly object[]): void => {
       write(JSON.stringify({ jwt: { issuers: next } }), config);
       replica.signal('SIGHUP');
     },

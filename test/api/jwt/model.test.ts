@@ -2,6 +2,7 @@
  * The verifier against an issuer that rotates its keys, fails and answers late, while the settings
  * are reloaded. After each step, every JWT that was ever sent is judged, as an open stream's is.
  */
+import assert from 'node:assert/strict';
 import { KeyObject, verify, webcrypto } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as fc from 'fast-check';
@@ -102,7 +103,7 @@ class World {
     this.#nowMs += 1;
     await nextTurn();
     const isTold = this.#verifier.review();
-    expect(this.#verifier.warnings).toHaveLength(this.#isFailing ? 1 : 0);
+    assert.equal(this.#verifier.warnings.length, this.#isFailing ? 1 : 0);
     for (const stream of this.#streams) {
       const { jwt, sent } = stream;
       const { verdict } = sent;
@@ -110,19 +111,12 @@ class World {
       if (!this.#published.includes(jwt.key)) this.#doubtful.add(jwt);
       const isSound = !jwt.isForged && !this.#doubtful.has(jwt) && this.#trust?.token !== undefined;
       const [due, hasEnded] = [this.#tokenOf(jwt), (stream.token ?? token) !== token];
-      expect({
-        isWronglyAccepted: token !== undefined && token !== due,
-        isWronglyRefused: verdict.type === 'refused' && (isSound || due !== undefined),
-        isInterrupted: hasEnded && due !== undefined && token === undefined,
-        endsUntold: hasEnded && !isTold,
-        isExpired: verdict.type === 'expired',
-      }).toEqual({
-        isWronglyAccepted: false,
-        isWronglyRefused: false,
-        isInterrupted: false,
-        endsUntold: false,
-        isExpired: this.#nowMs >= jwt.untilMs,
-      });
+      const isDue = due !== undefined;
+      assert.ok(token === undefined || token === due, 'wrongly accepted');
+      assert.ok(verdict.type !== 'refused' || !(isSound || isDue), 'wrongly refused');
+      assert.ok(!hasEnded || !isDue || token !== undefined, 'a valid stream was interrupted');
+      assert.ok(!hasEnded || isTold, 'the ports were not told to end a stream');
+      assert.equal(verdict.type === 'expired', this.#nowMs >= jwt.untilMs);
       stream.token = token;
       this.seen.add(hasEnded ? `ended as ${verdict.type}` : verdict.type);
     }
@@ -141,10 +135,10 @@ class World {
     for (const jwt of JWTS) this.send(jwt);
     for (await nextTurn(); this.pool.length > 0; await nextTurn()) this.verify();
     await this.check();
-    expect(this.#calls).toBe(0);
-    expect(this.#received).toEqual(this.#trust === undefined ? [] : this.#published);
+    assert.equal(this.#calls, 0);
+    assert.deepEqual(this.#received, this.#trust === undefined ? [] : this.#published);
     for (const { jwt, sent, token } of this.#streams)
-      expect([sent.verdict.type === 'unchecked', token]).toEqual([false, this.#tokenOf(jwt)]);
+      assert.deepEqual([sent.verdict.type === 'unchecked', token], [false, this.#tokenOf(jwt)]);
   }
 
   /** Lets the thread pool finish the signature that it has. */

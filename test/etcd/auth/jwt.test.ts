@@ -32,7 +32,7 @@ test.for(['token', 'authorization'])('a JWT of 10 kB works as the metadata %s', 
 test("a JWT is the password of its token's name, and the session ends with it", async () => {
   const { ask, audited, expire, key, logIn } = await setUp();
   const jwt = key.sign({ padding: 'x'.repeat(7500) });
-  const { token = '' } = await logIn(jwt);
+  const { token } = await logIn(jwt);
   await ask('Put', PUT, { token });
   const failed = new Error('3 etcdserver: authentication failed, invalid user ID or password');
   await expect(logIn(jwt, 'root')).rejects.toThrow(failed);

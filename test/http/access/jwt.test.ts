@@ -161,6 +161,7 @@ test('each stream ends when its own JWT expires, and not before', async () => {
   await eventually(() => second.text.includes('app/late'));
   pass(LIFE_S * 1000);
   await eventually(() => second.isOver);
+  expect(first.text).not.toContain('app/late');
 });
 
 const ENDINGS: Record<string, readonly [number, (world: World) => unknown]> = {
@@ -231,7 +232,8 @@ test('a stream that began while access control was off goes on when it is turned
   const stream = await watch(jwt);
   await admin.auth.enable();
   await put(ADMIN_TOKEN);
-  await eventually(() => stream.text.includes('app/a'));
+  await eventually(() => stream.isOver || stream.text.includes('app/a'));
+  expect(stream.isOver).toBe(false);
 });
 
 test('a browser may use any host name with a valid JWT, and needs none for the web UI', async () => {
