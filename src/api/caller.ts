@@ -273,7 +273,7 @@ export class Caller {
   admitWrite(operation: Operation, store: StoreReader, note = ''): Denial | undefined {
     const token = this.currentToken;
     if (token?.bytesPerSecond === undefined) return undefined;
-    const waitS = this.#access.countBytes(token, writtenBytes(operation, store) + note.length);
+    const waitS = this.#access.countBytes(token, writtenBytes(operation, store), note.length);
     return waitS > 0 ? this.#overRate(token, 'bytesPerSecond', waitS) : undefined;
   }
 

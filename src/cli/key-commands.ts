@@ -276,6 +276,7 @@ function addUndoCommands(program: StrictCommand): void {
 function withUndoOptions(command: StrictCommand): StrictCommand {
   return command
     .option('--overwrite-leased', 'also change keys under a live lease; can break locks')
+    .option('--note <text>', 'why, for the history')
     .option('--dry-run', 'list every change, and write nothing')
     .option('-y, --yes', 'skip the confirmation prompt');
 }

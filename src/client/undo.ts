@@ -54,12 +54,18 @@ interface PlanListener {
 }
 
 /** Names no key, because the readers of a note need rights only to the keys that were written. */
-export function undoNote(from: number, options: UndoOptions): OptionalNote {
+export function undoNote(from: number, options: UndoOptions): string {
   const { deletes = false, end = '', prefix = '', start = '', to = from } = options;
   const isPart = prefix.length + start.length + end.length > 0;
   const revisions = to > from ? `revisions ${from}..${to}` : `revision ${from}`;
   const limits = `${deletes ? ', deletes only' : ''}${isPart ? ', in a range of keys' : ''}`;
-  return new OptionalNote(`undo of ${revisions}${limits}`);
+  return `undo of ${revisions}${limits}`;
+}
+
+/** The note of an undo or rollback, which says what it reversed, and perhaps why. */
+export function reversalNote(what: string, skippedKeys: number, reason?: string): OptionalNote {
+  const text = skippedKeys > 0 ? `${what}, in part` : what;
+  return new OptionalNote(reason === undefined ? text : `${text}: ${reason}`);
 }
 
 /** Streams the undo plan, one step per changed key. Requests it again if the stream breaks. */

@@ -33,3 +33,12 @@ test('on a terminal, a plan escapes subjects, cuts notes, and counts only ten au
   expect(lines[0]).toBe(`Revision 1 by token ci (job\\n1), with the note: ${'😀'.repeat(80)}...\n`);
   expect(lines[10]).toMatch(/^\.\.\. and 40 more, .*\(job\\n20\), 30 by others\n$/);
 });
+
+test('a plan counts the revisions whose authors are hidden from its caller', () => {
+  const lines: string[] = [];
+  const pipe = { isTTY: false, write: (text: string) => lines.push(text) > 0, once: () => {} };
+  const undone = new UndoneRevisions();
+  for (const note of [undefined, 'why', undefined]) undone.add({ revision: 1, note });
+  undone.show(new Output(pipe, pipe, {}));
+  expect(lines).toEqual(['Revision 1, with the note: why\n', '... and 2 more\n']);
+});

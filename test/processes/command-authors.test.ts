@@ -141,6 +141,15 @@ test('undo and rollback show whose changes they reverse, and say what they rever
   ]);
 });
 
+test('an undo that skips keys says so in its note, before the reason', async () => {
+  const revision = await apply('part/', { a: '1', b: '1' });
+  await store.put('part/b', 'changed again');
+  const undo = (reason: string) => synod.run(['undo', `${revision}`, '--yes', '--note', reason]);
+  expect(await undo('n'.repeat(901))).toMatchObject({ status: 2, stdout: '' });
+  expect(await undo('wrong port')).toMatchObject({ status: 4 });
+  expect(await notesOf('part/')).toContain(`undo of revision ${revision}, in part: wrong port`);
+});
+
 test('the plan of thousands of revisions lists ten, and counts the rest by author', async () => {
   const { revision: since } = await store.kv.moment();
   const putMany = () => Promise.all(Array.from({ length: 100 }, () => store.put('busy/a', '')));

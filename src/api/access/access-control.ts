@@ -154,9 +154,11 @@ export class AccessControl {
     return this.#rates.take(token);
   }
 
-  /** Like `countRequest`, for the rate in written bytes. */
-  countBytes(token: KnownToken, bytes: number): number {
-    return this.#byteRates.take(token, bytes);
+  /** Like `countRequest`, for the rate in written bytes. A note counts, but holds up no delete. */
+  countBytes(token: KnownToken, bytes: number, noteBytes: number): number {
+    const waitS = this.#byteRates.take(token, bytes);
+    if (waitS === 0 && noteBytes > 0) this.#byteRates.borrow(token, noteBytes);
+    return waitS;
   }
 
   /** Charges a stream message to the rate limit. Returns how many ms the next one must wait. */

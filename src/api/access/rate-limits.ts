@@ -42,12 +42,12 @@ export class RateLimits {
    * Charges a request even if the bucket is empty, and returns the ms until that debt is repaid.
    * This way the streams of one token are served in order.
    */
-  borrow(token: Token): number {
+  borrow(token: Token, cost = 1): number {
     const rate = token[this.#limit];
     if (rate === undefined) return 0;
     const { atMs, balance } = this.#allowanceOf(token.name, rate);
-    this.#allowances.set(token.name, { balance: balance - 1, atMs });
-    return Math.max(0, ((1 - balance) * MS_PER_S) / rate);
+    this.#allowances.set(token.name, { balance: balance - cost, atMs });
+    return Math.max(0, ((cost - balance) * MS_PER_S) / rate);
   }
 
   /** Forgets the tokens and users that no longer exist. */

@@ -1,5 +1,6 @@
 /** `synod apply`: writes a plan in one transaction, which fails if one of its keys has changed since. */
 import { isUtf8 } from 'node:buffer';
+import { NOTE_DROPPED } from '../keys/authorship-text.ts';
 import { OptionalNote } from '../../client/authorship.ts';
 import { ConditionFailed } from '../../client/errors.ts';
 import { ATOMIC_BYTES, ATOMIC_KEYS } from '../../client/undo.ts';
@@ -53,8 +54,7 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
       [...error.hints, `run it again to continue, or undo them:  ${undoOf(revisions)}`],
     );
   }
-  if (note.isDropped)
-    out.note('Warning: the note was not kept, because the cluster is below level 8.');
+  if (note.isDropped) out.note(NOTE_DROPPED);
   const [revision, undo] = [revisions.at(-1), undoOf(revisions) || undefined];
   if (isJson) return out.json({ ...counts, revision, undo });
   const shown = (['added', 'changed', 'removed', 'unchanged'] as const).map((name) =>

@@ -345,7 +345,7 @@ export class Engine implements State, Importer {
 
   authors({ mayRead, revisions }: AuthorsQuery, done: AuthorsDone): void {
     // A compaction ends the history before its records are discarded.
-    const kept = revisions.filter((revision) => revision > this.oldestRevision);
+    const kept = revisions.filter((revision) => revision >= this.#compactedRevision);
     this.#readers.read(readAuthors(this.#contents, { mayRead, revisions: kept }), new Map(), done);
   }
 

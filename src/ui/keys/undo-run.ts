@@ -10,6 +10,7 @@ import {
   isSkip,
   type Result,
   type Step,
+  reversalNote,
   undoNote,
   undoSteps,
   writeBatch,
@@ -90,7 +91,8 @@ export async function runUndo(
   onProgress: (keys: number) => void,
 ): Promise<Tally | undefined> {
   const tally = new Tally(confirmed.undo);
-  const note = undoNote(tally.undo.revision, { prefix: prefixOf(tally.undo) });
+  const what = undoNote(tally.undo.revision, { prefix: prefixOf(tally.undo) });
+  const note = reversalNote(what, confirmed.skipped);
   try {
     for await (const batch of batchesFor(tally)) {
       if (tally.transactions === 0 && tally.skipped > confirmed.skipped) return undefined;

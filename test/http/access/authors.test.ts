@@ -93,6 +93,15 @@ describe('the author of a revision', () => {
     expect(json).toMatchObject({ items: [{ revision }], authors: [null], notes: [null] });
   });
 
+  test('ends with a compaction, from the revision before it', async () => {
+    await write(['a/1'], 'gone');
+    const { revision } = (await write(['a/2'], 'kept')).json;
+    await order(http.replica, { type: 'compact', revision });
+    const notesOf = async (key: string) =>
+      (await ask('team', 'GET', `/v1/history/${key}`)).json.notes;
+    expect([await notesOf('a/1'), await notesOf('a/2')]).toEqual([[null], ['kept']]);
+  });
+
   test('is in the plan of an undo once for each revision, also with a quota', async () => {
     const from = (await write(['a/1', 'a/2'], 'one')).json.revision;
     await write(['a/1'], 'two', 'team');
@@ -157,6 +166,8 @@ describe('a note', () => {
     for (const note of [undefined, undefined, 'x'.repeat(1_024), undefined])
       statuses.push((await write(['a/1'], note, 'team')).status);
     expect(statuses).toEqual([200, 200, 200, 429]);
+    const undo = { then: [{ op: 'delete', key: 'a/1' }], note: 'undo' };
+    expect((await ask('team', 'POST', '/v1/txn', undo)).status).toBe(200);
   });
 
   test('is written once by a request that is retried', async () => {

@@ -1,5 +1,4 @@
 /** `synod rollback`: reverts the keys under a prefix, by comparing them with an earlier state. */
-import { OptionalNote } from '../../../client/authorship.ts';
 import { pagesOf, SynodError } from '../../../client/client.ts';
 import { apiDuration, durationMs } from '../../../client/item.ts';
 import type { Key } from '../../../client/names.ts';
@@ -70,7 +69,7 @@ export async function rollback({
       });
       if (since !== undefined) await findAuthors(session, { prefix, since }, undone);
     }
-    const note = new OptionalNote(`rollback to ${noted}`);
+    const note = `rollback to ${noted}`;
     return runUndo(session, options, { title, steps: steps(), undone, note });
   };
   if (from === undefined) {

@@ -5,20 +5,24 @@ import {
   batchesOf,
   isWrite,
   type Result,
+  reversalNote,
   type Send,
   type Step,
   writeBatch,
 } from '../../../client/undo.ts';
 import type { Moment } from '../../../client/routes/kv.ts';
-import { CommandError, EXIT } from '../../../process/exit-status.ts';
+import { MAX_NOTE_BYTES } from '../../../kv/authorship.ts';
+import { CommandError, EXIT, UsageError } from '../../../process/exit-status.ts';
 import { amount, keyCount, Progress } from '../../progress.ts';
 import { failureOf, type Session } from '../../session.ts';
+import { NOTE_DROPPED } from '../authorship-text.ts';
 import { shownKey } from '../key-argument.ts';
 import { SavedPlan } from './saved-plan.ts';
 import type { UndoneRevisions } from './undone-revisions.ts';
 
 export interface UndoRunOptions {
   readonly dryRun?: boolean;
+  readonly note?: string;
   readonly overwriteLeased?: boolean;
   readonly yes?: boolean;
 }
@@ -28,13 +32,16 @@ interface Undo {
   readonly steps: AsyncIterable<Step>;
   /** Complete once `steps` has ended. */
   readonly undone: UndoneRevisions;
-  readonly note: OptionalNote;
+  /** What it reverses, for the history. */
+  readonly note: string;
 }
 
 type Counts = Record<Result, number>;
 
 /** Maximum writes listed in the preview, except with `--dry-run`. Skipped keys are all listed. */
 const SHOWN_WRITES = 20;
+/** Leaves room in the note for what was reversed. */
+const MAX_REASON_BYTES = MAX_NOTE_BYTES - 124;
 const LINES = {
   restored: ['restore'],
   deleted: ['delete'],
@@ -78,7 +85,12 @@ export async function runUndo(
   { note, steps, title, undone }: Undo,
 ): Promise<number> {
   const { out } = session;
-  const { dryRun = false } = options;
+  const { dryRun = false, note: reason } = options;
+  const reasonBytes = Buffer.byteLength(reason ?? '');
+  if (reasonBytes > MAX_REASON_BYTES)
+    throw new UsageError(
+      `--note has ${reasonBytes} bytes; at most ${MAX_REASON_BYTES} are allowed`,
+    );
   const plan = new SavedPlan();
   try {
     out.note(`${title}${session.context ? `, in the context "${session.context.name}"` : ''}.`);
@@ -97,7 +109,9 @@ export async function runUndo(
     }
     const question = `Restore ${keyCount(counts.restored)} and delete ${keyCount(counts.deleted)}?`;
     if (!dryRun && batchCount > 0) await session.confirm(question, options);
-    const revisions = dryRun ? [] : await write(session, plan, counts, note);
+    const kept = reversalNote(note, skippedIn(counts), reason);
+    const revisions = dryRun ? [] : await write(session, plan, counts, kept);
+    if (kept.isDropped && reason !== undefined) out.note(NOTE_DROPPED);
     if (batchCount === 1 && revisions.length > 1)
       out.note(`This was too large to be atomic: it took ${revisions.length} transactions.`);
     const atomic = Math.max(batchCount, revisions.length) <= 1;

@@ -1,4 +1,4 @@
-/** Who made the revisions that a plan reverses: the first few with their notes, the rest counted. */
+/** Who made the revisions that a plan covers: the first few with their notes, the rest counted. */
 import type { RevisionOrigin } from '../../../client/routes/kv.ts';
 import type { Output } from '../../output.ts';
 import { amount } from '../../progress.ts';
@@ -14,10 +14,9 @@ export class UndoneRevisions {
   readonly #counts = new Map<string, number>();
   #unlisted = 0;
 
-  /** Ignores a revision that has neither an author nor a note. */
+  /** A revision with neither an author nor a note is only counted. */
   readonly add = ({ author, note, revision, time }: RevisionOrigin): void => {
-    if (!author && !note) return;
-    if (this.#listed.length < LISTED_REVISIONS)
+    if ((author ?? note) !== undefined && this.#listed.length < LISTED_REVISIONS)
       return void this.#listed.push({ revision, ...(time && { time }), author, note });
     this.#unlisted += 1;
     if (!author) return;

@@ -126,7 +126,7 @@ export class StateQueries {
       if (error !== undefined) return;
       for (const { author, revision } of asked) {
         const keys = changes.filter((change) => change.revision === revision).map(({ key }) => key);
-        const isKept = keys.length > 0 && revision > oldestRevision;
+        const isKept = keys.length > 0 && revision >= oldestRevision;
         const { by, note, operation } = (isKept ? author : undefined) ?? {};
         const shown = keys.some((key) => key === hidden) ? undefined : note;
         const expected = [operation?.type === 'expire', by?.name, by?.subject, shown].join();
