@@ -11,7 +11,7 @@ import { rulesOfUser, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { Jwts, JwtVerdict, SentJwt } from '../jwt/sent-jwt.ts';
+import { heldJwt, type Jwts, type JwtVerdict, type SentJwt } from '../jwt/sent-jwt.ts';
 import { ExpiringTokens } from './expiring-tokens.ts';
 import type { KnownToken } from './known-token.ts';
 import { OwnNames } from './own-names.ts';
@@ -52,6 +52,8 @@ export class AccessControl {
   readonly #listeners: (() => void)[] = [];
   /** A JWT's token stays the same object until it changes, because callers compare it. */
   readonly #ofJwts = new WeakMap<SentJwt, { stored: KnownToken; token: KnownToken }>();
+  /** Counts the reviews that have checked the open requests. */
+  #reviews = 0;
   #index: Index | undefined;
 
   constructor({ adminToken, clock, hostNames, jwts, replica }: AccessOptions) {
@@ -95,13 +97,16 @@ export class AccessControl {
 
   /** Call it regularly. It keeps the issuers' keys fresh, and ends the streams of expired JWTs. */
   reviewJwts(): void {
-    if (this.#jwts?.review() === true) for (const changed of this.#listeners) changed();
+    if (this.#jwts?.review() !== true) return;
+    this.#reviews += 1;
+    for (const changed of this.#listeners) changed();
   }
 
-  /** The secret as a JWT; `undefined` if it is none. An admin token may look like one. */
+  /** The secret as the JWT of one request; `undefined` if it is none. An admin token may look like one. */
   jwtIn(secret: string | undefined): SentJwt | undefined {
     if (secret?.includes('.') !== true || this.#withSecret(secret) !== undefined) return undefined;
-    return this.#jwts?.find(secret);
+    const jwt = this.#jwts?.find(secret);
+    return jwt && heldJwt(jwt, () => this.#reviews);
   }
 
   /** The valid token that a JWT stands for now, with its subject. Never the admin's or a user. */

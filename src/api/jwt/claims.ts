@@ -2,6 +2,7 @@
 import { decodeProtectedHeader } from 'jose/decode/protected_header';
 import { decodeJwt } from 'jose/jwt/decode';
 import type { IssuerSettings, WantedClaims } from '../../config/jwt-settings.ts';
+import { MAX_SUBJECT_BYTES } from '../../kv/authorship.ts';
 import { isObject } from '../../runtime/json-object.ts';
 import { isAlgorithm } from './public-keys.ts';
 
@@ -19,7 +20,6 @@ export interface Claims {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const MAX_SUBJECT_BYTES = 1024;
 /** How far the issuer's clock may be ahead, for `nbf` and `iat`. `exp` has no tolerance. */
 const CLOCK_TOLERANCE_MS = 60_000;
 const QUOTED_CHARS = 200;

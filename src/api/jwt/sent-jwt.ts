@@ -24,3 +24,19 @@ export interface Jwts {
   /** Call it regularly. Returns whether a JWT that was accepted may have ceased to be. */
   review(): boolean;
 }
+
+/**
+ * A JWT as one request sees it: once accepted, it stays so until the next review, which ends the
+ * request. If it lost its rights earlier, a watch or a list would leave keys out and go on.
+ */
+export function heldJwt(jwt: SentJwt, reviews: () => number): SentJwt {
+  let [verdict, review] = [jwt.verdict, reviews()];
+  return {
+    get verdict() {
+      if (verdict.type !== 'accepted' || review !== reviews())
+        [verdict, review] = [jwt.verdict, reviews()];
+      return verdict;
+    },
+    check: (address, done) => jwt.check(address, done),
+  };
+}

@@ -164,6 +164,20 @@ test('each stream ends when its own JWT expires, and not before', async () => {
   expect(first.text).not.toContain('app/late');
 });
 
+test.for(['expires', 'loses its rule'])(
+  'a stream skips no change between the moment that its JWT %s and its end',
+  async (ending) => {
+    const { admin, configure, jwt, pass, time, watch } = await setUp();
+    const stream = await watch(jwt);
+    if (ending === 'expires') time.ms += LIFE_S * 1000;
+    else configure({ rules: [] });
+    await admin.put('app/between', 'v');
+    await eventually(() => stream.text.includes('app/between'));
+    pass(0);
+    await eventually(() => stream.isOver);
+  },
+);
+
 const ENDINGS: Record<string, readonly [number, (world: World) => unknown]> = {
   'its token is removed': [401, ({ replica }) => revoke(replica, 'web')],
   'its token is narrowed': [403, ({ replica }) => changeToken(replica, 'web', [])],

@@ -20,9 +20,9 @@ test('authors are found in memory and after a restart, whatever a revision begin
   const database = new MemoryDatabase();
   const engine = await open(database, SMALL);
   const expiry = { isExpiry: true };
-  write(engine, { [systemKey('x')]: '1', absent: undefined, ...keys(500, 'v') }, LONG);
+  write(engine, { [systemKey('z')]: '1', absent: undefined, ...keys(500, 'v') }, LONG);
   write(engine, { a: '1' });
-  write(engine, { [systemKey('x')]: '2' }, LONG);
+  write(engine, { [systemKey('z')]: '2' }, LONG);
   write(engine, { a: undefined }, expiry);
   write(engine, keys(500, undefined), LONG);
   const check = async (store: State): Promise<void> => {
