@@ -6,7 +6,7 @@ import { LeaseLost, LockHeld } from './errors.ts';
 import { Holding, type HoldingOptions } from './holding.ts';
 import { apiDuration } from './item.ts';
 import { CALL, LEASE, TIME, WRITE } from './options.ts';
-import type { CallOptions, Requests } from './requests.ts';
+import { type CallOptions, type Requests, TokenEnded } from './requests.ts';
 import type { BufferedResponse } from './responses.ts';
 import { LEASES, LOCKS } from './routes/leases.ts';
 import type { Fence, WriteOptions } from './write.ts';
@@ -132,6 +132,7 @@ export async function acquireLock(
     try {
       return await acquireOnce(requests, name, { ...options, ticket, ttlMs, waitMs: leftMs });
     } catch (error) {
+      if (error instanceof TokenEnded) continue;
       if (!(error instanceof LockHeld || error instanceof LeaseLost)) throw error;
       const next = error.problem['ticket'];
       if (typeof next === 'string') ticket = next;
@@ -155,7 +156,7 @@ async function acquireOnce(
   const waitMs = Math.ceil(Math.min(options.waitMs, WAIT_MS));
   const call = { signal, stayQueued: true, ticket, timeoutMs, waitMs };
   const acquire = LOCKS.acquire(name, apiDuration(ttlMs), call);
-  const response = await requests.ask({ endsFirst: true, ...acquire });
+  const response = await requests.ask({ endsFirst: true, outlivesToken: true, ...acquire });
   const { fence: number, lease } = acquire.parse(response);
   const fence = { name, number };
   const terms = { lease, keepAlive: LOCKS.keepAlive(fence), release: LOCKS.release(fence), ttlMs };

@@ -44,6 +44,8 @@ export interface Request extends CallOptions {
   readonly isResumable?: boolean | undefined;
   /** Marks a stream that the caller reopens, so it is cut when there is a new token. */
   readonly followsToken?: boolean | undefined;
+  /** Marks a wait that the caller begins again after `TokenEnded`, which it gets in place of a retry. */
+  readonly outlivesToken?: boolean | undefined;
   /** Lets an attempt use the call's whole remaining timeout once it has connected. */
   readonly isPatient?: boolean | undefined;
   /** An HTTP status of 300 or above to treat as a result rather than a failure. */
@@ -73,6 +75,8 @@ const MAX_RETRY_AFTER_MS = 300_000;
 const RETRIED_MS = 480_000;
 /** How often one call is retried with a newer token. A function may return another every time. */
 const NEWER_TOKENS = 3;
+/** A replica refuses a token within 2 s. If it takes longer, it had accepted the token at first. */
+const REFUSAL_MS = 2_500;
 /** A JWT ends by itself, at a time that its issuer and a replica read from different clocks. */
 const JWT_GRACE_MS = 10_000;
 const JWT = /^\s*[\w-]+\.[\w-]+\.[\w-]+\s*$/;
@@ -126,6 +130,9 @@ export interface Holder {
   releaseAfter(request: Promise<unknown>): void;
   close(): Promise<void>;
 }
+
+/** The token was valid when a wait began, and has expired or was revoked since. */
+export class TokenEnded extends Error {}
 
 export class Requests {
   readonly #endpoints: Endpoints;
@@ -252,6 +259,11 @@ export class Requests {
       throwIfEnded(endings, outcome);
       const hasArrived = !failed.isSilent || failed.outcome !== 'not_applied';
       if (hasArrived) untilMs = Math.min(latestMs, untilMs + performance.now() - beganMs);
+      const hasWaited = (request.waitMs ?? 0) > 0 && performance.now() - beganMs > REFUSAL_MS;
+      if (hasWaited && failed.status === 401) {
+        this.#graceEndsMs = undefined;
+        if (request.outlivesToken === true) throw new TokenEnded();
+      }
       // A secret may end while its request is under way, above all during a wait for a lock.
       const mayBeOutdated = isRefusedToken(failed) && (refusals += 1) <= NEWER_TOKENS;
       const isTemporary =

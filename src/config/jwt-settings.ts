@@ -13,9 +13,16 @@ const EXACT_TYPES: ReadonlySet<string> = new Set(['string', 'number', 'boolean']
 
 const text = z.string().min(1);
 
+const exact = text.refine((given) => given === given.trim(), 'begins or ends with a space');
+
 const ruleSchema = z
   .strictObject({
-    subject: text.exactOptional(),
+    subject: exact
+      .refine(
+        (given) => !given.includes('*'),
+        'has a *, but rules have no wildcards: match claims instead, such as the repository',
+      )
+      .exactOptional(),
     claims: z
       // Not `z.record`, which would drop a claim named `__proto__`, and so widen the rule.
       .unknown()
@@ -38,8 +45,8 @@ const ruleSchema = z
 
 const issuerSchema = z
   .strictObject({
-    issuer: text,
-    audience: text,
+    issuer: exact,
+    audience: exact,
     keysFile: text.exactOptional(),
     keysUrl: text
       .refine(isKeysUrl, 'must be a URL that begins with https://, without a user or password')

@@ -148,7 +148,7 @@ export const CATALOGUE = {
   client_certificate_expiring: 'the client certificate of {subject} expires on {time}',
   client_certificate_expired: 'the client certificate of {subject} expired on {time}',
   jwt_keys_unavailable:
-    'the keys of the issuer {issuer} cannot be loaded: {detail}. The keys that are known keep working',
+    'the keys of the issuer {issuer} cannot be loaded: {detail}. Known keys that keep working: {keys}',
   jwt_not_reloaded:
     '{detail}; this replica keeps its issuers and their rules until the next SIGHUP',
   jwt_unused:

@@ -1,5 +1,5 @@
 /** What is under way at the moment when a JWT expires, and its file is not replaced yet. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { LIFE_S, NOW_S, trustedIssuer } from '../api/jwt/issuer.ts';
 import { addToken, turnOn } from '../http/access/tokens.ts';
@@ -30,7 +30,7 @@ async function start() {
   onTestFinished(async () => void (await Promise.all([admin.close(), store.close()])));
   const expire = (): void => void (time.ms = LIFE_S * 1000);
   const replace = (): void => void (state.jwt = key.sign({ exp: NOW_S + 2 * LIFE_S }));
-  return { admin, api, expire, replace, replica, state, store };
+  return { admin, api, expire, key, replace, replica, state, store, time };
 }
 
 test('a mirror misses no change that comes before the replica has ended its stream', async () => {
@@ -55,6 +55,26 @@ test('a wait for a lock goes on with the next JWT', async () => {
   api.access.reviewJwts();
   await eventually(() => state.wasRefused);
   replace();
+  await held.release();
+  expect(await waiting).toMatchObject({ fence: { name: 'a' } });
+});
+
+test('a wait for a lock outlasts any number of JWTs', async () => {
+  const { admin, api, key, replica, state, store, time } = await start();
+  const held = await admin.lock('a', { ttlMs: 600_000 });
+  const waiting = store.lock('a').catch(String);
+  await eventually(() => replica.store.revision === held.fence.number + 2);
+  const now = performance.now.bind(performance);
+  using clock = vi.spyOn(performance, 'now');
+  for (let life = 1; life <= 6; life += 1) {
+    const { revision } = replica.store;
+    clock.mockImplementation(() => now() + life * 11_000);
+    state.jwt = key.sign({ exp: NOW_S + (life + 1) * LIFE_S });
+    time.ms = life * LIFE_S * 1000;
+    api.access.reviewJwts();
+    // The request that has ended leaves the queue, and the next one joins it.
+    await eventually(() => replica.store.revision >= revision + 2);
+  }
   await held.release();
   expect(await waiting).toMatchObject({ fence: { name: 'a' } });
 });

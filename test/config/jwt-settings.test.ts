@@ -23,6 +23,8 @@ test.for<readonly [string, object]>([
   ['need keysUrl', { keysTokenFile: 'token' }],
   ['cannot be "admin" or a user', { rules: [{ subject: 's', token: 'admin' }] }],
   ['cannot be "admin" or a user', { rules: [{ subject: 's', token: 'user:root' }] }],
+  ['no wildcards', { rules: [{ subject: 'repo:o/r:*', token: 'web' }] }],
+  ['ends with a space', { issuer: 'https://issuer.example ' }],
   ['needs a subject or claims', { rules: [{ token: 'web' }] }],
   ['unknown setting', { rules: [{ subject: 's', claim: { ref: 'main' }, token: 'web' }] }],
   ...[{}, { a: {} }, { a: ['b'] }, { a: null }, 'a'].map(

@@ -58,6 +58,17 @@ export function tokenFor({ rules }: IssuerSettings, claims: Fields): string | un
     ?.token;
 }
 
+/** For the log: names the first claim that keeps a rule for this subject from matching. */
+export function whyNoRule({ rules }: IssuerSettings, all: Fields): string {
+  const { sub: subject } = all;
+  const at = rules.findIndex((rule) => (rule.subject ?? subject) === subject);
+  const wanted = Object.entries(rules[at]?.claims ?? {});
+  const [name] = wanted.find(([one, value]) => !has(all, { [one]: value })) ?? [];
+  if (name === undefined) return 'no rule matches';
+  const found = Object.hasOwn(all, name) ? JSON.stringify(all[name]) : 'missing';
+  return `no rule matches; for rule ${at + 1}, the claim ${quoted(name)} is ${found.slice(0, QUOTED_CHARS)}`;
+}
+
 /** A value from a JWT, made safe for the log. Anybody may have written it. */
 export function quoted(value: unknown): string {
   return typeof value === 'string' ? JSON.stringify(value.slice(0, QUOTED_CHARS)) : '(no text)';

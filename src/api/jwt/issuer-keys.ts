@@ -49,7 +49,8 @@ export class IssuerKeys {
 
   get warning(): Notice | undefined {
     const [{ issuer }, detail] = [this.settings, this.#problem];
-    return detail === undefined ? undefined : notice('jwt_keys_unavailable', { issuer, detail });
+    if (detail === undefined) return undefined;
+    return notice('jwt_keys_unavailable', { issuer, detail, keys: this.#keys.length });
   }
 
   /** The keys that may have signed a JWT. */

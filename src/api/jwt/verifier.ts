@@ -8,7 +8,7 @@ import { compactVerify } from 'jose/jws/compact/verify';
 import { decodeJwt } from 'jose/jwt/decode';
 import type { IssuerSettings } from '../../config/jwt-settings.ts';
 import type { Notice } from '../../notices/notice.ts';
-import { type Claims, quoted, readClaims, tokenFor } from './claims.ts';
+import { type Claims, quoted, readClaims, tokenFor, whyNoRule } from './claims.ts';
 import { IssuerKeys, type KeysOptions } from './issuer-keys.ts';
 import type { PublicKey } from './public-keys.ts';
 import type { Jwts, JwtVerdict, SentJwt } from './sent-jwt.ts';
@@ -46,6 +46,10 @@ export const CACHE_BYTES = 4_194_304;
 const MIN_ENTRY_BYTES = 1024;
 /** Three parts in base64url, of which the first begins with `{`. */
 const FORM = /^e[wy][\w-]+\.[\w-]+\.[\w-]*$/;
+const QUOTED: SentJwt = {
+  verdict: refused('it is in quotes: save it without them, as "jq -r" does'),
+  check: (_address, done) => done(),
+};
 const NO_KEY_YET: JwtVerdict = { type: 'unchecked', why: 'its key is not loaded yet' };
 const NO_TURN_YET: JwtVerdict = { type: 'unchecked', why: 'too many signatures are waiting' };
 
@@ -73,12 +77,11 @@ export class JwtVerifier implements Jwts {
     return [...this.#issuers.values()].flatMap(({ warning }) => warning ?? []);
   }
 
-  /** Replaces all issuers, and loads their keys. One whose URL is the same keeps them meanwhile. */
+  /** Replaces all issuers, and loads their keys. One that stays keeps its keys meanwhile. */
   configure(issuers: readonly Issuer[]): void {
     const changed = (): void => void (this.#changes += 1);
     const next = issuers.map(({ keys, settings }) => {
-      const before = this.#issuers.get(settings.issuer);
-      const kept = before?.settings.keysUrl === settings.keysUrl ? before?.all : undefined;
+      const kept = this.#issuers.get(settings.issuer)?.all;
       return new IssuerKeys({ settings, keys: keys ?? kept ?? [] }, this.#options, changed);
     });
     this.#issuers = new Map(next.map((one) => [one.settings.issuer, one]));
@@ -96,6 +99,7 @@ export class JwtVerifier implements Jwts {
   }
 
   find(secret: string): SentJwt | undefined {
+    if (secret.startsWith('"') && FORM.test(secret.slice(1, -1))) return QUOTED;
     if (!FORM.test(secret)) return undefined;
     const hash = createHash('sha256').update(secret).digest('base64');
     const accepted = this.#accepted.get(hash);
@@ -166,7 +170,7 @@ export class JwtVerifier implements Jwts {
     if (signed !== undefined && keys.some(({ text }) => text === signed.by)) {
       const token = tokenFor(issuer.settings, signed.claims);
       if (token !== undefined) return { type: 'accepted', token, subject };
-      return { type: 'refused', why: 'no rule matches', subject };
+      return { type: 'refused', why: whyNoRule(issuer.settings, signed.claims), subject };
     }
     if (keys.some(({ text }) => !tried.has(text))) return NO_TURN_YET;
     if (keys.length > 0) return refused('its signature is wrong');

@@ -137,7 +137,7 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
     '{subject} 的客户端证书将于 {time} 过期。请续期，并让客户端加载新证书',
   client_certificate_expired:
     '{subject} 的客户端证书已于 {time} 过期。请续期，并让客户端加载新证书',
-  jwt_keys_unavailable: '无法加载签发方 {issuer} 的公钥：{detail}。已知的公钥仍然有效',
+  jwt_keys_unavailable: '无法加载签发方 {issuer} 的公钥：{detail}。仍然有效的已知公钥：{keys} 个',
   jwt_not_reloaded: '无法加载新的 JWT 配置，在下次 SIGHUP 之前仍使用原有的签发方和规则：{detail}',
   jwt_unused:
     '已配置 jwt.issuers，但访问控制未开启，客户端无需 JWT 或令牌即可访问。请设置 adminTokenFile，或重新开启访问控制',

@@ -55,7 +55,7 @@ class World {
   /** The JWTs that were sent while their key was unpublished, or whose key has been since. */
   readonly #doubtful = new Set<Jwt>();
   #published: readonly SigningKey[] = KEYS.slice(0, 1);
-  /** The keys in the last response from the current URL. */
+  /** The keys in the last response, since the issuer was added. */
   #received: readonly SigningKey[] = [];
   #trust: Trust | undefined;
   #isFailing = false;
@@ -73,7 +73,7 @@ class World {
   }
 
   reload(trust: Trust | undefined): void {
-    if (trust?.keysUrl !== this.#trust?.keysUrl) this.#received = [];
+    if (trust === undefined) this.#received = [];
     this.#trust = trust;
     this.#reloads += 1;
     this.#isFailing = false;

@@ -171,6 +171,8 @@ test("3.12 the issuer's other kinds of JWT are refused, by audience or by claims
   const { configure, key, whyOf } = setUp();
   configure({ rules: [{ subject: SUBJECT, claims: { token_use: 'access' }, token: 'web' }] });
   expect(await whyOf(key.sign({ token_use: 'access' }))).toBe('accepted');
-  expect(await whyOf(key.sign({ token_use: 'id' }))).toBe('refused: no rule matches');
+  expect(await whyOf(key.sign({ token_use: 'id' }))).toBe(
+    'refused: no rule matches; for rule 1, the claim "token_use" is "id"',
+  );
   expect(await whyOf(key.sign({ token_use: 'access', aud: ISSUER }))).toMatch('its audience is');
 });

@@ -51,7 +51,8 @@ test('the first rule wins whose subject and claims all match exactly', async () 
     { 'kubernetes.io': { ...pod, pod: null } },
     pod,
   ])
-    expect(await tokenOf(claims)).toBe('no rule matches');
+    expect(await tokenOf(claims)).toMatch(/^no rule matches/);
+  expect(await tokenOf({ sub: 'b' })).toMatch(/rule \d, the claim "kubernetes.io" is missing$/);
 });
 
 test('`exp` is required and exact, and the clock of the issuer may be a minute ahead', async () => {
@@ -105,7 +106,10 @@ test('while the issuer is down, its known keys work, also after a reload, with a
   configure({});
   expect((await judge(key.sign())).type).toBe('accepted');
   expect(verifier.warnings).toMatchObject([
-    { code: 'jwt_keys_unavailable', values: { issuer: ISSUER, detail: 'connection refused' } },
+    {
+      code: 'jwt_keys_unavailable',
+      values: { issuer: ISSUER, detail: 'connection refused', keys: 1 },
+    },
   ]);
   issuer.isDown = false;
   time.ms += COOLDOWN_MS;
@@ -149,4 +153,11 @@ test('a flood evicts its own JWTs from the cache, and none that has signed in', 
   expect(find(first).verdict.type).toBe('refused');
   for (const jwt of others) find(jwt);
   expect([find(first).verdict.type, find(known).verdict.type]).toEqual(['unchecked', 'accepted']);
+});
+
+test('a JWT that was saved with its quotes is refused with that reason', () => {
+  const { key, verifier } = trustedIssuer();
+  expect(verifier.find(`"${key.sign()}"`)?.verdict).toMatchObject({
+    why: expect.stringContaining('in quotes'),
+  });
 });
