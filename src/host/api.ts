@@ -65,6 +65,7 @@ export type StoreReader = Pick<
   | 'index'
   | 'timeline'
   | 'waiting'
+  | 'timers'
   | 'appliedUpTo'
   | 'hash'
 > &

@@ -4,6 +4,7 @@
  * cluster (lifecycle.ts). While no replica is running, the host answers that it is not ready, and
  * why.
  */
+import { NO_TIMERS } from '../kv/leases/lease-timers.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import { NO_DEFERRED_WRITES } from '../kv/deferred-writes.ts';
 import type { Key } from '../kv/key.ts';
@@ -94,6 +95,7 @@ const EMPTY_STORE: StoreReader = {
   appliedUpTo: 0,
   hash: '',
   waiting: NO_DEFERRED_WRITES,
+  timers: NO_TIMERS,
   agingRevision: () => 0,
   item: () => undefined,
   itemToReplace: () => undefined,

@@ -33,7 +33,7 @@ export interface CommandLimits extends EndLimits {
   readonly idempotency: IdempotencyLimits;
 }
 
-interface CommandApplied {
+interface CommandApplied extends Pick<Applied, 'timers'> {
   readonly writes: readonly Write[];
   /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
   readonly deferred?: readonly Write[];

@@ -1,4 +1,5 @@
 /** The inputs, results and limits of applying an operation. */
+import type { LeaseTimers } from './leases/lease-timers.ts';
 import type { Secrets } from './access/token-secrets.ts';
 import type { KeptAnswer } from './answer.ts';
 import type { CommandId } from './command-id.ts';
@@ -33,6 +34,8 @@ export interface ApplyContext extends Moment {
    * 5 (responses/generations.ts).
    */
   readonly hasGenerations?: boolean;
+  /** Whether leases get timers (leases/lease-timers.ts), as they do from cluster level 8. */
+  readonly hasTimers?: boolean;
   /** May be absent if the store has no quotas. */
   readonly quotas?: QuotaLookup;
   /** The owner of the leases that the command creates (`Lease.createdBy`). */
@@ -44,6 +47,8 @@ export interface ApplyContext extends Moment {
 /** A read-only view of the store, including the effects of all earlier operations. */
 export interface View {
   item(key: Key): Item | undefined;
+  /** May be absent if there are none. */
+  readonly timers?: LeaseTimers;
   /** Returns the range's first `limit` keys in byte order. Use `scanned`, which allows prefetch. */
   scan(range: KeyRange, limit: number): readonly Key[];
   /** Whether the key's value is in memory (used-values.ts). Absent if all values always are. */
@@ -97,6 +102,8 @@ export interface Applied {
   /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
   readonly deferred?: readonly Write[];
   readonly answer: KeptAnswer;
+  /** The leases' timers afterwards, if the operation may have changed them. */
+  readonly timers?: LeaseTimers | undefined;
   /** Changes to the TTLs or leases of the written keys, if any. */
   readonly lifetimes?: readonly LifetimeChange[] | undefined;
   /** Number of range-deleted keys per lease. These keys are not listed in `lifetimes`. */

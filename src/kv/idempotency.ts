@@ -53,7 +53,7 @@ const MAX_EXPIRED_RESPONSES = 2_048;
 export const RESPONSE_RECORDS = { start: systemKey('o'), end: systemKey('r') } as const;
 
 /** The result of applying a request that has an idempotency key: its writes and its response. */
-interface IdempotentlyApplied {
+interface IdempotentlyApplied extends Pick<Applied, 'timers'> {
   readonly writes: readonly Write[];
   /** Writes held back until the next revision (deferred-writes.ts). If set, `writes` is empty. */
   readonly deferred?: readonly Write[];
@@ -108,7 +108,8 @@ export function* keepAnswer(
     ...(applied.deferred ?? []),
     ...writesOf(view, changes, revision + 1),
   ];
-  return waits ? { writes: [], deferred: writes, answer } : { writes, answer };
+  const { timers } = applied;
+  return waits ? { writes: [], deferred: writes, answer, timers } : { writes, answer, timers };
 }
 
 /**

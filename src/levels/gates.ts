@@ -36,6 +36,7 @@
  *   8  - a compaction can raise the revision (kv/revisions.ts)
  *      - a restore continues with short revisions (storage/directory/unused-numbers.ts)
  *      - the history keeps the author and the note of each revision (kv/authorship.ts)
+ *      - renewing a lease creates no revision (kv/leases/lease-timers.ts)
  *
  * Each constant is the level from which its comment holds.
  * To add a level, list it here, raise `NEWEST_LEVEL`, and name its version in
@@ -123,3 +124,5 @@ export const RAISED_REVISIONS: Level = 8;
 export const SHORT_REVISIONS: Level = 8;
 /** Commands can have a note and the subject of a JWT, and the history keeps their authors. */
 export const AUTHORS: Level = 8;
+/** Leases have timers, so that a renewal leaves nothing in the history. */
+export const LEASE_TIMERS: Level = 8;

@@ -4,13 +4,15 @@
  * result needs a repair (kv/soundness, doubtful-rights.ts).
  */
 import type { Key } from '../kv/key.ts';
+import { type LeaseTimers, NO_TIMERS } from '../kv/leases/lease-timers.ts';
 import type { Database } from '../storage/database/database.ts';
 import { readRevisionSpans } from '../storage/engine/history.ts';
 import { SalvageLoss } from '../storage/engine/salvage-loss.ts';
 import { salvageEngine } from '../storage/engine/salvage.ts';
 import { run } from '../storage/engine/task.ts';
+import { readTimers } from '../storage/engine/timer-records.ts';
 import { salvageRecords } from '../storage/legacy-store/legacy-items.ts';
-import type { StateIdentity, StateMeta } from '../storage/state/state-meta.ts';
+import { type StateIdentity, type StateMeta, timerFields } from '../storage/state/state-meta.ts';
 import { completeManifest, type WholeState } from './surviving-state.ts';
 
 export interface DamagedState {
@@ -36,7 +38,7 @@ interface Loss extends Pick<SalvageLoss, 'blindUpTo' | 'hasCheckpoint'> {
 
 /** Salvages a state and lists its damage. Rejects with a `StorageError` if it is unreadable. */
 export async function salvageState(damaged: DamagedState): Promise<SalvagedState> {
-  const { database, identity, meta } = damaged;
+  const { database, identity } = damaged;
   const head = completeManifest(database);
   const salvage = (onDamaged: (description: string) => void, loss?: SalvageLoss) =>
     head === undefined
@@ -46,6 +48,10 @@ export async function salvageState(damaged: DamagedState): Promise<SalvagedState
   const found = new SalvageLoss();
   const trial = salvage((description) => leftOut.push(description), found);
   while ((await trial.next()).done !== true);
+  const { timerSum, timers = await intactTimers(database) } = damaged.meta;
+  const meta = { ...damaged.meta, ...timerFields(timers) };
+  if (meta.timerSum !== timerSum)
+    leftOut.push('the last renewals of some leases, so these may end early');
   // A legacy store whose records are all intact has lost some as a whole, of any revision.
   const isBlind = head === undefined && leftOut.length === 0;
   const loss = {
@@ -56,6 +62,14 @@ export async function salvageState(damaged: DamagedState): Promise<SalvagedState
     mayBeImported: head === undefined || head.source !== undefined || found.predatesCluster,
   };
   return { identity, meta, leftOut, loss, items: () => salvage(() => undefined) };
+}
+
+function intactTimers(database: Database): Promise<LeaseTimers> {
+  return new Promise((resolve) => {
+    run(database, readTimers(database, true), (outcome) => {
+      resolve('error' in outcome ? NO_TIMERS : outcome.result);
+    });
+  });
 }
 
 /** The cluster time of a change before this offset, or 0 if the history has none. */

@@ -1,6 +1,7 @@
 /** Reads a surviving replica's state. If it is damaged, reports only its last applied slot. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { LeaseTimers } from '../kv/leases/lease-timers.ts';
 import { messageOf } from '../runtime/errors.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
@@ -18,6 +19,7 @@ import {
   parseMeta,
   type StateIdentity,
   type StateMeta,
+  withTimers,
 } from '../storage/state/state-meta.ts';
 import { openStateStore } from '../storage/state/state-recovery.ts';
 import type { StatePart, StateView } from '../storage/state/state-view.ts';
@@ -108,8 +110,10 @@ export async function checkSurvivingState(
   problems: string[],
 ): Promise<WholeState | undefined> {
   const stored = storedMeta(database);
+  let timers: LeaseTimers | undefined;
   const error = await new Promise<Error | undefined>((resolve) => {
     openStateStore(database, identity, {}, (error, state) => {
+      timers = state?.timers;
       if (state === undefined) resolve(error);
       else if (stored === undefined) checkEmpty(database, resolve);
       else scrubWhole(state, resolve);
@@ -122,7 +126,7 @@ export async function checkSurvivingState(
   // Reopen the state lazily, so that only the one selected for recovery has its key index in
   // memory.
   const items = () => itemsOf(database, identity);
-  return { identity, meta: stored?.meta ?? EMPTY_META, items };
+  return { identity, meta: withTimers(stored?.meta ?? EMPTY_META, timers), items };
 }
 
 function checkEmpty({ files }: Database, done: (error: Error | undefined) => void): void {

@@ -12,7 +12,9 @@ import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import { called, open } from '../storage/engine/engines.ts';
 
 export async function replicaAt(firstLevel: number, changedKeys = 100_000) {
-  const store = await open(new MemoryDatabase());
+  const database = new MemoryDatabase();
+  const store = await open(database);
+  const clock = { timeMs: 1 };
   const answers: CommandAnswer[] = [];
   let finish: ((error: Error | undefined) => void) | undefined;
   const applier = new Applier({
@@ -33,12 +35,12 @@ export async function replicaAt(firstLevel: number, changedKeys = 100_000) {
     const bytes = encodeBatch(operations.map((operation) => encodeCommand({ id, operation })));
     await called((done) => {
       finish = done;
-      applier.push(store.appliedUpTo + 1, { type: 'batch', timeMs: 1, bytes });
+      applier.push(store.appliedUpTo + 1, { type: 'batch', timeMs: clock.timeMs, bytes });
       applier.run();
     });
     return answers.splice(0);
   }
-  return { applier, store, apply };
+  return { applier, store, apply, clock, database };
 }
 
 export function put(key: string, lifetime?: RequestedLifetime, value = Uint8Array.of(1)): Put {

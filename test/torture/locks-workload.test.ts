@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest';
 import { locksWorkload } from '../harness/torture/workloads/locks.ts';
 import { USUAL_PACE } from '../harness/torture/workloads/pace.ts';
-import { leaseIn } from '../../src/http/leases/time-left.ts';
+import { storedLease } from '../../src/kv/leases/lease-draft.ts';
 import { memoryRun, type MemoryRun } from '../harness/torture/tests/workloads/memory-run.ts';
 
 const EVENTS = 1_500;
@@ -38,7 +38,7 @@ test('reports a renewal without effect', async () => {
     if (operation.type === 'leaseRenew') {
       const { lease } = operation;
       const { revision } = replica.store;
-      const ttlMs = leaseIn(replica, lease)?.ttlMs;
+      const ttlMs = storedLease(replica.store, lease)?.ttlMs;
       const answer = { type: 'leaseRenewed', lease, ttlMs: ttlMs ?? 0, revision } as const;
       if (ttlMs !== undefined) replica.plannedWrites.push({ type: 'applied', slot: 1, answer });
     }

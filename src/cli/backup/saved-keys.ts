@@ -47,6 +47,8 @@ export async function withSavedKeys<Result>(
                 leases.set(key, decodeLease(item.value).untilMs);
             }
           }
+          for (const { lease, untilMs } of content.meta.timers?.slice() ?? [])
+            if (leases.has(leaseKey(lease))) leases.set(leaseKey(lease), untilMs);
           return { head, timeMs: content.meta.timeMs, leases };
         },
       );

@@ -1,5 +1,6 @@
 /** The `/v1/leases` routes. A key put with `?lease=ID` is deleted with that lease. */
 import type { FastifyInstance } from 'fastify';
+import { storedLease, timedLease } from '../../kv/leases/lease-draft.ts';
 import { hiddenKeySearch } from '../../api/access/listed-leases.ts';
 import { withRight } from '../access/further-rights.ts';
 import { lacksRight } from '../access/refusals.ts';
@@ -7,7 +8,6 @@ import { Deadline } from '../../api/admission/deadline.ts';
 import { mayReadKey, mayReadLock, mayUseLeases } from '../../kv/access/rules.ts';
 import type { LeaseOperation } from '../../kv/leases/lease-operations.ts';
 import {
-  decodeLease,
   heldRange,
   keyOfHeld,
   type Lease,
@@ -30,7 +30,7 @@ import {
 } from '../request/consistency.ts';
 import { digestOf, formatCursor, parseCursor, restoredSinceCursor } from '../request/cursor.ts';
 import { jsonBytesField, jsonKey } from '../request/key-encoding.ts';
-import { leaseIn, remainingMs } from './time-left.ts';
+import { remainingMs } from './time-left.ts';
 import { formatDuration, parseLeaseId, parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { CURSOR, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
@@ -238,7 +238,7 @@ function serveLease(exchange: HttpExchange): void {
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;
   readWith(exchange, { ...options, keys: [leaseKey(lease)] }, (grant) => {
-    const found = leaseIn(context.replica, lease);
+    const found = storedLease(context.replica.store, lease);
     const headers = consistencyHeaders(grant);
     if (found === undefined) {
       return exchange.refuse(leaseGone(undefined, headers), grant.revision);
@@ -309,7 +309,7 @@ class LeasePage {
 
   collect(): void {
     const { from, limit } = this.#list;
-    const { caller } = this.#exchange;
+    const { caller, context } = this.#exchange;
     let skipped = 0;
     readRange(this.#exchange, {
       ...leasesRange(from),
@@ -322,7 +322,8 @@ class LeasePage {
         Math.min(skipped, this.#exchange.context.limits.leaseItems),
       take: ({ entries, next }) => {
         for (const { item, key } of entries) {
-          const [id, lease] = [leaseOfKey(key), decodeLease(item.value)];
+          const id = leaseOfKey(key);
+          const lease = timedLease(context.replica.store, id, item.value);
           if (skipped === SKIPPED_LEASES) {
             this.#unscanned = id;
             return undefined;

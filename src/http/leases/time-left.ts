@@ -1,6 +1,5 @@
 /** How long a key or a lease has left to live. */
-import { type Lease, decodeLease, leaseKey } from '../../kv/leases/lease-records.ts';
-import type { LeaseId } from '../../kv/lifetime.ts';
+import { storedLease } from '../../kv/leases/lease-draft.ts';
 import type { Item } from '../../kv/item.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
@@ -13,14 +12,9 @@ export function ttlOf(replica: ReplicaApi): TtlOf {
   return ({ lifetime }) => {
     if (lifetime === undefined) return undefined;
     if (lifetime.type === 'until') return remainingMs(replica, lifetime.untilMs);
-    const lease = leaseIn(replica, lifetime.lease);
+    const lease = storedLease(replica.store, lifetime.lease);
     return lease === undefined ? 0 : remainingMs(replica, lease.untilMs);
   };
-}
-
-export function leaseIn({ store }: ReplicaApi, id: LeaseId): Lease | undefined {
-  const item = store.item(leaseKey(id));
-  return item === undefined ? undefined : decodeLease(item.value);
 }
 
 export function remainingMs(replica: ReplicaApi, untilMs: number): number {

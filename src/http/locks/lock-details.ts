@@ -1,11 +1,11 @@
 /** Reads what the list of locks shows about one lock: its lease, its holder and its waiters. */
 import { isUtf8 } from 'node:buffer';
+import { timedLease } from '../../kv/leases/lease-draft.ts';
 import { mayReadKey } from '../../kv/access/rules.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import {
-  decodeLease,
   decodeWaiter,
   type Lease,
   leaseKey,
@@ -35,7 +35,7 @@ export function readDetails(
 ): void {
   readItem(exchange, read, leaseKey(read.lock.lease), (record) => {
     if (record === undefined) return done();
-    const lease = decodeLease(record.value);
+    const lease = timedLease(exchange.context.replica.store, read.lock.lease, record.value);
     const { rules } = exchange.caller;
     const finish = (holder?: string): void =>
       countWaiters(exchange, read, (waiters) => done({ lease, holder, waiters }));

@@ -10,7 +10,7 @@ import type { CommandId } from '../../kv/command-id.ts';
 import type { IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Key } from '../../kv/key.ts';
 import { leaseKey, lockKey } from '../../kv/leases/lease-records.ts';
-import { lockOf } from '../../kv/leases/lease-draft.ts';
+import { lockOf, storedLease } from '../../kv/leases/lease-draft.ts';
 import { positionOf } from '../../kv/leases/lock-and-lease-grants.ts';
 import { LOCK_TICKETS } from '../../levels/gates.ts';
 import type { WriteOutcome } from '../../replica/outcomes.ts';
@@ -25,7 +25,6 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { jsonBytesField } from '../request/key-encoding.ts';
-import { leaseIn } from '../leases/time-left.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { prefersToStayQueued, redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
@@ -318,7 +317,7 @@ function readLock(exchange: HttpExchange, name: Key, options: ConsistencyOptions
     if (key !== undefined && !replica.store.isInMemory(key) && !options.keys?.includes(key)) {
       return readLock(exchange, name, { ...options, keys: [lockKey(name), key] });
     }
-    const lease = lock === undefined ? undefined : leaseIn(replica, lock.lease);
+    const lease = lock === undefined ? undefined : storedLease(replica.store, lock.lease);
     const headers = consistencyHeaders(grant);
     if (lock === undefined || lease === undefined) {
       return exchange.refuse(lockFree(headers), grant.revision);

@@ -26,11 +26,12 @@ import {
   type Lock,
   lockKey,
 } from './lease-records.ts';
+import { type LeaseTimers, NO_TIMERS } from './lease-timers.ts';
 
 const NOTHING = new Uint8Array();
 const NO_COUNTERS: LeaseCounters = { leases: 0, last: 0 };
 
-type Items = Pick<View, 'item'>;
+type Items = Pick<View, 'item' | 'timers'>;
 
 export class LeaseDraft {
   readonly view: View;
@@ -40,10 +41,12 @@ export class LeaseDraft {
   readonly #gone: Write[] = [];
   /** Total size of the deleted values. */
   goneBytes = 0;
+  timers: LeaseTimers;
 
   constructor(view: View, context: ApplyContext) {
     this.view = view;
     this.context = context;
+    this.timers = view.timers ?? NO_TIMERS;
   }
 
   /** The revision that the command creates if it changes anything. */
@@ -85,7 +88,7 @@ export class LeaseDraft {
 
   lease(lease: LeaseId): Lease | undefined {
     const bytes = this.bytes(leaseKey(lease));
-    return bytes === undefined ? undefined : decodeLease(bytes);
+    return bytes === undefined ? undefined : timedLease(this, lease, bytes);
   }
 
   setLease(id: LeaseId, lease: Lease): void {
@@ -125,21 +128,36 @@ export class LeaseDraft {
     const counters = { leases: leases + 1, last: requestedId === undefined ? id : last };
     this.set(LEASE_COUNTERS, encodeLeaseCounters(counters));
     this.setLease(id, { ttlMs, untilMs, renewals: 0, keys: 0, lock, ending: undefined, createdBy });
-    this.set(leaseDueKey(untilMs, id), NOTHING);
+    if (this.context.hasTimers) this.timers = this.timers.with({ lease: id, untilMs, renewals: 0 });
+    else this.set(leaseDueKey(untilMs, id), NOTHING);
     return id;
   }
 
-  /** Deletes a lease's record and its expiry index entry. The caller deletes its keys. */
+  /** Starts the lease's TTL again. One from below level 8 trades its index entry for a timer. */
+  renew(id: LeaseId, lease: Lease): void {
+    const [untilMs, renewals] = [this.after(lease.ttlMs), lease.renewals + 1];
+    if (this.context.hasTimers) {
+      if (this.timers.get(id) === undefined) this.delete(leaseDueKey(lease.untilMs, id));
+      this.timers = this.timers.with({ lease: id, untilMs, renewals });
+    } else {
+      this.moveDue(id, lease.untilMs, untilMs);
+      this.setLease(id, { ...lease, untilMs, renewals });
+    }
+  }
+
+  /** Deletes a lease's record, and its timer or expiry index entry. The caller deletes its keys. */
   forget(id: LeaseId, { untilMs }: Lease): void {
     const { last, leases } = this.counters;
     if (leases === 0) throw new UnsoundStateError('the count of leases is too low');
     this.set(LEASE_COUNTERS, encodeLeaseCounters({ leases: leases - 1, last }));
     this.delete(leaseKey(id));
     this.delete(leaseDueKey(untilMs, id));
+    this.timers = this.timers.without(id);
   }
 
-  /** Moves a lease's entry in the expiry index to a new time. */
+  /** Gives a lease an entry in the expiry index for a new time, in place of its entry or timer. */
   moveDue(id: LeaseId, fromMs: number, toMs: number): void {
+    this.timers = this.timers.without(id);
     this.delete(leaseDueKey(fromMs, id));
     this.set(leaseDueKey(toMs, id), NOTHING);
   }
@@ -182,9 +200,26 @@ export class LeaseDraft {
 
 /** Looks up a lease. Returns `undefined` if it has expired, was revoked or never existed. */
 export function livingLease(view: Items, id: LeaseId): Lease | undefined {
-  const item = view.item(leaseKey(id));
-  const lease = item === undefined ? undefined : decodeLease(item.value);
+  const lease = storedLease(view, id);
   return lease?.ending === undefined ? lease : undefined;
+}
+
+/** Like `livingLease`, but also finds a lease that has ended and still has keys to delete. */
+export function storedLease(view: Items, id: LeaseId): Lease | undefined {
+  const item = view.item(leaseKey(id));
+  return item === undefined ? undefined : timedLease(view, id, item.value);
+}
+
+/** Decodes a lease's record. If the lease has a timer, the record's time is out of date. */
+export function timedLease(
+  { timers }: Pick<View, 'timers'>,
+  id: LeaseId,
+  record: Uint8Array,
+): Lease {
+  const [lease, timer] = [decodeLease(record), timers?.get(id)];
+  if (timer === undefined) return lease;
+  const { createdBy, ending, keys, lock, ttlMs } = lease;
+  return { ttlMs, untilMs: timer.untilMs, renewals: timer.renewals, keys, ending, createdBy, lock };
 }
 
 export function lockOf(view: Items, name: Key): Lock | undefined {

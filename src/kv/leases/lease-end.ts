@@ -17,10 +17,9 @@ import type { Key } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
 import type { Pausable } from '../pausable.ts';
 import { loaded } from '../used-values.ts';
-import type { LeaseDraft } from './lease-draft.ts';
+import { type LeaseDraft, storedLease } from './lease-draft.ts';
 import type { Expire, LeaseLimits } from './lease-operations.ts';
 import {
-  decodeLease,
   decodeWaiter,
   type Ending,
   heldKey,
@@ -41,7 +40,7 @@ type Items = Pick<View, 'item'>;
 
 /** Expires the listed keys and leases, unless since renewed. Returns how many keys it deleted. */
 export function* expire(draft: LeaseDraft, operation: Expire, limits: EndLimits): Applying<number> {
-  const { context, view } = draft;
+  const { context } = draft;
   let budget = limits.changedKeys - operation.keys.length;
   if (isVoid(operation, context)) return 0;
   for (const { key, revision } of operation.keys) {
@@ -50,7 +49,7 @@ export function* expire(draft: LeaseDraft, operation: Expire, limits: EndLimits)
     expireKey(draft, key, revision);
     yield draft.goneBytes - bytes;
   }
-  for (const { id, lease } of dueLeases(view, operation, context)) {
+  for (const { id, lease } of dueLeases(draft, operation)) {
     if (budget <= 0 || draft.goneBytes > MAX_SUPERSEDED_BYTES) break;
     yield* endLease(draft, id, lease, { why: lease.ending ?? 'expired', budget, limits });
     budget -= Math.min(lease.keys, budget);
@@ -63,13 +62,15 @@ function isVoid({ ballot }: Expire, context: ApplyContext): boolean {
   return ballot.round !== context.ballot.round || ballot.leader !== context.ballot.leader;
 }
 
-function* dueLeases(view: Items, operation: Expire, context: ApplyContext) {
-  if (isVoid(operation, context)) return;
+function* dueLeases(draft: LeaseDraft, operation: Expire) {
+  const { context, view } = draft;
   const seen = new Set<LeaseId>();
   for (const { lease: id, renewals } of operation.leases) {
-    const item = seen.has(id) ? undefined : view.item(leaseKey(id));
+    if (seen.has(id)) continue;
     seen.add(id);
-    const lease = item === undefined ? undefined : decodeLease(item.value);
+    const lease = storedLease(view, id);
+    // A recovery from damaged data can keep the timer of a lease that it has lost.
+    if (draft.bytes(leaseKey(id)) === undefined) draft.timers = draft.timers.without(id);
     if (lease === undefined || lease.renewals !== renewals) continue;
     if (lease.untilMs <= context.timeMs) yield { id, lease };
   }

@@ -34,7 +34,11 @@ export function* leaseSteps(
   const answer = 'type' in result ? result : yield* result;
   const writes = yield* draft.writes();
   const revision = writes.length === 0 ? context.revision : draft.next;
-  return { writes, answer: { revision, ...answer } };
+  return {
+    writes,
+    answer: { revision, ...answer },
+    timers: context.hasTimers ? draft.timers : undefined,
+  };
 }
 
 /** Prefetches every record that the operation may read, except a lock's queue. */
@@ -117,9 +121,7 @@ function* grant(
 function renew(draft: LeaseDraft, id: LeaseId | undefined): Unrevised {
   const lease = id === undefined ? undefined : livingLease(draft.view, id);
   if (id === undefined || lease === undefined) return { type: 'leaseGone' };
-  const untilMs = draft.after(lease.ttlMs);
-  draft.moveDue(id, lease.untilMs, untilMs);
-  draft.setLease(id, { ...lease, untilMs, renewals: lease.renewals + 1 });
+  draft.renew(id, lease);
   return { type: 'leaseRenewed', lease: id, ttlMs: lease.ttlMs };
 }
 

@@ -106,8 +106,8 @@ export function* charged(
     writes.push(quotaWrite(view, quota, usage, revision + 1));
     if (view.goesOn?.(0) !== true) yield 0;
   }
-  const { answer, lifetimes, released } = applied;
-  return { writes, answer, lifetimes, released };
+  const { answer, lifetimes, released, timers } = applied;
+  return { writes, answer, lifetimes, released, timers };
 }
 
 /** Only growth is refused, so that a team above a lowered quota can work its way back down. */

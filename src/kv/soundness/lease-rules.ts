@@ -82,7 +82,7 @@ function checkKeys(draft: RepairDraft): ReadonlyMap<LeaseId, number> {
 }
 
 function checkLease(draft: RepairDraft, id: LeaseId, lease: Lease, keys: number): void {
-  expectEntry(draft, leaseDueKey(lease.untilMs, id));
+  if (!hasTimer(draft, id)) expectEntry(draft, leaseDueKey(lease.untilMs, id));
   if (lease.keys !== keys) {
     const problem = `lease ${id} counts ${lease.keys} of its ${keys} keys`;
     draft.set(leaseKey(id), encodeLease({ ...lease, keys }), problem, 'counted them again');
@@ -122,12 +122,16 @@ function entryOf(key: Key, lifetime: Lifetime): Key {
 function rightEntry(draft: RepairDraft, entry: Key): Key | undefined {
   const due = entry.startsWith(DUES) ? dueOf(entry) : undefined;
   if (due?.type === 'lease') {
-    const lease = leaseIn(draft, due.lease);
+    const lease = hasTimer(draft, due.lease) ? undefined : leaseIn(draft, due.lease);
     return lease && leaseDueKey(lease.untilMs, due.lease);
   }
   const key = due?.key ?? keyOfHeld(entry);
   const lifetime = draft.item(key)?.lifetime;
   return lifetime && entryOf(key, lifetime);
+}
+
+function hasTimer({ stored }: RepairDraft, id: LeaseId): boolean {
+  return stored.timers?.get(id) !== undefined;
 }
 
 function leaseIn(draft: RepairDraft, id: LeaseId): Lease | undefined {

@@ -2,12 +2,14 @@
 import type { Item } from '../item.ts';
 import { type KeyRange, rangeOfPrefix } from '../key-range.ts';
 import type { Key } from '../key.ts';
+import type { LeaseTimers } from '../leases/lease-timers.ts';
 import { systemItem } from '../system-records.ts';
 
 /** A whole state, including its deferred writes. */
 export interface Records {
   readonly revision: number;
   readonly timeMs: number;
+  readonly timers?: LeaseTimers | undefined;
   item(key: Key): Item | undefined;
   /** The keys of the range, in any order. */
   keys(range: KeyRange): Iterable<Key>;

@@ -8,7 +8,7 @@
  * the slot is visible until the last step, and the next slot waits until then.
  */
 import type { StoredLineage } from '../../storage/state/lineage.ts';
-import type { KeysQuery, RevisionWrites } from '../../storage/state/state.ts';
+import type { KeysQuery, StateChange } from '../../storage/state/state.ts';
 import { isForbidden, limitedLeaseUser } from '../../kv/access/access-check.ts';
 import { isAccessOperation } from '../../kv/access/access-codec.ts';
 import { accessAfter, type AccessState } from '../../kv/access/access-records.ts';
@@ -43,6 +43,7 @@ import type { Command, Slot } from '../../paxos/command.ts';
 import {
   AUTHORS,
   BULK_DELETES,
+  LEASE_TIMERS,
   RESPONSE_GENERATIONS,
   TEAM_ISOLATION,
   WAITING_ANSWERS,
@@ -62,17 +63,7 @@ export interface AppliedStore extends StoreBeforeSlot {
   load(keys: readonly Key[], done: (error: Error | undefined) => void): void;
   keys(query: KeysQuery, done: (error: Error | undefined, keys: readonly Key[]) => void): void;
   /** Applies a slot's changes in steps. They become visible at the last step. */
-  applySteps(change: {
-    readonly slot: Slot;
-    readonly timeMs: number;
-    readonly wallMs: number;
-    readonly ballot?: Ballot;
-    readonly lineage?: StoredLineage | undefined;
-    readonly membership?: Membership;
-    readonly revisions: readonly RevisionWrites[];
-    readonly noted: { readonly answers: number; readonly writes: readonly Write[] };
-    readonly isCompaction: boolean;
-  }): Pausable<void>;
+  applySteps(change: StateChange): Pausable<void>;
 }
 
 export interface ApplierOptions {
@@ -307,7 +298,7 @@ export class Applier {
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded);
       yield readBytes ?? COMMAND_BYTES;
     }
-    const { isCompaction, noted, revisions, timeMs } = work;
+    const { isCompaction, noted, revisions, timeMs, timers } = work;
     const ballot = ballotAfter(store.ballot, command, this.#level);
     const next = command.type === 'stop' ? { membership: command.membership } : {};
     const wallMs = wallMsOf(command);
@@ -317,6 +308,7 @@ export class Applier {
       wallMs,
       revisions,
       noted,
+      timers,
       isCompaction,
       ballot,
       lineage,
@@ -369,15 +361,17 @@ export class Applier {
       timeMs,
       ballot,
       hasGenerations,
+      hasTimers: this.#level >= LEASE_TIMERS,
       quotas,
       tokens,
       createdBy,
       ...waits,
     };
     const goesOn = (bytes: number): boolean => this.#goesOn(bytes);
-    const { answer, deferred, writes } = yield* withScans(work, goesOn, (view) => {
+    const { answer, deferred, timers, writes } = yield* withScans(work, goesOn, (view) => {
       return commandSteps(view, command, moment, limits);
     });
+    work.timers = timers ?? work.timers;
     if (answer.type === 'compacted' && answer.revision > revision) {
       const { lastRevision = Infinity } = this.#options;
       // A replay may end at one of the skipped revisions, which all have the keys of this one.
@@ -430,6 +424,7 @@ function* withScans<Result>(
   let read: Reading | undefined;
   const steps = begin({
     item: (key) => work.item(key),
+    timers: work.timers,
     scan: (range, limit) => keysOf(read, range, limit),
     isInMemory: (key) => work.isInMemory(key),
     minKeysIn: (range) => work.minKeysIn(range),

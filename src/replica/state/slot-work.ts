@@ -8,6 +8,7 @@ import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../../kv/
 import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
+import type { LeaseTimers } from '../../kv/leases/lease-timers.ts';
 import { Pace, type Pausable } from '../../kv/pausable.ts';
 import type { QuotaTable } from '../../kv/quotas/quota-table.ts';
 import { expanded } from '../../kv/range-deletes/bulk-deletes.ts';
@@ -17,7 +18,7 @@ import type { RevisionWrites, State } from '../../storage/state/state.ts';
 
 export type StoreBeforeSlot = Pick<
   State,
-  'revision' | 'waiting' | 'itemToReplace' | 'isInMemory' | 'index'
+  'revision' | 'waiting' | 'timers' | 'itemToReplace' | 'isInMemory' | 'index'
 >;
 
 export class SlotWork {
@@ -36,6 +37,7 @@ export class SlotWork {
   waiting: DeferredWrites;
   /** The writes that this slot alone has deferred until the next revision. */
   noted: { answers: number; readonly writes: Write[] } = { answers: 0, writes: [] };
+  timers: LeaseTimers;
   access: AccessState;
   readonly quotas: QuotaTable;
   isCompaction = false;
@@ -49,6 +51,7 @@ export class SlotWork {
     this.#store = store;
     this.access = access;
     this.waiting = store.waiting;
+    this.timers = store.timers;
     for (const [key, item] of this.waiting.writes) this.changes.set(key, item ?? null);
     this.timeMs = timeMs;
     this.revision = store.revision;

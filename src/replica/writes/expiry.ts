@@ -6,7 +6,8 @@
 import { valueLength } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { type Expire, MAX_EXPIRED } from '../../kv/leases/lease-operations.ts';
-import { decodeLease, dueOf, duesFrom, isDueKey, leaseKey } from '../../kv/leases/lease-records.ts';
+import { timedLease } from '../../kv/leases/lease-draft.ts';
+import { dueOf, duesFrom, isDueKey, leaseDueKey, leaseKey } from '../../kv/leases/lease-records.ts';
 import { isSame } from '../../paxos/ballot.ts';
 import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
@@ -15,7 +16,7 @@ import type { Loop } from '../loop.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { ExpiryBatches } from './expiry-batches.ts';
 
-export type DueStore = Pick<State, 'ballot' | 'itemToReplace' | 'keys' | 'load'>;
+export type DueStore = Pick<State, 'ballot' | 'itemToReplace' | 'keys' | 'load' | 'timers'>;
 
 export interface ExpiryOptions {
   readonly loop: Pick<Loop, 'core' | 'fail' | 'post'>;
@@ -53,14 +54,17 @@ export class Expiry {
     const { loop, store } = this.#options;
     const { role } = loop.core;
     if (this.#isBusy || role.name !== 'leader' || !isSame(store.ballot, role.ballot)) return;
-    if (this.#nextMs > peekClusterTimeMs(loop.core, nowMs)) return;
+    const timeMs = peekClusterTimeMs(loop.core, nowMs);
+    if (Math.min(this.#nextMs, store.timers.nextMs) > timeMs) return;
     this.#isBusy = true;
-    // Scan the expiry index from the next due time. This skips the entries already handled, and the
-    // tombstones that every lease renewal leaves behind.
-    const range = duesFrom(this.#nextMs);
+    // Scan the expiry index from the next due time. This skips the entries already handled, and their
+    // tombstones. Timers that have ended join them in the same form.
+    const range = duesFrom(Math.min(this.#nextMs, store.timers.nextMs));
+    const timers = store.timers.due(timeMs, MAX_EXPIRED + 1);
+    const ended = timers.map(({ lease, untilMs }) => leaseDueKey(untilMs, lease));
     this.#nextMs = NEVER;
     store.keys({ ...range, limit: MAX_EXPIRED + 1 }, (error, keys) => {
-      if (error === undefined) this.#loadLeases(keys);
+      if (error === undefined) this.#loadLeases([...keys, ...ended].toSorted());
       else loop.fail(error);
     });
   }
@@ -116,9 +120,9 @@ export class Expiry {
         due.addKey({ key: one.key, revision: item.revision }, valueLength(item));
       } else {
         const item = store.itemToReplace(leaseKey(one.lease));
-        if (item === undefined) continue;
-        const lease = decodeLease(item.value);
-        due.addLease({ lease: one.lease, renewals: lease.renewals }, lease.keys);
+        const lease = item && timedLease(store, one.lease, item.value);
+        const { renewals } = lease ?? store.timers.get(one.lease) ?? {};
+        if (renewals !== undefined) due.addLease({ lease: one.lease, renewals }, lease?.keys ?? 0);
       }
     }
     return due;

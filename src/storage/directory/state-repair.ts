@@ -17,11 +17,12 @@ export function repairState(engine: Engine, options?: CheckOptions): readonly Fl
 }
 
 export function recordsOf(engine: Engine): Records {
-  const { revision, timeMs, waiting } = engine;
+  const { revision, timeMs, timers, waiting } = engine;
   const { writes } = waiting;
   return {
     revision,
     timeMs,
+    timers,
     item: (key) => (writes.has(key) ? writes.get(key) : engine.itemToReplace(key)),
     *keys(range) {
       for (const key of engine.keysNow(range)) if (!writes.has(key)) yield key;

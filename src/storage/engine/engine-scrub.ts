@@ -15,6 +15,7 @@ import { readDeletionsRecord } from './old-deletions.ts';
 import type { Readers } from './readers.ts';
 import { type Segment, segmentName, type Segments } from './segments.ts';
 import { resultOf, type Task } from './task.ts';
+import { scrubTimers } from './timer-records.ts';
 
 interface ScrubParts {
   readonly database: Database;
@@ -80,6 +81,7 @@ export class EngineScrub implements ScrubPass {
       return { bytes: this.#position - position, isLast: false };
     }
     yield* readRevisionSpans(database);
+    yield* scrubTimers(database);
     readEarlyCut(database);
     readDeletionsRecord(database);
     // Check the directory listing too, because a deleted file stays readable while it is open.

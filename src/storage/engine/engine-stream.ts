@@ -2,6 +2,7 @@
  * The engine's state as a stream of entries in ascending order, for snapshots and backups:
  *
  *   'a'                 format marker of an engine stream
+ *   'a' count (8)       digest, timers of leases up to this count (timer-bytes.ts); from level 8
  *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
  *   'c' offset (8)      digest, cluster time (8), role (1), [wall clock (8)], [authorship],
  *                       digest, content: a later change
@@ -16,6 +17,7 @@ import type { Write } from '../../kv/apply-context.ts';
 import type { Authorship } from '../../kv/authorship.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
+import { type LeaseTimers, NO_TIMERS } from '../../kv/leases/lease-timers.ts';
 import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
@@ -25,6 +27,7 @@ import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import { RecordWriter } from '../state/snapshot-chunk.ts';
 import { META_KEY, type StateMeta, writeMeta } from '../state/state-meta.ts';
+import { encodeTimers } from '../state/timer-bytes.ts';
 import type { PartDone, StatePart, StateView, ViewContent } from '../state/state-view.ts';
 import { blockLengthAt, readBlock } from './authorship-block.ts';
 import { adjacentSpans, visitChanges } from './change-feed.ts';
@@ -58,6 +61,7 @@ const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
 const DATED = 0x80;
 /** Cap on the memory that a part reserves before it has entries. */
 const MAX_RESERVED_BYTES = 2 * 1024 * 1024;
+const ENTRY_TIMERS = 32;
 const NOTHING: StatePart = { entries: [], more: false };
 
 export interface ImportedChange extends Write {
@@ -70,6 +74,7 @@ export interface Importer {
   importItem(key: Key, item: Item): void;
   importChange(change: ImportedChange, timeMs: number, wallMs: number): void;
   importDeletions?(summary: Uint8Array): void;
+  importTimers?(bytes: Buffer): void;
 }
 
 export function isEngineStream(firstKey: Uint8Array): boolean {
@@ -113,11 +118,17 @@ export function importChecked(importer: Importer, entry: Entry): void {
     const change = { key, item, isExpired: (role & EXPIRED) !== 0, revision, authorship };
     const wallMs = wallBytes === 0 ? 0 : value.readDoubleBE(CHANGE_PREFIX_BYTES);
     importer.importChange(change, value.readDoubleBE(DIGEST_BYTES), wallMs);
+  } else if (isTimersKey(entryKey)) {
+    importer.importTimers?.(value.subarray(DIGEST_BYTES));
   } else if (entryKey[0] === DELETIONS_TAG && entryKey.length === 1) {
     importer.importDeletions?.(Buffer.from(value.subarray(DIGEST_BYTES)));
   } else {
     throw damaged('its key has an unknown format');
   }
+}
+
+function isTimersKey(key: Uint8Array): boolean {
+  return key[0] === FIRST_TAG && key.length === 1 + UINT64_BYTES;
 }
 
 function contentIn(value: Buffer, digestAt: number): Content {
@@ -206,6 +217,7 @@ export class EngineView implements StateView {
   readonly #watchRead: WatchScan | undefined;
   readonly #oldestRevision: number;
   readonly #meta: Entry;
+  readonly #timers: LeaseTimers;
   /** The state's metadata, unless the view is without history. */
   readonly #historyMeta: StateMeta | undefined;
   /** The summary of old deletions, kept so that a part is the same when it is read again. */
@@ -230,7 +242,9 @@ export class EngineView implements StateView {
     this.#readers = readers;
     this.#watchRead = watchRead;
     this.#oldestRevision = oldestRevision;
-    const { key, value = Buffer.of() } = writeMeta(manifest.identity, manifest.meta);
+    const { timers = NO_TIMERS, ...meta } = manifest.meta;
+    const { key, value = Buffer.of() } = writeMeta(manifest.identity, meta);
+    this.#timers = timers;
     this.#meta = [key, value];
     this.#historyMeta = manifest.content === 'items' ? undefined : manifest.meta;
     this.#release = contents.history.keep(oldestRevision);
@@ -264,6 +278,10 @@ export class EngineView implements StateView {
     // A peer may request another chunk after the final record; return an empty one.
     if (after !== undefined && META_KEY.equals(after)) return NOTHING;
     if (after === undefined) part.add(Buffer.of(FIRST_TAG), []);
+    if (after === undefined || after[0] === FIRST_TAG) {
+      const sent = after !== undefined && isTimersKey(after) ? readUint64(after, 1) : 0;
+      if (!this.#addTimers(sent, part)) return part.finish(undefined);
+    }
     const isInChanges = after?.[0] === CHANGE_TAG && after.length === 1 + UINT64_BYTES;
     const start = after?.[0] === ITEM_TAG ? keyAfter(after) : '';
     const hasRoom = isInChanges
@@ -271,6 +289,19 @@ export class EngineView implements StateView {
       : (yield* this.#addItems(start, part)) && (yield* this.#addChanges(0, part));
     const isLast = hasRoom && this.#addDeletions(part);
     return part.finish(isLast ? this.#meta : undefined);
+  }
+
+  #addTimers(sent: number, part: Part): boolean {
+    for (let count = sent; count < this.#timers.size;) {
+      const timers = this.#timers.slice(count, ENTRY_TIMERS);
+      const key = Buffer.alloc(1 + UINT64_BYTES, FIRST_TAG);
+      count += timers.length;
+      writeUint64(key, count, 1);
+      const value = part.add(key, [encodeTimers(timers)], DIGEST_BYTES);
+      if (value === undefined) return false;
+      writeDigest(value);
+    }
+    return true;
   }
 
   #addDeletions(part: Part): boolean {

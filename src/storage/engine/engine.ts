@@ -11,6 +11,7 @@ import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-write
 import { type Item, UnreadItem } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
+import { type LeaseTimers, NO_TIMERS } from '../../kv/leases/lease-timers.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
@@ -21,7 +22,14 @@ import type { Database } from '../database/database.ts';
 import type { WatchScan } from '../database/scans.ts';
 import type { DamagedStateError } from '../database/storage-error.ts';
 import { TURN_BYTES } from '../state/event-loop-turns.ts';
-import { hashedMeta, metaAfter, type StateMeta } from '../state/state-meta.ts';
+import {
+  hashedMeta,
+  metaAfter,
+  type StateMeta,
+  timerFields,
+  withTimers,
+} from '../state/state-meta.ts';
+import { withEncoded } from '../state/timer-bytes.ts';
 import type { StateView, ViewContent } from '../state/state-view.ts';
 import type {
   AuthorsDone,
@@ -159,6 +167,10 @@ export class Engine implements State, Importer {
     return this.#meta.waiting ?? NO_DEFERRED_WRITES;
   }
 
+  get timers(): LeaseTimers {
+    return this.#meta.timers ?? NO_TIMERS;
+  }
+
   get contentSum(): string {
     return (this.#beforeSlot ?? this.#contents).contentSum;
   }
@@ -184,7 +196,7 @@ export class Engine implements State, Importer {
   }
 
   get memoryBytes(): number {
-    return this.#contents.index.bytes;
+    return this.#contents.index.bytes + this.timers.memoryBytes;
   }
 
   get pendingBytes(): number {
@@ -412,6 +424,11 @@ export class Engine implements State, Importer {
     });
   }
 
+  /** At any step of an import: adds encoded timers of leases. */
+  importTimers(bytes: Buffer): void {
+    this.#meta = { ...this.#meta, ...timerFields(withEncoded(this.timers, bytes)) };
+  }
+
   /** Import step 1: adds a client or system item as of the history's oldest revision. */
   importItem(key: Key, item: Item): void {
     this.#contents.keep(key, item);
@@ -437,9 +454,9 @@ export class Engine implements State, Importer {
    * new cluster's starting slot and revision (directory/new-state.ts). Throws if a disk read fails.
    */
   endImport(meta: StateMeta): void {
+    this.#meta = withTimers(meta, this.timers);
     this.progress = undefined;
     this.#hasEndedImport = true;
-    this.#meta = meta;
     this.#contents.history.oldestRevision = meta.oldestRevision;
     if (this.#importedDeletions === undefined) this.#contents.deletions.reset(meta.oldestRevision);
     else this.#contents.deletions.decode(this.#importedDeletions);

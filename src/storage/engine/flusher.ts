@@ -28,6 +28,7 @@ import { IndexCleaner } from './index-cleaner.ts';
 import type { Readers } from './readers.ts';
 import { garbageOf, type Segment } from './segments.ts';
 import type { Task } from './task.ts';
+import { timerWrites } from './timer-records.ts';
 
 export interface FlushLimits {
   /** Minimum bytes appended between regular checkpoints. */
@@ -182,7 +183,8 @@ export class Flusher {
       progress,
     };
     const summary = progress === undefined ? deletions.store(checkpoint.number, meta) : [];
-    return { manifest, writes: [...merged, ...added, ...deleted, ...summary] };
+    const timers = timerWrites(this.#manifest.meta.timers, meta.timers);
+    return { manifest, writes: [...merged, ...added, ...deleted, ...summary, ...timers] };
   }
 
   /** Whether a segment must stay in the manifest. `segment` may be a stale copy of its metadata. */

@@ -88,7 +88,8 @@ export function manifestWrite({ identity, meta, spans, ...rest }: Manifest): Dat
   const segments = rest.segments.map(({ offset, ...segment }) => ({ place: offset, ...segment }));
   const layout: z.input<typeof schema> = { ...rest, segments, marks: spans };
   const line = Buffer.from(`${JSON.stringify(layout)}\n`);
-  const content = Buffer.concat([line, writeMeta(identity, meta).value ?? Buffer.of()]);
+  const { value = Buffer.of() } = writeMeta(identity, { ...meta, timers: undefined });
+  const content = Buffer.concat([line, value]);
   return { key: MANIFEST_KEY, value: sealRecord(MANIFEST_KEY, content) };
 }
 

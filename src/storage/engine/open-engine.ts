@@ -3,7 +3,7 @@ import { FIRST_LEVEL, type Level } from '../../paxos/cluster-level.ts';
 import type { Database } from '../database/database.ts';
 import { scanRange } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
-import { checkOwner, type StateIdentity } from '../state/state-meta.ts';
+import { checkOwner, type StateIdentity, withTimers } from '../state/state-meta.ts';
 import { type StateOptions, withDefaults } from '../state/state-options.ts';
 import { checkpointName, readFrame } from './checkpoint.ts';
 import { Contents } from './contents.ts';
@@ -24,6 +24,7 @@ import { entryOf, type StoredRecord } from './record.ts';
 import { RecordCache } from './record-cache.ts';
 import { segmentName, Segments } from './segments.ts';
 import { errorOf, resultOf, run, type Task } from './task.ts';
+import { readTimers, TIMER_KEYS } from './timer-records.ts';
 
 /** Settings of the engine. Simulations and tests make the sizes tiny. */
 export interface EngineOptions {
@@ -85,8 +86,9 @@ function* opening(database: Database, identity: StateIdentity, options: OpenOpti
   if (stored === undefined && files.size > 0) {
     throw new DamagedStateError(MANIFEST_NAME, 'it is missing, though there are segments');
   }
-  const manifest = stored ?? emptyManifest(identity, options.source);
-  checkOwner(identity, manifest.identity);
+  const layout = stored ?? emptyManifest(identity, options.source);
+  checkOwner(identity, layout.identity);
+  const manifest = { ...layout, meta: withTimers(layout.meta, yield* readTimers(database)) };
   checkFiles(manifest.segments, files);
   const spans = yield* readRevisionSpans(database);
   if (spans.length !== manifest.spans) {
@@ -163,7 +165,7 @@ function* discarding(database: Database): Task<void> {
   for (const name of (yield* listFiles(database)).keys()) {
     yield (done) => database.files.remove(name, done);
   }
-  const keys = [MANIFEST_KEY, CUT_KEY, ...(yield* spanKeys(database))];
+  const keys = [MANIFEST_KEY, CUT_KEY, ...(yield* recordKeys(database))];
   yield (done) =>
     database.write(
       keys.map((key) => ({ key })),
@@ -172,10 +174,12 @@ function* discarding(database: Database): Task<void> {
     );
 }
 
-function* spanKeys(database: Database): Task<readonly Uint8Array[]> {
+function* recordKeys(database: Database): Task<readonly Uint8Array[]> {
   const keys: Uint8Array[] = [];
-  const range = { ...SPAN_KEYS, keysOnly: true };
-  yield (done) => scanRange(database, range, ([key]) => keys.push(key) > 0, done);
+  for (const range of [SPAN_KEYS, TIMER_KEYS]) {
+    const query = { ...range, keysOnly: true };
+    yield (done) => scanRange(database, query, ([key]) => keys.push(key) > 0, done);
+  }
   return keys;
 }
 

@@ -11,6 +11,7 @@
  * the slot that the state has reached. After a crash the state therefore matches a prefix of the
  * log, and the slots after it are applied again.
  */
+import { type LeaseTimers, NO_TIMERS } from '../../kv/leases/lease-timers.ts';
 import type { Write } from '../../kv/apply-context.ts';
 import { type DeferredWrites, NO_DEFERRED_WRITES } from '../../kv/deferred-writes.ts';
 import { type Item, UnreadItem, valueLength } from '../../kv/item.ts';
@@ -172,6 +173,10 @@ export class LegacyStore extends StateReader implements State {
   /** System key writes deferred until the next revision. `item` does not include them. */
   get waiting(): DeferredWrites {
     return this.#meta.waiting ?? NO_DEFERRED_WRITES;
+  }
+
+  get timers(): LeaseTimers {
+    return this.#meta.timers ?? NO_TIMERS;
   }
 
   /** A hash of the whole applied state. Equal on all replicas that have applied the same slots. */

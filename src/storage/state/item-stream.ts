@@ -5,7 +5,7 @@ import { StorageError } from '../database/storage-error.ts';
 import { EngineItems } from '../engine/engine-items.ts';
 import { isEngineStream } from '../engine/engine-stream.ts';
 import { LegacyItems } from '../legacy-store/legacy-items.ts';
-import { META_KEY, parseMeta, type StateMeta } from './state-meta.ts';
+import { META_KEY, parseMeta, type StateMeta, withTimers } from './state-meta.ts';
 import type { ItemDecoder } from './state-view.ts';
 import type { PageEntry } from './state.ts';
 
@@ -41,7 +41,7 @@ export class ItemStream {
     if (this.#meta !== undefined) throw this.#damaged('records follow its meta record');
     this.#decoder ??= isEngineStream(key) ? new EngineItems() : new LegacyItems();
     if (META_KEY.equals(key)) {
-      this.#meta = parseMeta(value).meta;
+      this.#meta = withTimers(parseMeta(value).meta, this.#decoder.timers);
       return undefined;
     }
     const found = this.#decoder.take(entry);

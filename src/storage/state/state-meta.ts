@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { DeferredWrites } from '../../kv/deferred-writes.ts';
 import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
+import { type LeaseTimers, NO_TIMERS } from '../../kv/leases/lease-timers.ts';
 import { unprefixed, systemKey } from '../../kv/system-records.ts';
 import { assert } from '../../paxos/assert.ts';
 import { type Ballot, ZERO_BALLOT } from '../../paxos/ballot.ts';
@@ -18,6 +19,7 @@ import type { DatabaseWrite } from '../database/database.ts';
 import { membershipSchema } from '../directory/membership-record.ts';
 import type { StoredLineage } from './lineage.ts';
 import type { Noted, StateChange } from './state.ts';
+import { encodeTimers, withEncoded } from './timer-bytes.ts';
 import { DamagedStateError, ForeignStateError } from '../database/storage-error.ts';
 
 export const META_KEY: Buffer = Buffer.from('m');
@@ -57,6 +59,13 @@ export interface StateMeta {
   readonly waiting?: WaitingWrites;
   /** The chained hash of the applied slots, from cluster level 6 on. */
   readonly lineage?: StoredLineage | undefined;
+  /** The checksum of the leases' timers. Absent if there are none. */
+  readonly timerSum?: number | undefined;
+  /**
+   * The timers themselves. A legacy store has them in its meta record. An engine keeps them apart,
+   * so they are absent here until `withTimers` has added them.
+   */
+  readonly timers?: LeaseTimers | undefined;
 }
 
 /** The replica that the state belongs to. */
@@ -96,6 +105,8 @@ const schema = z.strictObject({
   contentSum: z.string().regex(/^([0-9a-f]{16}){1,2}$/),
   base: count,
   lineage: chainedHash.extend({ runs: z.array(chainedHash), origin: z.string() }).optional(),
+  timerSum: count.optional(),
+  timers: z.base64().optional(),
   waiting: z
     .strictObject({
       answers: count,
@@ -120,6 +131,9 @@ export function metaAfter(last: StateMeta, change: StateChange): StateMeta {
   return {
     ...meta,
     ...(waiting === undefined ? {} : { waiting }),
+    ...(change.timers === undefined || change.timers === (last.timers ?? NO_TIMERS)
+      ? {}
+      : timerFields(change.timers)),
     lineage: change.lineage,
     appliedUpTo: slot,
     revision,
@@ -128,6 +142,19 @@ export function metaAfter(last: StateMeta, change: StateChange): StateMeta {
     membership: membership ?? last.membership,
     epochFrom: membership === undefined ? last.epochFrom : slot + 1,
   };
+}
+
+export function timerFields(timers: LeaseTimers): Pick<StateMeta, 'timers' | 'timerSum'> {
+  const isEmpty = timers.size === 0;
+  return { timers: isEmpty ? undefined : timers, timerSum: isEmpty ? undefined : timers.sum };
+}
+
+/** Adds the timers that were stored apart, if any were. Throws a `DamagedStateError`. */
+export function withTimers(meta: StateMeta, apart = NO_TIMERS): StateMeta {
+  const fields = timerFields(meta.timers ?? apart);
+  if (fields.timerSum !== meta.timerSum)
+    throw new DamagedStateError("the timers of the state's leases", 'their checksum is wrong');
+  return fields.timers === undefined ? meta : { ...meta, ...fields };
 }
 
 const GONE = new Uint8Array();
@@ -161,9 +188,9 @@ function summedKey(key: Key): Buffer {
 
 /** Serializes the metadata fields that are included in the state hash. */
 export function hashedMeta(meta: StateMeta): Buffer {
-  const { ballot, epochFrom, membership, revision, timeMs, waiting } = meta;
-  const waits = waiting === undefined ? [] : [waiting.sum];
-  const said = [revision, timeMs, ballot, membership?.epoch ?? 0, epochFrom, ...waits];
+  const { ballot, epochFrom, membership, revision, timeMs, timerSum, waiting } = meta;
+  const sums = [waiting?.sum, timerSum].filter((sum) => sum !== undefined);
+  const said = [revision, timeMs, ballot, membership?.epoch ?? 0, epochFrom, ...sums];
   return Buffer.from(JSON.stringify(said));
 }
 
@@ -183,7 +210,8 @@ export function writeMeta(identity: StateIdentity, meta: StateMeta): DatabaseWri
   const { clusterId, replicaId, incarnation } = identity;
   const { waiting, ...rest } = meta;
   const waits = waiting === undefined ? {} : { waiting: waitingJson(waiting) };
-  const json = JSON.stringify({ clusterId, replicaId, incarnation, ...rest, ...waits });
+  const timers = meta.timers && encodeTimers(meta.timers.slice()).toString('base64');
+  const json = JSON.stringify({ clusterId, replicaId, incarnation, ...rest, ...waits, timers });
   return { key: META_KEY, value: sealRecord(META_KEY, Buffer.from(json)) };
 }
 
@@ -217,10 +245,11 @@ export function parseMeta(stored: Uint8Array): {
   const json: unknown = JSON.parse(openRecord(META_KEY, stored, NAME).toString());
   const parsed = schema.safeParse(json);
   if (!parsed.success) throw new DamagedStateError(NAME, z.prettifyError(parsed.error));
-  const { clusterId, replicaId, incarnation, waiting, ...meta } = parsed.data;
+  const { clusterId, replicaId, incarnation, timers, waiting, ...meta } = parsed.data;
   const identity = { clusterId, replicaId, incarnation };
   const waits = waiting === undefined ? {} : { waiting: parseWaiting(waiting) };
-  return { identity, meta: { ...meta, membership: meta.membership, ...waits } };
+  const table = timers && { timers: withEncoded(NO_TIMERS, Buffer.from(timers, 'base64')) };
+  return { identity, meta: { ...meta, membership: meta.membership, ...waits, ...table } };
 }
 
 /**

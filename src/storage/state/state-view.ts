@@ -2,6 +2,7 @@
  * The state at one slot, as it was when the view was opened. Records are read in key order, and the
  * meta record comes last.
  */
+import type { LeaseTimers } from '../../kv/leases/lease-timers.ts';
 import type { Allocate } from '../../runtime/scratch.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
@@ -37,6 +38,8 @@ export interface StateView {
 
 /** Decodes the current items from the raw entries of a state view (item-stream.ts). */
 export interface ItemDecoder {
+  /** The leases' timers so far, unless the meta record has them. */
+  readonly timers?: LeaseTimers;
   /** State checksum of the items decoded so far. */
   readonly contentSum: string;
   /** Decodes a non-meta entry, returning it if it is a current item. Throws `DamagedStateError`. */

@@ -12,6 +12,7 @@ import type { DeferredWrites } from '../../kv/deferred-writes.ts';
 import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
+import type { LeaseTimers } from '../../kv/leases/lease-timers.ts';
 import type { Pausable } from '../../kv/pausable.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -86,6 +87,8 @@ export interface State {
   readonly epoch: { readonly membership: Membership | undefined; readonly epochFrom: Slot };
   /** System key writes deferred until the next revision. `item` does not include them. */
   readonly waiting: DeferredWrites;
+  /** When the leases end. Unlike items, they have no older versions. */
+  readonly timers: LeaseTimers;
   /**
    * A hash of the whole applied state. Equal on all replicas that have applied the same slots to
    * the same kind of state. The engine's has 16 hexadecimal digits, the legacy store's 32.
@@ -99,7 +102,7 @@ export interface State {
   readonly pendingBytes: number;
   /** Key index statistics by key range. Absent in the legacy store. */
   readonly index?: IndexUsage | undefined;
-  /** Memory used by the key index. 0 in the legacy store, which has none. */
+  /** Memory used by the key index and the timers. 0 in the legacy store, which has none. */
   readonly memoryBytes: number;
   /** Multiplier on `flushBytes` (replica/limits.ts), the pending size that triggers a flush. */
   readonly flushFactor: number;
@@ -205,6 +208,8 @@ export interface StateChange {
   readonly revisions: readonly RevisionWrites[];
   /** System writes deferred until the next revision (kv/deferred-writes.ts). */
   readonly noted?: Noted;
+  /** The leases' timers after the slot. May be absent if unchanged. */
+  readonly timers?: LeaseTimers;
   /** Whether a command of the slot is a compaction. */
   readonly isCompaction?: boolean;
 }

@@ -1,6 +1,7 @@
 /**
  * Applying chosen slots: in order, atomically, and in small steps that leave time for other work.
  */
+import { NO_TIMERS } from '../../../src/kv/leases/lease-timers.ts';
 import type { KeysQuery } from '../../../src/storage/state/state.ts';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -40,6 +41,7 @@ class MapStore implements AppliedStore {
   pendingBytes = 0;
   readonly epoch = { membership: undefined };
   readonly waiting = NO_DEFERRED_WRITES;
+  timers = NO_TIMERS;
   readonly items = new Map<Key, Item>();
   readonly changes: Parameters<AppliedStore['applySteps']>[0][] = [];
   /** Ends the scans and loads that were started. */
@@ -87,6 +89,7 @@ class MapStore implements AppliedStore {
       }
     }
     this.changes.push(change);
+    this.timers = change.timers ?? this.timers;
     for (const { revision, writes } of change.revisions) {
       this.revision = revision;
       for (const write of writes) this.#write(write);

@@ -1,5 +1,6 @@
 /** When the state is written: never ahead of the durable log, in large batches, one at a time. */
 import { expect, test } from 'vitest';
+import { NO_TIMERS } from '../../../src/kv/leases/lease-timers.ts';
 import { NO_ACCESS_CONTROL } from '../../../src/kv/access/access-records.ts';
 import { NO_DEFERRED_WRITES } from '../../../src/kv/deferred-writes.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../src/kv/idempotency.ts';
@@ -54,6 +55,7 @@ class Bench extends LoopBench {
         pendingBytes: 0,
         epoch: { membership: undefined },
         waiting: NO_DEFERRED_WRITES,
+        timers: NO_TIMERS,
         itemToReplace: () => undefined,
         isInMemory: () => true,
         load: (_, done) => done(undefined),

@@ -3,6 +3,7 @@
  * changes.
  */
 import { describe, expect, test } from 'vitest';
+import { NO_TIMERS } from '../../../src/kv/leases/lease-timers.ts';
 import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
 import { CalmWorld, put } from '../calm-world.ts';
@@ -196,6 +197,7 @@ test('the remaining due keys expire too', () => {
     clock: { nowMs: () => LATER_MS },
     store: {
       ballot,
+      timers: NO_TIMERS,
       itemToReplace: (key) => items.get(key),
       load: (_, done) => done(undefined),
       keys: ({ limit, ...range }, done) => {

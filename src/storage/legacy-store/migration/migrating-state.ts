@@ -110,6 +110,10 @@ export class MigratingState implements State {
     return this.#current.waiting;
   }
 
+  get timers(): State['timers'] {
+    return this.#current.timers;
+  }
+
   get hash(): string {
     return this.#current.hash;
   }

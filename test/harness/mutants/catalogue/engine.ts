@@ -149,13 +149,13 @@ export const ENGINE: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/engine/open-engine.ts',
-        find: '  const manifest = stored ?? emptyManifest(identity, options.source);',
+        find: '  const layout = stored ?? emptyManifest(identity, options.source);',
         replace: `  const known = stored ?? emptyManifest(identity, options.source);
   const grown = known.segments.map((one) => {
     return { ...one, length: Math.max(one.length, files.get(segmentName(one)) ?? 0) };
   });
   const end = Math.max(known.end, ...grown.map(({ length, offset }) => offset + length));
-  const manifest = { ...known, segments: grown, end };`,
+  const layout = { ...known, segments: grown, end };`,
       },
     ],
     plan: { ...BUSY, engine: { ...BUSY.engine, segmentBytes: 50_000 } },

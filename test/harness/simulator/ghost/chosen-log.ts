@@ -322,6 +322,7 @@ export class ChosenLog {
     if (operation.type === 'expire' && operation.responses) this.model.touch();
     const { passedIds } = leases;
     this.model.hasBulkDeletes = (this.#level ?? this.#firstLevel()) >= 5;
+    leases.hasTimers = (this.#level ?? this.#firstLevel()) >= 8;
     const token = this.#tokenOf(by);
     const at = { id, timeMs, ballot: this.#ballot, token: token?.identity };
     const result = this.model.apply(operation, at);

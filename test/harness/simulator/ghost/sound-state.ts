@@ -16,7 +16,7 @@ export class SoundState {
   #slot = 0;
   #credit = 0;
 
-  apply({ revisions, slot, timeMs }: StateChange): void {
+  apply({ revisions, slot, timeMs, timers }: StateChange): void {
     if (slot <= this.#slot) return;
     this.#slot = slot;
     const items = this.#items;
@@ -34,6 +34,7 @@ export class SoundState {
     const [flaw] = checkState({
       revision,
       timeMs,
+      timers,
       item: (key) => items.get(key),
       keys: (range) => keys.filter((key) => isInRange(key, range)),
     }).flaws;

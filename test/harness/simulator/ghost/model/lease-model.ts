@@ -20,6 +20,8 @@ interface ModelLease {
   lock: string | undefined;
   token: symbol | undefined;
   why: 'expired' | 'revoked' | undefined;
+  /** Whether it was granted or renewed from level 8 on. A renewal then makes no revision. */
+  hasTimer: boolean;
 }
 
 interface ModelWaiter {
@@ -65,6 +67,7 @@ type ModelAnswer = KeptAnswer extends infer A
 type Items = ReadonlyMap<string, Item>;
 
 export class LeaseModel {
+  hasTimers = false;
   readonly #limits: LeaseLimits;
   readonly #maxKeys: number;
   readonly #leases = new Map<number, ModelLease>();
@@ -177,7 +180,8 @@ export class LeaseModel {
     lock: string | undefined,
   ): number {
     const untilMs = Math.ceil(timeMs + ttlMs);
-    this.#leases.set(id, { ttlMs, untilMs, renewals: 0, lock, token, why: undefined });
+    const hasTimer = this.hasTimers;
+    this.#leases.set(id, { ttlMs, untilMs, renewals: 0, lock, token, why: undefined, hasTimer });
     return id;
   }
 
@@ -186,7 +190,9 @@ export class LeaseModel {
     if (id === undefined || lease === undefined) return [{ type: 'leaseGone' }, false];
     lease.untilMs = Math.ceil(timeMs + lease.ttlMs);
     lease.renewals += 1;
-    return [{ type: 'leaseRenewed', lease: id, ttlMs: lease.ttlMs }, true];
+    const makesRevision = !lease.hasTimer;
+    lease.hasTimer = this.hasTimers;
+    return [{ type: 'leaseRenewed', lease: id, ttlMs: lease.ttlMs }, makesRevision];
   }
 
   #revoke(id: number | undefined, items: Items, at: ModelMoment): readonly [ModelAnswer, boolean] {

@@ -1,4 +1,5 @@
 /** The clients' answers are compared with the log, the model and each other (I14, I15, I16). */
+import { NO_TIMERS } from '../../../../../src/kv/leases/lease-timers.ts';
 import { NO_DEFERRED_WRITES } from '../../../../../src/kv/deferred-writes.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../../../../src/kv/leases/lease-operations.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../../../src/kv/idempotency.ts';
@@ -156,6 +157,7 @@ const storeAt = (revision: number, number?: number): StoreReader => ({
   changes: () => undefined,
   keyHistory: () => undefined,
   authors: () => undefined,
+  timers: NO_TIMERS,
 });
 
 const AGES = new AgeCheck({ nowMs: () => 0 }, { clockDrift: 0, standstillEveryMs: 0 });
