@@ -82,7 +82,8 @@ export class LostWriteDetector {
 
   /**
    * Marks the replica as suspect after a failed log write, which may or may not have reached the
-   * disk (ATC'20). A disk-full error is exempt, because that write certainly did not.
+   * disk (see storage/database/database.ts). A disk-full error is exempt, because that write
+   * certainly did not.
    */
   writeFailed(error: Error): void {
     if (error instanceof DiskFullError) return;

@@ -5,7 +5,9 @@
  * It guarantees this much and no more. A write is atomic. A synced write survives a crash once its
  * `done` was called without an error. A write without a sync may be lost even if a later, synced
  * one is kept, because LevelDB does not sync its old log file when it starts a new one. After an
- * error the database must not be used again (ATC'20: a failed fsync cannot be retried).
+ * error the database must not be used again. Linux marks the pages of a failed fsync as clean, so a
+ * retry proves nothing (Rebello and others, "Can Applications Recover from fsync Failures?", USENIX
+ * ATC 2020).
  *
  * Neither side changes a key or value after passing it to the other.
  */

@@ -4,7 +4,8 @@
  *
  * A crash may do anything to bytes that were not synced: they may be missing, partly there, zeros
  * or garbage, and a file that was never synced may be gone. Operations that are in progress at the
- * same time take effect in any order. Once a sync has failed, every later one fails too (ATC'20).
+ * same time take effect in any order. Once a sync has failed, every later one fails too, for
+ * the reason that database.ts gives.
  *
  * Callbacks are never called synchronously. A full disk is reported as a `DiskFullError`, and a
  * missing required file as a `DamagedStateError`.

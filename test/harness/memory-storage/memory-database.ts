@@ -5,8 +5,8 @@
  *
  * It behaves as badly as LevelDB may. A write without a sync can be lost even if a later synced
  * write is kept. A write that was in progress at a crash, or that failed, may turn out to be
- * durable. After a failed write no sync means anything (ATC'20), so whatever was written since may
- * be lost.
+ * durable. After a failed write no sync means anything (src/storage/database/database.ts says why),
+ * so whatever was written since may be lost.
  */
 import {
   type Database,

@@ -16,8 +16,8 @@ export type Priority = 'P0' | 'P1';
 
 export interface Mutant {
   /**
-   * The number in the list of known mistakes, with a letter for each variant. Numbers that begin
-   * with `O` belong to this project.
+   * The name by which `--only` selects the bug: `M` or `O` (see catalogue.ts), a number, and a
+   * letter for each variant.
    */
   readonly id: string;
   readonly priority: Priority;
