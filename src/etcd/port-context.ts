@@ -1,4 +1,5 @@
 /** State shared by all calls on the etcd port. */
+import { QueueOrders } from './locks/queue-order.ts';
 import type { ApiContext } from '../api/api-context.ts';
 import { ETCD_VERSION } from '../config/etcd-defaults.ts';
 import type { ReplicaApi } from '../host/api.ts';
@@ -45,6 +46,7 @@ export class PortContext {
   /** Open streams that can carry nothing more. From half the limit, new streams replace them. */
   readonly spent = new Set<LongLivedCall>();
   readonly inFlight: InFlight;
+  readonly queueOrders = new QueueOrders();
   isClosing = false;
   /** When a leader was last seen, or when the port was opened if none has been. */
   leaderSeenAtMs: number;

@@ -36,6 +36,8 @@ export interface ApplyContext extends Moment {
   readonly hasGenerations?: boolean;
   /** Whether leases get timers (leases/lease-timers.ts), as they do from cluster level 8. */
   readonly hasTimers?: boolean;
+  /** From level 8, a new waiter removes those that have timed out only if the queue is full. */
+  readonly weedsFullQueues?: boolean;
   /** May be absent if the store has no quotas. */
   readonly quotas?: QuotaLookup;
   /** The owner of the leases that the command creates (`Lease.createdBy`). */
@@ -58,6 +60,8 @@ export interface View {
    * may only be used as an optimization.
    */
   minKeysIn?(range: KeyRange): number;
+  /** Like `minKeysIn`, but an upper bound. */
+  maxKeysIn?(range: KeyRange): number;
   /**
    * Counts `bytes` of work, and returns false if it is time to yield. This avoids needless yields,
    * each of which passes through every enclosing generator and costs more than deleting a key.

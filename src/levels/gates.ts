@@ -37,6 +37,7 @@
  *      - a restore continues with short revisions (storage/directory/unused-numbers.ts)
  *      - the history keeps the author and the note of each revision (kv/authorship.ts)
  *      - renewing a lease creates no revision (kv/leases/lease-timers.ts)
+ *      - joining the queue of a lock does not read it
  *
  * Each constant is the level from which its comment holds.
  * To add a level, list it here, raise `NEWEST_LEVEL`, and name its version in
@@ -126,3 +127,5 @@ export const SHORT_REVISIONS: Level = 8;
 export const AUTHORS: Level = 8;
 /** Leases have timers, so that a renewal leaves nothing in the history. */
 export const LEASE_TIMERS: Level = 8;
+/** Waiters that have timed out stay in a lock's queue until their turn, or until it is full. */
+export const LAZY_QUEUES: Level = 8;

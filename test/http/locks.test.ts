@@ -76,7 +76,7 @@ describe('a lock', () => {
     const released = await fenced('DELETE', '/v1/locks/l', 'l=1');
     expect([released.status, json(released)]).toEqual([
       200,
-      { name: 'l', fence: 1, deleted: 0, revision: 3 },
+      { name: 'l', fence: 1, deleted: 0, revision: 2 },
     ]);
     expect((await call(http.port, 'GET', '/v1/locks/l')).status).toBe(404);
     const late = await fenced('POST', '/v1/locks/l/keepalive', 'l=1');

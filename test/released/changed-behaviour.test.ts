@@ -104,6 +104,7 @@
  *   failures (test/http/metrics.test.ts, test/transport/peer-server.test.ts).
  * - `import` rewrote unchanged keys, and took keys from their leases
  *   (test/processes/command-config.test.ts).
+ * - Renewing a lease or a lock made a revision (test/replica/state/renewals.test.ts).
  * - Streams and plain text named no charset (test/http).
  * - `systemctl restart` returned before the replica served (test/package/package-servers.test.ts).
  */

@@ -23,7 +23,8 @@ import { CONTENT_TYPE } from '../keys.ts';
 import { findLease } from '../leases/client-leases.ts';
 import { writeUntilKnown } from '../leases/retried-write.ts';
 import { contenderKey, createdAt, mayReadQueue, prefixOf } from './queue-keys.ts';
-import { awaitChange, type Freshness, type Position, readQueueWhenReady } from './queue-reader.ts';
+import type { Position } from './queue-order.ts';
+import { awaitChange, type Freshness, readOrder, whenReady } from './queue-reader.ts';
 
 interface ContendRequest {
   readonly name: Uint8Array;
@@ -132,19 +133,16 @@ class Contender {
 
   #look(joined: Joined, freshness?: Freshness): void {
     const call = this.#call;
-    readQueueWhenReady(
-      call,
-      { prefix: this.#prefix, position: joined, freshness },
-      ({ ahead, own, revision }) => {
-        if (own === undefined) return call.fail(SESSION_EXPIRED);
-        if (ahead === undefined) {
-          this.#hasWon = true;
-          return this.#onWon({ ...joined, revision });
-        }
-        const watched = [ahead, joined.key].map((key) => ({ type: 'key', key }) as const);
-        awaitChange(call, { after: revision, watched }, () => this.#look(joined));
-      },
-    );
+    whenReady(readOrder, call, { prefix: this.#prefix, freshness }, (order) => {
+      const [ahead, { revision }] = [order.ahead(joined), order];
+      if (!order.has(joined)) return call.fail(SESSION_EXPIRED);
+      if (ahead === undefined) {
+        this.#hasWon = true;
+        return this.#onWon({ ...joined, revision });
+      }
+      const watched = [ahead, joined.key].map((key) => ({ type: 'key', key }) as const);
+      awaitChange(call, { after: revision, watched }, () => this.#look(joined));
+    });
   }
 
   /** Submits this cleanup operation if the call ends without acquiring the lock or leadership. */

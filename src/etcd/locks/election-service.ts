@@ -9,7 +9,7 @@ import type { RequestOf } from '../protocol/methods.ts';
 import { contend } from './contender.ts';
 import { Observer } from './observer.ts';
 import { createdAt, prefixOf } from './queue-keys.ts';
-import { readQueue } from './queue-reader.ts';
+import { readHead } from './queue-reader.ts';
 
 const NO_LEADER = new Failure(CODE.unknown, 'election: no leader');
 const NOT_LEADER = new Failure(CODE.unknown, 'election: not leader');
@@ -59,7 +59,7 @@ function leader({ name }: RequestOf<'Leader'>, call: CallOf<'Leader'>): void {
   const prefix = prefixOf(name);
   if (prefix instanceof Failure) return call.fail(prefix);
   const freshness = { consistency: call.port.api.defaultConsistency };
-  readQueue(call, { prefix, freshness }, (view) => {
+  readHead(call, { prefix, freshness }, (view) => {
     if (view instanceof Failure) return call.fail(view);
     const { first, revision } = view;
     if (first === undefined) return call.fail(NO_LEADER);

@@ -7,7 +7,7 @@ import type { PageEntry } from '../../storage/state/state.ts';
 import type { CallOf } from '../handlers.ts';
 import { keyValueOf } from '../keys.ts';
 import { mayReadQueue } from './queue-keys.ts';
-import { awaitChange, readQueueWhenReady } from './queue-reader.ts';
+import { awaitChange, readHead, whenReady } from './queue-reader.ts';
 
 export class Observer {
   readonly #call: CallOf<'Observe'>;
@@ -22,7 +22,7 @@ export class Observer {
   }
 
   start(): void {
-    readQueueWhenReady(this.#call, { prefix: this.#prefix }, ({ first, revision }) => {
+    whenReady(readHead, this.#call, { prefix: this.#prefix }, ({ first, revision }) => {
       if (first === undefined) return this.#awaitCandidate(revision);
       if (first.item.revision !== this.#told) this.#tell(first, revision);
       this.#call.whenRoom(() => this.#follow(first.key, revision));

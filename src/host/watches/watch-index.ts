@@ -1,6 +1,8 @@
 /** Finds the watches that match a changed key. */
-import { isInRange, keyAfter, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
+import IntervalTree from '@flatten-js/interval-tree';
+import { keyAfter, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
+import { END_OF_KEYS } from '../../kv/system-records.ts';
 import type { ChangedItem, Resumption } from '../../storage/state/state.ts';
 
 /** One key, all keys with a prefix, or all keys of a range. */
@@ -13,15 +15,6 @@ export function rangeOfWatched(watched: Watched): KeyRange {
   if (watched.type === 'range') return watched;
   if (watched.type === 'prefix') return rangeOfPrefix(watched.prefix);
   return { start: watched.key, end: keyAfter(watched.key) };
-}
-
-/** The common prefix of all watched keys. For a range, it is the common prefix of its bounds. */
-function prefixOf(watched: Exclude<Watched, { readonly type: 'key' }>): Key {
-  if (watched.type === 'prefix') return watched.prefix;
-  const { end = '', start } = watched;
-  let length = 0;
-  while (length < start.length && start[length] === end[length]) length += 1;
-  return start.slice(0, length);
 }
 
 export interface WatchOptions {
@@ -45,15 +38,20 @@ interface Indexed {
   readonly options: WatchOptions;
 }
 
-/**
- * Indexes waiting watches by key and prefix, so lookup time does not grow with their number. Range
- * watches are looked up by prefix and then filtered.
- */
+interface RangeWatches<Watch> {
+  readonly end: Key;
+  readonly watches: Set<Watch>;
+}
+
+/** Indexes waiting watches by key, prefix and range, so that a lookup visits only those it finds. */
 export class WatchIndex<Watch extends Indexed> {
   readonly #byKey = new Map<Key, Set<Watch>>();
   readonly #byPrefix = new Map<Key, Set<Watch>>();
   /** How many watched prefixes there are of each length. */
   readonly #lengths = new Map<number, number>();
+  readonly #byRange = new Map<string, Set<Watch>>();
+  /** Its intervals include their ends, which ranges do not. */
+  readonly #ranges = new IntervalTree<RangeWatches<Watch>>();
   readonly #all = new Set<Watch>();
   #wantBefore = 0;
 
@@ -75,8 +73,12 @@ export class WatchIndex<Watch extends Indexed> {
     const { watched } = watch.options;
     if (watched.type === 'key') {
       addTo(this.#byKey, watched.key, watch);
-    } else if (addTo(this.#byPrefix, prefixOf(watched), watch)) {
-      const { length } = prefixOf(watched);
+    } else if (watched.type === 'range') {
+      const { end = END_OF_KEYS, start } = watched;
+      const watches = start < end && addTo(this.#byRange, start + END_OF_KEYS + end, watch);
+      if (watches) this.#ranges.insert([start, end], { end, watches });
+    } else if (addTo(this.#byPrefix, watched.prefix, watch)) {
+      const { length } = watched.prefix;
       this.#lengths.set(length, (this.#lengths.get(length) ?? 0) + 1);
     }
   }
@@ -87,8 +89,12 @@ export class WatchIndex<Watch extends Indexed> {
     const { watched } = watch.options;
     if (watched.type === 'key') {
       deleteFrom(this.#byKey, watched.key, watch);
-    } else if (deleteFrom(this.#byPrefix, prefixOf(watched), watch)) {
-      const { length } = prefixOf(watched);
+    } else if (watched.type === 'range') {
+      const { end = END_OF_KEYS, start } = watched;
+      if (deleteFrom(this.#byRange, start + END_OF_KEYS + end, watch))
+        this.#ranges.remove([start, end]);
+    } else if (deleteFrom(this.#byPrefix, watched.prefix, watch)) {
+      const { length } = watched.prefix;
       const left = (this.#lengths.get(length) ?? 0) - 1;
       if (left > 0) this.#lengths.set(length, left);
       else this.#lengths.delete(length);
@@ -103,23 +109,33 @@ export class WatchIndex<Watch extends Indexed> {
 
   /**
    * Finds the watches that match the changes, grouped by what they watch. Yields every
-   * `STEP_CHANGES` changes. A watch added meanwhile must already be past all of these changes.
+   * `STEP_CHANGES` matches. A watch added meanwhile must already be past all of these changes.
    */
   *concernedBy(changes: readonly ChangedItem[]): Generator<void, readonly Concerned<Watch>[]> {
     const found = new Map<ReadonlySet<Watch>, ChangedItem[]>();
-    for (let from = 0; from < changes.length; from += STEP_CHANGES) {
+    for (let from = 0; from < changes.length;) {
       if (from > 0) yield;
-      this.#sortInto(found, changes.slice(from, from + STEP_CHANGES));
+      from = this.#sortInto(found, changes, from);
     }
-    return yield* concernedAmong(found);
+    const left = [...found].filter(([watches]) => watches.size > 0);
+    return left.map(([watches, theirs]) => ({ watches: [...watches], changes: theirs }));
   }
 
-  #sortInto(found: Map<ReadonlySet<Watch>, ChangedItem[]>, changes: readonly ChangedItem[]): void {
+  /** Takes one step's worth of the changes, and returns the index of the next. */
+  #sortInto(
+    found: Map<ReadonlySet<Watch>, ChangedItem[]>,
+    changes: readonly ChangedItem[],
+    from: number,
+  ): number {
     // Adjacent changes mostly match the same watches, so reuse the previous lookup.
-    const deciding = this.#byKey.size === 0 ? Math.max(0, ...this.#lengths.keys()) : Infinity;
+    const hasOnlyPrefixes = this.#byKey.size + this.#byRange.size === 0;
+    const deciding = hasOnlyPrefixes ? Math.max(0, ...this.#lengths.keys()) : Infinity;
     let start: Key | undefined;
     let watching: readonly ReadonlySet<Watch>[] = [];
-    for (const change of changes) {
+    let at = from;
+    for (let matches = 0; matches < STEP_CHANGES; at += 1) {
+      const change = changes[at];
+      if (change === undefined) break;
       const { key } = change;
       if (start?.length !== deciding || !key.startsWith(start)) {
         start = key.slice(0, deciding);
@@ -130,11 +146,13 @@ export class WatchIndex<Watch extends Indexed> {
         if (theirs === undefined) found.set(watches, [change]);
         else theirs.push(change);
       }
+      matches += Math.max(1, watching.length);
     }
+    return at;
   }
 
   /**
-   * The watches on a key or its prefixes. Returns an array, since a generator would be too slow for
+   * The watches that cover a key. Returns an array, since a generator would be too slow for
    * 100,000 calls in a row.
    */
   #watching(key: Key): readonly ReadonlySet<Watch>[] {
@@ -144,47 +162,26 @@ export class WatchIndex<Watch extends Indexed> {
       const those = length <= key.length ? this.#byPrefix.get(key.slice(0, length)) : undefined;
       if (those !== undefined) found.push(those);
     }
+    if (this.#byRange.size === 0) return found;
+    for (const range of this.#ranges.search([key, key]))
+      if (key < range.end) found.push(range.watches);
     return found;
   }
 }
 
-/** Pairs candidate watches with their changes, filtered by each watch's key range. */
-function* concernedAmong<Watch extends Indexed>(
-  found: ReadonlyMap<ReadonlySet<Watch>, readonly ChangedItem[]>,
-): Generator<void, readonly Concerned<Watch>[]> {
-  const concerned: Concerned<Watch>[] = [];
-  let looks = 0;
-  for (const [watches, changes] of found) {
-    const ofAll: Watch[] = [];
-    const place = concerned.length;
-    for (const watch of watches) {
-      const { watched } = watch.options;
-      const theirs =
-        watched.type === 'range' ? changes.filter(({ key }) => isInRange(key, watched)) : changes;
-      if (theirs.length === changes.length) ofAll.push(watch);
-      else if (theirs.length > 0) concerned.push({ watches: [watch], changes: theirs });
-      looks += watched.type === 'range' ? changes.length : 1;
-      if (looks < STEP_CHANGES) continue;
-      looks = 0;
-      yield;
-    }
-    if (ofAll.length > 0) concerned.splice(place, 0, { watches: ofAll, changes });
-  }
-  return concerned;
+/** Adds a watch to a place. Returns the place's watches if it is the first one there. */
+function addTo<Watch>(
+  places: Map<Key, Set<Watch>>,
+  place: Key,
+  watch: Watch,
+): Set<Watch> | undefined {
+  if (places.get(place)?.add(watch) !== undefined) return undefined;
+  const watches = new Set([watch]);
+  places.set(place, watches);
+  return watches;
 }
 
-/** Adds a watch under a key or prefix. Returns whether it is the first one there. */
-function addTo<Watch>(places: Map<Key, Set<Watch>>, place: Key, watch: Watch): boolean {
-  const there = places.get(place);
-  if (there !== undefined) {
-    there.add(watch);
-    return false;
-  }
-  places.set(place, new Set([watch]));
-  return true;
-}
-
-/** Removes a watch from a key or prefix. Returns whether it was the last one there. */
+/** Removes a watch from a place. Returns whether it was the last one there. */
 function deleteFrom<Watch>(places: Map<Key, Set<Watch>>, place: Key, watch: Watch): boolean {
   const there = places.get(place);
   if (there === undefined || !there.delete(watch) || there.size > 0) return false;

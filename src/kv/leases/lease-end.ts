@@ -122,14 +122,17 @@ export function* endLease(
 
 /** Passes the lock to the first waiter that has not timed out, and removes those ahead of it. */
 function* passLock(draft: LeaseDraft, name: Key, { leases }: EndLimits): Applying<void> {
-  for (const ticket of yield* ticketsOf(draft.view, name, leases)) {
-    yield 0;
-    const waiter = waiterOf(draft.view, ticket);
-    if (waiter === undefined) continue;
-    draft.delete(ticket);
-    if (waiter.untilMs <= draft.context.timeMs) continue;
-    yield* takeLock(draft, name, waiter);
-    return;
+  // The first waiter mostly gets the lock, so the whole queue is read only if it does not.
+  for (const waiters of [1, leases.waiters]) {
+    const tickets = yield* ticketsOf(draft.view, name, { waiters });
+    for (const ticket of tickets) {
+      yield 0;
+      const waiter = waiterOf(draft.view, ticket);
+      if (waiter === undefined) continue;
+      draft.delete(ticket);
+      if (waiter.untilMs > draft.context.timeMs) return yield* takeLock(draft, name, waiter);
+    }
+    if (tickets.length === 0) break;
   }
   draft.deleteLock(name);
 }
@@ -144,7 +147,11 @@ export function* takeLock(
 }
 
 /** The record keys of the lock's waiters, in queue order. */
-export function* ticketsOf(view: View, name: Key, limits: LeaseLimits): Applying<readonly Key[]> {
+export function* ticketsOf(
+  view: View,
+  name: Key,
+  limits: Pick<LeaseLimits, 'waiters'>,
+): Applying<readonly Key[]> {
   const tickets = yield* scanned(view, waitersRange(name), limits.waiters);
   yield* loaded(view, tickets);
   return tickets;

@@ -10,7 +10,13 @@ import { unreachable } from '../unreachable.ts';
 import { loaded } from '../used-values.ts';
 import { LeaseDraft, livingLease, lockOf } from './lease-draft.ts';
 import { endLease, type EndLimits, expire, takeLock, ticketsOf, waiterOf } from './lease-end.ts';
-import type { LeaseGrant, LeaseOperation, LockAcquire, LockLeave } from './lease-operations.ts';
+import type {
+  LeaseGrant,
+  LeaseLimits,
+  LeaseOperation,
+  LockAcquire,
+  LockLeave,
+} from './lease-operations.ts';
 import {
   encodeWaiter,
   LEASE_COUNTERS,
@@ -18,6 +24,7 @@ import {
   type Lock,
   lockKey,
   waiterKey,
+  waitersRange,
 } from './lease-records.ts';
 
 type LeaseChange = (draft: LeaseDraft, limits: EndLimits) => Unrevised | Applying<Unrevised>;
@@ -174,13 +181,27 @@ function* queue(
   const { name, ttlMs, waitMs } = operation;
   const { createdBy, id: owner, timeMs } = draft.context;
   const own = waiterKey(name, positionOf(operation, draft.next));
-  const tickets = (yield* ticketsOf(draft.view, name, leases)).filter((key) => key !== own);
+  const tickets = yield* ticketsToWeed(draft, name, own, leases);
   const isPast = tickets.filter((ticket) => (waiterOf(draft.view, ticket)?.untilMs ?? 0) <= timeMs);
   if (tickets.length - isPast.length >= leases.waiters) return { type: 'tooManyWaiters' };
   for (const ticket of isPast) draft.delete(ticket);
   const waiter = encodeWaiter({ owner, ttlMs, untilMs: draft.after(waitMs), createdBy });
   draft.set(own, waiter);
   return { type: 'lockQueued', waiter: owner };
+}
+
+/** The other waiters, among which a new one looks for those that have timed out. */
+function* ticketsToWeed(
+  { context, view }: LeaseDraft,
+  name: Key,
+  own: Key,
+  limits: LeaseLimits,
+): Applying<readonly Key[]> {
+  const { weedsFullQueues = false } = context;
+  const mostWaiters = view.maxKeysIn?.(waitersRange(name)) ?? Infinity;
+  if (weedsFullQueues && mostWaiters < limits.waiters) return [];
+  const others = (yield* ticketsOf(view, name, limits)).filter((key) => key !== own);
+  return weedsFullQueues && others.length < limits.waiters ? [] : others;
 }
 
 function* leave(draft: LeaseDraft, operation: LockLeave, limits: EndLimits): Applying<Unrevised> {

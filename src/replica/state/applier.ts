@@ -43,6 +43,7 @@ import type { Command, Slot } from '../../paxos/command.ts';
 import {
   AUTHORS,
   BULK_DELETES,
+  LAZY_QUEUES,
   LEASE_TIMERS,
   RESPONSE_GENERATIONS,
   TEAM_ISOLATION,
@@ -362,6 +363,7 @@ export class Applier {
       ballot,
       hasGenerations,
       hasTimers: this.#level >= LEASE_TIMERS,
+      weedsFullQueues: this.#level >= LAZY_QUEUES,
       quotas,
       tokens,
       createdBy,
@@ -428,6 +430,7 @@ function* withScans<Result>(
     scan: (range, limit) => keysOf(read, range, limit),
     isInMemory: (key) => work.isInMemory(key),
     minKeysIn: (range) => work.minKeysIn(range),
+    maxKeysIn: (range) => work.maxKeysIn(range),
     goesOn,
   });
   for (;;) {

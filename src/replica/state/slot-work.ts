@@ -74,6 +74,10 @@ export class SlotWork {
     return (this.#store.index?.count(start, end) ?? 0) - this.changes.size;
   }
 
+  maxKeysIn({ end, start }: KeyRange): number {
+    return (this.#store.index?.count(start, end) ?? Infinity) + this.changes.size;
+  }
+
   /** Creates a new revision from these writes, unless there are none. */
   add(own: readonly Write[]): void {
     for (const write of this.#begin(own)) this.#change(write);

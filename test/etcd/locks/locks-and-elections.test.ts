@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { bytes, type CallOptions, type Client, ServiceWorld, text } from '../service-world.ts';
 
 const name = bytes('job');
@@ -39,6 +39,19 @@ describe('a lock', () => {
     world.write({ type: 'leaseRevoke', lease: 16 });
     world.settle();
     expect(keysOf(...all)).toEqual(['job/ff', 'job/10', 'job/1']);
+  });
+
+  test('is passed on without reading its queue again, also past a waiter that has left', () => {
+    const world = new ServiceWorld();
+    const at = world.follower;
+    const all = Array.from({ length: 12 }, (_, one) => lock(world, world.grant(99 - one), { at }));
+    const pages = vi.spyOn(world.cluster.host(at).store, 'page');
+    world.write({ type: 'leaseRevoke', lease: 98 });
+    for (const key of ['job/63', 'job/61']) unlock(world, key);
+    lock(world, world.grant(1), { at });
+    const expired = 'mutex: session is expired';
+    expect(keysOf(...all.slice(0, 5))).toEqual(['job/63', expired, 'job/61', 'job/60', '']);
+    expect(pages).not.toHaveBeenCalled();
   });
 
   test('waits for a key that a client has put itself, even if the leader is lost meanwhile', () => {

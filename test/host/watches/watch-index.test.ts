@@ -1,5 +1,6 @@
+import { Node } from '@flatten-js/interval-tree';
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { type Watched, WatchIndex } from '../../../src/host/watches/watch-index.ts';
 import { type WatchedStore, Watches } from '../../../src/host/watches/watches.ts';
 import { runToEnd } from '../../../src/kv/pausable.ts';
@@ -26,16 +27,20 @@ function covers(watched: Watched, key: string): boolean {
 
 test('each watch gets exactly the changes of its keys', () => {
   fc.assert(
-    fc.property(fc.array(anyWatched), fc.array(anyKey), (all, keys) => {
+    fc.property(fc.array(anyWatched, { size: 'large' }), fc.array(anyKey), (all, keys) => {
       const watches = all.map((watched) => ({ options: { watched, after: 0, withBefore: false } }));
       const index = new WatchIndex<(typeof watches)[number]>();
       for (const watch of watches) index.add(watch);
+      const closed = watches.filter((_, at) => at % 3 === 2);
+      for (const watch of closed) index.delete(watch);
       const rest = { item: undefined, before: undefined, isExpired: false };
       const changes = keys.map((key, at) => ({ key, revision: at + 1, ...rest }));
       const concerned = runToEnd(index.concernedBy(changes));
       for (const watch of watches) {
         const told = concerned.filter((one) => one.watches.includes(watch));
-        const expected = changes.filter(({ key }) => covers(watch.options.watched, key));
+        const expected = changes.filter(
+          ({ key }) => covers(watch.options.watched, key) && !closed.includes(watch),
+        );
         expect(told.map((one) => one.changes)).toEqual(expected.length === 0 ? [] : [expected]);
       }
     }),
@@ -79,9 +84,24 @@ test('many range watches are matched against many changes in several steps', () 
     const watched = { type: 'range', start: `a${at}`, end: 'b' } as const;
     index.add({ options: { watched, after: 0, withBefore: false } });
   }
-  const change = { key: 'c', revision: 1, item: undefined, before: undefined, isExpired: false };
+  const change = { key: 'ax', revision: 1, item: undefined, before: undefined, isExpired: false };
   const steps = [...index.concernedBy(Array.from({ length: 5_000 }, () => change))];
-  expect(steps).toHaveLength(50);
+  expect(steps).toHaveLength(49);
+});
+
+test('a change is compared with hardly more of 20,000 range watches than of 2,000', () => {
+  const comparisonsAmong = (count: number): number => {
+    const index = new WatchIndex();
+    for (let at = 0; at < count; at += 1) {
+      const watched = { type: 'range', start: `k/${at}/a`, end: `k/${at}/b` } as const;
+      index.add({ options: { watched, after: 0, withBefore: false } });
+    }
+    using visits = vi.spyOn(Node.prototype, 'intersect');
+    const change = { key: 'k/5/c', revision: 1, item: undefined, before: undefined };
+    expect(runToEnd(index.concernedBy([{ isExpired: false, ...change }]))).toEqual([]);
+    return visits.mock.calls.length;
+  };
+  expect(comparisonsAmong(20_000)).toBeLessThan(2 * comparisonsAmong(2_000));
 });
 
 test('one watch looks at the changes of a lease of 100,000 keys in ten steps', () => {

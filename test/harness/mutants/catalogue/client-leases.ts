@@ -168,9 +168,8 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'kv/leases/lease-end.ts',
-        find: 'for (const ticket of yield* ticketsOf(draft.view, name, leases)) {',
-        replace:
-          'for (const ticket of (yield* ticketsOf(draft.view, name, leases)).toReversed()) {',
+        find: 'yield* ticketsOf(draft.view, name, { waiters });',
+        replace: '(yield* ticketsOf(draft.view, name, leases)).toReversed();',
       },
     ],
     plan: CONTENDED_LOCKS,
@@ -236,6 +235,32 @@ export const CLIENT_LEASES: readonly Mutant[] = [
       },
     ],
     plan: { ...CONTENDED_LOCKS, replicas: 3, clients: 4, framed: true },
+    hints: [1],
+  },
+  {
+    id: 'O970',
+    priority: 'P1',
+    title: 'a renewal with an idempotency key does not extend its lease',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/idempotency.ts',
+        find: 'const { timers } = applied;',
+        replace: 'const timers = undefined;',
+      },
+    ],
+    plan: CONTENDED_LOCKS,
+    hints: [5],
+  },
+  {
+    id: 'O971',
+    priority: 'P1',
+    title: 'leases with a timer never expire',
+    expected: ['L2'],
+    mutations: [
+      { file: 'replica/writes/expiry.ts', find: '[...keys, ...ended].toSorted()', replace: 'keys' },
+    ],
+    plan: CONTENDED_LOCKS,
     hints: [1],
   },
 ];

@@ -170,16 +170,16 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
   {
     id: 'O155',
     priority: 'P0',
-    title: 'a watch of a range gets all changes with the prefix of its ends',
+    title: 'a watch of a range also gets the key at its end',
     expected: ['I23'],
     mutations: [
       {
         file: 'host/watches/watch-index.ts',
-        find: 'if (theirs.length === changes.length) ofAll.push(watch);',
-        replace: 'if (changes.length > 0) ofAll.push(watch);',
+        find: 'key < range.end',
+        replace: 'key <= range.end',
       },
     ],
-    hints: [2],
+    hints: [3],
   },
   {
     id: 'O156',

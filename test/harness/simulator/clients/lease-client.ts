@@ -2,6 +2,7 @@
  * A client that uses leases, locks and keys with a time to live. It renews what it was granted,
  * gives it back, or forgets it. Sometimes it writes with an old fence of a lock.
  */
+import { HASH_BYTES } from '../../../../src/kv/idempotency.ts';
 import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import type { CommandId } from '../../../../src/kv/command-id.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
@@ -81,7 +82,11 @@ interface LeaseRequest {
 const MAX_KNOWN = 4;
 const MAX_BYTES = 6;
 
+/** Some requests of these kinds have an idempotency key, so their responses are stored. */
+const KEYED: ReadonlySet<LeaseRequest['kind']> = new Set(['grant', 'renew', 'lockRenew']);
+
 export class LeaseClient {
+  #sent = 0;
   readonly #options: LeaseClientOptions;
   readonly #leases: number[] = [];
   readonly #fences: Fence[] = [];
@@ -139,7 +144,11 @@ export class LeaseClient {
       at,
       deadlineMs: Math.max(1, Math.round(request.deadline * deadlineMs)),
     };
-    calls.write({ ...call, fence }, make, (outcome) => {
+    this.#sent += 1;
+    const isKeyed = KEYED.has(request.kind) && this.#sent % 3 === 0;
+    const key = `lease client ${number}, request ${this.#sent}`;
+    const idempotency = isKeyed ? { key, hash: new Uint8Array(HASH_BYTES) } : undefined;
+    calls.write({ ...call, fence, idempotency }, make, (outcome) => {
       this.#learn(request, at, outcome);
       this.think();
     });

@@ -289,7 +289,8 @@ export class ChosenLog {
       }
       case 'isNew': {
         const { answer, writes } = this.#applyFenced(command, timeMs);
-        if (answer.type === 'quotaExceeded') return { writes, answer };
+        if (answer.type === 'quotaExceeded' || answer.type === 'tooManyLeases')
+          return { writes, answer };
         const waits = this.model.revision === revision && this.#mayWait(answer);
         if (this.model.revision === revision && !waits) this.model.touch();
         if (waits) this.#waiting += 1;
@@ -322,7 +323,7 @@ export class ChosenLog {
     if (operation.type === 'expire' && operation.responses) this.model.touch();
     const { passedIds } = leases;
     this.model.hasBulkDeletes = (this.#level ?? this.#firstLevel()) >= 5;
-    leases.hasTimers = (this.#level ?? this.#firstLevel()) >= 8;
+    leases.isLevel8 = (this.#level ?? this.#firstLevel()) >= 8;
     const token = this.#tokenOf(by);
     const at = { id, timeMs, ballot: this.#ballot, token: token?.identity };
     const result = this.model.apply(operation, at);

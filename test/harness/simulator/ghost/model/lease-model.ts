@@ -67,7 +67,8 @@ type ModelAnswer = KeptAnswer extends infer A
 type Items = ReadonlyMap<string, Item>;
 
 export class LeaseModel {
-  hasTimers = false;
+  /** From level 8 leases have timers, and only a full queue drops the waiters that timed out. */
+  isLevel8 = false;
   readonly #limits: LeaseLimits;
   readonly #maxKeys: number;
   readonly #leases = new Map<number, ModelLease>();
@@ -180,7 +181,7 @@ export class LeaseModel {
     lock: string | undefined,
   ): number {
     const untilMs = Math.ceil(timeMs + ttlMs);
-    const hasTimer = this.hasTimers;
+    const hasTimer = this.isLevel8;
     this.#leases.set(id, { ttlMs, untilMs, renewals: 0, lock, token, why: undefined, hasTimer });
     return id;
   }
@@ -191,7 +192,7 @@ export class LeaseModel {
     lease.untilMs = Math.ceil(timeMs + lease.ttlMs);
     lease.renewals += 1;
     const makesRevision = !lease.hasTimer;
-    lease.hasTimer = this.hasTimers;
+    lease.hasTimer = this.isLevel8;
     return [{ type: 'leaseRenewed', lease: id, ttlMs: lease.ttlMs }, makesRevision];
   }
 
@@ -269,9 +270,9 @@ export class LeaseModel {
       return [{ type: 'lockBusy', freeInMs: Math.max(0, Math.ceil(untilMs - at.timeMs)) }, hasLeft];
     }
     const position = Math.min(ticket?.position ?? Infinity, this.#next);
-    const patient = lock.queue.filter(
-      (one) => one.untilMs > at.timeMs && one.position !== position,
-    );
+    const others = lock.queue.filter((one) => one.position !== position);
+    const keepsAll = this.isLevel8 && others.length < this.#limits.waiters;
+    const patient = others.filter((one) => keepsAll || one.untilMs > at.timeMs);
     if (patient.length >= this.#limits.waiters) return [{ type: 'tooManyWaiters' }, false];
     const waiter = {
       position,
