@@ -110,8 +110,6 @@ describe('on a local cluster', () => {
 
 /** test/package/package-servers.test.ts runs the other commands of this page, on a secured cluster. */
 describe('docs/guide/operations.md', () => {
-  const PAGE = 'docs/guide/operations.md';
-
   test('the commands restore a backup, and recover a cluster from two data directories', async () => {
     const cluster = await layOutCluster({ replicas: 3 });
     await cluster.startOnly([1, 2, 3]);
@@ -156,7 +154,7 @@ describe('docs/guide/operations.md', () => {
   });
 
   test('the call for a container that lost its volume has the addresses of docker-compose.yml', () => {
-    const [call = ''] = blocksOf(PAGE, 'containers');
+    const [call = ''] = blocksOf('docs/guide/containers.md', 'compose-volume');
     const compose = readFileSync('docker-compose.yml', 'utf8');
     const [peerUrl, clientUrl] = call.trim().split(' ').slice(-2);
     expect(compose).toContain(`{"id": 3, "peerUrl": "${peerUrl}", "clientUrl": "${clientUrl}"}`);

@@ -1,5 +1,5 @@
 /**
- * All planted bugs. Those with an `M` are mistakes that any replicated store on Paxos could make,
+ * All planted bugs. Those with an `M` are mistakes that any store built on Paxos could make,
  * and those with an `O` were added for this code.
  */
 import { ON_ENGINE, ON_OLD_STATE } from '../simulator/plan/state-worlds.ts';
