@@ -1,9 +1,9 @@
 /** Finds the watches that match a changed key. */
-import IntervalTree from '@flatten-js/interval-tree';
 import { keyAfter, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import type { ChangedItem, Resumption } from '../../storage/state/state.ts';
+import { RangeTree } from './range-tree.ts';
 
 /** One key, all keys with a prefix, or all keys of a range. */
 export type Watched =
@@ -38,20 +38,13 @@ interface Indexed {
   readonly options: WatchOptions;
 }
 
-interface RangeWatches<Watch> {
-  readonly end: Key;
-  readonly watches: Set<Watch>;
-}
-
 /** Indexes waiting watches by key, prefix and range, so that a lookup visits only those it finds. */
 export class WatchIndex<Watch extends Indexed> {
   readonly #byKey = new Map<Key, Set<Watch>>();
   readonly #byPrefix = new Map<Key, Set<Watch>>();
   /** How many watched prefixes there are of each length. */
   readonly #lengths = new Map<number, number>();
-  readonly #byRange = new Map<string, Set<Watch>>();
-  /** Its intervals include their ends, which ranges do not. */
-  readonly #ranges = new IntervalTree<RangeWatches<Watch>>();
+  readonly #byRange = new RangeTree<Set<Watch>>();
   readonly #all = new Set<Watch>();
   #wantBefore = 0;
 
@@ -75,8 +68,7 @@ export class WatchIndex<Watch extends Indexed> {
       addTo(this.#byKey, watched.key, watch);
     } else if (watched.type === 'range') {
       const { end = END_OF_KEYS, start } = watched;
-      const watches = start < end && addTo(this.#byRange, start + END_OF_KEYS + end, watch);
-      if (watches) this.#ranges.insert([start, end], { end, watches });
+      addTo(this.#byRange, { start, end }, watch);
     } else if (addTo(this.#byPrefix, watched.prefix, watch)) {
       const { length } = watched.prefix;
       this.#lengths.set(length, (this.#lengths.get(length) ?? 0) + 1);
@@ -91,8 +83,7 @@ export class WatchIndex<Watch extends Indexed> {
       deleteFrom(this.#byKey, watched.key, watch);
     } else if (watched.type === 'range') {
       const { end = END_OF_KEYS, start } = watched;
-      if (deleteFrom(this.#byRange, start + END_OF_KEYS + end, watch))
-        this.#ranges.remove([start, end]);
+      deleteFrom(this.#byRange, { start, end }, watch);
     } else if (deleteFrom(this.#byPrefix, watched.prefix, watch)) {
       const { length } = watched.prefix;
       const left = (this.#lengths.get(length) ?? 0) - 1;
@@ -128,7 +119,7 @@ export class WatchIndex<Watch extends Indexed> {
     from: number,
   ): number {
     // Adjacent changes mostly match the same watches, so reuse the previous lookup.
-    const hasOnlyPrefixes = this.#byKey.size + this.#byRange.size === 0;
+    const hasOnlyPrefixes = this.#byKey.size === 0 && this.#byRange.isEmpty;
     const deciding = hasOnlyPrefixes ? Math.max(0, ...this.#lengths.keys()) : Infinity;
     let start: Key | undefined;
     let watching: readonly ReadonlySet<Watch>[] = [];
@@ -162,27 +153,30 @@ export class WatchIndex<Watch extends Indexed> {
       const those = length <= key.length ? this.#byPrefix.get(key.slice(0, length)) : undefined;
       if (those !== undefined) found.push(those);
     }
-    if (this.#byRange.size === 0) return found;
-    for (const range of this.#ranges.search([key, key]))
-      if (key < range.end) found.push(range.watches);
+    this.#byRange.collect(key, found);
     return found;
   }
 }
 
-/** Adds a watch to a place. Returns the place's watches if it is the first one there. */
-function addTo<Watch>(
-  places: Map<Key, Set<Watch>>,
-  place: Key,
-  watch: Watch,
-): Set<Watch> | undefined {
-  if (places.get(place)?.add(watch) !== undefined) return undefined;
-  const watches = new Set([watch]);
-  places.set(place, watches);
-  return watches;
+interface Places<Place, Watch> {
+  get(place: Place): Set<Watch> | undefined;
+  set(place: Place, watches: Set<Watch>): void;
+  delete(place: Place): void;
 }
 
-/** Removes a watch from a place. Returns whether it was the last one there. */
-function deleteFrom<Watch>(places: Map<Key, Set<Watch>>, place: Key, watch: Watch): boolean {
+/** Adds a watch under a key, prefix or range. Returns whether it is the first one there. */
+function addTo<Place, Watch>(places: Places<Place, Watch>, place: Place, watch: Watch): boolean {
+  if (places.get(place)?.add(watch) !== undefined) return false;
+  places.set(place, new Set([watch]));
+  return true;
+}
+
+/** Removes a watch from a key, prefix or range. Returns whether it was the last one there. */
+function deleteFrom<Place, Watch>(
+  places: Places<Place, Watch>,
+  place: Place,
+  watch: Watch,
+): boolean {
   const there = places.get(place);
   if (there === undefined || !there.delete(watch) || there.size > 0) return false;
   places.delete(place);

@@ -1,6 +1,6 @@
-import { Node } from '@flatten-js/interval-tree';
 import * as fc from 'fast-check';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
+import { RangeTree } from '../../../src/host/watches/range-tree.ts';
 import { type Watched, WatchIndex } from '../../../src/host/watches/watch-index.ts';
 import { type WatchedStore, Watches } from '../../../src/host/watches/watches.ts';
 import { runToEnd } from '../../../src/kv/pausable.ts';
@@ -89,19 +89,14 @@ test('many range watches are matched against many changes in several steps', () 
   expect(steps).toHaveLength(49);
 });
 
-test('a change is compared with hardly more of 20,000 range watches than of 2,000', () => {
-  const comparisonsAmong = (count: number): number => {
-    const index = new WatchIndex();
-    for (let at = 0; at < count; at += 1) {
-      const watched = { type: 'range', start: `k/${at}/a`, end: `k/${at}/b` } as const;
-      index.add({ options: { watched, after: 0, withBefore: false } });
-    }
-    using visits = vi.spyOn(Node.prototype, 'intersect');
-    const change = { key: 'k/5/c', revision: 1, item: undefined, before: undefined };
-    expect(runToEnd(index.concernedBy([{ isExpired: false, ...change }]))).toEqual([]);
-    return visits.mock.calls.length;
-  };
-  expect(comparisonsAmong(20_000)).toBeLessThan(2 * comparisonsAmong(2_000));
+test('a key is compared with a few dozen of 20,000 ranges that have a common prefix', () => {
+  const tree = new RangeTree<number>();
+  for (let at = 10_000; at < 30_000; at += 1) tree.set({ start: `k/${at}a`, end: `k/${at}b` }, at);
+  for (let at = 10_000; at < 30_000; at += 7) {
+    const found: number[] = [];
+    const visited = Math.max(tree.collect(`k/${at}a`, found), tree.collect(`k/${at}b`, found));
+    expect([found, visited < 50]).toEqual([[at], true]);
+  }
 });
 
 test('one watch looks at the changes of a lease of 100,000 keys in ten steps', () => {

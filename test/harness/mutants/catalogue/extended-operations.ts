@@ -170,14 +170,15 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
   {
     id: 'O155',
     priority: 'P0',
-    title: 'a watch of a range also gets the key at its end',
+    title: 'a watch of a range gets keys beyond its end',
     expected: ['I23'],
     mutations: [
       {
-        file: 'host/watches/watch-index.ts',
-        find: 'key < range.end',
-        replace: 'key <= range.end',
+        file: 'host/watches/range-tree.ts',
+        find: 'if (key < node.end) found',
+        replace: 'found',
       },
+      { file: 'host/watches/range-tree.ts', find: ' || node.highestEnd <= key', replace: '' },
     ],
     hints: [3],
   },
