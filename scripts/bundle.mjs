@@ -1,8 +1,9 @@
 /**
- * The second step of the build. tsc has compiled each module into `dist/src`, from where the CLI
- * runs. This adds the rest of the package:
+ * The second step of the build. tsc has compiled each module into `dist/src`. This adds the rest of
+ * the package:
  *
  *   dist/bundle   the server's own modules as one bundle, which loads much faster
+ *   dist/cli      the same for `synod`, in parts that its commands load when they run
  *   dist/client   `synod/client`, as an ES module and as CommonJS
  *   dist/embed    `synod/server` and `synod/paxos`, in the same two formats
  *   dist/ui       the web UI and the course (bundle-ui.mjs)
@@ -16,7 +17,6 @@ import { bundleUi } from './bundle-ui.mjs';
 
 /** Paths in `dist` that are run as programs, and the compiled module that each one imports. */
 const ENTRY_POINTS = {
-  'cli/synod.cjs': '../src/cli/main.js',
   'embed/cluster-main.js': '../src/embed/cluster-main.js',
   'embed/replica-main.js': '../src/embed/replica-main.js',
   'scripts/cluster.js': '../src/cli/aliases/cluster.js',
@@ -29,8 +29,10 @@ const ENTRY_POINTS = {
 };
 const COMMON_JS = '{ "type": "commonjs" }\n';
 const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const PACKAGES = Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`));
 
 await bundleServer();
+await bundleCli();
 await bundleLibrary('client/client', 'neutral');
 await bundleLibrary('embed/paxos', 'neutral');
 await bundleLibrary('embed/server', 'node');
@@ -55,10 +57,50 @@ async function bundleServer() {
       'storage/database/batch-thread': 'src/storage/database/batch-thread.ts',
     },
     platform: 'node',
-    external: Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`)),
-    output: { dir: 'dist/bundle', format: 'cjs', sourcemap: true, sourcemapExcludeSources: true },
+    external: PACKAGES,
+    output: {
+      dir: 'dist/bundle',
+      format: 'cjs',
+      comments: { jsdoc: false },
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+    },
   });
   write('bundle/package.json', COMMON_JS);
+}
+
+/**
+ * Node takes longer to find and link a module than to run it, and longer still for an ES module. So
+ * what most commands need is in three CommonJS files. Each has all that its modules import.
+ */
+async function bundleCli() {
+  const groups = [
+    // This one runs before the compile cache is on.
+    { name: 'launch', test: /src\/cli\/launch\.ts$/, priority: 2 },
+    { name: 'commands', test: /src\/cli\/start\.ts$/, priority: 1 },
+    { name: 'session', test: /src\/cli\/(session|keys\/get|keys\/put)\.ts$/ },
+  ];
+  await build({
+    input: { synod: 'src/cli/main.ts' },
+    platform: 'node',
+    external: PACKAGES,
+    plugins: [{ name: 'compiled-urls', transform: withCompiledUrl }],
+    output: {
+      dir: 'dist/cli',
+      format: 'cjs',
+      entryFileNames: '[name].cjs',
+      chunkFileNames: '[name]-[hash].cjs',
+      comments: { jsdoc: false },
+      codeSplitting: { groups },
+    },
+  });
+}
+
+/** Gives a module in `dist/cli` the URL that it has in `dist/src`, from where it finds other files. */
+function withCompiledUrl(code, file) {
+  const compiled = JSON.stringify(path.relative('.', file).replace(/ts$/, 'js'));
+  const url = `require('node:url').pathToFileURL(__dirname + '/../' + ${compiled}).href`;
+  return code.replaceAll('import.meta.url', url);
 }
 
 /** The CommonJS copy is for loaders that cannot require an ES module, such as Jest's. */

@@ -23,7 +23,7 @@ import { PendingRestart } from './process/pending-restart.ts';
 import { openTls, ownAddresses, tlsValidationErrors } from './process/port-certificates.ts';
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
-import { type Log, openLog } from './process/log.ts';
+import type { Log } from './process/log.ts';
 import { guardOutput } from './process/lost-output.ts';
 import { withUsableHosts } from './process/dual-stack.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
@@ -32,7 +32,7 @@ import { maxConnectionsOf } from './config/connection-limit.ts';
 import { memoryWarningsAtStart } from './config/memory-warnings.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
-import { openServer, type Server } from './server.ts';
+import type { Server } from './server.ts';
 import type { ServerOptions } from './server-parts.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 import { ServiceStatus } from './process/service-status.ts';
@@ -135,6 +135,9 @@ async function run(
   if (read.type === 'refused') return refuse(read.problems);
   const jwts = new JwtIssuers();
   await jwts.use(read.issuers);
+  // Loaded only now, because a check of the configuration needs neither.
+  const { openLog } = await import('./process/log.ts');
+  const { openServer } = await import('./server.ts');
   const log = await openLog(config.log, config.replicaId);
   const { logger } = log;
   const fatal = (error: unknown): never => endNow(log, error, 'fatal error');
@@ -162,7 +165,9 @@ async function run(
     webUiFolder: PAGE_FOLDER,
     onFatal: fatal,
   };
-  const server = new RestartableServer(options, (error) => endNow(log, error, 'cannot start'));
+  const server = new RestartableServer(openServer, options, (error) =>
+    endNow(log, error, 'cannot start'),
+  );
   // Before the line below, so that a supervisor that has seen it gets a graceful shutdown.
   endOnSignals(server, config, log);
   logger.info({ version, dataDir: config.dataDir, node: process.version }, 'starting');
@@ -202,14 +207,22 @@ async function openTracer(
   return new OtlpTracer({ settings, replicaId, version: versionOfThis(), warn });
 }
 
+type OpenServer = (options: ServerOptions) => Promise<Server>;
+
 /** A replica that has rejoined the cluster or has diverged restarts within the same process. */
 class RestartableServer {
+  readonly #openServer: OpenServer;
   readonly #options: Omit<ServerOptions, 'restartServer'>;
   readonly #onFailed: (error: unknown) => void;
   #server: Promise<Server> | undefined;
   #isClosing = false;
 
-  constructor(options: Omit<ServerOptions, 'restartServer'>, onFailed: (error: unknown) => void) {
+  constructor(
+    openServer: OpenServer,
+    options: Omit<ServerOptions, 'restartServer'>,
+    onFailed: (error: unknown) => void,
+  ) {
+    this.#openServer = openServer;
     this.#options = options;
     this.#onFailed = onFailed;
   }
@@ -228,7 +241,7 @@ class RestartableServer {
   }
 
   #open(): Promise<Server> {
-    return openServer({ ...this.#options, restartServer: () => this.#restart() });
+    return this.#openServer({ ...this.#options, restartServer: () => this.#restart() });
   }
 
   #restart(): void {

@@ -2,7 +2,6 @@
  * Writes files for people, such as certificates, tokens and settings. When a function returns, its
  * files survive a power cut. If the power is cut earlier, they are entirely old or entirely new.
  */
-import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { makeDurableDirectory, syncDirectory } from './durable-directory.ts';
@@ -107,7 +106,9 @@ function endReplacement(folder: string): void {
 
 function withDraft(file: UserFile, publish: (draft: string) => void): void {
   const folder = path.dirname(file.path);
-  const draft = path.join(folder, `.synod-${randomBytes(6).toString('hex')}.new`);
+  // The global loads on first use. An import would slow down each command that only reads a context.
+  const random = Buffer.from(crypto.getRandomValues(new Uint8Array(6)));
+  const draft = path.join(folder, `.synod-${random.toString('hex')}.new`);
   try {
     writeNew({ ...file, path: draft });
     publish(draft);
